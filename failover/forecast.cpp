@@ -164,7 +164,7 @@ Forecast forecast_of(Role role, const Facts& facts, const Settings& settings, In
         return {false, "stops and waits for the other node, which may have led during a pause"};
       return {true, "holds its acknowledgements already, and goes on alone: " +
                         soon(settings.alone_after, settings.policy)};
-    case Role::handing:
+    case Role::handover:
       return {false,
               "stops and waits for the other node, which may lead already: it was offered that"};
     case Role::demoting:

@@ -52,7 +52,7 @@ std::optional<Event> classify_witnessed(Role role, const Facts& facts, const Set
                                         Instant now) {
   if (role != Role::reconciling && facts.witness.left_out) return Event::outdated;
   if (role == Role::claiming || !may_ask_witness(facts, settings, now)) return std::nullopt;
-  return role == Role::insync ? Event::primary_gone : Event::listed;
+  return role == Role::insync ? Event::primary_gone : Event::witness_allows;
 }
 
 bool gateway_answers(const Facts& facts, const Settings& settings, Instant now) {
@@ -83,7 +83,7 @@ std::optional<Event> classify_orphan(Role role, const Facts& facts, const Settin
   if (may_lack || may_be_alone(facts, settings, now)) return Event::outdated;
   const bool gone = facts.refused || is_silent(facts, settings.silent_after, now);
   if (role == Role::claiming)
-    return gone && facts.standing.can_serve ? std::nullopt : std::optional(Event::refuted);
+    return gone && facts.standing.can_serve ? std::nullopt : std::optional(Event::denied);
   if (!gone || settings.policy == FailoverPolicy::manual || facts.rules_differ) return std::nullopt;
   Standing standing = facts.standing;
   standing.follows = false;  // Connections to a lost host are not closed.
@@ -98,7 +98,7 @@ std::optional<Event> classify_follower(Role role, const Facts& facts, const Sett
   const bool has_contact =
       settings.policy == FailoverPolicy::manual || !is_silent(facts, settings.silent_after, now);
   if (standing.follows && has_contact) {
-    if (role == Role::reconciling || role == Role::claiming) return Event::follows;
+    if (role == Role::reconciling || role == Role::claiming) return Event::following;
     if (role == Role::insync && !standing.in_sync) return Event::outdated;
     if (role == Role::syncing && standing.in_sync) return Event::in_sync;
     return std::nullopt;
@@ -106,7 +106,7 @@ std::optional<Event> classify_follower(Role role, const Facts& facts, const Sett
   if (role == Role::syncing) return Event::link_lost;
   if (settings.witness) return classify_witnessed(role, facts, settings, now);
   if (role != Role::reconciling) return classify_orphan(role, facts, settings, now);
-  if (facts.tried_peer && leads_again(standing)) return Event::led_before;
+  if (facts.tried_peer && leads_again(standing)) return Event::was_primary;
   return std::nullopt;
 }
 
@@ -137,19 +137,19 @@ bool is_isolated(Role role, const Facts& facts, const Settings& settings, Instan
 std::optional<Event> classify_leader(Role role, const Facts& facts, const Settings& settings,
                                      Instant now) {
   // The claim of a standby that was offered the lead may be seen before its answer.
-  const bool claimed = facts.witness.superseded && role != Role::handing;
+  const bool claimed = facts.witness.superseded && role != Role::handover;
   if (facts.superseded || claimed) return Event::superseded;
-  if (role == Role::handing) {
-    if (facts.switchover == Switchover::Phase::accepted) return Event::taken;
+  if (role == Role::handover) {
+    if (facts.switchover == Switchover::Phase::accepted) return Event::taken_over;
     if (facts.switchover == Switchover::Phase::none) return Event::declined;
   }
   if (is_isolated(role, facts, settings, now)) return Event::isolated;
-  if (role == Role::promoting) return facts.serves ? std::optional(Event::serves) : std::nullopt;
+  if (role == Role::promoting) return facts.serves ? std::optional(Event::serving) : std::nullopt;
   if (role != Role::solo && is_cut_off(facts, settings, now)) return Event::cut_off;
   if (role != Role::stalled && facts.wants_alone) return Event::standby_lost;
   const bool may_pair =
       settings.witness ? facts.witness.answers && !facts.witness.full : !facts.adopts_witness;
-  if (role == Role::solo && facts.wants_pair && may_pair) return Event::standby_near;
+  if (role == Role::solo && facts.wants_pair && may_pair) return Event::standby_caught_up;
   if (role != Role::paired) return std::nullopt;
   if (facts.switchover == Switchover::Phase::drained) return Event::drained;
   const bool offers = facts.may_offer && facts.switchover == Switchover::Phase::none;
@@ -257,7 +257,7 @@ Action Machine::take(Event event, Instant now) {
 
 bool Machine::has_heir() const {
   if (role_ == Role::paired) return settings_.policy != FailoverPolicy::manual;
-  return is_superseded() || (!changes_.empty() && changes_.back().event == Event::taken);
+  return is_superseded() || (!changes_.empty() && changes_.back().event == Event::taken_over);
 }
 
 std::string_view name_of(FailoverPolicy policy) {

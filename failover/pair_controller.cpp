@@ -100,7 +100,7 @@ Action PairController::change(Event event) {
                             text(name_of(event)) + "): " + text(rule_for(before, event).why));
     actions_.emplace_back(RoleChanged{machine_.changes().back()});
   }
-  if (role == Role::stalled || role == Role::handing || role == Role::demoting)
+  if (role == Role::stalled || role == Role::handover || role == Role::demoting)
     permitted_ = QuorumChange::none;
   return action;
 }
@@ -186,7 +186,7 @@ void PairController::proven(std::uint64_t proof, bool holds, const std::string& 
   if (!holds && machine_.role() == Role::stalled) return;
   log(Severity::info, "failover: " + text(name_of(settings().policy)) + ": " +
                           (holds ? "it may: " : "it may not: ") + how);
-  take(holds ? Event::proven : Event::refuted);
+  take(holds ? Event::confirmed : Event::denied);
 }
 
 // ---------------------------------------------------------------- the witness

@@ -56,7 +56,7 @@ void PairController::offer_if_better() {
 // Something may be sealed before the offer leaves, such as a will; then it has to wait again.
 void PairController::offer_what_is_drained() {
   const Feed* const feed = see_().feed;
-  const bool hands_over = machine_.role() == Role::handing && feed != nullptr;
+  const bool hands_over = machine_.role() == Role::handover && feed != nullptr;
   if (hands_over && feed->switchover_phase() == Switchover::Phase::drained)
     actions_.emplace_back(OfferLead{reach_});
 }

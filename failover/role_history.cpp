@@ -23,7 +23,7 @@ constexpr std::size_t kLinesMax = 2 * RoleHistory::kKept;  // Then the file is w
 void RoleCounts::add(const RoleEvent& event) {
   if (event.from.empty() || event.from == event.to) return;
   ++changes;
-  if (event.event == name_of(Event::serves)) ++leads;
+  if (event.event == name_of(Event::serving)) ++leads;
 }
 
 RoleHistory::RoleHistory(const std::string& directory,
@@ -59,7 +59,7 @@ void RoleHistory::served(Instant at) {
   const Instant since = std::exchange(silent_since_, Instant{});
   if (since.ms == 0) return;
   const auto takeover = std::find_if(events_.rbegin(), events_.rend(), [](const RoleEvent& event) {
-    return event.event == name_of(Event::serves);
+    return event.event == name_of(Event::serving);
   });
   if (takeover == events_.rend() || takeover->unserved_for) return;
   takeover->unserved_for = std::max(at - since, 0ms);

@@ -12,14 +12,16 @@ constexpr std::array<RoleTraits, kRoles> kTraits = {{
     {"solo", true, true, true},
     {"paired", true, true, true},
     {"stalled", true, false, true},
-    {"handing", true, false, true},
+    {"handover", true, false, true},
     {"demoting", false, false, false},
 }};
 constexpr std::array<std::string_view, kEvents> kEventNames = {
-    "follows",      "in sync",    "link lost",  "outdated", "primary gone", "proven",
-    "refuted",      "led before", "listed",     "promote",  "serves",       "standby near",
-    "standby lost", "isolated",   "superseded", "cut off",  "demote",       "clients lost",
-    "disk failed",  "drained",    "taken",      "declined", "handed over",  "failed"};
+    "following",      "in sync",      "link lost",   "outdated",
+    "primary gone",   "confirmed",    "denied",      "was primary",
+    "witness allows", "promote",      "serving",     "standby caught up",
+    "standby lost",   "isolated",     "superseded",  "cut off",
+    "demote",         "clients lost", "disk failed", "drained",
+    "taken over",     "declined",     "handed over", "failed"};
 constexpr std::array<std::string_view, kActions> kActionNames = {
     "none",     "prove",     "lead",       "take vip",  "pair",
     "go alone", "step down", "step aside", "hand over", "offer"};
@@ -35,7 +37,7 @@ constexpr std::uint32_t set(std::initializer_list<Role> roles) {
   return bits;
 }
 constexpr std::uint32_t kFollowers = set({R::reconciling, R::syncing, R::insync, R::claiming});
-constexpr std::uint32_t kLeaders = set({R::solo, R::paired, R::stalled, R::handing});
+constexpr std::uint32_t kLeaders = set({R::solo, R::paired, R::stalled, R::handover});
 constexpr std::uint32_t kAll = (1U << kRoles) - 1;
 
 // Several roles that do the same; without `to` they stay what they are.
@@ -55,9 +57,9 @@ constexpr Row stay(std::uint32_t from, Event event, std::string_view why, Action
 }
 
 constexpr Row kRows[] = {
-    go(kFollowers, E::follows, R::syncing, A::none,
+    go(kFollowers, E::following, R::syncing, A::none,
        "it follows a primary and fetches what is missing here"),
-    stay(kAll & ~kFollowers, E::follows, "it leads, or it is restarting"),
+    stay(kAll & ~kFollowers, E::following, "it leads, or it is restarting"),
 
     go(set({R::syncing, R::insync}), E::in_sync, R::insync, A::none,
        "it has every acknowledged message"),
@@ -78,46 +80,47 @@ constexpr Row kRows[] = {
     go(set({R::insync}), E::primary_gone, R::claiming, A::prove, "the primary does not answer"),
     stay(kAll & ~set({R::insync}), E::primary_gone, "only a standby in sync takes over"),
 
-    go(set({R::claiming}), E::proven, R::promoting, A::lead,
+    go(set({R::claiming}), E::confirmed, R::promoting, A::lead,
        "the primary does not answer, and no other node can lead"),
-    go(set({R::stalled}), E::proven, R::solo, A::go_alone,
+    go(set({R::stalled}), E::confirmed, R::solo, A::go_alone,
        "the standby is lost and cannot take over, so this node continues alone"),
-    stay(kAll & ~set({R::claiming, R::stalled}), E::proven, "the answer came too late"),
+    stay(kAll & ~set({R::claiming, R::stalled}), E::confirmed, "the answer came too late"),
 
-    go(set({R::claiming}), E::refuted, R::insync, A::none, "another node may lead"),
-    go(set({R::stalled}), E::refuted, R::demoting, A::step_down,
+    go(set({R::claiming}), E::denied, R::insync, A::none, "another node may lead"),
+    go(set({R::stalled}), E::denied, R::demoting, A::step_down,
        "the standby is lost and may have taken over"),
-    stay(kAll & ~set({R::claiming, R::stalled}), E::refuted, "the answer came too late"),
+    stay(kAll & ~set({R::claiming, R::stalled}), E::denied, "the answer came too late"),
 
-    go(set({R::reconciling}), E::led_before, R::promoting, A::lead,
+    go(set({R::reconciling}), E::was_primary, R::promoting, A::lead,
        "it has every acknowledged message, and no other node has led since"),
-    stay(kAll & ~set({R::reconciling}), E::led_before, "a node leads, or is about to"),
+    stay(kAll & ~set({R::reconciling}), E::was_primary, "a node leads, or is about to"),
 
-    go(set({R::reconciling}), E::listed, R::claiming, A::prove,
+    go(set({R::reconciling}), E::witness_allows, R::claiming, A::prove,
        "it has every acknowledged message, the witness says"),
-    stay(kAll & ~set({R::reconciling}), E::listed, "a node leads, or is about to"),
+    stay(kAll & ~set({R::reconciling}), E::witness_allows, "a node leads, or is about to"),
 
     go(kFollowers, E::promote, R::promoting, A::lead, "an operator promoted it"),
     stay(kAll & ~kFollowers, E::promote, "it leads, or it is restarting"),
 
-    go(set({R::promoting}), E::serves, R::solo, A::take_vip, "its listeners are open"),
-    stay(kAll & ~set({R::promoting}), E::serves, "its listeners were open before"),
+    go(set({R::promoting}), E::serving, R::solo, A::take_vip, "its listeners are open"),
+    stay(kAll & ~set({R::promoting}), E::serving, "its listeners were open before"),
 
-    go(set({R::solo}), E::standby_near, R::paired, A::pair,
+    go(set({R::solo}), E::standby_caught_up, R::paired, A::pair,
        "each commit waits for the standby from now on"),
-    stay(kAll & ~set({R::solo}), E::standby_near, "only a primary that is alone takes a standby"),
+    stay(kAll & ~set({R::solo}), E::standby_caught_up,
+         "only a primary that is alone takes a standby"),
 
     go(set({R::solo, R::paired}), E::standby_lost, R::stalled, A::prove,
        "the standby is lost: acknowledgements wait until it cannot take over any more"),
     stay(set({R::stalled}), E::standby_lost, "the standby was lost before"),
-    go(set({R::handing}), E::standby_lost, R::demoting, A::step_down,
+    go(set({R::handover}), E::standby_lost, R::demoting, A::step_down,
        "the standby is lost and may lead by now; this node leads again if it does not"),
     stay(kAll & ~kLeaders, E::standby_lost, "it has no standby"),
 
     go(set({R::paired, R::stalled}), E::isolated, R::demoting, A::step_aside,
        "this node was cut off or paused, so the standby may have taken over"),
-    stay(set({R::handing}), E::isolated, "it serves no clients while the standby decides"),
-    stay(kAll & ~set({R::paired, R::stalled, R::handing}), E::isolated,
+    stay(set({R::handover}), E::isolated, "it serves no clients while the standby decides"),
+    stay(kAll & ~set({R::paired, R::stalled, R::handover}), E::isolated,
          "no standby can take over from it"),
 
     go(kLeaders | set({R::promoting}), E::superseded, R::demoting, A::step_down,
@@ -125,9 +128,9 @@ constexpr Row kRows[] = {
     stay(kFollowers, E::superseded, "it does not lead"),
     stay(set({R::demoting}), E::superseded, "it is restarting"),
 
-    go(set({R::paired, R::stalled, R::handing}), E::cut_off, R::demoting, A::step_down,
+    go(set({R::paired, R::stalled, R::handover}), E::cut_off, R::demoting, A::step_down,
        "neither the witness nor the standby answers, so the standby may have taken over"),
-    stay(kAll & ~set({R::paired, R::stalled, R::handing}), E::cut_off,
+    stay(kAll & ~set({R::paired, R::stalled, R::handover}), E::cut_off,
          "the witness lists no other node"),
 
     go(kLeaders, E::demote, R::demoting, A::step_down, "an operator demoted it"),
@@ -142,16 +145,17 @@ constexpr Row kRows[] = {
          A::hand_over),
     stay(kAll & ~set({R::paired}), E::disk_failed, "no standby is in sync"),
 
-    go(set({R::paired}), E::drained, R::handing, A::offer,
+    go(set({R::paired}), E::drained, R::handover, A::offer,
        "a switchover: the standby has every acknowledged message and may lead"),
     stay(kAll & ~set({R::paired}), E::drained, "no standby is in sync"),
 
-    go(set({R::handing}), E::taken, R::demoting, A::step_down, "a switchover: the standby leads"),
-    stay(kAll & ~set({R::handing}), E::taken, "this was about its earlier role"),
+    go(set({R::handover}), E::taken_over, R::demoting, A::step_down,
+       "a switchover: the standby leads"),
+    stay(kAll & ~set({R::handover}), E::taken_over, "this was about its earlier role"),
 
-    go(set({R::handing}), E::declined, R::paired, A::none,
+    go(set({R::handover}), E::declined, R::paired, A::none,
        "the standby did not take the lead, so this node keeps it"),
-    stay(kAll & ~set({R::handing}), E::declined, "this was about its earlier role"),
+    stay(kAll & ~set({R::handover}), E::declined, "this was about its earlier role"),
 
     go(set({R::insync}), E::handed_over, R::promoting, A::lead,
        "a switchover: the primary waits for this node to lead"),
@@ -213,24 +217,25 @@ static_assert(holds_for_all([](const Rule& rule) {
               "a node begins a new term before it serves clients");
 static_assert(holds_for_all([](const Rule& rule) {
                 return rule.to != R::promoting || rule.from == R::promoting ||
-                       rule.event == E::proven || rule.event == E::led_before ||
+                       rule.event == E::confirmed || rule.event == E::was_primary ||
                        rule.event == E::promote ||
                        (rule.event == E::handed_over && rule.from == R::insync);
               }),
               "only a proof, its past, an operator or an offer makes a node lead (invariant I5)");
 static_assert(holds_for_all([](const Rule& rule) {
                 return rule.to != R::claiming || rule.from == R::claiming ||
-                       rule.from == R::insync || rule.event == E::listed;
+                       rule.from == R::insync || rule.event == E::witness_allows;
               }),
               "only a node in sync takes over by itself (invariant I5)");
 static_assert(holds_for_all([](const Rule& rule) {
                 return rule.from != R::stalled || rule.to == R::stalled || rule.to == R::demoting ||
-                       (rule.to == R::solo && rule.event == E::proven &&
+                       (rule.to == R::solo && rule.event == E::confirmed &&
                         rule.action == A::go_alone);
               }),
               "acknowledgements wait until it is proven that the standby stays one (invariant I4)");
 static_assert(holds_for_all([](const Rule& rule) {
-                return rule.from != R::handing || rule.to == R::handing || rule.to == R::demoting ||
+                return rule.from != R::handover || rule.to == R::handover ||
+                       rule.to == R::demoting ||
                        (rule.to == R::paired && rule.event == E::declined);
               }),
               "a primary that has offered the lead serves again only when the offer was declined");
@@ -250,7 +255,7 @@ static_assert(holds_for_all([](const Rule& rule) {
               "a node that stops leading stops serving first (invariant I9)");
 static_assert(holds_for_all([](const Rule& rule) {
                 return kTraits[index(rule.from)].may_hold_vip ||
-                       !kTraits[index(rule.to)].may_hold_vip || rule.event == E::serves;
+                       !kTraits[index(rule.to)].may_hold_vip || rule.event == E::serving;
               }),
               "the address comes when the listeners are open (invariant I9)");
 static_assert(holds_for_all([](const Rule& rule) {

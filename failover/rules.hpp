@@ -22,43 +22,43 @@ enum class Role : std::uint8_t {
   solo,         // It leads alone.
   paired,       // It leads with a standby in sync.
   stalled,      // The standby is lost; acknowledgements wait until it may go on alone.
-  handing,      // All is acknowledged, and the standby is asked to lead; nothing is sealed.
+  handover,     // All is acknowledged, and the standby is asked to lead; nothing is sealed.
   demoting,     // It stops serving; the node then restarts with its new role.
 };
 inline constexpr std::size_t kRoles = 10;
 
 enum class Event : std::uint8_t {
-  follows,       // A primary streams to this node.
-  in_sync,       // The primary says so.
-  link_lost,     // The connection to the primary has ended.
-  outdated,      // The primary goes on alone and says so, or may have done so by now.
-  primary_gone,  // Its process is dead, or it has been silent for long enough.
-  proven,        // What the policy asks for has been proven: this node may act.
-  refuted,       // It has not.
-  led_before,    // No other node can have led since this node did.
-  listed,        // By the record of the witness it may lead, and no node does.
-  promote,       // The operator wants it, and nothing speaks against it, or he answers for it.
-  serves,        // The listeners are open.
-  standby_near,  // It has all that was ever committed.
-  standby_lost,  // It does not answer.
-  isolated,      // The standby does not answer, and this node was cut off or paused.
-  superseded,    // A newer term has begun.
-  cut_off,       // Neither the witness nor the standby has answered for too long.
-  demote,        // The operator wants it.
-  clients_lost,  // Clients may not reach this node; see reach.hpp.
-  disk_failed,   // The disk of this node is stalled, or data on it are damaged.
-  drained,       // The standby is to lead, and has all.
-  taken,         // The standby leads.
-  declined,      // It does not, and will not.
-  handed_over,   // The primary has sealed its last record, which is here, and asks us to lead.
-  failed,        // This node can't go on as it is.
+  following,          // A primary streams to this node.
+  in_sync,            // The primary says so.
+  link_lost,          // The connection to the primary has ended.
+  outdated,           // The primary goes on alone and says so, or may have done so by now.
+  primary_gone,       // Its process is dead, or it has been silent for long enough.
+  confirmed,          // What the policy asks for has been proven: this node may act.
+  denied,             // It has not.
+  was_primary,        // No other node can have led since this node did.
+  witness_allows,     // By the record of the witness it may lead, and no node does.
+  promote,            // The operator wants it, and nothing speaks against it, or he answers for it.
+  serving,            // The listeners are open.
+  standby_caught_up,  // It has all that was ever committed.
+  standby_lost,       // It does not answer.
+  isolated,           // The standby does not answer, and this node was cut off or paused.
+  superseded,         // A newer term has begun.
+  cut_off,            // Neither the witness nor the standby has answered for too long.
+  demote,             // The operator wants it.
+  clients_lost,       // Clients may not reach this node; see reach.hpp.
+  disk_failed,        // The disk of this node is stalled, or data on it are damaged.
+  drained,            // The standby is to lead, and has all.
+  taken_over,         // The standby leads.
+  declined,           // It does not, and will not.
+  handed_over,        // The primary has sealed its last record, which is here, and asks us to lead.
+  failed,             // This node can't go on as it is.
 };
 inline constexpr std::size_t kEvents = 24;
 
 enum class Action : std::uint8_t {
   none,
-  prove,       // Begins when may_prove() allows it, and ends with Event::proven or refuted.
-  lead,        // A new term, listeners; then Event::serves.
+  prove,       // Begins when may_prove() allows it, and ends with Event::confirmed or refuted.
+  lead,        // A new term, listeners; then Event::serving.
   take_vip,    // The address may come.
   pair,        // Write down that there is a standby in sync, then say so to it.
   go_alone,    // Write down that there is none, then let out what waits.

@@ -84,7 +84,7 @@ class Feed {
   [[nodiscard]] const Hello& standby_hello() const { return link_.hello(); }
   // A standby that commits need is too far behind: clients are to be slowed.
   [[nodiscard]] bool is_lagging() const;
-  // The first record that is needed. The log is kept up to replication.log_bytes_max plus an
+  // The first record that is needed. The log is kept up to replication.log_keep_bytes plus an
   // allowance: the size of a snapshot, until the standby also has the log after it. Otherwise a
   // standby that gets a snapshot while clients write would need another one each time.
   [[nodiscard]] Lsn needed_from() const { return stream_.needed_from(); }

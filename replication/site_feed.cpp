@@ -208,9 +208,9 @@ void SiteFeed::send_snapshot(Instant now) {
     } else if (auto* rows = std::get_if<SnapshotRows>(&answer->what)) {
       std::uint64_t bytes = 0;
       for (const auto& row : rows->rows) bytes += row.first.size() + row.second.size();
-      if (lead_.image_bytes_per_s > 0)
+      if (lead_.full_sync_bytes_per_s > 0)
         snapshot_next_at_ = std::max(snapshot_next_at_, now) +
-                            Milliseconds(bytes * 1'000 / lead_.image_bytes_per_s);
+                            Milliseconds(bytes * 1'000 / lead_.full_sync_bytes_per_s);
       snapshot_rows_ += rows->rows.size();
       pieces_.push_back(snapshot_rows_);
       frames_.emplace_back(std::move(*rows));

@@ -28,8 +28,8 @@ class SiteFeed {
   struct Lead {
     Term term;
     TermHistory terms;
-    std::uint64_t seed = 0;               // Of the numbers of snapshots.
-    std::uint64_t image_bytes_per_s = 0;  // 0: no limit.
+    std::uint64_t seed = 0;                   // Of the numbers of snapshots.
+    std::uint64_t full_sync_bytes_per_s = 0;  // 0: no limit.
   };
   struct Status {
     bool connected = false;
@@ -65,7 +65,7 @@ class SiteFeed {
 
   [[nodiscard]] const Status& status() const { return status_; }
   [[nodiscard]] Lag lag(Instant now) const;  // Reads a record.
-  // The first record that is needed. The log is kept up to replication.log_bytes_max plus an
+  // The first record that is needed. The log is kept up to replication.log_keep_bytes plus an
   // allowance.
   [[nodiscard]] Lsn needed_from() const;
   [[nodiscard]] std::uint64_t log_allowance() const { return holds_log_ ? snapshot_.bytes : 0; }

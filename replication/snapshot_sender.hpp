@@ -1,7 +1,7 @@
 // SnapshotSender: a full sync of the standby: which snapshot it gets, how much of that was sent,
-// and when the next rows may follow (replication.image_bytes_per_s). After the connection was lost,
-// the snapshot is held for a minute so that the sync can go on, and the log behind it for ten.
-// Pure; owned by LogStream, core thread.
+// and when the next rows may follow (replication.full_sync_bytes_per_s). After the connection was
+// lost, the snapshot is held for a minute so that the sync can go on, and the log behind it for
+// ten. Pure; owned by LogStream, core thread.
 #pragma once
 
 #include "replication/feed_output.hpp"

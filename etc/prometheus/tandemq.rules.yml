@@ -47,7 +47,7 @@ groups:
         expr: >-
           group by (pair) (
             tandemq_standby_ready == 0
-            or tandemq_would_serve == 0 and on (instance) tandemq_role{role="primary"} == 1
+            or tandemq_serves_if_peer_dies == 0 and on (instance) tandemq_role{role="primary"} == 1
           )
         for: 1m
         labels: {severity: warning}
@@ -58,7 +58,7 @@ groups:
             without it. Ask both nodes for the cause: tandemqctl doctor
 
       - alert: TandemqWitnessDown
-        expr: tandemq_witness_answers == 0 or tandemq_witness_takes_writes == 0
+        expr: tandemq_witness_up == 0 or tandemq_witness_writable == 0
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -206,5 +206,5 @@ groups:
         annotations:
           summary: "{{ $labels.pair }}: {{ $labels.instance }} loses lines of the audit trail"
           description: >-
-            The file or service that audit.to names is full, or too slow. To see the error, run:
+            The file or service that audit.destination names is full, or too slow. To see the error, run:
             journalctl -u tandemq

@@ -46,7 +46,7 @@ std::string network_of(std::string_view address) {
 std::optional<LoginBrake::Pass> LoginBrake::admit(const Guess& guess, const Rules& rules,
                                                   Instant now) {
   Pass pass{guess.network, client_key(guess), now + kCheckMax};
-  if (rules.failures_max == 0) return pass;
+  if (rules.max_failures == 0) return pass;
   forget_before(now);
   Entry* client = find(pass.client);
   Entry* network = find(pass.network);
@@ -69,7 +69,7 @@ void LoginBrake::right(const Pass& pass) {
 
 Milliseconds LoginBrake::wrong(const Pass& pass, const Rules& rules, Instant now) {
   withdraw(pass);
-  if (rules.failures_max == 0) return 0ms;
+  if (rules.max_failures == 0) return 0ms;
   Entry& client = touch(pass.client, now);
   Entry& network = touch(pass.network, now);
   if (++client.failures == 1) ++network.failures;
@@ -94,18 +94,18 @@ bool LoginBrake::has_failed(const Guess& guess) const {
 
 Milliseconds LoginBrake::pause_of(const Entry& entry, const Rules& rules) {
   constexpr std::uint32_t kDoublingsMax = 30;
-  if (entry.failures < rules.failures_max) return 0ms;
-  const std::uint32_t doublings = std::min(entry.failures - rules.failures_max, kDoublingsMax);
+  if (entry.failures < rules.max_failures) return 0ms;
+  const std::uint32_t doublings = std::min(entry.failures - rules.max_failures, kDoublingsMax);
   return std::min<Milliseconds>(kPauseMin * (1 << doublings), rules.pause_max);
 }
 
 bool LoginBrake::has_place(Entry& entry, const Rules& rules, Instant now) {
   std::erase_if(entry.places, [now](Instant until) { return until <= now; });
-  return entry.failures < rules.failures_max || entry.places.size() < rules.failures_max;
+  return entry.failures < rules.max_failures || entry.places.size() < rules.max_failures;
 }
 
 void LoginBrake::take_place(Entry* entry, const Rules& rules, Instant until) {
-  if (entry != nullptr && entry->failures >= rules.failures_max) entry->places.push_back(until);
+  if (entry != nullptr && entry->failures >= rules.max_failures) entry->places.push_back(until);
 }
 
 LoginBrake::Entry* LoginBrake::find(std::string_view key) {

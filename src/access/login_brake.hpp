@@ -1,5 +1,5 @@
 // LoginBrake: slows down password guessing. It counts new wrong guesses by client and by network
-// address (for IPv6 the first 64 bits, a customer's prefix). After `failures_max` of them, the
+// address (for IPv6 the first 64 bits, a customer's prefix). After `max_failures` of them, the
 // address has that number of slots for new guesses. A wrong guess occupies its slot for a pause
 // that doubles with each further one. A correct guess frees its slot at once. Repeated wrong
 // guesses by one client count only against that client, so one faulty device does not slow down its
@@ -34,7 +34,7 @@ class LoginBrake {
   static constexpr Seconds kCheckMax = 30s;           // A guess without a result frees its place.
 
   struct Rules {
-    std::uint32_t failures_max = 5;  // 0: the brake is off.
+    std::uint32_t max_failures = 5;  // 0: the brake is off.
     Seconds pause_max = 60s;
   };
   struct Guess {

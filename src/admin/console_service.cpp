@@ -110,7 +110,7 @@ Result<void> ConsoleService::write_file(std::int64_t ended_ms) const {
 }
 
 LoginBrake::Rules ConsoleService::brake_rules() const {
-  return {config_.auth.failures_max, config_.auth.failure_pause_max};
+  return {config_.auth.max_failures, config_.auth.failure_pause_max};
 }
 
 // Counts back from now, because the wall clock may have been set since the start.
@@ -143,20 +143,20 @@ ConsoleCallbacks ConsoleService::callbacks() {
 Result<Json> ConsoleService::execute(const Json& arguments) {
   if (!logins_) return failure("There is no web console: admin.http is not set.");
   const Instant wall = clock_.wall();
-  if (arguments.value("end", false)) {
+  if (arguments.value("end_sessions", false)) {
     if (auto ended = end_sessions(wall); !ended) return tl::unexpected(ended.error());
     changed_();
     return Json{{"ended", "all sessions of the web console"}};
   }
   ConsoleLogins::Asked asked;
-  const bool views = arguments.value("view", false);
+  const bool views = arguments.value("read_only", false);
   asked.role = views ? ConsolePass::Role::viewer : ConsolePass::Role::operator_;
   asked.user = text_of(arguments, "user");
   if (const auto days = arguments.value("days", std::uint32_t{0}); days > 0)
     asked.session_length = Days(days);
   const std::string code = logins_->make_code(asked, entropy_.take_number(), wall);
   return Json{{"url", origin() + "/#" + code},
-              {"good_until", (wall + ConsoleLogins::kCodeLifetime).ms},
+              {"expires_at", (wall + ConsoleLogins::kCodeLifetime).ms},
               {"role", name(asked.role)},
               {"session_ms", asked.session_length.count()}};
 }

@@ -244,7 +244,7 @@ Result<void> take_key(BridgeSettings& bridge, std::string_view key, std::string_
   if (key == "resume") return take_flag(bridge.resume, value);
   if (key == "user") return take_text(bridge.user, value);
   if (key == "password_file") return take_text(bridge.password_file, value);
-  if (key == "window") return take_number<std::uint16_t>(bridge.window, value, 1, 10'000);
+  if (key == "max_inflight") return take_number<std::uint16_t>(bridge.window, value, 1, 10'000);
   if (key == "keep_alive_s")
     return take_number<std::uint16_t>(bridge.keep_alive_s, value, 5, UINT16_MAX);
   if (key == "session_expiry_s")
@@ -262,7 +262,8 @@ Result<void> take_key(BridgeSettings& bridge, std::string_view key, std::string_
   if (key == "state_topic") return take_state_topic(bridge.state_topic, value);
   return failure(
       "the key is not known: expected address, topic, client_id, resume, user, password_file, "
-      "window, keep_alive_s, session_expiry_s, queue.messages, queue.bytes, queue.qos0, protocol, "
+      "max_inflight, keep_alive_s, session_expiry_s, queue.messages, queue.bytes, queue.qos0, "
+      "protocol, "
       "try_private, clean_session, retain, max_qos, max_packet_size or state_topic");
 }
 

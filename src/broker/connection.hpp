@@ -123,7 +123,7 @@ struct Connection {
   // The low bits of received_bytes at the last look of apply_memory_pressure().
   std::uint32_t measured_bytes = 0;
   SessionId session = SessionId::none;
-  std::uint16_t topic_alias_max = 0;  // As CONNACK has named it.
+  std::uint16_t max_topic_alias = 0;  // As CONNACK has named it.
   std::uint16_t outstanding = 0;      // Deliveries in flight on this connection.
   std::uint16_t incoming = 0;  // QoS 2 messages received on this connection and not released.
   std::uint16_t resent = 0;    // Deliveries of the window that this connection has been sent.

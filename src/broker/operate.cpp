@@ -17,11 +17,11 @@ using mqtt::ReasonCode;
 // Why the settings do not let the message in; empty if they do.
 std::string objection_to(const Step& step, const Message& message) {
   const Config& config = step.context.policy.config;
-  const TopicLimits limits{config.limits.topic_levels_max, UINT16_MAX};
+  const TopicLimits limits{config.limits.max_topic_levels, UINT16_MAX};
   if (!is_valid_name(message.topic, limits))
     return "'" + message.topic +
            "' is not a topic name: it must not be empty or hold '+' or '#', " +
-           "and has at most limits.topic_levels_max levels.";
+           "and has at most limits.max_topic_levels levels.";
   if (is_reserved(message.topic)) return std::string(kReservedWhy) + ".";
   if (static_cast<std::uint8_t>(message.qos) > config.limits.max_qos)
     return "mqtt.max_qos is " + std::to_string(config.limits.max_qos) + ".";

@@ -36,7 +36,7 @@ struct Deliver {
 // or CONNACK.
 struct Accepted {
   mqtt::Version version{};
-  std::uint16_t topic_alias_max = 0;  // Ours towards the client.
+  std::uint16_t max_topic_alias = 0;  // Ours towards the client.
   bool logged_in = true;              // False: the login continues with AUTH.
   std::uint16_t inflight_max = 0;     // Messages that may be unacknowledged by the client.
 };

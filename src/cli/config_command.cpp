@@ -271,8 +271,7 @@ int run_config_pull(const AdminClient& client, const Request& request) {
   if (!pulled) return complain(pulled.error());
   std::vector<Json> rows;
   for (const std::string& line : pulled->lines) rows.push_back({{"change", line}});
-  if (rows.empty() && pulled->errors.empty())
-    rows.push_back({{"sentence", "No file is outdated."}});
+  if (rows.empty() && pulled->errors.empty()) rows.push_back({{"note", "No file is outdated."}});
   if (!rows.empty()) print_rows(request, rows);
   for (const std::string& error : pulled->errors) complain(kRefused, error);
   return pulled->errors.empty() ? kDone : kRefused;

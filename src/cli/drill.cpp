@@ -43,7 +43,7 @@ Result<std::vector<DrillTarget>> named_targets(const std::string& named) {
 }
 
 std::string fewer(std::uint64_t before, std::uint64_t now, const std::string& where) {
-  return std::to_string(before - now) + " durable sessions of " + std::to_string(before) +
+  return std::to_string(before - now) + " persistent sessions of " + std::to_string(before) +
          " were missing " + where + ": unless their clients have ended them, they are lost.";
 }
 
@@ -74,7 +74,7 @@ DrillLook drill_look_of(const Json& status) {
   look.peer_lsn = peer.value("lsn", std::uint64_t{0});
   look.committed = look.leads ? part_of(status, "replication").value("committed", look.lsn)
                               : std::max(look.lsn, look.peer_lsn);
-  look.durable_sessions = status.value("durable_sessions", std::uint64_t{0});
+  look.persistent_sessions = status.value("persistent_sessions", std::uint64_t{0});
   return look;
 }
 
@@ -126,11 +126,11 @@ DrillVerdict judge(const Drill& drill) {
     troubles.push_back(std::to_string(drill.cut_off) +
                        " records were cut off the log of this node: see 'tandemqctl diverged "
                        "list'.");
-  const std::uint64_t sessions = drill.before.durable_sessions;
-  if (drill.between.durable_sessions < sessions)
-    troubles.push_back(fewer(sessions, drill.between.durable_sessions, "after the first move"));
-  if (drill.after.durable_sessions < sessions)
-    troubles.push_back(fewer(sessions, drill.after.durable_sessions, "at the end"));
+  const std::uint64_t sessions = drill.before.persistent_sessions;
+  if (drill.between.persistent_sessions < sessions)
+    troubles.push_back(fewer(sessions, drill.between.persistent_sessions, "after the first move"));
+  if (drill.after.persistent_sessions < sessions)
+    troubles.push_back(fewer(sessions, drill.after.persistent_sessions, "at the end"));
   if (!drill.after.leads || drill.after.node != drill.before.node)
     troubles.push_back("The node " + drill.before.node + " does not lead again.");
   if (!drill.after.in_sync) troubles.emplace_back("The pair is not in sync again.");
@@ -183,15 +183,15 @@ Result<std::vector<DrillTarget>> drill_targets(const Config& config, const std::
 }
 
 Json drill_row(const char* step, std::string what, Json value) {
-  return {{"step", step}, {"what", std::move(what)}, {"value", std::move(value)}};
+  return {{"step", step}, {"item", std::move(what)}, {"value", std::move(value)}};
 }
 
 std::vector<Json> rows_of(const char* step, const DrillLook& look) {
   std::vector<Json> rows = {
-      drill_row(step, "leads", look.leads ? look.node : look.peer),
+      drill_row(step, "primary", look.leads ? look.node : look.peer),
       drill_row(step, "term", look.term), drill_row(step, "log position of " + look.node, look.lsn),
       drill_row(step, "log position of " + look.peer, look.peer_lsn),
-      drill_row(step, "durable sessions of " + look.node, look.durable_sessions)};
+      drill_row(step, "persistent sessions of " + look.node, look.persistent_sessions)};
   if (look.digest.empty()) return rows;
   rows.push_back(drill_row(step, "digest of " + look.node, look.digest));
   rows.push_back(drill_row(step, "digest of " + look.peer, look.peer_digest));
@@ -199,7 +199,7 @@ std::vector<Json> rows_of(const char* step, const DrillLook& look) {
 }
 
 std::vector<Json> rows_of(const char* step, const DrillLook& before, const DrillMove& move) {
-  return {drill_row(step, "leads", move.to),
+  return {drill_row(step, "primary", move.to),
           drill_row(step, "term", move.term),
           drill_row(step, "its first record", move.lsn),
           drill_row(step, "records lost", lost_records(before, move)),
@@ -217,7 +217,7 @@ std::vector<Json> rows_of(const DrillVerdict& verdict) {
       drill_row(kStep, "RTO, ms", verdict.rto ? Json(verdict.rto->count()) : Json()),
       drill_row(kStep, "as before", verdict.troubles.empty())};
   for (const std::string& trouble : verdict.troubles)
-    rows.push_back(drill_row(kStep, "trouble", trouble));
+    rows.push_back(drill_row(kStep, "problem", trouble));
   return rows;
 }
 

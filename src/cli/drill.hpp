@@ -26,7 +26,7 @@ struct DrillLook {
   std::uint64_t lsn = 0;
   std::uint64_t peer_lsn = 0;
   std::uint64_t committed = 0;  // Of the one that leads, as far as this node knows.
-  std::uint64_t durable_sessions = 0;
+  std::uint64_t persistent_sessions = 0;
   // Of `verify`; empty: it was not asked for.
   std::string digest;
   std::string peer_digest;

@@ -130,14 +130,14 @@ Result<void> DrillRun::there_and_back() {
   auto between = move({"insync", true}, drill_.there);
   if (!between) return tl::unexpected(between.error());
   drill_.between = *between;
-  show(rows_of("there", drill_.before, drill_.there));
-  show(rows_of("between", drill_.between));
+  show(rows_of("switchover", drill_.before, drill_.there));
+  show(rows_of("switched", drill_.between));
 
   progress("the leadership moves back to " + drill_.before.node);
   auto after = move({"primary", true}, drill_.back);
   if (!after) return tl::unexpected(after.error());
   drill_.after = *after;
-  show(rows_of("back", drill_.between, drill_.back));
+  show(rows_of("switchback", drill_.between, drill_.back));
   progress("comparing both nodes");
   if (auto compared = compare(drill_.after); !compared) return compared;
   show(rows_of("after", drill_.after));
@@ -229,8 +229,8 @@ Result<void> DrillRun::compare(DrillLook& look) {
   const Steady::time_point deadline = Steady::now() + timeout_;
   const auto verified = poll_until(timeout_, [&] { return client_until(deadline).ask("verify"); });
   if (!verified) return failure(verified.error().text);
-  look.digest = text_of(*verified, "ours");
-  look.peer_digest = text_of(*verified, "theirs");
+  look.digest = text_of(*verified, "local_digest");
+  look.peer_digest = text_of(*verified, "peer_digest");
   return {};
 }
 

@@ -23,16 +23,16 @@ std::string Printer::take(std::string_view line, Instant now) {
     return {};
   }
   if (json_) return harmless_json(line) + "\n";
-  if (value->contains("left_out")) {
-    const std::string count = format_count((*value)["left_out"].get<std::uint64_t>());
+  if (value->contains("omitted")) {
+    const std::string count = format_count((*value)["omitted"].get<std::uint64_t>());
     return flush(now) + "(" + count + " left out: they came faster than they were taken)\n";
   }
-  if (value->contains("sentence")) {
+  if (value->contains("note")) {
     // An answer of sentences alone has no titles.
     const bool is_first = sentences_++ == 0 && (printed_ || !rows_.empty());
     const std::string rows = is_first ? flush(now) + "\n" : std::string();
     printed_ = true;
-    return rows + wrap(harmless((*value)["sentence"].get<std::string>()), screen_.columns) + "\n";
+    return rows + wrap(harmless((*value)["note"].get<std::string>()), screen_.columns) + "\n";
   }
   if (command_.answer == Command::Answer::record)
     return show_record(command_.columns, *value, now, screen_);

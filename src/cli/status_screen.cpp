@@ -85,7 +85,7 @@ std::string takeover_of(const Json& status) {
   const Json::json_pointer takeover("/failover/last_takeover");
   if (!status.contains(takeover)) return {};
   const Json& last = status[takeover];
-  const Milliseconds unserved = Milliseconds(last.value("unserved_ms", std::int64_t{0}));
+  const Milliseconds unserved = Milliseconds(last.value("downtime_ms", std::int64_t{0}));
   std::string hundredths = std::to_string(unserved % 1s / 10ms);
   if (hundredths.size() < 2) hundredths.insert(0, "0");
   return show_value(last, {"at", "", CommandColumn::Show::time}, Instant{}) +
@@ -124,7 +124,7 @@ std::string followers_of(const Json& status) {
     std::string lag = format_count(one.value("lag_records", std::uint64_t{0})) + " records";
     const Milliseconds lag_time = Milliseconds(one.value("lag_ms", std::int64_t{0}));
     if (lag_time > 0ms) lag += " (" + format_duration(lag_time) + ")";
-    add(text, harmless(one.value("node", "")) + (one.contains("leads_in_term") ? " leads, too"
+    add(text, harmless(one.value("node", "")) + (one.contains("promoted_in_term") ? " leads, too"
                                                  : one.value("connected", false)
                                                      ? ", " + lag + " behind"
                                                      : " is away, " + lag + " behind"));
@@ -141,7 +141,7 @@ bool was_promoted(const Json& status) {
 std::string trouble_of(const Json& status) {
   std::string text;
   const std::string verdict = text_at(status, "/failover/verdict/state");
-  if (status.contains(Json::json_pointer("/other_site/leads_too"))) {
+  if (status.contains(Json::json_pointer("/other_site/other_primary"))) {
     add(text, "the other site leads, too");
   } else if (was_promoted(status)) {
     // The site that it has followed is gone.
@@ -199,7 +199,7 @@ std::string status_screen(const Json& status, const std::vector<Json>& problems,
   std::vector<const Json*> open;
   std::size_t count = 0;
   for (const Json& one : problems) {
-    if (!one.contains("who") || one.value("over", false)) continue;
+    if (!one.contains("subject") || one.value("resolved", false)) continue;
     open.push_back(&one);
     count += 1 + one.value("others", std::size_t{0});
   }
@@ -226,8 +226,8 @@ std::string status_screen(const Json& status, const std::vector<Json>& problems,
   std::size_t shown = 0;
   for (const Json* one : open) {
     const std::string text =
-        "  " + wrap(harmless(one->value("who", "") + ": " + one->value("text", "")), screen.columns,
-                    kProblemIndent);
+        "  " + wrap(harmless(one->value("subject", "") + ": " + one->value("text", "")),
+                    screen.columns, kProblemIndent);
     const auto size = 1 + static_cast<std::size_t>(std::count(text.begin(), text.end(), '\n'));
     if (lines.count() + size + kLastLines + (shown == 0 ? 1 : 0) > kLinesMax) break;
     if (shown++ == 0) lines.put("");

@@ -12,7 +12,7 @@ BufferSizes buffer_sizes(const MemoryConfig& memory) {
   BufferSizes sizes;
   // The other buffers and the program itself take a larger share of a small limit.
   const std::uint64_t spare = limit - std::min(limit, 96 * kMegabyte);
-  sizes.bodies_bytes = std::min(memory.bodies_max_bytes, std::max(limit / 16, spare / 4));
+  sizes.bodies_bytes = std::min(memory.message_cache_bytes, std::max(limit / 16, spare / 4));
   sizes.unwritten_bytes = limit / 64;
   sizes.backlog_bytes = std::min(32 * kMegabyte, limit / 64);
   sizes.recent_log_bytes = std::min(32 * kMegabyte, limit / 64);

@@ -9,7 +9,7 @@
 namespace tandemq {
 
 struct BufferSizes {
-  std::uint64_t bodies_bytes = 0;      // Messages in memory: memory.bodies_max_bytes, or less.
+  std::uint64_t bodies_bytes = 0;      // Messages in memory: memory.message_cache_bytes, or less.
   std::uint64_t unwritten_bytes = 0;   // Messages without a row, before clients are slowed.
   std::uint64_t backlog_bytes = 0;     // Records that wait for the log, before clients are slowed.
   std::uint64_t recent_log_bytes = 0;  // Records that the standby no longer needs from memory.

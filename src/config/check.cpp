@@ -83,7 +83,7 @@ class Checker {
             "reaches it can read all of it; or set admin.http_token_file");
     const std::string& to = config_.audit.to;
     if (to != "none" && to != "stderr" && to != "journal" && !to.starts_with('/'))
-      error("audit.to = '" + to +
+      error("audit.destination = '" + to +
             "': expected none, stderr, journal, or a path that begins with /");
   }
 
@@ -184,8 +184,8 @@ class Checker {
     if (const auto sync = parse_sync_policy(store.sync); !sync) error(sync.error().text);
     if (const auto window = parse_commit_window(store.commit_window_ms); !window)
       error(window.error().text);
-    if (store.floor_bytes > store.low_bytes)
-      error("store.floor_bytes (" + shown("store.floor_bytes") +
+    if (store.min_free_bytes > store.low_bytes)
+      error("store.min_free_bytes (" + shown("store.min_free_bytes") +
             ") is more than store.low_bytes (" + shown("store.low_bytes") +
             "): the node would not start where it still served");
   }

@@ -35,24 +35,24 @@ struct LimitsConfig {
   std::uint64_t bridge_queued_bytes = 4'294'967'296;  // The same.
   QueueFull queue_full = QueueFull::drop_oldest;
   Milliseconds block_max = 30s;        // A publisher held this long for a full queue is closed.
-  std::uint16_t topic_alias_max = 10;  // Both directions.
+  std::uint16_t max_topic_alias = 10;  // Both directions.
   std::uint16_t max_keepalive_s = 65'535;
-  std::uint32_t session_expiry_max_s = 0xFFFFFFFF;  // 0xFFFFFFFF: no limit.
+  std::uint32_t max_session_expiry_s = 0xFFFFFFFF;  // 0xFFFFFFFF: no limit.
   std::uint32_t session_expiry_v3_s = 2'592'000;    // Of MQTT 3, 30 days; 0: never.
   Milliseconds connect_timeout = 10s;               // From accept to CONNECT.
-  std::uint32_t topic_levels_max = 200;
-  std::uint32_t subscriptions_max = 100'000;  // A session.
+  std::uint32_t max_topic_levels = 200;
+  std::uint32_t max_subscriptions = 100'000;  // A session.
   std::uint32_t outbox_bytes = 4'194'304;     // Unsent output of a connection.
-  std::uint64_t retained_messages_max = 10'000'000;
-  std::uint64_t retained_bytes_max = 4'294'967'296;
-  std::uint32_t sessions_max = 1'000'000;       // That outlive their connection; 0: no limit.
-  std::uint32_t sessions_per_user = 0;          // The same of one user.
-  std::uint64_t wills_bytes_max = 268'435'456;  // Of all wills that are kept.
-  std::uint32_t connections_per_address = 0;    // 0: no limit, as for those that follow.
-  std::uint32_t connections_per_user = 0;       // User names; clients without one are not counted.
-  std::uint32_t connect_rate_per_address = 0;   // New connections a second.
-  std::uint32_t message_rate = 0;               // PUBLISH packets of a client a second,
-  std::uint64_t byte_rate = 0;                  // and their bytes.
+  std::uint64_t max_retained_messages = 10'000'000;
+  std::uint64_t max_retained_bytes = 4'294'967'296;
+  std::uint32_t max_sessions = 1'000'000;      // That outlive their connection; 0: no limit.
+  std::uint32_t sessions_per_user = 0;         // The same of one user.
+  std::uint64_t max_will_bytes = 268'435'456;  // Of all wills that are kept.
+  std::uint32_t connections_per_address = 0;   // 0: no limit, as for those that follow.
+  std::uint32_t connections_per_user = 0;      // User names; clients without one are not counted.
+  std::uint32_t connect_rate_per_address = 0;  // New connections a second.
+  std::uint32_t message_rate = 0;              // PUBLISH packets of a client a second,
+  std::uint64_t byte_rate = 0;                 // and their bytes.
 };
 
 }  // namespace tandemq

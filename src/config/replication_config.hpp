@@ -26,8 +26,8 @@ struct ReplicationConfig {
   Milliseconds timeout = 2s;                 // Without an answer the peer is lost.
   Milliseconds heartbeat_interval = 100ms;   // A primary that has nothing else to say says this.
   std::uint64_t max_lag_bytes = 16'777'216;  // Of a standby in async; then publishers are slowed.
-  std::uint64_t log_bytes_max = 1'073'741'824;  // Kept for a standby that catches up.
-  std::uint64_t image_bytes_per_s = 0;          // Of a full sync; 0: no limit.
+  std::uint64_t log_keep_bytes = 1'073'741'824;  // Kept for a standby that catches up.
+  std::uint64_t full_sync_bytes_per_s = 0;       // Of a full sync; 0: no limit.
 };
 
 // Followers at other sites get what is committed, and lead only when an operator promotes them.

@@ -56,7 +56,7 @@ export const board = new DashboardBuilder('tandemq')
     `${one('tandemq_role', 'role="primary"')} == 1`, GOOD, '{{instance}}')
     .textMode(BigValueTextMode.Name).noValue('No node'))
   .withPanel(stat('If a node fails now', 'Whether the clients keep a broker. To see why not, run: '
-    + 'tandemqctl doctor', `min by (pair) (${one('tandemq_would_serve')})`, GOOD)
+    + 'tandemqctl doctor', `min by (pair) (${one('tandemq_serves_if_peer_dies')})`, GOOD)
     .mappings(words({ 0: 'no node takes over', 1: 'the other one serves' })).noValue('unknown'))
   .withPanel(stat('Standby', 'Whether acknowledged messages are on both nodes.',
     `min by (pair) (${one('tandemq_peer_in_sync')})`, GOOD)
@@ -78,7 +78,7 @@ export const board = new DashboardBuilder('tandemq')
     + 'many takeovers that two clients share an identifier.', 'cps',
   ['accepted', rate('tandemq_connections_accepted_total')],
   ['refused', rate('tandemq_connections_refused_total')],
-  ['takeovers', rate('tandemq_takeovers_total')]))
+  ['takeovers', rate('tandemq_session_takeovers_total')]))
   .withPanel(chart('Messages from clients', '', 'mps',
     ['QoS {{qos}}', rate('tandemq_messages_received_total')])
     .stacking(new StackingConfigBuilder().mode(StackingMode.Normal)))

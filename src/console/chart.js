@@ -17,7 +17,7 @@ const COLOURS = ['--first', '--second'];
 // Each line with its unit, which makes a sentence of its last value, or of the sum of all.
 const CHARTS = [
   [['connections', 'clients connected']],
-  [['received_s', 'messages/s in'], ['sent_s', 'out']],
+  [['received_per_s', 'messages/s in'], ['sent_per_s', 'out']],
   [['queued', 'messages waiting']],
   [['dropped', 'dropped in 24 hours', true]],
 ];
@@ -88,7 +88,7 @@ export async function getDay(known, abort) {
   const fresh = rows.filter((row) => row.at > since);
   const first = Date.now() - DAY_S * 1000;
   return [...known.filter((row) => row.at > first), ...fresh.map((row, at) => ({ ...row,
-    dropped: row.dropped_s * (row.at - (fresh[at - 1] ?? known.at(-1) ?? row).at) / 1000 }))];
+    dropped: row.dropped_per_s * (row.at - (fresh[at - 1] ?? known.at(-1) ?? row).at) / 1000 }))];
 }
 
 export const Day = ({ samples }) => samples.length > 0 && html`<div class="day">

@@ -27,7 +27,7 @@ export function judge(status, answeredAt, now) {
   if (role !== 'primary' && peer?.role !== 'primary') {
     return {
       level: 'bad', title: 'No node serves the clients',
-      text: failover.waits ?? failover.why ?? 'Both nodes wait for a decision.',
+      text: failover.waiting_for ?? failover.reason ?? 'Both nodes wait for a decision.',
       command: peer?.connected ? 'tandemqctl promote' : 'tandemqctl doctor',
     };
   }

@@ -86,7 +86,7 @@ export function Question() {
   const close = () => { question.value = null; };
   return html`<dialog ref=${dialog} aria-labelledby="question" onClose=${close}>
     <h2 id="question">${asked.label}?</h2>
-    <p>${asked.command.about}</p>
+    <p>${asked.command.description}</p>
     <p>The same in a terminal: <code>${commandLine(asked.command, asked.args)}</code></p>
     ${said && html`<div role="status">${said}</div>`}
     <form method="dialog">
@@ -109,7 +109,7 @@ function useAnswer(command, args) {
     const load = async () => {
       await whenVisible();
       try {
-        if (command.answer === 'live') await read(command.name, args, take, abort.signal);
+        if (command.response === 'live') await read(command.name, args, take, abort.signal);
         else setAnswer({ rows: await ask(command.name, args, abort.signal) });
       } catch (error) {
         // The strip says when no node answers, which is a TypeError.
@@ -126,7 +126,7 @@ function useAnswer(command, args) {
 }
 
 const NUMBERS = ['count', 'bytes', 'age', 'duration', 'seconds'];
-const SUBJECTS_OF = { client: 'client', who: 'client', topic: 'topic' };  // Columns.
+const SUBJECTS_OF = { client: 'client', subject: 'client', topic: 'topic' };  // Columns.
 const ADDRESS = /^\[?[\da-f]+[.:][\da-f.:\]]+$/i;  // A problem may have one instead of a client.
 const SHORT = 30;  // Characters that stay on one line.
 
@@ -160,8 +160,8 @@ function withNameFirst(columns, row) {
 // Sentences stand above the table, and what happened last is its first row. A column without a
 // value is left out.
 function Table({ command, rows, order, sort }) {
-  const sentences = rows.filter((row) => row.sentence);
-  let others = rows.filter((row) => !row.sentence);
+  const sentences = rows.filter((row) => row.note);
+  let others = rows.filter((row) => !row.note);
   if (others.length > 1 && others[0].at < others.at(-1).at) others.reverse();
   if (order) others = inOrder(others, order);
   const texts = others.map((row) => command.columns.map((column) => cell(row, column)));
@@ -169,15 +169,15 @@ function Table({ command, rows, order, sort }) {
     { ...column, at, kind: [NUMBERS.includes(column.show) && 'number', column.minor > 1 && 'minor']
       .filter(Boolean).join(' ') })), others[0])
     .filter(({ at }) => texts.some((line) => line[at] !== '–'));
-  const line = (row, place) => html`<tr class=${row.over && 'over'}>${columns.map((column) => {
+  const line = (row, place) => html`<tr class=${row.resolved && 'over'}>${columns.map((column) => {
     const text = texts[place][column.at];
     return html`<td data-title=${column.title}
       class=${text.length < SHORT ? `short ${column.kind}` : column.kind}>${content(row, column, text)}
-      ${row.over && column === columns.at(-1) && ' (over)'}</td>`;
+      ${row.resolved && column === columns.at(-1) && ' (resolved)'}</td>`;
   })}</tr>`;
   return html`
-    ${sentences.map((row) => html`<p class="sentence">${sentence(row.sentence)}</p>`)}
-    ${others.length > 0 && (command.answer === 'record'
+    ${sentences.map((row) => html`<p class="sentence">${sentence(row.note)}</p>`)}
+    ${others.length > 0 && (command.response === 'record'
     ? html`<dl>${columns.map((column) => html`<dt>${column.title}</dt>
         <dd>${content(others[0], column, texts[0][column.at])}</dd>`)}</dl>`
     : html`<div class="table"><table>
@@ -204,7 +204,7 @@ function Answer({ command, args, sorts, take }) {
   };
   return html`
     ${error && html`<p class="error" role="status">${error}</p>`}
-    ${!rows && !error && command.answer === 'live' && html`<p class="soft">Nothing yet. New rows appear here.</p>`}
+    ${!rows && !error && command.response === 'live' && html`<p class="soft">Nothing yet. New rows appear here.</p>`}
     ${rows?.length === 0 && html`<p class="sentence">Nothing.</p>`}
     ${rows && html`<${Table} command=${command} rows=${rows} order=${order} sort=${sort} />`}
     ${rows?.length === ROWS_MAX && html`<p>These are ${ROWS_MAX}. Filter to see others.</p>`}`;
@@ -213,12 +213,12 @@ function Answer({ command, args, sorts, take }) {
 // --- what is asked
 
 function Field({ argument }) {
-  const { name, type, allowed, about, required } = argument;
+  const { name, type, allowed, description, required } = argument;
   const title = name.replaceAll('_', ' ');
   if (argument.kind === 'flag') {
-    return html`<label title=${about}><input type="checkbox" name=${name} /> ${title}</label>`;
+    return html`<label title=${description}><input type="checkbox" name=${name} /> ${title}</label>`;
   }
-  return html`<label title=${about}>${title} ${allowed
+  return html`<label title=${description}>${title} ${allowed
     ? html`<select name=${name}>${!required && html`<option></option>`}${allowed.map((one) =>
       html`<option>${one}</option>`)}</select>`
     : html`<input name=${name} type=${type === 'number' ? type : 'text'} min="0"
@@ -238,7 +238,7 @@ function argumentsOf(command, form) {
 }
 
 // The first sentence. What is last in a terminal is first here.
-const summary = ({ about }) => about.replace(/(?<=\.) .*/, '').replace(', the newest last', '');
+const summary = ({ description }) => description.replace(/(?<=\.) .*/, '').replace(', the newest last', '');
 
 export function List({ name, preset = {} }) {
   const command = find(name);
@@ -256,7 +256,7 @@ export function List({ name, preset = {} }) {
   };
   const fields = command.arguments.filter(({ name: key }) => !(key in preset) && key !== 'follow');
   return html`<section>
-    <p class="about">${waits ? command.about : summary(command)}
+    <p class="about">${waits ? command.description : summary(command)}
       <code>${commandLine(command, args ?? preset)}</code></p>
     ${(waits || fields.length > 0) && html`<details open=${waits}>
       <summary>${waits ? 'Arguments' : 'Filter'}</summary>
@@ -265,7 +265,7 @@ export function List({ name, preset = {} }) {
         <button>${waits ? 'Run' : 'Show'}</button>
       </form></details>`}
     ${shown && html`<${Answer} key=${JSON.stringify(shown)} command=${command} args=${shown}
-      sorts=${command.answer === 'rows'} />`}
+      sorts=${command.response === 'rows'} />`}
   </section>`;
 }
 

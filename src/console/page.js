@@ -123,7 +123,7 @@ function Facts() {
         `${count(replication.lag_records)} records behind`]
       : [peer.node || 'The other node', 'not connected', peer.address]),
     last && ['Last failover', moment(last.at),
-      `the first client was back after ${(last.unserved_ms / 1000).toFixed(2)} s`],
+      `the first client was back after ${(last.downtime_ms / 1000).toFixed(2)} s`],
     room && ['Disk and memory', `${bytes(room.disk_free_bytes)} free on the disk`, `${bytes(room.memory_bytes)} of memory in use`],
     differ && ['Settings differ between the nodes', differ.join(', '),
       'Make them the same in the files of both nodes.'],

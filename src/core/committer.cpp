@@ -29,8 +29,8 @@ std::optional<std::chrono::milliseconds> sync_interval_of(const Config& config) 
 Committer::Committer(Store& store, const Config& config, Callbacks callbacks)
     : store_(store),
       sync_interval_(sync_interval_of(config)),
-      log_bytes_max_(config.store.log_bytes_max),
-      log_bytes_followed_max_(config.replication.log_bytes_max),
+      log_keep_bytes_(config.store.log_keep_bytes),
+      log_bytes_followed_max_(config.replication.log_keep_bytes),
       callbacks_(std::move(callbacks)),
       timings_(callbacks_.timings != nullptr ? *callbacks_.timings : unreported_),
       appended_(store.last_lsn()),
@@ -165,18 +165,18 @@ void Committer::note_written(bool sync_follows) {
   if (syncer_is_idle_) syncer_wake_.notify_one();
 }
 
-// Keeps log_bytes_max of what the tables hold already; records are taken to be of one size.
+// Keeps log_keep_bytes of what the tables hold already; records are taken to be of one size.
 void Committer::trim() {
   const std::uint64_t bytes = store_.log_bytes();
   const Lsn first = store_.first_lsn();
   const Lsn last = store_.last_lsn();
-  if (bytes <= log_bytes_max_ || last < first) return;
+  if (bytes <= log_keep_bytes_ || last < first) return;
   const auto keeping = [&](std::uint64_t bytes_max) {
     if (bytes <= bytes_max) return first;
     const auto surplus = static_cast<double>(bytes - bytes_max) / static_cast<double>(bytes);
     return first + static_cast<Lsn>(surplus * static_cast<double>(last - first + 1));
   };
-  Lsn before = std::min(keeping(log_bytes_max_), store_.tables_kept());  // Replay begins there.
+  Lsn before = std::min(keeping(log_keep_bytes_), store_.tables_kept());  // Replay begins there.
   if (callbacks_.archived) before = std::min(before, callbacks_.archived());
   // A standby that is further behind than that gets a snapshot.
   if (callbacks_.followed) {

@@ -38,7 +38,7 @@ class Committer {
     std::function<void()> tables_written;  // The changes are in the store; the tables' thread.
     // The log must keep this record and all later ones. Optional.
     std::function<Lsn()> archived = nullptr;
-    // The same for a standby, as far as replication.log_bytes_max and its allowance (see Feed)
+    // The same for a standby, as far as replication.log_keep_bytes and its allowance (see Feed)
     // allow.
     std::function<Lsn()> followed = nullptr;
     std::function<std::uint64_t()> allowance = nullptr;  // Never older than what `followed` said.
@@ -78,7 +78,7 @@ class Committer {
 
   Store& store_;
   const std::optional<std::chrono::milliseconds> sync_interval_;  // Unset: never.
-  const std::uint64_t log_bytes_max_;
+  const std::uint64_t log_keep_bytes_;
   const std::uint64_t log_bytes_followed_max_;
   Callbacks callbacks_;
   CommitTimings unreported_;  // Used without Callbacks::timings.

@@ -89,7 +89,7 @@ class Opener {
     data.state = std::make_unique<State>();
     const auto begin = std::chrono::steady_clock::now();
     RecoverOptions how;
-    how.bodies_max_bytes = tolerant ? UINT64_MAX : buffers_.bodies_bytes;
+    how.message_cache_bytes = tolerant ? UINT64_MAX : buffers_.bodies_bytes;
     how.progress = [this](const std::string& text) { tell(text); };
     Recovery recovery = recover(*data.store, *data.state, how);
     if (auto checked = check_repairable(recovery); !checked) return tl::unexpected(checked.error());
@@ -132,7 +132,7 @@ class Opener {
     options.directory = directory(name);
     options.cache_bytes = buffers_.cache_bytes;
     options.memtable_bytes = buffers_.memtable_bytes;
-    options.log_file_bytes = std::min(config_.store.log_bytes_max, options.log_file_bytes);
+    options.log_file_bytes = std::min(config_.store.log_keep_bytes, options.log_file_bytes);
     return options;
   }
 

@@ -40,9 +40,9 @@ std::uint64_t free_disk_bytes(const std::string& directory) {
 
 Result<void> check_disk_floor(const Config& config) {
   const std::uint64_t free_bytes = free_disk_bytes(config.data_dir);
-  if (free_bytes >= config.store.floor_bytes) return {};
+  if (free_bytes >= config.store.min_free_bytes) return {};
   return failure("the disk of data.dir = " + config.data_dir + " has " + size_text(free_bytes) +
-                 " free, store.floor_bytes is " + size_text(config.store.floor_bytes) +
+                 " free, store.min_free_bytes is " + size_text(config.store.min_free_bytes) +
                  ": make room (data.dir/quarantine, old backups), or move data.dir");
 }
 
@@ -142,10 +142,10 @@ Milliseconds DiskGuard::stalled_for() const {
 std::uint64_t DiskGuard::check_space() const {
   const std::uint64_t free = free_disk_bytes(directory_);
   const std::string path = directory_ + "/reserve";
-  const std::uint64_t size = std::min(kReserveMax, config_.floor_bytes / 2);
+  const std::uint64_t size = std::min(kReserveMax, config_.min_free_bytes / 2);
   struct stat found = {};
   const bool exists = ::stat(path.c_str(), &found) == 0;
-  if (exists && free < config_.floor_bytes) ::unlink(path.c_str());
+  if (exists && free < config_.min_free_bytes) ::unlink(path.c_str());
   if (exists || size == 0 || free < config_.low_bytes + 2 * size) return free;
   const auto file = Descriptor::open(path, O_WRONLY | O_CREAT);  // The reserve is optional.
   if (file && ::posix_fallocate(file.number(), 0, static_cast<off_t>(size)) != 0)

@@ -137,7 +137,7 @@ std::vector<StoppedTopic> stopped_topics(const BrokerContext& context, const Ses
       if (topics.size() > kFilters) break;
       topics.insert(filter);
     }
-    for (const Problem& one : context.telemetry.notes.problems.open(ProblemKind::held_up))
+    for (const Problem& one : context.telemetry.notes.problems.open(ProblemKind::publisher_blocked))
       topics.insert(one.detail);
   }
   std::vector<StoppedTopic> all;

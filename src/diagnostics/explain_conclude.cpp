@@ -186,11 +186,11 @@ std::string_view meaning(DropReason reason) {
              "broker alone";
     case DropReason::too_large:
       return "the client published them and they were larger than limits.max_packet_size";
-    case DropReason::ring:
+    case DropReason::bridge_loop:
       return "a bridge brought them, and they seemed to go round a ring of bridges";
-    case DropReason::not_carried:
+    case DropReason::not_bridged:
       return "no line of the bridge had their topic, or too many that it could not send were kept";
-    case DropReason::too_late:
+    case DropReason::out_of_order:
       return "QoS 0 of another site, and later messages had come by another path";
     case DropReason::count:
       break;
@@ -243,7 +243,7 @@ std::vector<std::string> conclude(const Present& present, const std::vector<Hist
                                   ShowTime show) {
   std::vector<std::string> sentences{presence(present, rows, show)};
   for (const Problem& problem : present.problems) {
-    if (problem.kind == ProblemKind::held_up && !problem.over) continue;  // See held_by.
+    if (problem.kind == ProblemKind::publisher_blocked && !problem.over) continue;  // See held_by.
     sentences.push_back((problem.over ? "Problem until " : "Problem since ") +
                         show(problem.over ? problem.last.ms : problem.since.ms) + ", " +
                         count_of(problem.count, "time") + ": " + finding_of(problem) +

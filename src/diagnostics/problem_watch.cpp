@@ -73,9 +73,9 @@ void look_at_limits(BrokerContext& context, Instant now) {
       case Limit::connections_per_user:
       case Limit::connect_rate_per_address:
       case Limit::memory_connections:
-      case Limit::sessions_max:
+      case Limit::max_sessions:
       case Limit::sessions_per_user:
-      case Limit::wills_bytes_max:
+      case Limit::max_will_bytes:
       case Limit::max_packet_size:
       case Limit::receive_maximum:
         continue;
@@ -85,9 +85,13 @@ void look_at_limits(BrokerContext& context, Instant now) {
     const bool slows = hit.limit == Limit::message_rate || hit.limit == Limit::byte_rate ||
                        hit.limit == Limit::memory_publishers;
     const std::string text = limit_text(context, hit.limit);
-    context.telemetry.notes.problems.see(
-        {slows ? ProblemKind::too_fast : ProblemKind::limit, hit.subject, {}, text, {}, hit.count},
-        now);
+    context.telemetry.notes.problems.see({slows ? ProblemKind::rate_limited : ProblemKind::limit,
+                                          hit.subject,
+                                          {},
+                                          text,
+                                          {},
+                                          hit.count},
+                                         now);
   }
 }
 
@@ -99,22 +103,27 @@ void look_at_connections(BrokerContext& context, Instant now) {
   if (most == 0 || used * 100 < most * kManyPercent) return;
   const std::string connected = std::to_string(used);
   const std::string possible = std::to_string(most);
-  context.telemetry.notes.problems.see(
-      {ProblemKind::connections_filling, context.policy.config.node_id, {}, connected, possible, 0},
-      now);
+  context.telemetry.notes.problems.see({ProblemKind::connections_near_limit,
+                                        context.policy.config.node_id,
+                                        {},
+                                        connected,
+                                        possible,
+                                        0},
+                                       now);
 }
 
 // Problems with a queue are over when its session has ended, or when it has had room for a while.
 void look_at_solved(BrokerContext& context, Instant now) {
   constexpr Milliseconds kCalm = 10s;  // A queue that fills in bursts is one problem.
   Problems& problems = context.telemetry.notes.problems;
-  for (const ProblemKind kind : {ProblemKind::queue_full, ProblemKind::queue_filling,
-                                 ProblemKind::held_up, ProblemKind::unconfirmed}) {
+  for (const ProblemKind kind : {ProblemKind::queue_full, ProblemKind::queue_near_limit,
+                                 ProblemKind::publisher_blocked, ProblemKind::unacknowledged}) {
     for (const Problem& one : problems.open(kind)) {
-      const std::string& client_id = kind == ProblemKind::held_up ? one.other : one.subject;
+      const std::string& client_id =
+          kind == ProblemKind::publisher_blocked ? one.other : one.subject;
       const Session* session = context.state.find_session(client_id);
       const bool ended = session == nullptr && client_id.size() < Problems::kTextMax;
-      const bool has_room = session != nullptr && kind != ProblemKind::unconfirmed &&
+      const bool has_room = session != nullptr && kind != ProblemKind::unacknowledged &&
                             !context.telemetry.queue_levels.sessions().contains(session->id);
       if (ended || (has_room && now - one.last >= kCalm)) problems.solve(kind, one.subject);
     }
@@ -189,7 +198,7 @@ std::size_t note_near_misses(Problems& problems, const Session& session,
     budget.spend(kSightingCost);
     const std::string text =
         excerpt(found[i].filter) + "' " + std::string(sentence_of(found[i].miss));
-    problems.see({ProblemKind::near_miss, session.client_id, {}, topics[i], text}, now);
+    problems.see({ProblemKind::filter_mismatch, session.client_id, {}, topics[i], text}, now);
   }
   return budget.spent();
 }
@@ -257,7 +266,7 @@ void ProblemWatch::hold_up(BrokerContext& context, HeldUp& held_up, std::string_
   }
   if (named != nullptr)
     context.telemetry.notes.problems.see(
-        {ProblemKind::held_up, publisher, {}, topic, named->client_id}, now);
+        {ProblemKind::publisher_blocked, publisher, {}, topic, named->client_id}, now);
 }
 
 std::size_t ProblemWatch::look_at_queues(BrokerContext& context, HeldUp& held_up, Instant now) {
@@ -280,10 +289,10 @@ std::size_t ProblemWatch::look_at_queues(BrokerContext& context, HeldUp& held_up
     const bool full = report.percent >= QueueReport::kFullPercent;
     if (full) text += harm.empty() ? std::string(loss_of(report)) : harm;
     Problems& problems = context.telemetry.notes.problems;
-    if (full) problems.end(ProblemKind::queue_filling, report.client_id);
+    if (full) problems.end(ProblemKind::queue_near_limit, report.client_id);
     // A queue at its limit may have room for a moment.
     if (!full && problems.goes_on(ProblemKind::queue_full, report.client_id)) continue;
-    const ProblemKind kind = full ? ProblemKind::queue_full : ProblemKind::queue_filling;
+    const ProblemKind kind = full ? ProblemKind::queue_full : ProblemKind::queue_near_limit;
     problems.see({kind, report.client_id, {}, text, {}, 0}, now);
   }
   return budget.spent();
@@ -356,7 +365,7 @@ void ProblemWatch::look_at_sessions(BrokerContext& context, Instant now) {
     const std::string since = age_of(age);
     const std::string count = std::to_string(session->outgoing.size());
     context.telemetry.notes.problems.see(
-        {ProblemKind::unconfirmed, session->client_id, {}, since, count, 0}, now);
+        {ProblemKind::unacknowledged, session->client_id, {}, since, count, 0}, now);
   }
 }
 

@@ -31,10 +31,10 @@ std::string objection_to(const Step& step, const Session& session, const Subscri
   const LimitsConfig& limits = step.context.policy.config.limits;
   const auto shared = split_shared(line.filter);
   const std::string_view inner = shared ? shared->filter : std::string_view(line.filter);
-  if (!is_valid_filter(inner, {limits.topic_levels_max, UINT16_MAX}))
-    return "The filter has more levels than limits.topic_levels_max.";
-  if (session.filters.size() >= limits.subscriptions_max && !session.filters.contains(line.filter))
-    return client_of(line.client) + " has limits.subscriptions_max subscriptions.";
+  if (!is_valid_filter(inner, {limits.max_topic_levels, UINT16_MAX}))
+    return "The filter has more levels than limits.max_topic_levels.";
+  if (session.filters.size() >= limits.max_subscriptions && !session.filters.contains(line.filter))
+    return client_of(line.client) + " has limits.max_subscriptions subscriptions.";
   return {};
 }
 
@@ -154,7 +154,7 @@ Result<Importer::Taken> Importer::take_line(Step& step, const SessionLine& line)
   const bool has_time = !line.opened_at.is_never() && line.opened_at.ms > 0;
   const Instant opened_at = has_time ? line.opened_at : step.now;
   const std::uint32_t expiry_s =
-      std::min(line.expiry_s, step.context.policy.config.limits.session_expiry_max_s);
+      std::min(line.expiry_s, step.context.policy.config.limits.max_session_expiry_s);
   step.apply(SessionOpened{id, line.client, line.user, expiry_s, opened_at, true});
   for (const std::uint16_t packet_id : line.incoming)
     step.apply(IncomingAccepted{id, packet_id, line.digest_of(packet_id)});
@@ -193,8 +193,8 @@ Result<Importer::Taken> Importer::take_line(Step& step, const SubscriptionLine& 
 
 Result<Importer::Taken> Importer::take_line(Step& step, const MessageLine& line) {
   const std::string& topic = line.message->topic;
-  if (!is_valid_name(topic, {step.context.policy.config.limits.topic_levels_max, UINT16_MAX}))
-    return failure("The topic has more levels than limits.topic_levels_max.");
+  if (!is_valid_name(topic, {step.context.policy.config.limits.max_topic_levels, UINT16_MAX}))
+    return failure("The topic has more levels than limits.max_topic_levels.");
   if (is_reserved(topic) && birth_of_certificate(topic).empty())
     return failure(std::string(kReservedWhy) + ".");
   if (messages_.contains(line.message->id))

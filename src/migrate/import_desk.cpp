@@ -84,8 +84,8 @@ Json to_json(const ImportPage& page, ImportAnswer answer) {
   const std::vector<RefusedLine>* const kinds[] = {&page.unread, &answer.report.refused};
   for (const std::vector<RefusedLine>* lines : kinds)
     for (const RefusedLine& line : *lines)
-      refused.push_back(Json{{"line", line.line + 1}, {"why", line.why}});
-  return {{"import", answer.import},         {"taken", std::move(taken)},
+      refused.push_back(Json{{"line", line.line + 1}, {"reason", line.why}});
+  return {{"import", answer.import},         {"imported", std::move(taken)},
           {"kept", answer.report.kept},      {"expired", answer.report.expired},
           {"refused_count", refused.size()}, {"refused", std::move(refused)}};
 }

@@ -222,7 +222,7 @@ void Bridges::watch() {
       if (has_lost_session)
         problems.see({ProblemKind::bridge_session_lost, client_id, {}, status.address, {}, 0}, now);
       if (!status.denied.empty())
-        problems.see({ProblemKind::not_carried,
+        problems.see({ProblemKind::not_bridged,
                       client_id,
                       {},
                       "the other site denies this subscription",

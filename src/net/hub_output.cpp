@@ -35,8 +35,8 @@ void Hub::execute(ClientSocket& socket, Output& output, const Outputs& outputs) 
     send_packet(socket, **packet);
   } else if (const auto* accepted = std::get_if<Accepted>(&output.action)) {
     ENSURE(accepted->version == socket.inbox.version(), "both sides have read the same CONNECT");
-    if (accepted->topic_alias_max > 0) {
-      socket.aliases = std::make_unique<mqtt::OutboundAliases>(accepted->topic_alias_max);
+    if (accepted->max_topic_alias > 0) {
+      socket.aliases = std::make_unique<mqtt::OutboundAliases>(accepted->max_topic_alias);
     }
     socket.inflight_max = accepted->inflight_max;
     if (accepted->logged_in) {

@@ -14,9 +14,9 @@ constexpr std::array<NetMetric, kNetEvents> kMetrics = {{
     {NetPart::tls, "tls_handshakes_total", "result", "full", kHandshakes},
     {NetPart::tls, "tls_handshakes_total", "result", "resumed", kHandshakes},
     {NetPart::tls, "tls_handshakes_total", "result", "failed", kHandshakes},
-    {NetPart::websocket, "websocket_upgrades_total", "result", "done", kUpgrades},
+    {NetPart::websocket, "websocket_upgrades_total", "result", "accepted", kUpgrades},
     {NetPart::websocket, "websocket_upgrades_total", "result", "refused", kUpgrades},
-    {NetPart::proxy, "proxy_refused_total", "reason", "stranger", kRefused},
+    {NetPart::proxy, "proxy_refused_total", "reason", "untrusted", kRefused},
     {NetPart::proxy, "proxy_refused_total", "reason", "header", kRefused},
 }};
 

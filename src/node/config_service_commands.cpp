@@ -57,7 +57,7 @@ Result<ConfigRows> list_items(const ConfigHistory& history, const Json& argument
 }
 
 ConfigRows list_differences(const std::vector<LocalCopy>& reviewed, const ConfigHistory& history) {
-  if (history.newest() == nullptr) return {Json{{"sentence", kNoVersion}}};
+  if (history.newest() == nullptr) return {Json{{"note", kNoVersion}}};
   ConfigRows rows;
   for (const LocalCopy& copy : reviewed) {
     const auto add = [&](const std::string& text) {
@@ -82,8 +82,8 @@ ConfigRows list_differences(const std::vector<LocalCopy>& reviewed, const Config
     }
   }
   if (rows.empty())
-    rows.push_back({{"sentence", "The files of this node equal version " +
-                                     std::to_string(history.number()) + "."}});
+    rows.push_back({{"note", "The files of this node equal version " +
+                                 std::to_string(history.number()) + "."}});
   return rows;
 }
 

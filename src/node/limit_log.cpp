@@ -12,9 +12,9 @@ std::string_view what_happens(Limit limit) {
     case Limit::connections_per_user:
     case Limit::connect_rate_per_address:
     case Limit::memory_connections:
-    case Limit::sessions_max:
+    case Limit::max_sessions:
     case Limit::sessions_per_user:
-    case Limit::wills_bytes_max:
+    case Limit::max_will_bytes:
       return "connections were refused";
     case Limit::message_rate:
     case Limit::byte_rate:
@@ -24,10 +24,10 @@ std::string_view what_happens(Limit limit) {
       return "clients were disconnected, or with MQTT 3 lost the message";
     case Limit::receive_maximum:
       return "clients were disconnected";
-    case Limit::topic_levels_max:
-    case Limit::subscriptions_max:
-    case Limit::retained_messages_max:
-    case Limit::retained_bytes_max:
+    case Limit::max_topic_levels:
+    case Limit::max_subscriptions:
+    case Limit::max_retained_messages:
+    case Limit::max_retained_bytes:
     case Limit::count:
       break;
   }

@@ -256,7 +256,7 @@ void Node::note_storage(Problems& problems, Instant now) const {
   };
   note_damage(problems, config_, data_.store->damage().sentence(), now);
   note(ProblemKind::disk_stalled, disk_guard_.is_stalled() ? config_.data_dir : "");
-  note(ProblemKind::refilling, pair_ ? pair_->status().replication.refill : "");
+  note(ProblemKind::resyncing, pair_ ? pair_->status().replication.refill : "");
   note(ProblemKind::config_refused, config_service_.problem());
   note(ProblemKind::archive_stalled, archiver_ ? archiver_->error() : "");
   note(ProblemKind::no_backup, problem_log_.backups().problem());

@@ -207,7 +207,7 @@ NodeStatus Node::status() const {
   status.cluster = config_.cluster_id;
   status.term = (leads ? end.term : file_.state().term_seen).counter;
   status.lsn = end.lsn;
-  status.durable_sessions = data_.state->durable_count();
+  status.persistent_sessions = data_.state->durable_count();
   if (leads)
     status.memory_pressure = name(primary_->broker().context().backpressure.memory.pressure());
   status.store_damage = data_.store->damage().sentence();

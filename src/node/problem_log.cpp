@@ -32,20 +32,22 @@ void note_followers(Problems& problems, const PairStatus& pair, Instant now) {
   for (const FollowerStatus& one : pair.followers) {
     connected = connected || one.connected;
     if (one.newer_term != 0) {
-      problems.see({ProblemKind::two_sites, one.node, {}, one.address}, now);
+      problems.see({ProblemKind::two_primary_sites, one.node, {}, one.address}, now);
     } else if (one.lag_time >= kFollowerBehind) {
       const std::string lacks =
           std::to_string(one.lag_records) + " records of the last " + format_duration(one.lag_time);
-      problems.see({ProblemKind::follower_behind, one.node, {}, lacks}, now);
+      problems.see({ProblemKind::follower_lagging, one.node, {}, lacks}, now);
     }
   }
   if (pair.followers_at.empty() || connected) return;
   if (pair.followers.empty())
-    return problems.see(
-        {ProblemKind::follower_away, pair.followers_at, {}, "none has come since this node leads"},
-        now);
+    return problems.see({ProblemKind::follower_disconnected,
+                         pair.followers_at,
+                         {},
+                         "none has come since this node leads"},
+                        now);
   const FollowerStatus& last = pair.followers.front();
-  problems.see({ProblemKind::follower_away,
+  problems.see({ProblemKind::follower_disconnected,
                 last.node,
                 {},
                 "it was here " + format_duration(last.heard_ago) + " ago"},
@@ -96,7 +98,7 @@ void note_certificates(Problems& problems, const std::vector<CertificateStats>& 
       problems.see({ProblemKind::certificate_expired, one.listener, {}, {}, {}, 0}, now);
     } else if (one.expires_in < std::min(kRenewedBefore, one.validity / kRenewedShare)) {
       const std::string left = format_duration(one.expires_in);
-      problems.see({ProblemKind::certificate_ends, one.listener, {}, left, {}, 0}, now);
+      problems.see({ProblemKind::certificate_expiring, one.listener, {}, left, {}, 0}, now);
     }
   }
 }
@@ -110,15 +112,16 @@ void note_nodes(Problems& problems, const std::string& node, const PairStatus& p
   const failover::Verdict& verdict = pair.failover.verdict;
   note_condition(problems, ProblemKind::unreachable, node, verdict.unreachable, now);
   if (verdict.state == failover::Verdict::State::blocked) {
-    problems.see({ProblemKind::no_takeover, pair.peer.node, {}, verdict.reason, verdict.remedy, 0},
-                 now);
+    problems.see(
+        {ProblemKind::standby_not_ready, pair.peer.node, {}, verdict.reason, verdict.remedy, 0},
+        now);
   } else {
-    problems.end(ProblemKind::no_takeover, pair.peer.node);
+    problems.end(ProblemKind::standby_not_ready, pair.peer.node);
   }
-  for (const Problem& one : problems.open(ProblemKind::two_sites))
-    problems.solve(ProblemKind::two_sites, one.subject);  // Unless it is seen again below.
+  for (const Problem& one : problems.open(ProblemKind::two_primary_sites))
+    problems.solve(ProblemKind::two_primary_sites, one.subject);  // Unless it is seen again below.
   if (pair.is_follower && !pair.other_site.empty())
-    problems.see({ProblemKind::two_sites, pair.other_site, {}, pair.peer.address}, now);
+    problems.see({ProblemKind::two_primary_sites, pair.other_site, {}, pair.peer.address}, now);
   note_followers(problems, pair, now);
   if (!pair.is_follower) note_standby(problems, pair.peer, now);
 }

@@ -52,8 +52,8 @@ void FenceCommand::end(const CommandEnd& done) {
   if (const Answered answered = std::exchange(answered_, nullptr)) {
     const std::string role(name_of(controller_.machine().role()));
     pair_.note_role(role, failover::kFenced, role, "the operator ordered it: " + done.what);
-    answered(
-        Json{{"succeeded", done.succeeded}, {"end", done.what}, {"output", lines_of(done.output)}});
+    answered(Json{
+        {"succeeded", done.succeeded}, {"outcome", done.what}, {"output", lines_of(done.output)}});
   }
   controller_.fence_ended(done.succeeded, done.what);
   pair_.act_later();

@@ -27,21 +27,21 @@ Json to_json(const SnapshotStatus& snapshot) {
   const double share =
       total == 0 ? 1 : static_cast<double>(snapshot.rows) / static_cast<double>(total);
   Json json{{"rows", snapshot.rows},
-            {"rows_about", begin.rows},
+            {"estimated_rows", begin.rows},
             {"bytes", static_cast<std::uint64_t>(share * static_cast<double>(begin.bytes))},
-            {"bytes_about", begin.bytes},
+            {"estimated_bytes", begin.bytes},
             {"rows_per_s", static_cast<std::uint64_t>(rate)}};
-  if (rate > 0) json["left_s"] = static_cast<double>(total - snapshot.rows) / rate;
+  if (rate > 0) json["remaining_s"] = static_cast<double>(total - snapshot.rows) / rate;
   return json;
 }
 
 Json to_json(const PeerStatus& peer) {
   Json json{{"address", peer.address}, {"node", peer.node}, {"connected", peer.connected},
             {"role", peer.role},       {"lsn", peer.lsn},   {"in_sync", peer.in_sync}};
-  put(json, "heard_ms_ago", peer.heard_ago);
+  put(json, "seen_ms_ago", peer.heard_ago);
   put(json, "version", peer.version);
   if (peer.version) json["clock_offset_ms"] = peer.clock_offset.count();
-  put(json, "vip_here", peer.has_address);
+  put(json, "vip_assigned", peer.has_address);
   if (!peer.different_settings.empty()) json["different_settings"] = peer.different_settings;
   put(json, "problem", peer.problem);
   return json;
@@ -61,8 +61,8 @@ Json to_json(const ReplicationStatus& replication) {
     json["lag_bytes"] = replication.leading->lag_bytes;
     json["lag_ms"] = replication.leading->lag_time.count();
   }
-  put(json, "refill", replication.refill);
-  if (replication.snapshot) json["image"] = to_json(*replication.snapshot);
+  put(json, "resync", replication.refill);
+  if (replication.snapshot) json["full_sync"] = to_json(*replication.snapshot);
   return json;
 }
 
@@ -75,19 +75,19 @@ Json to_json(const FollowerStatus& follower) {
             {"lag_records", follower.lag_records},
             {"lag_bytes", follower.lag_bytes},
             {"lag_ms", follower.lag_time.count()},
-            {"heard_ms_ago", follower.heard_ago.count()}};
+            {"seen_ms_ago", follower.heard_ago.count()}};
   put(json, "version", follower.version);
   if (follower.takes_snapshot) json["full_sync"] = true;
   if (follower.takes_snapshot) json["full_sync_rows"] = follower.full_sync_rows;
   if (follower.full_syncs != 0) json["full_syncs"] = follower.full_syncs;
-  if (follower.newer_term != 0) json["leads_in_term"] = follower.newer_term;
+  if (follower.newer_term != 0) json["promoted_in_term"] = follower.newer_term;
   return json;
 }
 
 Json to_json(const TickleStatus& wake) {
   const bool enabled = wake.why_not.empty();
   Json json{{"enabled", enabled}};
-  put(json, "why_not", wake.why_not);
+  put(json, "reason", wake.why_not);
   if (enabled) json["sent"] = wake.sent;
   put(json, "clients_known", wake.clients_known);
   return json;
@@ -107,35 +107,35 @@ Json to_json(const FailoverStatus& failover) {
             {"policy", failover.policy},
             {"since", failover.since_ms},
             {"event", failover.event},
-            {"why", failover.why},
+            {"reason", failover.why},
             {"if_peer_dies", failover.if_peer_dies},
             {"serves_if_peer_dies", failover.serves_if_peer_dies},
             {"takeover_ms", failover.takeover_time.count()},
-            {"wake", to_json(failover.wake)}};
+            {"tickle_acks", to_json(failover.wake)}};
   if (failover.last_takeover)
     json["last_takeover"] = {{"at", failover.last_takeover->at_ms},
-                             {"unserved_ms", failover.last_takeover->unserved_for.count()}};
-  put(json, "waits", failover.waits);
+                             {"downtime_ms", failover.last_takeover->unserved_for.count()}};
+  put(json, "waiting_for", failover.waits);
   json["verdict"] = to_json(failover.verdict);
   put(json, "unreachable", failover.verdict.unreachable);
   if (failover.has_second_path) {
-    Json& path = json["second_path"] = Json{{"heard", failover.second_path_age.has_value()}};
-    put(path, "heard_ms_ago", failover.second_path_age);
+    Json& path = json["second_path"] = Json{{"reachable", failover.second_path_age.has_value()}};
+    put(path, "seen_ms_ago", failover.second_path_age);
   }
   if (failover.gateway_answers) {
-    Json& gateway = json["gateway"] = Json{{"answers", *failover.gateway_answers}};
-    put(gateway, "answered_ms_ago", failover.gateway_age);
+    Json& gateway = json["gateway"] = Json{{"reachable", *failover.gateway_answers}};
+    put(gateway, "seen_ms_ago", failover.gateway_age);
   }
-  json["clients_side"] = failover.clients_side;
+  json["client_network"] = failover.clients_side;
   return json;
 }
 
 }  // namespace
 
 Json to_json(const WitnessStatus& witness) {
-  Json json{{"answers", witness.answers}, {"takes_writes", witness.takes_writes}};
+  Json json{{"available", witness.answers}, {"writable", witness.takes_writes}};
   put(json, "age_ms", witness.age);
-  put(json, "trouble", witness.trouble);
+  put(json, "problem", witness.trouble);
   if (!witness.record) return json;
   Json insync = Json::array();
   for (const WitnessMember& member : witness.record->insync) insync.push_back(member.node);
@@ -152,7 +152,7 @@ Json to_json(const NodeStatus& status) {
             {"cluster", status.cluster},
             {"term", status.term},
             {"lsn", status.lsn},
-            {"durable_sessions", status.durable_sessions}};
+            {"persistent_sessions", status.persistent_sessions}};
   if (!status.memory_pressure.empty()) json["memory"] = {{"pressure", status.memory_pressure}};
   put(json, "store_damage", status.store_damage);
   put(json, "scrubbed_ms_ago", status.scrubbed_ago);
@@ -162,16 +162,16 @@ Json to_json(const NodeStatus& status) {
   json["failover"] = to_json(pair.failover);
   if (!pair.vip_address.empty()) {
     Json& vip = json["vip"] = Json{{"address", pair.vip_address}};
-    put(vip, "here", pair.vip_here);
+    put(vip, "assigned", pair.vip_here);
   }
   if (pair.witness) json["witness"] = to_json(*pair.witness);
-  if (!pair.unreached_sites.empty()) json["unreached_sites"] = pair.unreached_sites;
+  if (!pair.unreachable_sites.empty()) json["unreachable_sites"] = pair.unreachable_sites;
   if (!pair.followers_at.empty() && status.leads) {
     Json& followers = json["followers"] = Json::array();
     for (const FollowerStatus& one : pair.followers) followers.push_back(to_json(one));
   }
   if (pair.is_follower) json["other_site"] = {{"followed", !status.leads}};
-  if (!pair.other_site.empty()) json["other_site"]["leads_too"] = pair.other_site;
+  if (!pair.other_site.empty()) json["other_site"]["other_primary"] = pair.other_site;
   json["peer"] = to_json(pair.peer);
   json["replication"] = to_json(pair.replication);
   return json;

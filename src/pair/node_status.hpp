@@ -120,7 +120,7 @@ struct PairStatus {
   std::optional<bool> vip_here{};          // None: that cannot be seen.
   std::optional<WitnessStatus> witness{};  // None: there is none.
   // Other sites of bridges, by the standby, whichever node it is: a sentence each.
-  std::vector<std::string> unreached_sites{};
+  std::vector<std::string> unreachable_sites{};
   std::vector<FollowerStatus> followers{};  // Of a node that leads.
   std::string followers_at;                 // follower.listen; empty: there are none.
   bool is_follower = false;                 // At another site, or was one until it was promoted.
@@ -133,7 +133,7 @@ struct NodeStatus {
   std::string cluster;
   std::uint64_t term = 0;
   Lsn lsn = 0;
-  std::size_t durable_sessions = 0;
+  std::size_t persistent_sessions = 0;
   std::string memory_pressure;                 // Of a node that leads.
   std::optional<PairStatus> pair{};            // None: there is no peer.
   std::string store_damage{};                  // Empty: none is known.

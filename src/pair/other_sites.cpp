@@ -40,7 +40,7 @@ void OtherSites::open() {
   listen_ = node_.config().follower.listen;
   if (listen_.empty()) return;
   const SiteFeed::Lead lead{term_, node_.data.state->terms(), node_.incarnation,
-                            node_.config().replication.image_bytes_per_s};
+                            node_.config().replication.full_sync_bytes_per_s};
   SiteLogSender::Callbacks callbacks;
   callbacks.keep_log = [&runner = node_.runner](Lsn from, std::uint64_t allowance) {
     runner.keep_log(from, allowance);
@@ -134,7 +134,7 @@ std::string OtherSites::other_leader(bool follows_peer) const {
   for (const FollowerStatus& one : followers_)
     if (one.newer_term != 0) return one.node;
   if (!follows_peer) return {};
-  for (const Problem& one : node_.data.notes.problems.open(ProblemKind::two_sites))
+  for (const Problem& one : node_.data.notes.problems.open(ProblemKind::two_primary_sites))
     if (node_.clock.now() - one.last < kOtherSiteOver) return one.subject;
   return {};
 }

@@ -388,7 +388,7 @@ PairStatus PairService::status() const {
   status.replication.mode = kModes[static_cast<std::size_t>(config.replication.mode)];
   sites_.add_to(status, !node_.is_follower() && !links_.leads() && links_.has_link());
   links_.add_to(status);
-  status.unreached_sites = reach_.troubles();
+  status.unreachable_sites = reach_.troubles();
   status.vip_address = config.failover.vip_address;
   status.vip_here = virtual_ip_->is_here();
   if (const auto* witness = controller_.witness()) status.witness = witness_status(*witness, now);

@@ -10,7 +10,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::string_view kPhases[] = {"absent", "probing", "image", "catching up", "streaming"};
+constexpr std::string_view kPhases[] = {"absent", "probing", "full sync", "catching up",
+                                        "streaming"};
 // Of CommitPoint::Phase: how a commit is acknowledged.
 constexpr std::string_view kAcknowledges[] = {"alone", "while a standby joins", "with its standby"};
 
@@ -44,9 +45,9 @@ void add(PairStatus& status, const ReceiverView& view, Instant now) {
   if (standby.heard_at.ms > 0) peer.heard_ago = now - standby.heard_at;
   ReplicationStatus& replication = status.replication;
   replication.outdated = view.outdated;
-  replication.phase = view.snapshot   ? "image"
+  replication.phase = view.snapshot   ? "full sync"
                       : follows       ? "following"
-                      : view.peer_end ? "nobody leads"
+                      : view.peer_end ? "no primary"
                                       : "no connection";
   replication.lag_records = follows ? theirs - standby.end.lsn : 0;
   replication.snapshot = view.snapshot;

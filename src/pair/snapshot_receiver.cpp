@@ -63,7 +63,7 @@ void SnapshotReceiver::finish(const SnapshotEnd& end, std::function<Result<void>
 Result<void> SnapshotReceiver::verify(const Position& at) {
   State state;
   RecoverOptions options;
-  options.bodies_max_bytes = 0;
+  options.message_cache_bytes = 0;
   const Recovery recovery = recover(*store_, state, options);
   if (!recovery.damage.empty() || !recovery.broken.empty()) return failure(report_of(recovery));
   if (recovery.position == at) return {};

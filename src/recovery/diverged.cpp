@@ -193,7 +193,7 @@ Result<void> DivergedReader::open_data() {
   if (!store) return tl::unexpected(store.error());
   State state;
   RecoverOptions how;
-  how.bodies_max_bytes = 0;  // Those of retained messages stay in memory.
+  how.message_cache_bytes = 0;  // Those of retained messages stay in memory.
   const Recovery recovery = recover(**store, state, how);
   if (const std::string bad = report_of(recovery); !bad.empty())
     return failure(path_ + " is damaged: " + bad);

@@ -77,12 +77,13 @@ class Recoverer {
     });
     if (!read) add({"table " + title, read.error().text, {}, read.error().cause});
     for (const TableRow& row : away) restore_away(row);
-    state_.keep_bodies_within(options_.bodies_max_bytes);
+    state_.keep_bodies_within(options_.message_cache_bytes);
     result_.rows += count;
   }
 
   void restore(Table table, ByteView key, ByteView value) {
-    const bool full = table == Table::messages && state_.body_bytes() >= options_.bodies_max_bytes;
+    const bool full =
+        table == Table::messages && state_.body_bytes() >= options_.message_cache_bytes;
     const auto restored =
         full ? state_.restore_without_bodies(key, value) : state_.restore(table, key, value);
     if (restored) return;
@@ -113,7 +114,7 @@ class Recoverer {
           return true;
         });
     if (!read) add({"the log", read.error().text, {}, read.error().cause});
-    state_.keep_bodies_within(options_.bodies_max_bytes);
+    state_.keep_bodies_within(options_.message_cache_bytes);
   }
 
   // The log must continue from the tables. Only a store that was written whole has no log yet.
@@ -141,7 +142,7 @@ class Recoverer {
     if (++result_.records % kProgressEvery == 0)
       tell("replaying the log: " + std::to_string(result_.records) + " of " +
            std::to_string(store_.last_lsn() - result_.tables_at));
-    if (result_.records % kEvictEvery == 0) state_.keep_bodies_within(options_.bodies_max_bytes);
+    if (result_.records % kEvictEvery == 0) state_.keep_bodies_within(options_.message_cache_bytes);
   }
 
   void apply(const std::string& where, const Mutation& mutation) {

@@ -33,7 +33,7 @@ struct Recovery {
 };
 
 struct RecoverOptions {
-  std::uint64_t bodies_max_bytes = UINT64_MAX;
+  std::uint64_t message_cache_bytes = UINT64_MAX;
   // Called periodically: "loading messages: 1200000".
   std::function<void(const std::string&)> progress;
 };

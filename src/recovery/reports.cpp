@@ -34,10 +34,10 @@ Json to_json(const Verification& verification) {
     rows[std::string(name(static_cast<Table>(i)))] = verification.rows[i];
   Json damage = Json::array();
   for (const Damage& one : verification.damage)
-    damage.push_back({{"where", one.where}, {"what", one.what}});
+    damage.push_back({{"location", one.where}, {"reason", one.what}});
   for (const std::string& sentence : verification.broken)
-    damage.push_back({{"where", "invariant"}, {"what", sentence}});
-  return {{"sound", verification.sound()},
+    damage.push_back({{"location", "invariant"}, {"reason", sentence}});
+  return {{"valid", verification.sound()},
           {"first_lsn", verification.first_lsn},
           {"position", verification.position.lsn},
           {"tables_at", verification.tables_at},

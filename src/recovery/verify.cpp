@@ -66,7 +66,7 @@ class Verifier {
   void replay() {
     State state;
     RecoverOptions how;
-    how.bodies_max_bytes = kBodiesMax;
+    how.message_cache_bytes = kBodiesMax;
     how.progress = progress_;
     Recovery recovery = recover(store_, state, how);
     result_.position = recovery.position;

@@ -123,7 +123,7 @@ TEST_CASE("a full table forgets what has failed longest ago") {
   CHECK(fail(brake, "a", "4", kBegin + 2ms) == 0ms);
 }
 
-TEST_CASE("with failures_max 0 no login is slowed down and nothing is kept") {
+TEST_CASE("with max_failures 0 no login is slowed down and nothing is kept") {
   LoginBrake brake;
   const LoginBrake::Rules off{0, 60};
   for (int i = 0; i < 100; ++i) {

@@ -33,8 +33,8 @@ LATENCY = "latency --connections 10 --qos 1 --persistent"
 METHOD = f"""\
 ## Bridges
 
-{MESSAGES:,} messages of QoS 1 with 100 bytes have waited for the other site, and go there with `window = {WINDOW}`. Both
-brokers share the machine. CPU is that of all threads. Between far sites no more than `window` / round trip is possible.
+{MESSAGES:,} messages of QoS 1 with 100 bytes have waited for the other site, and go there with `max_inflight = {WINDOW}`. Both
+brokers share the machine. CPU is that of all threads. Between far sites no more than `max_inflight` / round trip is possible.
 The clients below have persistent sessions, so that each message is on the disk with and without a bridge.
 
 """
@@ -52,7 +52,7 @@ class Host(Node):
 
 def write(directory, address):
     file = pathlib.Path(directory) / "bridges.conf"
-    file.write_text(f"[west]\naddress = mqtt://{address}\nwindow = {WINDOW}\ntopic = # out 1\n")
+    file.write_text(f"[west]\naddress = mqtt://{address}\nmax_inflight = {WINDOW}\ntopic = # out 1\n")
     return f"--bridge.file={file}"
 
 

@@ -111,7 +111,7 @@ def main():
         ports = {node: free_port() for node in "ab"}
         pair = Pair(directory, f"--threads.net={NET_THREADS}", policy="heartbeat", own=lambda node: (
             f"--admin.http=https://127.0.0.1:{ports[node]}?cert={server.cert}&key={server.key}",
-            f"--audit.to={directory / node}.audit"))
+            f"--audit.destination={directory / node}.audit"))
         try:
             return run(pair, ports["a"], int(sys.argv[1]) if sys.argv[1:] else 1_000)
         finally:

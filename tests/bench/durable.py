@@ -88,7 +88,7 @@ def recovery(run):
 
 
 def backlog(run):
-    options = ["--memory.bodies_max_bytes=256M", "--limits.max_queued_messages=1000000",
+    options = ["--memory.message_cache_bytes=256M", "--limits.max_queued_messages=1000000",
                "--limits.max_queued_bytes=2G"]
     with run.Broker("tandemq", options=options) as broker:
         one = run.run_load(broker, f"backlog --connections 20 --messages {BACKLOG} --size 1024 "
@@ -103,7 +103,7 @@ def backlog(run):
             ["lost", f"{one['lost']:,.0f}"],
             ["twice or out of order", f"{one['repeated']:,.0f}"]]
     head = [f"{BACKLOG:,} messages of 1 KB for 20 sessions that are away, "
-            "memory.bodies_max_bytes = 256 MB", ""]
+            "memory.message_cache_bytes = 256 MB", ""]
     return "\n## A long backlog\n\n" + run.table(head, rows)
 
 

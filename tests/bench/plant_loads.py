@@ -27,7 +27,7 @@ MOSQUITTO_ITERATIONS = 1000  # The default of mosquitto_passwd 2.1.
 SLOW_SYNC_MS = 20
 SINK_S = 3
 ENDLESS_QUEUES = ("--limits.max_queued_messages=100000000", "--limits.max_queued_bytes=100G",
-                  "--memory.bodies_max_bytes=1M")
+                  "--memory.message_cache_bytes=1M")
 FILL = "fill --connections 2 --qos 1 --window 1000 --pid 0"
 # Messages before and between the two readings of memory. The first ones fill buffers of a fixed
 # size. Mosquitto has no such buffers.

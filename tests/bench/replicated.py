@@ -216,7 +216,7 @@ def promotion(run):
 
 def paused_standby(run):
     print("a paused standby", file=sys.stderr, flush=True)
-    with Pair(run, ["--memory.bodies_max_bytes=1M"]) as pair:
+    with Pair(run, ["--memory.message_cache_bytes=1M"]) as pair:
         before = pair.primary.ctl("status")["memory_bytes"]
         pair.standby.process.send_signal(signal.SIGSTOP)
         try:

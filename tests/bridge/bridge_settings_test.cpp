@@ -36,7 +36,7 @@ TEST_CASE("a file of bridges is read with the words of Mosquitto") {
       "client_id = plant 7\n"
       "user = me\n"
       "password_file = /run/pw\n"
-      "window = 20\n"
+      "max_inflight = 20\n"
       "topic = a/+ out 1\n",
       "b.conf", "plant");
   REQUIRE(bridges);
@@ -70,8 +70,8 @@ TEST_CASE("what is wrong in a file of bridges is named with its line") {
   CHECK(complaint("[west]\naddress = mqtt://w\n") ==
         "b.conf: the bridge 'west' has no line with topic");
   CHECK(complaint_about("windows = 3").starts_with("b.conf:4: windows: the key is not known"));
-  CHECK(complaint_about("window = 0") ==
-        "b.conf:4: window: '0': expected a number from 1 to 10000");
+  CHECK(complaint_about("max_inflight = 0") ==
+        "b.conf:4: max_inflight: '0': expected a number from 1 to 10000");
   CHECK(complaint_about("address = west:1883")
             .starts_with("b.conf:4: address: 'west:1883': expected mqtt://HOST:PORT"));
   CHECK(complaint_about("address = mqtt://w?ca=/a").find("with mqtts://") != std::string::npos);

@@ -41,9 +41,9 @@ TEST_CASE("the search for near misses has a budget, and goes on behind a session
   const std::size_t work = watch.look(lab.context(), lab.now);
   CHECK(work >= SearchBudget::kFull);
   CHECK(work < 2 * SearchBudget::kFull);
-  CHECK_FALSE(problems.goes_on(ProblemKind::near_miss, "hmi"));
+  CHECK_FALSE(problems.goes_on(ProblemKind::filter_mismatch, "hmi"));
   watch.look(lab.context(), lab.now);
-  CHECK(problems.goes_on(ProblemKind::near_miss, "hmi"));
+  CHECK(problems.goes_on(ProblemKind::filter_mismatch, "hmi"));
 }
 
 TEST_CASE("a near miss is no problem if a later filter of the session matches") {
@@ -69,7 +69,7 @@ TEST_CASE("the search for full receivers stops when its budget is spent") {
     lab.join(v5("p" + std::to_string(i))).send(message(long_name("t"), "x", 1, 1));
   REQUIRE(lab.context().backpressure.blocked.size() == 20);
   CHECK(ProblemWatch().look(lab.context(), lab.now) < 2 * SearchBudget::kFull);
-  const auto held_up = lab.context().telemetry.notes.problems.open(ProblemKind::held_up);
+  const auto held_up = lab.context().telemetry.notes.problems.open(ProblemKind::publisher_blocked);
   CHECK(held_up.size() > 1);
   CHECK(held_up.size() < 20);
 }

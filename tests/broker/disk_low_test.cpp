@@ -109,7 +109,8 @@ TEST_CASE("a 3.1.1 publisher waits, and goes on when there is room again") {
   CHECK(lab.drops(DropReason::disk_full) == 0);
 }
 
-TEST_CASE("a 3.1.1 publisher that has waited for limits.block_max_ms is closed without an answer") {
+TEST_CASE(
+    "a 3.1.1 publisher that has waited for limits.block_timeout_ms is closed without an answer") {
   Lab lab;
   leave_receiver(lab);
   Client& publisher = lab.join(v311("p"));

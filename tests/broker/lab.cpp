@@ -313,7 +313,7 @@ void Lab::restart() {
   primary_.reset();
   state_ = std::make_unique<State>();
   RecoverOptions how;
-  how.bodies_max_bytes = config_.memory.bodies_max_bytes;
+  how.message_cache_bytes = config_.memory.message_cache_bytes;
   const Recovery recovery = recover(store_, *state_, how);
   INFO(report_of(recovery));
   REQUIRE(recovery.damage.empty());

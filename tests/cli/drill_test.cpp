@@ -16,7 +16,7 @@ Json status(const char* role, bool in_sync) {
           {"role", role},
           {"term", 3},
           {"lsn", 100},
-          {"durable_sessions", 7},
+          {"persistent_sessions", 7},
           {"peer",
            {{"node", "b"},
             {"connected", true},
@@ -82,7 +82,7 @@ TEST_CASE("a look has what the status says, and what the leader has acknowledged
   const DrillLook leads = drill_look_of(status("primary", true));
   CHECK(leads.leads);
   CHECK(leads.peer == "b");
-  CHECK(leads.durable_sessions == 7);
+  CHECK(leads.persistent_sessions == 7);
   CHECK(leads.committed == 98);
   Json following = status("standby", true);
   following["peer"]["lsn"] = 140;
@@ -136,11 +136,11 @@ TEST_CASE("whatever is not as before is told") {
   drill.after.in_sync = false;
   CHECK(trouble_of(drill) == "The pair is not in sync again.");
   drill = whole();
-  drill.between.durable_sessions = 5;
-  CHECK(has(trouble_of(drill), "2 durable sessions of 7 were missing after the first move"));
+  drill.between.persistent_sessions = 5;
+  CHECK(has(trouble_of(drill), "2 persistent sessions of 7 were missing after the first move"));
   drill = whole();
-  drill.after.durable_sessions = 6;
-  CHECK(has(trouble_of(drill), "1 durable sessions of 7 were missing at the end"));
+  drill.after.persistent_sessions = 6;
+  CHECK(has(trouble_of(drill), "1 persistent sessions of 7 were missing at the end"));
   drill = whole();
   drill.back.term = 4;
   CHECK(has(trouble_of(drill), "not newer than 4"));
@@ -152,7 +152,7 @@ TEST_CASE("whatever is not as before is told") {
 
 TEST_CASE("more sessions, and a log that has grown, are no trouble") {
   Drill drill = whole();
-  drill.after.durable_sessions = 9;
+  drill.after.persistent_sessions = 9;
   drill.after.lsn = 5'000;
   CHECK(judge(drill).troubles.empty());
 }
@@ -208,13 +208,13 @@ TEST_CASE("a plain listener for other machines is asked first, and any free port
 
 TEST_CASE("the rows name their step, and have the figures as numbers") {
   const Drill drill = whole();
-  const std::vector<Json> moved = rows_of("there", drill.before, drill.there);
+  const std::vector<Json> moved = rows_of("switchover", drill.before, drill.there);
   CHECK(std::all_of(moved.begin(), moved.end(), [](const Json& row) {
-    return row["step"] == "there" && row.contains("what") && row.contains("value");
+    return row["step"] == "switchover" && row.contains("item") && row.contains("value");
   }));
   CHECK(std::count(moved.begin(), moved.end(),
-                   drill_row("there", "time without service, ms", 80)) == 1);
-  CHECK(rows_of("between", drill.between).size() + 2 == rows_of("after", drill.after).size());
+                   drill_row("switchover", "time without service, ms", 80)) == 1);
+  CHECK(rows_of("switched", drill.between).size() + 2 == rows_of("after", drill.after).size());
   const std::vector<Json> result = rows_of(judge(drill));
   REQUIRE(result.size() == 3);
   CHECK(result[0] == drill_row("result", "RPO, records", 0));

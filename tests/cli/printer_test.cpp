@@ -28,7 +28,7 @@ TEST_CASE("a live row is printed at once") {
   CHECK(printer.take(line, kNow) ==
         "TIME                  QOS  RETAIN  TOPIC  PAYLOAD\n"
         "1970-01-01 00:00:00Z  0    no      t      p\n");
-  CHECK(printer.take(R"({"left_out":1234})", kNow) ==
+  CHECK(printer.take(R"({"omitted":1234})", kNow) ==
         "(1,234 left out: they came faster than they were taken)\n");
   CHECK(printer.finish(true, kNow).empty());
 }
@@ -57,8 +57,8 @@ TEST_CASE("an error at the end of a stream is kept, and not printed as a row") {
 TEST_CASE("sentences stand behind the rows of their answer, in lines of their own") {
   Printer printer(*find_command("config reload"), false, false);
   CHECK(printer.take(R"({"change":"a"})", kNow).empty());
-  CHECK(printer.take(R"({"sentence":"It is."})", kNow) == "CHANGE\na\n\nIt is.\n");
-  CHECK(printer.take(R"({"sentence":"So."})", kNow) == "So.\n");
+  CHECK(printer.take(R"({"note":"It is."})", kNow) == "CHANGE\na\n\nIt is.\n");
+  CHECK(printer.take(R"({"note":"So."})", kNow) == "So.\n");
   CHECK(printer.finish(true, kNow).empty());
 }
 

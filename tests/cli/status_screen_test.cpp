@@ -34,7 +34,7 @@ Json pair_status() {
 }  // namespace
 
 TEST_CASE("status begins with role, health and the other node, and leaves zeros out") {
-  const std::string text = status_screen(pair_status(), {Json{{"sentence", "No problems."}}}, {});
+  const std::string text = status_screen(pair_status(), {Json{{"note", "No problems."}}}, {});
   CHECK(text.starts_with(
       "role:        primary, serves clients\n"
       "health:      good\n"
@@ -72,9 +72,9 @@ TEST_CASE("a standby that is away is in the health") {
 TEST_CASE("status with many problems fits 80 columns and 24 lines") {
   std::vector<Json> problems;
   for (int i = 0; i < 50; ++i)
-    problems.push_back({{"who", "device-" + std::to_string(i)},
+    problems.push_back({{"subject", "device-" + std::to_string(i)},
                         {"text", std::string(10, 'x') + " " + std::string(80, 'y') + " z."},
-                        {"over", i == 0}});
+                        {"resolved", i == 0}});
   const std::string text = status_screen(pair_status(), problems, {80, false});
   CHECK(std::count(text.begin(), text.end(), '\n') <= 23);
   CHECK(text.find("health:      49 problems\n") != std::string::npos);
@@ -84,8 +84,8 @@ TEST_CASE("status with many problems fits 80 columns and 24 lines") {
 }
 
 TEST_CASE("the problems that are shown and those that are not add up to the health") {
-  const std::vector<Json> problems = {{{"who", "a"}, {"text", "x"}},
-                                      {{"who", "b"}, {"text", "x"}, {"others", 5}}};
+  const std::vector<Json> problems = {{{"subject", "a"}, {"text", "x"}},
+                                      {{"subject", "b"}, {"text", "x"}, {"others", 5}}};
   const std::string text = status_screen(pair_status(), problems, {80, false});
   CHECK(text.find("7 problems") != std::string::npos);
   CHECK(text.find("\n5 more: ") != std::string::npos);

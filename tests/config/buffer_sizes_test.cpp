@@ -18,7 +18,7 @@ BufferSizes sizes_for(std::uint64_t limit) {
 
 TEST_CASE("buffers have their full size without a limit, and under a large one") {
   for (const std::uint64_t limit : {std::uint64_t{0}, 8'192 * kMegabyte}) {
-    CHECK(sizes_for(limit).bodies_bytes == MemoryConfig().bodies_max_bytes);
+    CHECK(sizes_for(limit).bodies_bytes == MemoryConfig().message_cache_bytes);
     CHECK(sizes_for(limit).memtable_bytes == 64 * kMegabyte);
     CHECK(sizes_for(limit).backlog_bytes == 32 * kMegabyte);
   }
@@ -33,11 +33,11 @@ TEST_CASE("the buffers of stored messages take less than half of the limit") {
   }
 }
 
-TEST_CASE("a tiny limit leaves usable buffers, and a small memory.bodies_max_bytes applies") {
+TEST_CASE("a tiny limit leaves usable buffers, and a small memory.message_cache_bytes applies") {
   CHECK(sizes_for(1).bodies_bytes == 4 * kMegabyte);
   CHECK(sizes_for(1).backlog_bytes == kMegabyte);
   MemoryConfig memory;
   memory.max_bytes = 128 * kMegabyte;
-  memory.bodies_max_bytes = kMegabyte;
+  memory.message_cache_bytes = kMegabyte;
   CHECK(buffer_sizes(memory).bodies_bytes == kMegabyte);
 }

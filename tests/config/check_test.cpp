@@ -155,8 +155,8 @@ TEST_CASE("the settings of the store fit each other") {
   CHECK(report_with(&Config::store, store).find("store.sync = 'sometimes': expected commit") !=
         std::string::npos);
   store = {};
-  store.floor_bytes = store.low_bytes + 1;
-  CHECK(report_with(&Config::store, store).find("store.floor_bytes") != std::string::npos);
+  store.min_free_bytes = store.low_bytes + 1;
+  CHECK(report_with(&Config::store, store).find("store.min_free_bytes") != std::string::npos);
 }
 
 TEST_CASE("a cluster has a name of 1 to 255 bytes") {

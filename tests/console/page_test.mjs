@@ -187,11 +187,11 @@ test('without a code there is nothing, and a viewer has no buttons', async () =>
   await first.getByRole('navigation').waitFor();
   const second = await browser.open(link, {});
   await second.getByRole('alert').waitFor();
-  const viewer = await browser.open(pair.link('--view'));
+  const viewer = await browser.open(pair.link('--read-only'));
   await viewer.getByRole('link', { name: 'Problems' }).waitFor();
   assert.equal(await viewer.locator('button:not(th button):not(details button)').count(), 0);
   assert.equal(await viewer.getByRole('link', { name: 'Settings' }).count(), 0);
-  pair.leader().ctl('console', '--end');
+  pair.leader().ctl('console', '--end-sessions');
   await viewer.getByRole('alert').waitFor();
   for (const page of [first, second, viewer]) await page.close();
 });

@@ -46,7 +46,7 @@ class Node {
     this.log = path.join(directory, `${name}.log`);
     this.words = [`--node.id=${name}`, `--data.dir=${this.directory}`, `--admin.socket=${this.socket}`,
       `--listener=mqtt://127.0.0.1:${ports.mqtt}`, `--admin.http=127.0.0.1:${ports.http}`,
-      `--audit.to=${path.join(directory, `${name}.audit`)}`, ...options];
+      `--audit.destination=${path.join(directory, `${name}.audit`)}`, ...options];
   }
 
   async start() {

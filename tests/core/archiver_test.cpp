@@ -36,7 +36,7 @@ TEST_CASE("what the log holds when an archiver is stopped is archived") {
 TEST_CASE("the log keeps what is not archived, however long it gets") {
   MemoryStore store;
   Config config;
-  config.store.log_bytes_max = 1'000;
+  config.store.log_keep_bytes = 1'000;
   const Lsn archived = 40;
   std::counting_semaphore<> written(0);
   Committer committer(

@@ -199,12 +199,12 @@ TEST_CASE("set_flush() outdoes store.sync, and what waited is forced to the disk
   CHECK_FALSE(told.fell);
 }
 
-TEST_CASE("the log keeps what a standby needs, as far as replication.log_bytes_max allows") {
+TEST_CASE("the log keeps what a standby needs, as far as replication.log_keep_bytes allows") {
   MemoryStore store;
   Told told(store);
   Config config;
-  config.store.log_bytes_max = 1'000;
-  config.replication.log_bytes_max = 5'000;
+  config.store.log_keep_bytes = 1'000;
+  config.replication.log_keep_bytes = 5'000;
   Lsn needed = 0;
   SUBCASE("it needs a little") {
     needed = 70;
@@ -250,7 +250,7 @@ TEST_CASE("the log is trimmed to its bound, but never beyond what a crash leaves
   MemoryStore store;
   Told told(store);
   Config config;
-  config.store.log_bytes_max = 1'000;
+  config.store.log_keep_bytes = 1'000;
   Committer committer(store, config, told.callbacks());
   for (Lsn lsn = 1; lsn <= 100; ++lsn) committer.append(record_of(lsn), true);
   told.await(100);

@@ -279,7 +279,7 @@ TEST_CASE("a hole in the log is set aside with what depends on it") {
   CHECK(quarantined(config).size() == 1);
 }
 
-TEST_CASE("bodies beyond memory.bodies_max_bytes stay on disk, those of topics come to memory") {
+TEST_CASE("bodies beyond memory.message_cache_bytes stay on disk, those of topics come to memory") {
   const TempDirectory directory;
   Config config = config_of(directory);
   {
@@ -292,7 +292,7 @@ TEST_CASE("bodies beyond memory.bodies_max_bytes stay on disk, those of topics c
                  RetainedSet{MessageId{3}}});
     write_tables(data);
   }
-  config.memory.bodies_max_bytes = 1;
+  config.memory.message_cache_bytes = 1;
   const Data data = open_or_fail(config);
   CHECK(data.state->find_retained("kept") != nullptr);
   CHECK(data.state->session(kAnn)->outgoing[0].on_disk());

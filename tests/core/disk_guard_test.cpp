@@ -23,7 +23,7 @@ Config config_of(const TempDirectory& directory) {
   Config config;
   config.data_dir = directory.path();
   config.store.low_bytes = 0;
-  config.store.floor_bytes = 0;
+  config.store.min_free_bytes = 0;
   return config;
 }
 
@@ -47,16 +47,16 @@ TEST_CASE("a directory has free bytes, one that is not there has none") {
   CHECK(free_disk_bytes(directory.path() + "/not-there") == 0);
 }
 
-TEST_CASE("a node starts if store.floor_bytes are free, and says what to do if they are not") {
+TEST_CASE("a node starts if store.min_free_bytes are free, and says what to do if they are not") {
   const TempDirectory directory;
   Config config = config_of(directory);
-  config.store.floor_bytes = 1;
+  config.store.min_free_bytes = 1;
   CHECK(check_disk_floor(config).has_value());
-  config.store.floor_bytes = UINT64_MAX;
+  config.store.min_free_bytes = UINT64_MAX;
   const auto refused = check_disk_floor(config);
   REQUIRE_FALSE(refused.has_value());
   CHECK(refused.error().text.find(directory.path()) != std::string::npos);
-  CHECK(refused.error().text.find("store.floor_bytes") != std::string::npos);
+  CHECK(refused.error().text.find("store.min_free_bytes") != std::string::npos);
 }
 
 TEST_CASE("what is low is told at the first look, and what is not is not") {
@@ -73,13 +73,13 @@ TEST_CASE("a disk with room has a reserve, which is given back below the floor")
   Config config = config_of(directory);
   first_look(config);
   CHECK_FALSE(fs::exists(reserve));  // Half of a floor of nothing.
-  config.store.floor_bytes = 8'192;
+  config.store.min_free_bytes = 8'192;
   first_look(config);
   REQUIRE(fs::exists(reserve));
   CHECK(fs::file_size(reserve) == 4'096);
   first_look(config);
   CHECK(fs::exists(reserve));
-  config.store.floor_bytes = UINT64_MAX;
+  config.store.min_free_bytes = UINT64_MAX;
   config.store.low_bytes = UINT64_MAX / 2;
   first_look(config);
   CHECK_FALSE(fs::exists(reserve));
@@ -124,7 +124,7 @@ TEST_CASE("a proof is a write that begins after the request") {
 TEST_CASE("a disk that is low gets no reserve") {
   const TempDirectory directory;
   Config config = config_of(directory);
-  config.store.floor_bytes = 8'192;
+  config.store.min_free_bytes = 8'192;
   config.store.low_bytes = UINT64_MAX / 2;
   first_look(config);
   CHECK_FALSE(fs::exists(directory.path() + "/reserve"));

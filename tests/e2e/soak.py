@@ -19,7 +19,7 @@ WORK = RATE // 5  # Messages between two failovers at least.
 SETTLED = 12  # Failovers until a process has what it needs.
 FILES_MORE = 16  # Sockets that come and go.
 MEMORY_MORE_MB = 64
-OPTIONS = ("--store.log_bytes_max=4M", "--memory.bodies_max_bytes=4M")
+OPTIONS = ("--store.log_keep_bytes=4M", "--memory.message_cache_bytes=4M")
 
 
 def expect_no_growth(what, seen, more):

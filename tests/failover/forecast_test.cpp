@@ -115,7 +115,7 @@ TEST_CASE("a node that follows nobody leads by itself no sooner than somebody sa
   facts.standing.in_sync = false;
   CHECK(says(forecast_of(Role::reconciling, facts, kHeartbeat, kNow), "was not in sync"));
   CHECK_FALSE(forecast_of(Role::demoting, facts, kHeartbeat, kNow).serves);
-  CHECK_FALSE(forecast_of(Role::handing, facts, kHeartbeat, kNow).serves);
+  CHECK_FALSE(forecast_of(Role::handover, facts, kHeartbeat, kNow).serves);
 }
 
 TEST_CASE("a node that leads goes on") {

@@ -45,12 +45,12 @@ std::optional<Event> seen(Role role, const Facts& facts, const Settings& setting
 }  // namespace
 
 TEST_CASE("a node follows, and is in sync when the primary says so, until it says otherwise") {
-  CHECK(seen(Role::reconciling, following(false)) == Event::follows);
+  CHECK(seen(Role::reconciling, following(false)) == Event::following);
   CHECK_FALSE(seen(Role::syncing, following(false)));
   CHECK(seen(Role::syncing, following(true)) == Event::in_sync);
   CHECK_FALSE(seen(Role::insync, following(true)));
   CHECK(seen(Role::insync, following(false)) == Event::outdated);
-  CHECK(seen(Role::claiming, following(true)) == Event::follows);
+  CHECK(seen(Role::claiming, following(true)) == Event::following);
   Facts lost = following(false);
   lost.standing.follows = false;
   CHECK(seen(Role::syncing, lost) == Event::link_lost);
@@ -102,20 +102,20 @@ TEST_CASE("who led before leads again, when the peer was asked") {
   facts.standing.was = NodeState::Role::solo;
   CHECK_FALSE(seen(Role::reconciling, facts));
   facts.tried_peer = true;
-  CHECK(seen(Role::reconciling, facts) == Event::led_before);
-  CHECK(seen(Role::reconciling, facts, kManual) == Event::led_before);
+  CHECK(seen(Role::reconciling, facts) == Event::was_primary);
+  CHECK(seen(Role::reconciling, facts, kManual) == Event::was_primary);
   facts.standing.follows = true;
-  CHECK(seen(Role::reconciling, facts) == Event::follows);
+  CHECK(seen(Role::reconciling, facts) == Event::following);
 }
 
 TEST_CASE("a leader's events are its feed's wishes, and a newer term is before all") {
   Facts facts;
   CHECK_FALSE(seen(Role::promoting, facts));
   facts.serves = true;
-  CHECK(seen(Role::promoting, facts) == Event::serves);
+  CHECK(seen(Role::promoting, facts) == Event::serving);
   CHECK_FALSE(seen(Role::solo, facts));
   facts.wants_pair = true;
-  CHECK(seen(Role::solo, facts) == Event::standby_near);
+  CHECK(seen(Role::solo, facts) == Event::standby_caught_up);
   CHECK_FALSE(seen(Role::paired, facts));
   facts.wants_pair = false;
   facts.wants_alone = true;
@@ -170,7 +170,7 @@ TEST_CASE("a standby that hears its primary on the second path does not take ove
   Facts facts = orphan(1'000ms);
   facts.seen_at = kNow - 499ms;
   CHECK_FALSE(seen(Role::insync, facts));
-  CHECK(seen(Role::claiming, facts) == Event::refuted);
+  CHECK(seen(Role::claiming, facts) == Event::denied);
   facts.seen_at = kNow - 500ms;
   CHECK(seen(Role::insync, facts) == Event::primary_gone);
   // One that does not hear us may have gone on alone all the same.
@@ -254,25 +254,25 @@ TEST_CASE("by gateway a primary goes on alone if it has had a network since it l
 
 TEST_CASE("each loss of a standby has a number of its own") {
   Machine machine(kHeartbeat);
-  for (const Event event : {Event::promote, Event::serves}) machine.take(event, kNow);
+  for (const Event event : {Event::promote, Event::serving}) machine.take(event, kNow);
   CHECK(machine.losses() == 0);
   for (std::uint64_t loss = 1; loss <= 3; ++loss) {
-    machine.take(Event::standby_near, kNow);
+    machine.take(Event::standby_caught_up, kNow);
     machine.take(Event::standby_lost, kNow);
     machine.take(Event::standby_lost, kNow);
     CHECK(machine.losses() == loss);
-    machine.take(Event::proven, kNow);
+    machine.take(Event::confirmed, kNow);
   }
 }
 
 TEST_CASE("a machine remembers its changes, and why") {
   Machine machine(kHeartbeat);
   CHECK(machine.role() == Role::reconciling);
-  CHECK(machine.take(Event::follows, kNow) == Action::none);
+  CHECK(machine.take(Event::following, kNow) == Action::none);
   CHECK(machine.take(Event::in_sync, kNow) == Action::none);
   CHECK(machine.take(Event::in_sync, kNow) == Action::none);
   CHECK(machine.take(Event::primary_gone, kNow) == Action::prove);
-  CHECK(machine.take(Event::proven, kNow + 3ms) == Action::lead);
+  CHECK(machine.take(Event::confirmed, kNow + 3ms) == Action::lead);
   REQUIRE(machine.changes().size() == 4);
   CHECK(machine.changes().back().from == Role::claiming);
   CHECK(machine.changes().back().to == Role::promoting);
@@ -283,7 +283,7 @@ TEST_CASE("a machine remembers its changes, and why") {
 TEST_CASE("of many changes the last hundred are remembered") {
   Machine machine(kHeartbeat);
   for (int i = 0; i < 200; ++i) {
-    machine.take(Event::follows, kNow + Milliseconds(i));
+    machine.take(Event::following, kNow + Milliseconds(i));
     machine.take(Event::link_lost, kNow + Milliseconds(i));
   }
   CHECK(machine.changes().size() == Machine::kChangesKept);
@@ -391,14 +391,14 @@ TEST_CASE(
 }
 
 TEST_CASE("with a witness a node that comes back claims if it is listed, its own term at once") {
-  CHECK(seen(Role::reconciling, listed_orphan(900ms), kWitness) == Event::listed);
+  CHECK(seen(Role::reconciling, listed_orphan(900ms), kWitness) == Event::witness_allows);
   Facts own = listed_orphan(0ms);
   own.witness.own = true;
-  CHECK(seen(Role::reconciling, own, kWitness) == Event::listed);
+  CHECK(seen(Role::reconciling, own, kWitness) == Event::witness_allows);
   Settings manual = kWitness;
   manual.policy = FailoverPolicy::manual;
   CHECK_FALSE(seen(Role::reconciling, listed_orphan(900ms), manual));
-  CHECK(seen(Role::reconciling, own, manual) == Event::listed);
+  CHECK(seen(Role::reconciling, own, manual) == Event::witness_allows);
   own.tried_peer = true;
   own.witness.may_claim = false;
   own.standing.was = NodeState::Role::solo;
@@ -443,7 +443,7 @@ TEST_CASE(
   facts.wants_pair = true;
   CHECK_FALSE(seen(Role::solo, facts, kWitness));
   facts.witness.answers = true;
-  CHECK(seen(Role::solo, facts, kWitness) == Event::standby_near);
+  CHECK(seen(Role::solo, facts, kWitness) == Event::standby_caught_up);
   CHECK(may_prove(Role::stalled, facts, kWitness, kNow));
   Settings fence = kWitness;
   fence.policy = FailoverPolicy::fence;
@@ -462,17 +462,17 @@ TEST_CASE("a planned move follows what the feed says, and the answer counts befo
   CHECK(seen(Role::paired, facts) == Event::drained);
   CHECK_FALSE(seen(Role::solo, facts));
   facts.switchover = Switchover::Phase::offered;
-  CHECK_FALSE(seen(Role::handing, facts));
+  CHECK_FALSE(seen(Role::handover, facts));
   facts.witness.superseded = true;  // The standby has claimed, and is about to say so.
-  CHECK_FALSE(seen(Role::handing, facts));
+  CHECK_FALSE(seen(Role::handover, facts));
   CHECK(seen(Role::paired, facts) == Event::superseded);
   facts.wants_alone = true;
-  CHECK(seen(Role::handing, facts) == Event::standby_lost);
+  CHECK(seen(Role::handover, facts) == Event::standby_lost);
   facts.switchover = Switchover::Phase::accepted;
-  CHECK(seen(Role::handing, facts) == Event::taken);
+  CHECK(seen(Role::handover, facts) == Event::taken_over);
   facts.wants_alone = facts.witness.superseded = false;
   facts.switchover = Switchover::Phase::none;
-  CHECK(seen(Role::handing, facts) == Event::declined);
+  CHECK(seen(Role::handover, facts) == Event::declined);
 }
 
 TEST_CASE("an operator needs force when the primary may have gone on alone since it was heard") {

@@ -51,7 +51,7 @@ TEST_CASE("changes are counted, and those by which a node leads") {
   RoleCounts counts;
   counts.add({Instant{1}, 1, "", "started", "reconciling", "w"});
   counts.add({Instant{2}, 1, "reconciling", "promote", "promoting", "w"});
-  counts.add({Instant{3}, 2, "promoting", "serves", "solo", "w"});
+  counts.add({Instant{3}, 2, "promoting", "serving", "solo", "w"});
   counts.add({Instant{4}, 2, "solo", std::string(kFenced), "solo", "w"});
   counts.add({Instant{5}, 2, "demoting", std::string(kRestarts), "reconciling", "w"});
   CHECK(counts.changes == 3);
@@ -99,7 +99,7 @@ TEST_CASE("a takeover gets the time for which nobody was served, and a restart k
     RoleHistory history = lab.open();
     history.served(Instant{50});  // Not after a takeover.
     history.unserved_since(Instant{100});
-    history.add({Instant{200}, 8, "promoting", "serves", "solo", "it has all data"});
+    history.add({Instant{200}, 8, "promoting", "serving", "solo", "it has all data"});
     history.add(event_at(250));
     history.served(Instant{280});
     history.served(Instant{9'000});  // Once.
@@ -115,7 +115,7 @@ TEST_CASE("a first start measures no gap") {
   Lab lab;
   RoleHistory history = lab.open();
   history.unserved_since(Instant{});
-  history.add({Instant{200}, 8, "promoting", "serves", "solo", "it has all data"});
+  history.add({Instant{200}, 8, "promoting", "serving", "solo", "it has all data"});
   history.served(Instant{280});
   CHECK_FALSE(history.events().back().unserved_for);
 }

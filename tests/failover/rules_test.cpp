@@ -18,23 +18,23 @@ Role walk(Role role, std::initializer_list<Event> events) {
 }  // namespace
 
 TEST_CASE("a standby in sync takes over when what the policy asks for is proven") {
-  CHECK(walk(Role::reconciling, {Event::follows, Event::in_sync}) == Role::insync);
+  CHECK(walk(Role::reconciling, {Event::following, Event::in_sync}) == Role::insync);
   CHECK(rule_for(Role::insync, Event::primary_gone).action == Action::prove);
-  CHECK(rule_for(Role::claiming, Event::proven).action == Action::lead);
-  CHECK(walk(Role::insync, {Event::primary_gone, Event::proven, Event::serves}) == Role::solo);
-  CHECK(walk(Role::insync, {Event::primary_gone, Event::refuted}) == Role::insync);
-  CHECK(walk(Role::insync, {Event::primary_gone, Event::follows}) == Role::syncing);
-  CHECK(walk(Role::syncing, {Event::primary_gone, Event::proven}) == Role::syncing);
+  CHECK(rule_for(Role::claiming, Event::confirmed).action == Action::lead);
+  CHECK(walk(Role::insync, {Event::primary_gone, Event::confirmed, Event::serving}) == Role::solo);
+  CHECK(walk(Role::insync, {Event::primary_gone, Event::denied}) == Role::insync);
+  CHECK(walk(Role::insync, {Event::primary_gone, Event::following}) == Role::syncing);
+  CHECK(walk(Role::syncing, {Event::primary_gone, Event::confirmed}) == Role::syncing);
 }
 
 TEST_CASE("a primary holds what it would acknowledge until its standby stays one") {
-  CHECK(walk(Role::solo, {Event::standby_near}) == Role::paired);
+  CHECK(walk(Role::solo, {Event::standby_caught_up}) == Role::paired);
   CHECK(walk(Role::paired, {Event::standby_lost}) == Role::stalled);
   CHECK_FALSE(traits_of(Role::stalled).acknowledges);
   CHECK(rule_for(Role::stalled, Event::standby_lost).action == Action::none);
-  CHECK(rule_for(Role::stalled, Event::proven).action == Action::go_alone);
-  CHECK(walk(Role::stalled, {Event::proven}) == Role::solo);
-  CHECK(walk(Role::stalled, {Event::refuted}) == Role::demoting);
+  CHECK(rule_for(Role::stalled, Event::confirmed).action == Action::go_alone);
+  CHECK(walk(Role::stalled, {Event::confirmed}) == Role::solo);
+  CHECK(walk(Role::stalled, {Event::denied}) == Role::demoting);
 }
 
 TEST_CASE("whoever has seen a newer term stops to serve, and does not come back in this life") {
@@ -51,10 +51,10 @@ TEST_CASE("whoever has seen a newer term stops to serve, and does not come back 
 TEST_CASE("a primary that has offered the lead serves again only when that was declined") {
   CHECK(rule_for(Role::paired, Event::drained).action == Action::offer);
   CHECK(walk(Role::paired, {Event::drained, Event::declined}) == Role::paired);
-  CHECK(walk(Role::paired, {Event::drained, Event::taken}) == Role::demoting);
+  CHECK(walk(Role::paired, {Event::drained, Event::taken_over}) == Role::demoting);
   CHECK(walk(Role::paired, {Event::drained, Event::standby_lost}) == Role::demoting);
-  CHECK(walk(Role::paired, {Event::drained, Event::proven}) == Role::handing);
-  CHECK_FALSE(traits_of(Role::handing).acknowledges);
+  CHECK(walk(Role::paired, {Event::drained, Event::confirmed}) == Role::handover);
+  CHECK_FALSE(traits_of(Role::handover).acknowledges);
   for (const Role role : {Role::solo, Role::stalled, Role::promoting})
     CHECK(rule_for(role, Event::drained).action == Action::none);
 }
@@ -67,7 +67,7 @@ TEST_CASE("only a standby in sync takes what is handed over") {
 
 TEST_CASE("the address may be here only while the listeners are open") {
   CHECK_FALSE(traits_of(Role::promoting).may_hold_vip);
-  CHECK(rule_for(Role::promoting, Event::serves).action == Action::take_vip);
+  CHECK(rule_for(Role::promoting, Event::serving).action == Action::take_vip);
   CHECK(traits_of(Role::solo).may_hold_vip);
   CHECK_FALSE(traits_of(Role::demoting).may_hold_vip);
 }

@@ -70,7 +70,7 @@ BridgeSettings settings_of(std::uint8_t variant, std::uint16_t port) {
       "topic = t/# both 2\n", "topic = t/# in 1\ntopic = t/1 in 2\ntopic = t/# out 1\n",
       "topic = # in 1 west/ \"\" demand\ntopic = t/# out 2\n"};
   return parse_bridges("[west]\naddress = mqtt://127.0.0.1:" + std::to_string(port) +
-                           "\nwindow = 3\n" + std::string(kLines[variant % 4U]),
+                           "\nmax_inflight = 3\n" + std::string(kLines[variant % 4U]),
                        "fuzz", "plant")
       ->front();
 }

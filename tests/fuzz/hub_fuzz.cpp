@@ -37,14 +37,14 @@ Config fuzz_config(std::uint8_t variant) {
   config.limits.outbox_bytes = 10'000;
   config.limits.max_packet_size = (variant & 0x01U) == 0 ? 25'000 : 500;
   config.limits.receive_maximum = (variant & 0x02U) == 0 ? 5 : 1;
-  config.limits.topic_alias_max = (variant & 0x02U) == 0 ? 5 : 0;
+  config.limits.max_topic_alias = (variant & 0x02U) == 0 ? 5 : 0;
   config.limits.message_rate = (variant & 0x0CU) == 0x0CU ? 1 : 0;
   config.limits.queue_full = static_cast<QueueFull>(variant / 16U % 4U);
   config.limits.connections_per_address = (variant & 0x40U) == 0 ? 0 : 3;
   config.limits.connections_per_user = (variant & 0x40U) == 0 ? 0 : 2;
   config.mqtt.queue_qos0 = (variant & 0x04U) == 0;
   config.mqtt.dead_letter_topic = "dead";
-  config.memory.bodies_max_bytes = (variant & 0x08U) == 0 ? 1'000'000 : 0;
+  config.memory.message_cache_bytes = (variant & 0x08U) == 0 ? 1'000'000 : 0;
   return config;
 }
 

@@ -131,7 +131,7 @@ TEST_CASE("a long queue comes in several pages, each message once and in order")
 
 TEST_CASE("messages that are on disk only are read for the export") {
   Config config = quiet();
-  config.memory.bodies_max_bytes = 1;
+  config.memory.message_cache_bytes = 1;
   Lab lab(config);
   queue_for(lab, "c", 50);
   lab.advance(60s);  // The tables are written.
@@ -144,7 +144,7 @@ TEST_CASE("messages that are on disk only are read for the export") {
 
 TEST_CASE("what is delivered between two pages is left out") {
   Config config = quiet();
-  config.memory.bodies_max_bytes = 1;
+  config.memory.message_cache_bytes = 1;
   Lab lab(config);
   queue_for(lab, "c", 5);
   lab.advance(60s);

@@ -352,8 +352,8 @@ TEST_CASE("a retained message that is newer here stays, an older one is replaced
 TEST_CASE("the limits hold for an import, and nothing is stored that they refuse") {
   Config config = quiet();
   config.limits.max_queued_messages = 1;
-  config.limits.retained_messages_max = 1;
-  config.limits.topic_levels_max = 2;
+  config.limits.max_retained_messages = 1;
+  config.limits.max_topic_levels = 2;
   config.limits.max_qos = 1;
   Lab lab(config);
   const Lines reasons = import_into(
@@ -365,7 +365,7 @@ TEST_CASE("the limits hold for an import, and nothing is stored that they refuse
   CHECK(reasons.size() == 7);
   CHECK(has(reasons, "The session of 'd' ends with its connection."));
   CHECK(has(reasons, "The queue of 'c' is full"));
-  CHECK(has(reasons, "limits.retained_messages_max is reached."));
+  CHECK(has(reasons, "limits.max_retained_messages is reached."));
   CHECK(has(reasons, "The topic has more levels"));
   CHECK(has(reasons, "The filter has more levels"));
   CHECK(has(reasons, "mqtt.queue_qos0 is off"));

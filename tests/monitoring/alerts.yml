@@ -21,9 +21,9 @@ tests:
         values: 1x19 0x1 1x17 0x1 1x17 0x1 1x17 stale 0 1x38
       - series: tandemq_standby_ready{pair="p", instance="b"}
         values: 1x19 0x1 1x17 0x1 1x17 stale 0 1x17 0x1 1x38
-      - series: tandemq_would_serve{pair="p", instance="a"}
+      - series: tandemq_serves_if_peer_dies{pair="p", instance="a"}
         values: 1x19 0x1 1x57 stale 0 1x38
-      - series: tandemq_would_serve{pair="p", instance="b"}
+      - series: tandemq_serves_if_peer_dies{pair="p", instance="b"}
         values: 1x39 0x1 1x17 stale 0 1x58
     promql_expr_test:
       - expr: count_over_time(ALERTS{alertstate="firing"}[30m])
@@ -93,8 +93,8 @@ tests:
     input_series:
       - {series: 'tandemq_core_up{instance="a"}', values: 1x19 0x59 1x40}
       - {series: 'tandemq_standby_ready{instance="a"}', values: 1x19 0x59 1x40}
-      - {series: 'tandemq_witness_answers{instance="a"}', values: 1x19 0x59 1x40}
-      - {series: 'tandemq_witness_takes_writes{instance="b"}', values: 1x19 0x59 1x40}
+      - {series: 'tandemq_witness_up{instance="a"}', values: 1x19 0x59 1x40}
+      - {series: 'tandemq_witness_writable{instance="b"}', values: 1x19 0x59 1x40}
       - {series: 'tandemq_peer_connected{instance="a"}', values: 1x120}
       - {series: 'tandemq_second_path_silence_seconds{instance="a"}', values: 0.1x19 60x59 0.1x40}
       - {series: 'tandemq_different_settings{instance="a"}', values: 0x19 2x59 0x40}
@@ -174,7 +174,7 @@ tests:
       - {series: 'tandemq_node_info{pair="p", instance="b", policy="manual"}', values: 1x40}
       - {series: 'tandemq_role{pair="p", instance="b", role="primary"}', values: 0x40}
       - {series: 'tandemq_standby_ready{pair="p", instance="b"}', values: 1x40}
-      - {series: 'tandemq_would_serve{pair="p", instance="b"}', values: 0x40}
+      - {series: 'tandemq_serves_if_peer_dies{pair="p", instance="b"}', values: 0x40}
     promql_expr_test:
       - expr: *firing
         eval_time: 10m

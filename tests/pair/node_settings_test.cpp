@@ -69,7 +69,7 @@ TEST_CASE("what differs between the nodes of a pair is named, unless the log has
   SUBCASE("names, addresses and paths are each node's own") {}
   SUBCASE("rules and limits travel in the log") {
     write(b.auth.acl_file, "topic b\n");
-    b.limits.sessions_max = 7;
+    b.limits.max_sessions = 7;
   }
   SUBCASE("a timeout, and a port for clients") {
     b.replication.timeout = 7'000ms;

@@ -29,7 +29,7 @@ TEST_CASE("a node without a peer shows its role, its term and its memory") {
   status.term = 2;
   status.memory_pressure = "none";
   const Json json = to_json(status);
-  CHECK(keys_of(json) == "role node cluster term lsn durable_sessions memory");
+  CHECK(keys_of(json) == "role node cluster term lsn persistent_sessions memory");
   CHECK(json["role"] == "primary");
   CHECK(json["memory"]["pressure"] == "none");
 }
@@ -37,12 +37,13 @@ TEST_CASE("a node without a peer shows its role, its term and its memory") {
 TEST_CASE("what is not known of a pair has no key") {
   const Json json = to_json(with_pair());
   CHECK(json["role"] == "standby");
-  CHECK(keys_of(json) == "role node cluster term lsn durable_sessions failover peer replication");
+  CHECK(keys_of(json) ==
+        "role node cluster term lsn persistent_sessions failover peer replication");
   CHECK(keys_of(json["peer"]) == "address node connected role lsn in_sync");
   CHECK(keys_of(json["replication"]) == "mode outdated phase lag_records");
   CHECK(keys_of(json["failover"]) ==
         "role policy since event why if_peer_dies serves_if_peer_dies takeover_ms wake "
-        "verdict clients_side");
+        "verdict client_network");
 }
 
 TEST_CASE("all that is known of a pair has its key") {
@@ -67,19 +68,19 @@ TEST_CASE("all that is known of a pair has its key") {
   pair.witness->record.emplace().insync = {{"a", 1, ""}, {"b", 2, ""}};
   const Json json = to_json(status);
   CHECK(keys_of(json) ==
-        "role node cluster term lsn durable_sessions failover vip witness peer replication");
+        "role node cluster term lsn persistent_sessions failover vip witness peer replication");
   CHECK(keys_of(json["peer"]) ==
-        "address node connected role lsn in_sync heard_ms_ago version clock_offset_ms vip_here "
+        "address node connected role lsn in_sync seen_ms_ago version clock_offset_ms vip_assigned "
         "different_settings problem");
   CHECK(keys_of(json["replication"]) ==
         "mode committed acknowledges phase lag_records lag_bytes lag_ms image");
-  CHECK(json["replication"]["image"]["rows_per_s"] == 10);
+  CHECK(json["replication"]["full_sync"]["rows_per_s"] == 10);
   CHECK(keys_of(json["failover"])
-            .ends_with("wake waits verdict unreachable second_path gateway clients_side"));
-  CHECK(json["failover"]["second_path"]["heard_ms_ago"] == 40);
-  CHECK(json["failover"]["gateway"]["answered_ms_ago"] == 60);
+            .ends_with("wake waits verdict unreachable second_path gateway client_network"));
+  CHECK(json["failover"]["second_path"]["seen_ms_ago"] == 40);
+  CHECK(json["failover"]["gateway"]["seen_ms_ago"] == 60);
   CHECK(keys_of(json["failover"]["verdict"]) == "serves state may_switch reason remedy");
-  CHECK(json["vip"]["here"] == false);
-  CHECK(keys_of(json["witness"]) == "answers takes_writes age_ms term primary insync released");
+  CHECK(json["vip"]["assigned"] == false);
+  CHECK(keys_of(json["witness"]) == "answers writable age_ms term primary insync released");
   CHECK(json["witness"]["insync"] == Json{"a", "b"});
 }

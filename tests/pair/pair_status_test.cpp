@@ -77,7 +77,7 @@ TEST_CASE("a standby that has not been answered yet has no primary") {
   view.peer_end = Position{Term{3, 1}, 70, 0};  // It has said that it does not lead.
   CHECK(status_of(view).peer.role == "standby");
   CHECK(status_of(view).peer.lsn == 70);
-  CHECK(status_of(view).replication.phase == "nobody leads");
+  CHECK(status_of(view).replication.phase == "no primary");
 }
 
 TEST_CASE("a fence command is not shown as the last change of the role") {
@@ -93,8 +93,8 @@ TEST_CASE("a fence command is not shown as the last change of the role") {
 }
 
 TEST_CASE("the last takeover is shown with the time that clients were not served") {
-  std::deque<failover::RoleEvent> events = {event_of(1'000, "proven"), event_of(2'000, "proven"),
-                                            event_of(3'000, "in sync")};
+  std::deque<failover::RoleEvent> events = {
+      event_of(1'000, "confirmed"), event_of(2'000, "confirmed"), event_of(3'000, "in sync")};
   events[0].unserved_for = 900ms;
   events[1].unserved_for = 120ms;
   const FailoverStatus status = failover_status(failover::Role::paired, {}, {}, events, kNow);

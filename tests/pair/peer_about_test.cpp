@@ -119,8 +119,8 @@ TEST_CASE("a node says at once that the address has come or gone") {
 
 TEST_CASE("settings that differ from those of the other node are told once; its blocker is kept") {
   Lab lab;
-  lab.ours.settings = {{"auth.acl_file", "1"}, {"limits.sessions_max", "1"}, {"mqtt.new", "1"}};
-  Readiness theirs{"", {{"auth.acl_file", "2"}, {"limits.sessions_max", "1"}, {"mqtt.old", "1"}}};
+  lab.ours.settings = {{"auth.acl_file", "1"}, {"limits.max_sessions", "1"}, {"mqtt.new", "1"}};
+  Readiness theirs{"", {{"auth.acl_file", "2"}, {"limits.max_sessions", "1"}, {"mqtt.old", "1"}}};
   for (int i = 0; i < 2; ++i) lab.about.take(theirs, "b", kNow);
   CHECK(lab.about.differences() == std::vector<std::string>{"auth.acl_file"});
   REQUIRE(lab.complaints.size() == 1);

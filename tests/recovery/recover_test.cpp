@@ -79,7 +79,7 @@ TEST_CASE("an empty store gives an empty state at the beginning of the log") {
 TEST_CASE("bodies that are not kept in memory change nothing of the state") {
   const Sample sample;
   RecoverOptions options;
-  options.bodies_max_bytes = 0;
+  options.message_cache_bytes = 0;
   const Recovered recovered(sample.store, options);
   CHECK(recovered.report.empty());
   CHECK(recovered.state.digest() == sample.history.state.digest());

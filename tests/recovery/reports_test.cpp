@@ -18,15 +18,15 @@ TEST_CASE("the sizes of a store stand under the names of the tables") {
 
 TEST_CASE("damage and broken invariants are one list, and make a store unsound") {
   Verification verification;
-  CHECK(to_json(verification)["sound"] == true);
+  CHECK(to_json(verification)["valid"] == true);
   verification.digest = 0xAB;
   verification.damage.push_back({"record 4", "cut short", "bytes"});
   verification.broken.emplace_back("something is odd");
   const auto json = to_json(verification);
-  CHECK(json["sound"] == false);
+  CHECK(json["valid"] == false);
   CHECK(json["damaged"] == 2);
-  CHECK(json["damage"][0]["where"] == "record 4");
-  CHECK(json["damage"][1]["what"] == "something is odd");
+  CHECK(json["damage"][0]["location"] == "record 4");
+  CHECK(json["damage"][1]["reason"] == "something is odd");
   CHECK(json["digest"] == "00000000000000ab");
 }
 

@@ -84,9 +84,9 @@ TEST_CASE("at most 16 pieces are sent and not taken") {
   CHECK_FALSE(lab.asks());
 }
 
-TEST_CASE("a snapshot takes no more of the link than image_bytes_per_s") {
+TEST_CASE("a snapshot takes no more of the link than full_sync_bytes_per_s") {
   ReplicationConfig config = feed_config();
-  config.image_bytes_per_s = 100'000;
+  config.full_sync_bytes_per_s = 100'000;
   Lab lab(config);
   lab.piece(1, 50'000);
   CHECK_FALSE(lab.asks());

@@ -219,7 +219,7 @@ class LongQueues {
     write_tables(false);
     State again;
     RecoverOptions options;
-    options.bodies_max_bytes = any_budget();
+    options.message_cache_bytes = any_budget();
     REQUIRE(report_of(recover(store_, again, options)) == "");
     state_ = std::move(again);
   }

@@ -88,7 +88,7 @@ TEST_CASE_FIXTURE(Retained, "a cleared topic stays cleared although its message 
 TEST_CASE_FIXTURE(Retained, "a start reads back the retained messages that it has evicted") {
   set(1, 600);
   RecoverOptions options;
-  options.bodies_max_bytes = 0;
+  options.message_cache_bytes = 0;
   round(options);
   CHECK(rows() == 3);
 }

@@ -37,7 +37,7 @@ failover::Facts FaultyController::facts() const {
 }
 
 void FaultyController::prove_blindly() {
-  if (machine().role() == failover::Role::stalled) take(failover::Event::proven);
+  if (machine().role() == failover::Role::stalled) take(failover::Event::confirmed);
 }
 
 }  // namespace tandemq::sim

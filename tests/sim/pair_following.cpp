@@ -144,7 +144,7 @@ void PairNode::work_on_snapshot() {
   snapshot_store_->sync();
   State state;
   RecoverOptions options;
-  options.bodies_max_bytes = 0;
+  options.message_cache_bytes = 0;
   const Recovery recovery = recover(*snapshot_store_, state, options);
   if (!recovery.damage.empty() || !recovery.broken.empty())
     return snapshot_failed(report_of(recovery));

@@ -46,12 +46,12 @@ Result<void> PairNode::lead() {
 
 void PairNode::lead_writer() {
   Life& life = *life_;
-  life.writer.emplace(*store_, world_.luck, Fault::none, config_.store.log_bytes_max, disk_lag_);
+  life.writer.emplace(*store_, world_.luck, Fault::none, config_.store.log_keep_bytes, disk_lag_);
   life.flushing = life.feed->quorum().needs_flush();
   life.writer->set_flush(life.flushing, world_.now);
   if (!has(PairFault::trims_too_early))
     life.writer->set_followed([this] { return life_->feed->needed_from(); },
-                              [this, most = config_.replication.log_bytes_max] {
+                              [this, most = config_.replication.log_keep_bytes] {
                                 return most +
                                        std::min(life_->feed->log_allowance(), UINT64_MAX / 2);
                               });

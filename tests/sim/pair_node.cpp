@@ -77,7 +77,7 @@ void PairNode::start() {
   life_ = std::make_unique<Life>();
   life_->look_at = world_.now;
   RecoverOptions options;
-  options.bodies_max_bytes = config_.memory.bodies_max_bytes;
+  options.message_cache_bytes = config_.memory.message_cache_bytes;
   const Recovery recovery = recover(*store_, life_->state, options);
   if (const std::string bad = report_of(recovery); !bad.empty()) {
     world_.judge.find("node " + file_.node + ": recovery: " + bad);
@@ -89,7 +89,7 @@ void PairNode::start() {
   life_->incarnation = world_.luck.below(UINT32_MAX);
   life_->standby = std::make_unique<Standby>(life_->state, config_, recovery.position,
                                              recovery.tables_at, file_.term_seen);
-  life_->writer.emplace(*store_, world_.luck, Fault::none, config_.store.log_bytes_max, disk_lag_);
+  life_->writer.emplace(*store_, world_.luck, Fault::none, config_.store.log_keep_bytes, disk_lag_);
   life_->flushing = config_.replication.mode == ReplicationMode::flushed;
   life_->writer->set_flush(life_->flushing, world_.now);
   life_->dial_at = world_.now;

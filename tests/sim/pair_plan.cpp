@@ -80,9 +80,9 @@ PairPlan pair_plan_for(Luck& luck, Luck& more) {
   replication.mode = kLikely[luck.below(kLikely.size())];
   replication.timeout = 200ms + luck.below(1'000ms);
   replication.max_lag_bytes = 1'000 + luck.below(20'000);
-  replication.log_bytes_max = luck.below(luck.once_in(2) ? 4'000 : 40'000);
-  if (luck.once_in(3)) replication.image_bytes_per_s = 1'000 + luck.below(100'000);
-  if (luck.once_in(2)) pair.plan.config.store.log_bytes_max = luck.below(4'000);
+  replication.log_keep_bytes = luck.below(luck.once_in(2) ? 4'000 : 40'000);
+  if (luck.once_in(3)) replication.full_sync_bytes_per_s = 1'000 + luck.below(100'000);
+  if (luck.once_in(2)) pair.plan.config.store.log_keep_bytes = luck.below(4'000);
   pair.forces = luck.once_in(4);
   pair.wire_lag = 1ms + luck.below(luck.once_in(4) ? 150ms : 10ms);
   pair.plan.writer_lag = 1ms + luck.below(luck.once_in(4) ? 100ms : 20ms);

@@ -276,13 +276,13 @@ void write_only(PairPlan& pair) {
 }
 
 void trim_soon(PairPlan& pair) {
-  pair.plan.config.replication.log_bytes_max = 500;
-  pair.plan.config.store.log_bytes_max = 500;
+  pair.plan.config.replication.log_keep_bytes = 500;
+  pair.plan.config.store.log_keep_bytes = 500;
 }
 
 void trim_soon_and_send_slowly(PairPlan& pair) {
   trim_soon(pair);
-  pair.plan.config.replication.image_bytes_per_s = 10'000;
+  pair.plan.config.replication.full_sync_bytes_per_s = 10'000;
 }
 
 void leave_behind(PairStage& stage) {
@@ -392,7 +392,7 @@ void row_27(PairStage& stage) {
 }
 
 void keep_the_log(PairPlan& pair) {
-  pair.plan.config.store.log_bytes_max = 1U << 30U;
+  pair.plan.config.store.log_keep_bytes = 1U << 30U;
 }
 
 }  // namespace

@@ -17,8 +17,8 @@ Config config_for(Luck& luck) {
   config.mqtt.queue_qos0 = luck.once_in(3);
   config.limits.max_inflight = static_cast<std::uint16_t>(1 + luck.below(8));
   config.limits.receive_maximum = static_cast<std::uint16_t>(1 + luck.below(8));
-  if (luck.once_in(2)) config.memory.bodies_max_bytes = luck.below(1'500);
-  if (luck.once_in(2)) config.store.log_bytes_max = luck.below(8'000);
+  if (luck.once_in(2)) config.memory.message_cache_bytes = luck.below(1'500);
+  if (luck.once_in(2)) config.store.log_keep_bytes = luck.below(8'000);
   return config;
 }
 

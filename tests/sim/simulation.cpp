@@ -168,7 +168,7 @@ void Simulation::start() {
   writer_.reset();
   state_ = std::make_unique<State>();
   RecoverOptions options;
-  options.bodies_max_bytes = plan_.config.memory.bodies_max_bytes;
+  options.message_cache_bytes = plan_.config.memory.message_cache_bytes;
   const Recovery recovery = recover(store_, *state_, options);
   compare(recovery);
   if (!broken_) adopt(recovery);
@@ -214,7 +214,7 @@ void Simulation::adopt(const Recovery& recovery) {
   store_.sync();
   told_ = record->position.lsn;
   primary_->committed(told_);
-  writer_.emplace(store_, luck_, fault_, plan_.config.store.log_bytes_max, plan_.writer_lag);
+  writer_.emplace(store_, luck_, fault_, plan_.config.store.log_keep_bytes, plan_.writer_lag);
   reader_.emplace(store_, luck_);
   front_.emplace();
   draw_next_loss();

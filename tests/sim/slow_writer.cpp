@@ -21,9 +21,9 @@ void SlowWriter::set_flush(bool each_group, Instant now) {
 }
 
 void SlowWriter::set_followed(std::function<Lsn()> followed,
-                              std::function<std::uint64_t()> log_bytes_max) {
+                              std::function<std::uint64_t()> log_keep_bytes) {
   followed_ = std::move(followed);
-  followed_bytes_max_ = std::move(log_bytes_max);
+  followed_bytes_max_ = std::move(log_keep_bytes);
 }
 
 void SlowWriter::finish() {
@@ -145,7 +145,7 @@ void SlowWriter::trim() {
   if (fault_ == Fault::trims_too_much) return store_.trim(store_.last_lsn());
   const Lsn first = store_.first_lsn();
   const Lsn kept = store_.tables_kept();
-  if (store_.log_bytes() <= log_bytes_max_ || kept <= first) return;
+  if (store_.log_bytes() <= log_keep_bytes_ || kept <= first) return;
   Lsn before = first + luck_.below(kept - first + 1);
   if (followed_ && store_.log_bytes() <= followed_bytes_max_())
     before = std::min(before, followed_());

@@ -37,12 +37,12 @@ class SlowWriter {
     bool tables_written = false;
   };
 
-  SlowWriter(MemoryStore& store, Luck& luck, Fault fault, std::uint64_t log_bytes_max,
+  SlowWriter(MemoryStore& store, Luck& luck, Fault fault, std::uint64_t log_keep_bytes,
              Milliseconds lag)
       : store_(store),
         luck_(luck),
         fault_(fault),
-        log_bytes_max_(log_bytes_max),
+        log_keep_bytes_(log_keep_bytes),
         lag_(lag),
         written_(store.last_lsn()),
         flushed_(written_),
@@ -52,8 +52,8 @@ class SlowWriter {
   void write_tables(TableChanges&& changes, Instant now);
   // Whether each group is forced to the disk, or now and then.
   void set_flush(bool each_group, Instant now);
-  // The log keeps this record and those behind it for a standby, as far as `log_bytes_max` allows.
-  void set_followed(std::function<Lsn()> followed, std::function<std::uint64_t()> log_bytes_max);
+  // The log keeps this record and those behind it for a standby, as far as `log_keep_bytes` allows.
+  void set_followed(std::function<Lsn()> followed, std::function<std::uint64_t()> log_keep_bytes);
   void set_lag(Milliseconds lag, Instant now);
   [[nodiscard]] Instant next_due() const { return due_; }
   Report act(Instant now);
@@ -87,7 +87,7 @@ class SlowWriter {
   MemoryStore& store_;
   Luck& luck_;
   const Fault fault_;
-  const std::uint64_t log_bytes_max_;
+  const std::uint64_t log_keep_bytes_;
   Milliseconds lag_;
   std::deque<Work> queue_;
   std::deque<Work> group_;

@@ -9,7 +9,7 @@ constexpr CommandArgument kBridgeName = word("name", "The bridge, as 'bridge lis
 constexpr Columns kBridgeDone = {{"name", "bridge"},
                                  {"result", "result"},
                                  {"deleted", "deleted messages", Show::count},
-                                 {"there", "other site"},
+                                 {"remote", "other site"},
                                  {"next", "next"}};
 
 constexpr Command kBridgeCommands[] = {
@@ -25,7 +25,7 @@ constexpr Command kBridgeCommands[] = {
                  {"sent", "SENT", Show::count},
                  {"received", "RECEIVED", Show::count},
                  {"address", "ADDRESS"},
-                 {"why", "WHY NOT"}}},
+                 {"reason", "REASON"}}},
 
     {.name = "bridge show",
      .about = "Shows one bridge: its state and since when, waiting messages and how long they will "
@@ -44,7 +44,7 @@ constexpr Command kBridgeCommands[] = {
                  {"sent_per_s", "messages sent a second", Show::count},
                  {"received_per_s", "messages received a second", Show::count},
                  {"empty_in_ms", "nothing waits in", Show::duration},
-                 {"repeated", "messages that came again", Show::count},
+                 {"duplicates", "duplicates", Show::count},
                  {"refused_kept", "kept: refused, or without a line", Show::count},
                  {"subscriptions", "subscriptions at the other site", Show::count},
                  {"denied", "topics denied by the other site"},
@@ -63,14 +63,14 @@ constexpr Command kBridgeCommands[] = {
      .arguments = {word("file", "All bridges that the broker should have; see docs/BRIDGES.md."),
                    flag("dry_run", "Only show what would change."),
                    text("text", "Use this text, and do not read FILE.")},
-     .columns = {{"sentence", "LINE"}}},
+     .columns = {{"note", "LINE"}}},
 
     {.name = "bridge settings",
      .about = "Prints the bridges in force, as a file for 'bridge apply'.",
      .effect = Effect::reveals,
      .place = Place::node,
      .answer = Answer::rows,
-     .columns = {{"sentence", "LINE"}}},
+     .columns = {{"note", "LINE"}}},
 
     {.name = "bridge test",
      .about = "Tests the connection to the other site of a bridge, step by step: name, TCP, TLS, "

@@ -45,7 +45,7 @@ constexpr Command kConfigCommands[] = {
                  {"rule", "rule"},
                  {"section", "- in section"},
                  {"line", "- in line"},
-                 {"why", "why"}}},
+                 {"reason", "reason"}}},
 
     {.name = "passwd set",
      .about = "Adds a user or changes a password. It reads the password from the terminal, or from "

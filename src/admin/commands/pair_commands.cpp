@@ -20,9 +20,9 @@ constexpr Columns kMoveColumns = {{"from", "led until now"},
                                   {"lsn", "log position", Show::count},
                                   {"took_ms", "after", Show::duration}};
 constexpr Columns kWitnessColumns = {
-    {"answers", "answers"},  {"age_ms", "last answer", Show::duration},
-    {"trouble", "trouble"},  {"term", "term", Show::count},
-    {"primary", "primary"},  {"insync", "in sync"},
+    {"available", "available"}, {"age_ms", "last response", Show::duration},
+    {"problem", "problem"},     {"term", "term", Show::count},
+    {"primary", "primary"},     {"insync", "in sync"},
     {"released", "released"}};
 
 constexpr Command kPairCommands[] = {
@@ -42,7 +42,7 @@ constexpr Command kPairCommands[] = {
                    text("timeout",
                         "How long each step may take, such as the wait until the pair is in sync "
                         "again: 500ms, 30s, 5m; 5m if it is not given.")},
-     .columns = {{"step", "STEP"}, {"what", "WHAT"}, {"value", "VALUE", Show::count}}},
+     .columns = {{"step", "STEP"}, {"item", "ITEM"}, {"value", "VALUE", Show::count}}},
 
     {.name = "pair create",
      .about = "Makes this machine the first node of a pair. It shows a code and waits 30 minutes "
@@ -219,7 +219,7 @@ constexpr Command kPairCommands[] = {
      .arguments =
          {text("interface",
                "Where the clients are; otherwise the one in the network of vip.address."),
-          text("own_ip", "The address of this node on it."),
+          text("local_ip", "The address of this node on it."),
           text("peer_ip",
                "That of the other node; otherwise that of replication.peer, if it is in the same "
                "network."),
@@ -274,7 +274,7 @@ constexpr Command kPairCommands[] = {
      .effect = Effect::changes,
      .place = Place::node,
      .arguments = {flag("force", "Also a node that is connected and in sync.")},
-     .columns = {{"succeeded", "succeeded"}, {"end", "outcome"}, {"output", "output"}}},
+     .columns = {{"succeeded", "succeeded"}, {"outcome", "outcome"}, {"output", "output"}}},
 
     {.name = "witness show",
      .about = "Shows what this node knows of the witness: its record has the primary and the nodes "
@@ -304,7 +304,7 @@ constexpr Command kPairCommands[] = {
      .arguments = {kChangeAlone, kCheckOnly},
      .columns = {{"done", "done"}}},
 
-    {.name = "witness leave",
+    {.name = "witness suspend",
      .about = "Used by 'witness add' and 'witness remove' before the restart: suspends the witness "
               "until both nodes run with it.",
      .effect = Effect::changes,
@@ -332,7 +332,7 @@ constexpr Command kPairCommands[] = {
      .place = Place::node,
      .answer = Answer::rows,
      .columns = {{"name", "NAME"},
-                 {"holds", "HOLDS"},
+                 {"contents", "CONTENTS"},
                  {"term", "TERM"},
                  {"first_lsn", "FIRST RECORD"},
                  {"last_lsn", "LAST RECORD"},
@@ -352,7 +352,7 @@ constexpr Command kPairCommands[] = {
      .arguments = {kTailName, flag("messages", "Only the messages.")},
      .columns = {{"lsn", "RECORD"},
                  {"at", "TIME", Show::time},
-                 {"what", "WHAT"},
+                 {"type", "TYPE"},
                  {"client", "CLIENT"},
                  {"message", "MESSAGE"},
                  {"topic", "TOPIC"},

@@ -79,20 +79,20 @@ Result<Json> ask_rules(const BrokerContext& context, AclQuestion question) {
     json["listener"] = url.substr(0, url.find('?'));
   }
   if (acl == nullptr) {
-    json["why"] =
+    json["reason"] =
         "There is no auth.acl_file: every client may publish and subscribe to everything.";
   } else if (client.operates) {
-    json["why"] = "Access rules do not apply to the bridges of this broker or to tandemqctl.";
+    json["reason"] = "Access rules do not apply to the bridges of this broker or to tandemqctl.";
   } else if (verdict.line == 0) {
     const std::string left_out = acl->rules_left_out(client);
-    json["why"] = "No rule allows it." + (left_out.empty() ? "" : " " + left_out);
+    json["reason"] = "No rule allows it." + (left_out.empty() ? "" : " " + left_out);
   } else {
     const Acl::Place place = acl->place_of(verdict.line);
     json["rule"] = place.text;
     json["section"] = place.section;
     json["line"] = verdict.line;
-    json["why"] = verdict.allowed ? "This rule allows it, and none denies it."
-                                  : "This rule denies it, whatever others allow.";
+    json["reason"] = verdict.allowed ? "This rule allows it, and none denies it."
+                                     : "This rule denies it, whatever others allow.";
   }
   return json;
 }

@@ -41,17 +41,17 @@ Json to_json(const BridgeReport& report) {
             {"sent", status.counts.sent},
             {"received", status.counts.received},
             {"subscriptions", status.subscriptions},
-            {"repeated", report.repeated},
+            {"duplicates", report.repeated},
             {"refused", status.counts.refused},
             {"dropped", status.counts.dropped}};
   if (!status.protocol.empty()) json["protocol"] = status.protocol;
-  if (!status.why.empty()) json["why"] = status.why;
+  if (!status.why.empty()) json["reason"] = status.why;
   return json;
 }
 
 RowSource sentence_rows(const std::vector<std::string>& lines) {
   std::vector<Json> rows;
-  for (const std::string& line : lines) rows.push_back(Json{{"sentence", line}});
+  for (const std::string& line : lines) rows.push_back(Json{{"note", line}});
   return at_once(std::move(rows));
 }
 
@@ -61,8 +61,8 @@ Result<RowSource> list_bridges(const CommandCallbacks& callbacks) {
   std::vector<Json> rows;
   for (const BridgeReport& one : *reports) rows.push_back(to_json(one));
   if (rows.empty())
-    rows.push_back(Json{
-        {"sentence", "No bridge runs on this node: none is set up, or the other node leads."}});
+    rows.push_back(
+        Json{{"note", "No bridge runs on this node: none is set up, or the other node leads."}});
   return at_once(std::move(rows));
 }
 
@@ -297,8 +297,8 @@ Result<Json> remove_bridge(const CommandCallbacks& callbacks, const std::string&
   });
   if (!has_file) return tl::unexpected(has_file.error());
   Json answer{{"name", name}, {"result", "removed"}, {"deleted", count}};
-  answer["there"] = settings ? end_session_there(*settings)
-                             : "its session ends by itself: the address is no longer known";
+  answer["remote"] = settings ? end_session_there(*settings)
+                              : "its session ends by itself: the address is no longer known";
   if (settings && *has_file)
     answer["next"] = "take [" + name + "] out of bridge.file, then run: tandemqctl config reload";
   return answer;
@@ -363,7 +363,7 @@ Result<Json> show_bridge(const CommandCallbacks& callbacks, const std::string& n
   json["sessions_lost"] = status.sessions_lost;
   json["refused_kept"] = report->refused_kept;
   if (const auto replication = callbacks.replication())
-    for (const Json& one : replication->value("unreached_sites", Json::array()))
+    for (const Json& one : replication->value("unreachable_sites", Json::array()))
       if (one.get<std::string>().find("bridge '" + name + "'") != std::string::npos)
         json["standby"] = one;
   std::string denied;

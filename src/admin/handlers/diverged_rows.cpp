@@ -26,11 +26,11 @@ std::string under(std::uint16_t packet_id) {
 }
 
 Json what(const char* text) {
-  return Json{{"what", text}};
+  return Json{{"type", text}};
 }
 
 Json what(const char* text, std::string detail) {
-  return Json{{"what", text}, {"detail", std::move(detail)}};
+  return Json{{"type", text}, {"detail", std::move(detail)}};
 }
 
 void put_message(Json& row, const Message& message) {

@@ -329,9 +329,7 @@ Result<std::vector<Json>> answer_topic(const CommandCallbacks& callbacks,
   }
   const auto subscribed = subscriptions_of(callbacks.runner, question.topic);
   if (!subscribed) return tl::unexpected(subscribed.error());
-  const auto say = [&lines](std::string text) {
-    lines.push_back(Json{{"sentence", std::move(text)}});
-  };
+  const auto say = [&lines](std::string text) { lines.push_back(Json{{"note", std::move(text)}}); };
   const auto wills = about_wills(callbacks.runner, question);
   if (!wills) return tl::unexpected(wills.error());
   if (last != nullptr) {
@@ -474,7 +472,7 @@ Result<std::vector<Json>> answer(const CommandCallbacks& callbacks, const Questi
   std::vector<Json> lines;
   for (const HistoryRow& row : rows) lines.push_back(row_json(row));
   sentences.push_back(reach_sentence(reach));
-  for (std::string& sentence : sentences) lines.push_back(Json{{"sentence", std::move(sentence)}});
+  for (std::string& sentence : sentences) lines.push_back(Json{{"note", std::move(sentence)}});
   return lines;
 }
 
@@ -488,7 +486,7 @@ void add_explain_handler(const CommandCallbacks& callbacks, CommandHandlers& han
                                              : answer(callbacks, *question);
     if (!lines) return tl::unexpected(lines.error());
     if (arguments.value("limit", kRowsUsual) == 0)
-      std::erase_if(*lines, [](const Json& line) { return !line.contains("sentence"); });
+      std::erase_if(*lines, [](const Json& line) { return !line.contains("note"); });
     return at_once(std::move(*lines));
   };
 }

@@ -49,12 +49,12 @@ Result<Json> show_status(const CommandCallbacks& callbacks) {
   }
   if (const auto config = callbacks.config()) {
     status["listeners"] = listeners_of(*config);
-    status["queue_messages_max"] = config->limits.max_queued_messages;
+    status["max_queued_messages"] = config->limits.max_queued_messages;
     status["disk"] = {{"free_bytes", free_disk_bytes(config->data_dir)},
                       {"low_bytes", config->store.low_bytes}};
   }
   status["memory_bytes"] = resident_bytes();
-  status["process"] = {{"files_max", open_files_max()}};
+  status["process"] = {{"max_open_files", open_files_max()}};
   if (const auto raw = may_send_raw()) status["process"]["net_raw"] = *raw;
   return status;
 }
@@ -144,8 +144,8 @@ Result<Json> show_queue(const CommandCallbacks& callbacks, const std::string& cl
             {"inflight", seen->session->inflight_count},
             {"queued", seen->session->queued_count},
             {"queued_bytes", seen->session->queued_bytes},
-            {"messages_max", seen->limits.max_queued_messages},
-            {"bytes_max", seen->limits.max_queued_bytes}};
+            {"max_messages", seen->limits.max_queued_messages},
+            {"max_bytes", seen->limits.max_queued_bytes}};
   read_missing(callbacks, seen->oldest);
   const bool known = !seen->oldest.empty() && seen->oldest.front().message;
   if (known) json["oldest_at"] = seen->oldest.front().message->published_at.ms;
@@ -248,7 +248,7 @@ void add_record_handlers(const CommandCallbacks& callbacks, CommandHandlers& han
   handlers.records["status"] = [callbacks](const Json&) { return show_status(callbacks); };
   handlers.records["witness show"] = [callbacks](const Json&) { return callbacks.witness(false); };
   handlers.records["witness init"] = [callbacks](const Json&) { return callbacks.witness(true); };
-  handlers.records["witness leave"] = [callbacks](const Json&) {
+  handlers.records["witness suspend"] = [callbacks](const Json&) {
     return callbacks.leave_witness();
   };
   handlers.records["witness repair"] = [callbacks](const Json&) { return callbacks.witness(true); };

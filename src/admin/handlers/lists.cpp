@@ -44,7 +44,7 @@ Json row_of(const QueueReport& queue) {
             {"queued_bytes", queue.bytes},
             {"percent", queue.percent},
             {"per_hour", queue.per_hour}};
-  if (!queue.away_since.is_never()) json["away_since"] = queue.away_since.ms;
+  if (!queue.away_since.is_never()) json["offline_since"] = queue.away_since.ms;
   return json;
 }
 Json row_of(const SparkplugReport& one) {
@@ -240,7 +240,7 @@ Result<RowSource> show_sparkplug(const CommandCallbacks& callbacks, const Json& 
        sentences = *sentences](std::vector<Json>& rows) {
         if (list(rows)) return true;
         if (rows.empty() || !rows.back().contains("error"))
-          for (const std::string& one : sentences) rows.push_back(Json{{"sentence", one}});
+          for (const std::string& one : sentences) rows.push_back(Json{{"note", one}});
         return false;
       });
 }
@@ -383,8 +383,8 @@ Result<RowSource> list_drops(const CommandCallbacks& callbacks, const Json& argu
           --left;
         }
         if (none && seen->all && !follow)
-          rows.push_back(Json{{"sentence", "No message was dropped since " +
-                                               show_log_time(seen->started_at.ms) + "."}});
+          rows.push_back(Json{{"note", "No message was dropped since " +
+                                           show_log_time(seen->started_at.ms) + "."}});
         return left > 0 && (follow || !seen->all);
       });
 }

@@ -67,7 +67,7 @@ RowSource rows_of(std::shared_ptr<LiveStream> stream, ConnectionId id) {
     Debts debts;
     bool more = true;
     for (const StreamItem& item : taken.items) more = more && append_row(item, rows, debts);
-    if (taken.left_out > 0) rows.push_back(Json{{"left_out", taken.left_out}});
+    if (taken.left_out > 0) rows.push_back(Json{{"omitted", taken.left_out}});
     pay(*stream, id, std::move(debts));
     return more;
   };

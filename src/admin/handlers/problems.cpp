@@ -23,12 +23,16 @@ constexpr std::uint64_t kBranchesUsual = 100;
 constexpr std::uint64_t kBranchesMax = 1'000;  // One look in the core thread.
 
 Json to_json(const Problem& problem) {
-  Json json{
-      {"kind", rule_of(problem.kind).name}, {"who", problem.subject},      {"count", problem.count},
-      {"since_at", problem.since.ms},       {"last_at", problem.last.ms},  {"over", problem.over},
-      {"finding", finding_of(problem)},     {"remedy", remedy_of(problem)}};
+  Json json{{"kind", rule_of(problem.kind).name},
+            {"subject", problem.subject},
+            {"count", problem.count},
+            {"since_at", problem.since.ms},
+            {"last_at", problem.last.ms},
+            {"resolved", problem.over},
+            {"finding", finding_of(problem)},
+            {"remedy", remedy_of(problem)}};
   if (!problem.address.empty()) json["address"] = problem.address;
-  std::string text = (problem.over ? "Over: " : "") + finding_of(problem);
+  std::string text = (problem.over ? "Resolved: " : "") + finding_of(problem);
   if (problem.others > 0) {
     json["others"] = problem.others;
     text += " Others with this kind of problem: " + std::to_string(problem.others) +
@@ -62,8 +66,8 @@ void add_hint_of_standby(const CommandCallbacks& callbacks, std::vector<Json>& r
   };
   if (text_at("/peer/role") == "primary")
     rows.push_back(
-        Json{{"sentence", "This node is the standby and takes no clients: they connect to node '" +
-                              text_at("/peer/node") + "'."}});
+        Json{{"note", "This node is the standby and takes no clients: they connect to node '" +
+                          text_at("/peer/node") + "'."}});
 }
 
 // With --follow each problem comes again when it begins or ends.
@@ -92,7 +96,7 @@ Result<RowSource> list_problems(const CommandCallbacks& callbacks, const Json& a
     }
     if (follow) return left > 0;
     if (std::none_of(all->begin(), all->end(), wanted) || (rows.empty() && left > 0))
-      rows.push_back(Json{{"sentence", "No problems."}});
+      rows.push_back(Json{{"note", "No problems."}});
     if (!wanted.is_narrow()) add_hint_of_standby(callbacks, rows);
     return false;
   });
@@ -154,10 +158,10 @@ class TopicView {
 
 Json to_json(const TrafficRate& rate, const char* name) {
   Json json{{name, rate.name},
-            {"in_s", std::llround(rate.in_s)},
-            {"out_s", std::llround(rate.out_s)},
-            {"bytes_s", std::llround(rate.bytes_s)},
-            {"qos2_s", std::llround(rate.qos2_s)},
+            {"in_per_s", std::llround(rate.in_s)},
+            {"out_per_s", std::llround(rate.out_s)},
+            {"bytes_per_s", std::llround(rate.bytes_s)},
+            {"qos2_per_s", std::llround(rate.qos2_s)},
             {"share_percent", std::llround(rate.share * 100)}};
   if (!rate.address.empty()) json["address"] = rate.address;
   json["name"] = rate.name;
@@ -192,7 +196,7 @@ Result<RowSource> show_top(const CommandCallbacks& callbacks, const Json& argume
       rows.back()["at"] = measured_at.ms;
     }
     if (rows.empty() && !follow && limit > 0)
-      rows.push_back(Json{{"sentence", "No messages in this second."}});
+      rows.push_back(Json{{"note", "No messages in this second."}});
     before = std::move(*after);
     at = now;
     return follow;
@@ -237,12 +241,12 @@ Result<RowSource> list_topics(const CommandCallbacks& callbacks, const Json& arg
       rows.push_back(Json{{"topic", one.topic},
                           {"has_more", one.has_more},
                           {"retained", one.retained},
-                          {"in_s", rate(one.messages, earlier.messages)},
-                          {"bytes_s", rate(one.bytes, earlier.bytes)}});
+                          {"in_per_s", rate(one.messages, earlier.messages)},
+                          {"bytes_per_s", rate(one.bytes, earlier.bytes)}});
       if (one.last > Instant()) rows.back()["last_at"] = one.last.ms;
     }
     if (rows.empty())
-      rows.push_back(Json{{"sentence", "No messages in this second, and none that is retained."}});
+      rows.push_back(Json{{"note", "No messages in this second, and none that is retained."}});
     return false;
   });
 }

@@ -52,22 +52,19 @@ Json traffic(const std::array<std::uint64_t, 3>& messages, std::uint64_t bytes) 
 
 Json logins_json(const StatusReport& report) {
   const Counters& counters = report.counters;
-  Json logins{{"waiting", report.logins_waiting},
-              {"wait_ms", report.login_wait.count()},
-              {"known", report.logins_known},
-              {"checked", counters.logins_checked},
-              {"remembered", counters.logins_remembered},
-              {"repeated", counters.logins_repeated},
+  Json logins{{"waiting", report.logins_waiting},     {"wait_ms", report.login_wait.count()},
+              {"known", report.logins_known},         {"checked", counters.logins_checked},
+              {"cached", counters.logins_remembered}, {"repeated", counters.logins_repeated},
               {"busy", counters.logins_busy}};
   logins["cold_start"] = {{"users", report.password_work.users},
                           {"argon2_kib", report.password_work.argon2_kib},
                           {"pbkdf2_iterations", report.password_work.pbkdf2_iterations},
                           {"threads", report.hash_threads}};
   if (report.repeated_login) {
-    logins["wrong_again"] = {{"client", report.repeated_login->client_id},
-                             {"user", report.repeated_login->user_name},
-                             {"address", report.repeated_login->address},
-                             {"count", report.repeated_login->count}};
+    logins["repeated_failure"] = {{"client", report.repeated_login->client_id},
+                                  {"user", report.repeated_login->user_name},
+                                  {"address", report.repeated_login->address},
+                                  {"count", report.repeated_login->count}};
   }
   return logins;
 }
@@ -120,16 +117,16 @@ Json to_json(const StatusReport& report) {
           {"accepted", counters.connections_accepted},
           {"refused", counters.connections_refused},
           {"logins_failed", counters.logins_failed},
-          {"logins_paused", counters.logins_paused},
+          {"logins_throttled", counters.logins_throttled},
           {"logins", logins_json(report)},
-          {"takeovers", counters.takeovers},
+          {"session_takeovers", counters.takeovers},
           {"sessions_expired", counters.sessions_expired},
           {"protocol_errors", counters.protocol_errors},
           {"limits", std::move(limits)},
           {"memory",
            {{"max_bytes", report.memory_max_bytes},
             {"pressure", name(report.pressure)},
-            {"publishers_held", report.publishers_held}}}};
+            {"publishers_paused", report.publishers_held}}}};
 }
 
 Json to_json(const ClientReport& report) {
@@ -150,7 +147,7 @@ Json to_json(const ClientReport& report) {
           {"ack", {{"level", name(report.ack.level)}, {"by", name(report.ack.by)}}},
           {"received", report.received_count},
           {"sent", report.sent_count},
-          {"held", report.held},
+          {"paused", report.held},
           {"throttled", {{"count", report.throttled_count}, {"ms", report.throttled_for.count()}}},
           {"will", report.will_topic.empty() ? "none" : "to " + report.will_topic}};
 }
@@ -159,7 +156,7 @@ Json to_json(const SessionReport& report) {
   Json json{{"client", report.client_id},
             {"user", report.user_name},
             {"connected", report.connected},
-            {"durable", report.durable},
+            {"persistent", report.durable},
             {"opened_at", report.opened_at.ms}};
   put_time(json, "suspended_at", report.suspended_at);
   put_time(json, "expires_at", report.expires_at);

@@ -18,8 +18,8 @@ constexpr std::chrono::seconds kWatchEvery{1};
 
 Json to_json(const failover::RoleEvent& event) {
   Json json{{"at", event.at.ms},    {"term", event.term}, {"from", event.from},
-            {"event", event.event}, {"to", event.to},     {"why", event.why}};
-  if (event.unserved_for) json["unserved_ms"] = event.unserved_for->count();
+            {"event", event.event}, {"to", event.to},     {"reason", event.why}};
+  if (event.unserved_for) json["downtime_ms"] = event.unserved_for->count();
   return json;
 }
 
@@ -93,9 +93,9 @@ Json to_json(const Comparison& seen) {
           {"last_lsn", seen.last_lsn()},
           {"parts", seen.parts()},
           {"sessions", seen.next_session()},
-          {"ours", hexadecimal(seen.ours())},
-          {"theirs", hexadecimal(seen.theirs())},
-          {"why", seen.why()}};
+          {"local_digest", hexadecimal(seen.ours())},
+          {"peer_digest", hexadecimal(seen.theirs())},
+          {"reason", seen.why()}};
 }
 
 // Each part waits for the standby; the broker goes on meanwhile.
@@ -133,7 +133,7 @@ void add_role_handlers(const CommandCallbacks& callbacks, CommandHandlers& handl
     return to_json(callbacks.health());
   };
   handlers.records["verify"] = [callbacks](const Json&) { return verify(callbacks); };
-  handlers.records["findings take"] = [callbacks](const Json& a) {
+  handlers.records["findings store"] = [callbacks](const Json& a) {
     return callbacks.take_findings(a);
   };
   handlers.rows["findings"] = [callbacks](const Json&) { return list_findings(callbacks); };

@@ -52,7 +52,7 @@ class ExportRows {
     for (const Line& line : text_->lines(std::move(page->lines), read.bodies))
       rows.push_back(line_json(line));
     if (cursor_.stage != ExportCursor::Stage::done) return true;
-    if (text_->left_out() > 0) rows.push_back(Json{{"left_out", text_->left_out()}});
+    if (text_->left_out() > 0) rows.push_back(Json{{"omitted", text_->left_out()}});
     return false;
   }
 

@@ -22,16 +22,16 @@ struct ConsoleError {
   int status;
   const char* code;
 };
-constexpr std::array<ConsoleError, 12> kConsoleErrors = {{{400, "wrong_request"},
+constexpr std::array<ConsoleError, 12> kConsoleErrors = {{{400, "bad_request"},
                                                           {401, "no_session"},
-                                                          {403, "not_allowed"},
+                                                          {403, "forbidden"},
                                                           {404, "not_found"},
-                                                          {405, "wrong_method"},
+                                                          {405, "method_not_allowed"},
                                                           {409, "failed"},
-                                                          {411, "wrong_request"},
-                                                          {413, "wrong_request"},
-                                                          {415, "wrong_request"},
-                                                          {429, "slow_down"},
+                                                          {411, "bad_request"},
+                                                          {413, "bad_request"},
+                                                          {415, "bad_request"},
+                                                          {429, "too_many_requests"},
                                                           {500, "internal"},
                                                           {503, "busy"}}};
 
@@ -43,12 +43,12 @@ void refuse_entry(httplib::Response& response, const ConsoleRefusal& refusal) {
 
 Json json_of(const CommandArgument& argument) {
   constexpr std::array kKinds = {"word", "words", "option", "flag"};
-  constexpr std::array kTypes = {"text", "number", "yes", "path"};
+  constexpr std::array kTypes = {"text", "number", "boolean", "path"};
   Json json{{"name", argument.name},
             {"kind", kKinds.at(static_cast<std::size_t>(argument.kind))},
             {"type", kTypes.at(static_cast<std::size_t>(argument.type))},
             {"required", argument.required},
-            {"about", argument.about}};
+            {"description", argument.about}};
   if (argument.type == CommandArgument::Type::number) json["max"] = argument.max;
   if (!argument.allowed.empty())
     json["allowed"] = std::vector<std::string>(argument.allowed.begin(), argument.allowed.end());
@@ -72,8 +72,8 @@ Json json_of(const Command& command) {
   Json columns = Json::array();
   for (const CommandColumn& column : command.columns) columns.push_back(json_of(column));
   return {{"name", command.name},
-          {"about", command.about},
-          {"answer", kAnswers.at(static_cast<std::size_t>(command.answer))},
+          {"description", command.about},
+          {"response", kAnswers.at(static_cast<std::size_t>(command.answer))},
           {"changes", command.effect == Command::Effect::changes},
           {"viewer", command.effect == Command::Effect::shows},
           {"arguments", std::move(arguments)},
@@ -179,7 +179,7 @@ void ConsoleVisit::log_in(httplib::Response& response) {
                 {{"token", session->token},
                  {"role", session->may_change ? "operator" : "viewer"},
                  {"user", session->user},
-                 {"ends_at", session->ends_at_ms}});
+                 {"expires_at", session->ends_at_ms}});
   } else {
     call.error = session.error().text;
     refuse_entry(response, session.error());

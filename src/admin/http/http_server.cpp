@@ -118,7 +118,7 @@ Json to_json(const HealthReport& health) {
           {"live", health.live},
           {"ready", health.live && health.ready},
           {"primary", health.live && health.primary},
-          {"why", health.why}};
+          {"reason", health.why}};
 }
 
 struct HttpServer::Http {

@@ -45,7 +45,7 @@ std::string pairs_of(const Json& fields) {
 
 // Whether a client was refused or denied something: worth a notice in the journal.
 bool is_refusal(std::string_view event) {
-  return event.ends_with(kDenied) || event.ends_with(kRefused) || event == "login_paused";
+  return event.ends_with(kDenied) || event.ends_with(kRefused) || event == "login_throttled";
 }
 
 }  // namespace
@@ -62,7 +62,7 @@ Json audit_fields(const AuditEvent& event, std::string_view node_id) {
   if (event.rule > 0) fields["rule"] = event.rule;
   if (event.count > 0) fields["count"] = event.count;
   if (event.reason) fields["reason_code"] = static_cast<unsigned>(*event.reason);
-  put_text(fields, "why", event.why);
+  put_text(fields, "reason", event.why);
   return fields;
 }
 
@@ -80,7 +80,7 @@ Json audit_fields(const AdminCall& call, std::string_view node_id) {
   fields["arguments"] = call.arguments;
   fields["result"] = call.error.empty() ? "ok" : "failed";
   if (call.count > 0) fields["count"] = call.count;
-  put_text(fields, "why", call.error);
+  put_text(fields, "reason", call.error);
   return fields;
 }
 

@@ -37,7 +37,7 @@ AuditLog::~AuditLog() {
 Result<void> AuditLog::open() {
   if (!active()) return {};
   if (config_.to.starts_with('/') && !open_file())
-    return failure("audit.to = " + config_.to + " cannot be opened: " + errno_words() +
+    return failure("audit.destination = " + config_.to + " cannot be opened: " + errno_words() +
                    "; it has to be a file that this user may write, in a directory that is there");
   worker_.start("audit");
   put_entry(Mark{"audit_started", callbacks_.now()});
@@ -154,7 +154,8 @@ void AuditLog::lose(std::uint64_t count, const std::string& why) {
   unwritten_ += count;
   lost_ += count;
   if (std::exchange(failing_, true)) return;
-  callbacks_.warn("audit.to = " + config_.to + ": " + why + "; lines are lost, and counted");
+  callbacks_.warn("audit.destination = " + config_.to + ": " + why +
+                  "; lines are lost, and counted");
 }
 
 }  // namespace tandemq

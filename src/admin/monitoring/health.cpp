@@ -22,7 +22,7 @@ std::string about_memory(const NodeStatus& status) {
 std::string about_standby(const PairStatus& pair) {
   const failover::Verdict& verdict = pair.failover.verdict;
   if (verdict.is_standby_fit()) return "It follows the primary and is in sync.";
-  if (pair.replication.phase == "nobody leads")
+  if (pair.replication.phase == "no primary")
     return "Neither node leads: see 'tandemqctl status' on both.";
   return "It could not take over: " + verdict.text() + ".";
 }

@@ -119,7 +119,8 @@ void add_peer(MetricsPage& page, const PeerStats& peer) {
              peer.connected ? 1 : 0);
   page.gauge("peer_in_sync", "1 while acknowledged messages are on both nodes.",
              peer.in_sync ? 1 : 0);
-  page.gauge("would_serve", "1 if this node would serve the clients if the other one died now.",
+  page.gauge("serves_if_peer_dies",
+             "1 if this node would serve the clients if the other one died now.",
              peer.would_serve ? 1 : 0);
   page.gauge("standby_ready",
              "1 if clients would be served if the primary died now; with failover.policy = manual, "
@@ -145,13 +146,13 @@ void add_peer(MetricsPage& page, const PeerStats& peer) {
                peer.second_path_age ? to_seconds(*peer.second_path_age)
                                     : std::numeric_limits<double>::infinity());
   if (peer.gateway_answers)
-    page.gauge("gateway_answers", "1 while one of failover.gateway answers.",
+    page.gauge("gateway_up", "1 while one of failover.gateway answers.",
                *peer.gateway_answers ? 1 : 0);
   if (peer.witness_answers)
-    page.gauge("witness_answers", "1 while the witness answers, and its record is of use.",
+    page.gauge("witness_up", "1 while the witness answers, and its record is of use.",
                *peer.witness_answers ? 1 : 0);
   if (peer.witness_takes_writes)
-    page.gauge("witness_takes_writes", "1 as long as the witness has not refused a write.",
+    page.gauge("witness_writable", "1 as long as the witness has not refused a write.",
                *peer.witness_takes_writes ? 1 : 0);
   if (peer.witness_age)
     page.gauge("witness_age_seconds", "How long ago the witness has answered.",
@@ -225,7 +226,7 @@ void add_messages(MetricsPage& page, const StatusReport& broker) {
                  "waited for.",
                  counters.acknowledged[i],
                  {"level", std::string(name(static_cast<CommitLevel>(i)))});
-  page.counter("messages_repeated_total",
+  page.counter("messages_duplicate_total",
                "Messages that bridges have brought, and this broker had already.",
                counters.messages_repeated);
   for (std::size_t i = 0; i < broker.drops.size(); ++i)
@@ -247,18 +248,18 @@ void add_events(MetricsPage& page, const Counters& counters) {
                counters.logins_failed);
   page.counter("logins_repeated_total", "Of these, wrong ones that had been tried before.",
                counters.logins_repeated);
-  page.counter("logins_paused_total",
+  page.counter("logins_throttled_total",
                "Logins refused without a check, after too many wrong guesses from the address.",
-               counters.logins_paused);
+               counters.logins_throttled);
   page.counter("logins_busy_total", "Logins that could not be checked in time.",
                counters.logins_busy);
   page.counter("logins_checked_total",
                "Logins whose password was hashed, whose token was verified, or about which "
                "auth.http_url was asked.",
                counters.logins_checked);
-  page.counter("logins_remembered_total", "Right passwords that needed no hash.",
+  page.counter("logins_cached_total", "Right passwords that needed no hash.",
                counters.logins_remembered);
-  page.counter("takeovers_total",
+  page.counter("session_takeovers_total",
                "Connections that ended because their client connected once more.",
                counters.takeovers);
   page.counter("sessions_expired_total", "Sessions that have expired.", counters.sessions_expired);
@@ -294,7 +295,7 @@ void add_limits(MetricsPage& page, const StatusReport& broker) {
              "0: none; 1: the broker does not read from the clients that publish most; 2: new "
              "clients are refused, too.",
              static_cast<double>(broker.pressure));
-  page.gauge("held_publishers", "Publishers that are not read from for lack of memory.",
+  page.gauge("paused_publishers", "Publishers that are not read from for lack of memory.",
              static_cast<double>(broker.publishers_held));
 }
 
@@ -378,7 +379,7 @@ void add_bridges(MetricsPage& page, const std::vector<BridgeReport>& bridges) {
                  one.status.counts.received, std::move(label));
   });
   each([&](const BridgeReport& one, Label label) {
-    page.counter("bridge_repeated_total",
+    page.counter("bridge_duplicates_total",
                  "Of these, messages that had come by another path, or were from here.",
                  one.repeated, std::move(label));
   });

@@ -31,7 +31,7 @@ void keep_refused(Step& step, const Session& bridge, const Delivery& delivery,
   if (delivery.message_id() == MessageId::none) return;  // PUBREC has given it away.
   const std::string topic = delivery.message() ? delivery.message()->topic : "";
   step.context.telemetry.notes.problems.see(
-      {ProblemKind::not_carried, bridge.client_id, {}, why, topic}, step.now);
+      {ProblemKind::not_bridged, bridge.client_id, {}, why, topic}, step.now);
   const std::string client_id = refused_session_of(bridge.client_id);
   if (step.state.find_session(client_id) == nullptr) prepare_session(step, client_id, {});
   const Session& kept = *step.state.find_session(client_id);
@@ -41,28 +41,28 @@ void keep_refused(Step& step, const Session& bridge, const Delivery& delivery,
            kept.outgoing.queued_bytes() + delivery.size() <= limits.bytes;
   };
   for (std::size_t i = 0; i < kDisplacedMax && kept.outgoing.size() > 0 && !has_room(); ++i)
-    discard(step, kept, kept.outgoing[0], DropReason::not_carried);
-  if (!has_room()) return step.drop(DropReason::not_carried, client_id, delivery.message());
+    discard(step, kept, kept.outgoing[0], DropReason::not_bridged);
+  if (!has_room()) return step.drop(DropReason::not_bridged, client_id, delivery.message());
   queue(step, kept, delivery);
 }
 
 void note_not_carried(Step& step, const std::string& bridge, const std::string& topic,
                       std::string_view why, std::uint32_t count) {
-  step.note_drop({0, step.now, DropReason::not_carried, count, bridge, topic});
+  step.note_drop({0, step.now, DropReason::not_bridged, count, bridge, topic});
   step.context.telemetry.notes.problems.see(
-      {ProblemKind::not_carried, bridge, {}, why, topic, count}, step.now);
+      {ProblemKind::not_bridged, bridge, {}, why, topic, count}, step.now);
 }
 
 void report_refused(BrokerContext& context, const std::string& bridge, Instant now) {
   const Session* const kept = context.state.find_session(refused_session_of(bridge));
   if (kept == nullptr || kept->outgoing.size() == 0)
-    return context.telemetry.notes.problems.solve(ProblemKind::not_carried,
+    return context.telemetry.notes.problems.solve(ProblemKind::not_bridged,
                                                   refused_session_of(bridge));
   const MessageRef newest = kept->outgoing[kept->outgoing.size() - 1].message();
   const std::string topic = newest ? newest->topic : "(a topic on the disk)";
   const std::string why =
       std::to_string(kept->outgoing.size()) + " are kept until you send them again or delete them";
-  context.telemetry.notes.problems.see({ProblemKind::not_carried, kept->client_id, {}, why, topic},
+  context.telemetry.notes.problems.see({ProblemKind::not_bridged, kept->client_id, {}, why, topic},
                                        now);
 }
 

@@ -250,15 +250,15 @@ bool may_keep(Step& step, Connection& connection, const mqtt::Connect& packet) {
   const auto is_reached = [is_new](std::size_t count, std::uint32_t most) {
     return is_new && most > 0 && count >= most;
   };
-  if (is_reached(step.state.durable_count(), limits.sessions_max))
-    return refuse_by(Limit::sessions_max, connection.client_id);
+  if (is_reached(step.state.durable_count(), limits.max_sessions))
+    return refuse_by(Limit::max_sessions, connection.client_id);
   const std::string& user = connection.user_name;
   if (is_reached(step.state.durable_count_of(user), limits.sessions_per_user))
     return refuse_by(Limit::sessions_per_user, user);
   if (!packet.will) return true;
   const std::uint64_t memory = step.context.backpressure.memory.max_bytes();
   const std::uint64_t most =
-      memory == 0 ? limits.wills_bytes_max : std::min(limits.wills_bytes_max, memory / kWillShare);
+      memory == 0 ? limits.max_will_bytes : std::min(limits.max_will_bytes, memory / kWillShare);
   const auto own = step.state.wills().find(connection.client_id);
   const std::size_t replaced =
       own == step.state.wills().end() ? 0 : own->second.will.message->size();
@@ -266,7 +266,7 @@ bool may_keep(Step& step, Connection& connection, const mqtt::Connect& packet) {
           packet.will->payload.size() <=
       most)
     return true;
-  return refuse_by(Limit::wills_bytes_max, connection.client_id);
+  return refuse_by(Limit::max_will_bytes, connection.client_id);
 }
 
 void enter(BrokerContext& context, const Connection& connection) {

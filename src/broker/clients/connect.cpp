@@ -74,12 +74,12 @@ void apply_settings(const BrokerContext& context, Connection& connection,
                                                                  : limits.session_expiry_v3_s;
   const std::uint32_t expiry_s = number(PropertyId::session_expiry_interval, unsaid);
   connection.session_expiry_s =
-      connection.origin->admin ? expiry_s : std::min(expiry_s, limits.session_expiry_max_s);
+      connection.origin->admin ? expiry_s : std::min(expiry_s, limits.max_session_expiry_s);
   connection.receive_maximum =
       static_cast<std::uint16_t>(number(PropertyId::receive_maximum, UINT16_MAX));
   connection.packet_size_max = number(PropertyId::maximum_packet_size, UINT32_MAX);
   connection.problem_information = number(PropertyId::request_problem_information, 1) == 1;
-  connection.topic_alias_max = connection.limits->topic_alias_max;
+  connection.max_topic_alias = connection.limits->max_topic_alias;
   connection.keep_alive_s = packet.keep_alive_s;
   // [MQTT-3.2.2-21]: only 5.0 has Server Keep Alive.
   const bool too_long = packet.keep_alive_s == 0 || packet.keep_alive_s > limits.max_keepalive_s;
@@ -189,8 +189,8 @@ mqtt::Properties connack_properties(const Step& step, const Connection& connecti
   const MqttConfig& mqtt = step.context.policy.config.mqtt;
   mqtt::Properties out;
   const auto wanted = packet.properties.number(PropertyId::session_expiry_interval).value_or(0);
-  if (limits.topic_alias_max > 0)
-    out.add(PropertyId::topic_alias_maximum, std::uint32_t{limits.topic_alias_max});
+  if (limits.max_topic_alias > 0)
+    out.add(PropertyId::topic_alias_maximum, std::uint32_t{limits.max_topic_alias});
   if (wanted != connection.session_expiry_s)
     out.add(PropertyId::session_expiry_interval, connection.session_expiry_s);
   if (packet.client_id.empty())
@@ -311,7 +311,7 @@ void accept(Step& step, Connection& connection, std::string_view data) {
   // The broker chooses the aliases that it sends, so the smaller of both limits applies.
   const std::uint32_t alias_max = std::min<std::uint32_t>(
       packet->properties.number(PropertyId::topic_alias_maximum).value_or(0),
-      connection.limits->topic_alias_max);
+      connection.limits->max_topic_alias);
   connection.sends_aliases = alias_max > 0;
   step.send(connection, Accepted{connection.version, static_cast<std::uint16_t>(alias_max), true,
                                  static_cast<std::uint16_t>(send_window(connection))});

@@ -59,7 +59,7 @@ void check_blocked(Step& step, Connection& connection, const Due& due) {
   const Instant until = connection.waits_since + step.context.policy.config.limits.block_max;
   if (until > step.now) return step.context.deadlines.timers.set(until, due);
   refuse(step, connection, ReasonCode::quota_exceeded,
-         "the queue of a receiver has been full for longer than limits.block_max_ms");
+         "the queue of a receiver has been full for longer than limits.block_timeout_ms");
 }
 
 void check_connection(Step& step, const Due& due) {

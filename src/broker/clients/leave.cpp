@@ -44,7 +44,7 @@ void disconnect(Step& step, Connection& connection, const mqtt::Disconnect& pack
       return refuse(step, connection, ReasonCode::protocol_error,
                     "a session that was to end with its connection cannot be prolonged");
     connection.session_expiry_s =
-        std::min(*expiry_s, step.context.policy.config.limits.session_expiry_max_s);
+        std::min(*expiry_s, step.context.policy.config.limits.max_session_expiry_s);
   }
   const bool goodbye = !connection.is_v5() || packet.reason == ReasonCode::success;
   close(step, connection, "disconnected by the client: " + std::string(name(packet.reason)),

@@ -84,7 +84,7 @@ constexpr std::string_view kLoginsBusy = "too many logins wait to be checked";
 
 LoginBrake::Rules brake_rules(const Step& step) {
   const AuthConfig& auth = step.context.policy.config.auth;
-  return {auth.failures_max, auth.failure_pause_max};
+  return {auth.max_failures, auth.failure_pause_max};
 }
 
 Login decide(const Step& step, const Connection& connection) {
@@ -193,7 +193,7 @@ bool hold_login(Step& step, Connection& connection, ReasonCode reason, std::stri
 }
 
 void refuse_braked(Step& step, Connection& connection) {
-  ++step.context.telemetry.counters.logins_paused;
+  ++step.context.telemetry.counters.logins_throttled;
   refuse(step, connection, ReasonCode::connection_rate_exceeded,
          "too many different wrong logins came from this address, try again later");
 }
@@ -266,8 +266,9 @@ Milliseconds count_wrong_guess(Step& step, const LoginBrake::Pass& pass,
       Milliseconds(step.context.logins.brake.wrong(pass, brake_rules(step), step.now));
   if (pause == 0ms) return 0ms;
   AuditEvent event;
-  if (connection != nullptr) event = audit_event(step, *connection, AuditEvent::What::login_paused);
-  event.what = AuditEvent::What::login_paused;
+  if (connection != nullptr)
+    event = audit_event(step, *connection, AuditEvent::What::login_throttled);
+  event.what = AuditEvent::What::login_throttled;
   event.at = step.now;
   if (connection == nullptr) event.address = pass.network;
   event.why = "too many different wrong logins from " + pass.network +

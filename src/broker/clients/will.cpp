@@ -25,7 +25,7 @@ ReasonCode will_problem(const BrokerContext& context, const LimitsConfig& of_lis
   if (static_cast<std::uint8_t>(will.qos) > of_listener.max_qos)
     return ReasonCode::qos_not_supported;
   if (will.retain && !mqtt.retain_available) return ReasonCode::retain_not_supported;
-  const TopicLimits limits{context.policy.config.limits.topic_levels_max, UINT16_MAX};
+  const TopicLimits limits{context.policy.config.limits.max_topic_levels, UINT16_MAX};
   if (!is_valid_name(will.topic, limits) || is_reserved(will.topic) ||
       (!mqtt.allow_control_characters && has_control_character(will.topic)))
     return ReasonCode::topic_name_invalid;

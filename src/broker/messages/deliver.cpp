@@ -190,7 +190,7 @@ std::uint32_t inflight_max(const Connection& connection) {
   // Half of all packet ids. Where nearly all are in use, the search for a free one takes so long
   // that other clients wait.
   constexpr std::uint32_t kMost = 32'768;
-  if (connection.origin->bridge) return kMost;  // It asks for the `window` of bridge.file.
+  if (connection.origin->bridge) return kMost;  // It asks for the `max_inflight` of bridge.file.
   const std::uint32_t max = std::min<std::uint32_t>(connection.limits->max_inflight, kMost);
   if (connection.sink) return std::max(max, kSinkMin);
   return connection.bridge && !connection.is_v5() ? std::min(max, kMosquittoMax) : max;

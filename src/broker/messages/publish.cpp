@@ -41,7 +41,7 @@ ReasonCode resolve_alias(Connection& connection, mqtt::Publish& packet) {
   const auto number = static_cast<std::uint16_t>(*alias);
   if (!packet.topic.empty())
     return connection.change_habits().aliases.assign(number, packet.topic,
-                                                     connection.topic_alias_max)
+                                                     connection.max_topic_alias)
                ? ReasonCode::success
                : ReasonCode::topic_alias_invalid;
   const std::string* topic = connection.habits().aliases.find(number);
@@ -77,11 +77,11 @@ Objection message_objection(const Step& step, const Connection& connection,
   if (packet.too_large)
     return {ReasonCode::packet_too_large, packet.payload, DropReason::too_large, false,
             Limit::max_packet_size};
-  const TopicLimits limits{config.limits.topic_levels_max, UINT16_MAX};
+  const TopicLimits limits{config.limits.max_topic_levels, UINT16_MAX};
   if (!is_valid_name(packet.topic, limits))
     return {ReasonCode::topic_name_invalid, "the topic name is not valid or has too many levels",
             DropReason::refused, false,
-            is_valid_name(packet.topic, {UINT32_MAX, UINT16_MAX}) ? Limit::topic_levels_max
+            is_valid_name(packet.topic, {UINT32_MAX, UINT16_MAX}) ? Limit::max_topic_levels
                                                                   : Limit::count};
   if (!config.mqtt.allow_control_characters && has_control_character(packet.topic))
     return {ReasonCode::topic_name_invalid,

@@ -60,21 +60,21 @@ std::size_t send_page(Step& step, Connection& connection, const std::string& fil
 Limit retain_blocker(const BrokerContext& context, std::string_view topic, std::size_t size) {
   const LimitsConfig& limits = context.policy.config.limits;
   const State& state = context.state;
-  const bool crowded = state.retained_topics().size() >= limits.retained_messages_max;
-  const bool large = state.retained_bytes() + size > limits.retained_bytes_max;
+  const bool crowded = state.retained_topics().size() >= limits.max_retained_messages;
+  const bool large = state.retained_bytes() + size > limits.max_retained_bytes;
   if (!crowded && !large) return Limit::count;
   // A message that replaces another one gets its room.
   const MessageRef before = state.find_retained(topic);
-  if (crowded && !before) return Limit::retained_messages_max;
+  if (crowded && !before) return Limit::max_retained_messages;
   const std::uint64_t rest = state.retained_bytes() - (before ? before->size() : 0);
   const bool shrinks = before && size <= before->size();
-  return large && !shrinks && rest + size > limits.retained_bytes_max ? Limit::retained_bytes_max
+  return large && !shrinks && rest + size > limits.max_retained_bytes ? Limit::max_retained_bytes
                                                                       : Limit::count;
 }
 
 std::string_view full_text(Limit limit) {
-  return limit == Limit::retained_bytes_max ? "limits.retained_bytes_max is reached"
-                                            : "limits.retained_messages_max is reached";
+  return limit == Limit::max_retained_bytes ? "limits.max_retained_bytes is reached"
+                                            : "limits.max_retained_messages is reached";
 }
 
 void begin_retained(Step& step, SessionId session, const std::string& filter) {

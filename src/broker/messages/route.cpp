@@ -311,7 +311,7 @@ Routed route(Step& step, Publication& publication) {
   exclude_too_large(step, taken, excluded);
   if (publication.ring_entry != nullptr)
     for (const Session* bridge : withhold_from_rings(step, taken, *publication.ring_entry))
-      excluded.push_back({bridge, DropReason::ring});
+      excluded.push_back({bridge, DropReason::bridge_loop});
   if (publication.busy_publisher != nullptr)
     grant_route(
         step, *publication.busy_publisher, taken,

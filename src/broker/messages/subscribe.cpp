@@ -23,11 +23,11 @@ namespace {
 using mqtt::PropertyId;
 using mqtt::ReasonCode;
 
-// Of limits.subscriptions_max a longer filter uses up more than one.
+// Of limits.max_subscriptions a longer filter uses up more than one.
 constexpr std::size_t kUsualFilterBytes = 128;
 constexpr std::size_t kPageFilters = 250;  // About a millisecond.
 // One message may have to visit all deep levels of wildcard filters and all shared groups, in one
-// step. So they are limited for all clients together. A higher limits.subscriptions_max raises
+// step. So they are limited for all clients together. A higher limits.max_subscriptions raises
 // both.
 constexpr std::size_t kDeepLevelsMax = 100'000;
 constexpr std::size_t kLevelsPerGroup = 4;  // So there may be 25,000 groups.
@@ -68,15 +68,15 @@ struct Blocker {
 std::string_view routing_limit(const Step& step, const Session& session, std::string_view filter) {
   const SubscriptionIndex& all = step.state.subscriptions();
   const std::size_t most =
-      std::max<std::size_t>(kDeepLevelsMax, step.context.policy.config.limits.subscriptions_max);
+      std::max<std::size_t>(kDeepLevelsMax, step.context.policy.config.limits.max_subscriptions);
   const std::string_view inner = inner_filter(filter);
   if (all.deep_nodes() >= most && has_wildcard(inner) &&
       !is_valid_filter(inner, {SubscriptionIndex::kShallowLevels, UINT16_MAX}))
     return "the broker has too many wildcard filters with more than 16 levels "
-           "(limits.subscriptions_max)";
+           "(limits.max_subscriptions)";
   if (all.counts().groups >= most / kLevelsPerGroup && session.filters.size() >= kFewFilters &&
       is_shared(filter) && all.shared_members(filter) == nullptr)
-    return "the broker has too many shared groups (limits.subscriptions_max)";
+    return "the broker has too many shared groups (limits.max_subscriptions)";
   return {};
 }
 
@@ -87,9 +87,9 @@ Blocker blocker(const Step& step, const Connection& connection, const mqtt::Subs
   LimitHits& hits = step.context.telemetry.limit_hits;
   const Session& session = *step.state.session(connection.session);
   const std::string_view inner = inner_filter(entry.filter);
-  if (!is_valid_filter(inner, {limits.topic_levels_max, UINT16_MAX})) {
-    hits.add(Limit::topic_levels_max, connection.client_id);
-    return {ReasonCode::topic_filter_invalid, "more levels than limits.topic_levels_max"};
+  if (!is_valid_filter(inner, {limits.max_topic_levels, UINT16_MAX})) {
+    hits.add(Limit::max_topic_levels, connection.client_id);
+    return {ReasonCode::topic_filter_invalid, "more levels than limits.max_topic_levels"};
   }
   if (!mqtt.allow_control_characters && has_control_character(entry.filter))
     return {ReasonCode::topic_filter_invalid,
@@ -101,11 +101,11 @@ Blocker blocker(const Step& step, const Connection& connection, const mqtt::Subs
     return {ReasonCode::quota_exceeded, kDiskFull};
   const std::size_t count =
       std::max(session.filters.size(), session.filter_bytes / kUsualFilterBytes);
-  const std::string_view why = count >= limits.subscriptions_max
-                                   ? std::string_view("limits.subscriptions_max is reached")
+  const std::string_view why = count >= limits.max_subscriptions
+                                   ? std::string_view("limits.max_subscriptions is reached")
                                    : routing_limit(step, session, entry.filter);
   if (why.empty() || session.filters.contains(entry.filter)) return {};
-  hits.add(Limit::subscriptions_max, connection.client_id);
+  hits.add(Limit::max_subscriptions, connection.client_id);
   return {ReasonCode::quota_exceeded, why};
 }
 

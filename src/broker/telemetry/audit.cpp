@@ -14,8 +14,8 @@ using mqtt::ReasonCode;
 
 std::string_view name(AuditEvent::What what) {
   constexpr std::array<std::string_view, 10> kNames = {
-      "connected",        "disconnected",   "login_refused", "login_paused",   "publish_denied",
-      "subscribe_denied", "receive_denied", "roles_unknown", "login_repeated", "publish_refused"};
+      "connected",        "disconnected",   "login_refused", "login_throttled", "publish_denied",
+      "subscribe_denied", "receive_denied", "roles_unknown", "login_repeated",  "publish_refused"};
   return kNames.at(static_cast<std::size_t>(what));
 }
 
@@ -25,7 +25,7 @@ void Audit::listen(Listener listener, bool everything) {
 }
 
 bool is_warning(AuditEvent::What what) {
-  return what == AuditEvent::What::login_paused || what == AuditEvent::What::roles_unknown ||
+  return what == AuditEvent::What::login_throttled || what == AuditEvent::What::roles_unknown ||
          what == AuditEvent::What::login_repeated || what == AuditEvent::What::publish_refused;
 }
 

@@ -24,7 +24,7 @@ struct Counters {
   std::uint64_t connections_refused = 0;   // CONNACK with an error, or no CONNECT at all.
   std::uint64_t logins_failed = 0;         // A wrong password, token or proof.
   std::uint64_t logins_repeated = 0;       // Of these, a wrong one that was tried before.
-  std::uint64_t logins_paused = 0;         // Refused without a check: too many wrong guesses.
+  std::uint64_t logins_throttled = 0;      // Refused without a check: too many wrong guesses.
   std::uint64_t logins_busy = 0;           // Refused because the check would have been too late.
   std::uint64_t logins_checked = 0;        // Passwords hashed, tokens verified, servers asked.
   std::uint64_t logins_remembered = 0;     // Right passwords that needed no hash.

@@ -29,12 +29,12 @@ std::string_view name(DropReason reason) {
       return "reserved_topic";
     case DropReason::too_large:
       return "too_large";
-    case DropReason::ring:
-      return "ring";
-    case DropReason::not_carried:
-      return "not_carried";
-    case DropReason::too_late:
-      return "too_late";
+    case DropReason::bridge_loop:
+      return "bridge_loop";
+    case DropReason::not_bridged:
+      return "not_bridged";
+    case DropReason::out_of_order:
+      return "out_of_order";
     case DropReason::count:
       break;
   }

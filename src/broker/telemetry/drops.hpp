@@ -26,9 +26,9 @@ enum class DropReason : std::uint8_t {
   disk_full,         // There was no room left to store it, see store.low_bytes.
   reserved_topic,    // A client published it to $SYS, $share or $bridge.
   too_large,         // A client of MQTT 3 published more than limits.max_packet_size.
-  ring,              // A bridge without MQTT 5 brought it, and an equal one had just left.
-  not_carried,       // A bridge has no line for it, or keeps too many refused ones.
-  too_late,          // QoS 0 of another site: a later one has come by another path.
+  bridge_loop,       // A bridge without MQTT 5 brought it, and an equal one had just left.
+  not_bridged,       // A bridge has no line for it, or keeps too many refused ones.
+  out_of_order,      // QoS 0 of another site: a later one has come by another path.
   count,
 };
 

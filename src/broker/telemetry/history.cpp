@@ -46,7 +46,7 @@ std::string_view name(HistoryKind what) {
     case HistoryKind::publish_in:
       return "PUBLISH in";
     case HistoryKind::answered:
-      return "answer";
+      return "PUBACK/PUBREC out";
     case HistoryKind::pubrel_in:
       return "PUBREL in";
     case HistoryKind::publish_out:
@@ -70,7 +70,7 @@ std::string_view name(HistoryKind what) {
     case HistoryKind::dropped:
       return "dropped";
     case HistoryKind::repeated:
-      return "repeated";
+      return "duplicate";
     case HistoryKind::returned:
       return "returned";
   }

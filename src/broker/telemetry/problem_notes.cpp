@@ -59,12 +59,12 @@ void note_refused_connect(Step& step, const Connection& connection, ReasonCode r
   std::string detail;
   if (logs_in &&
       (reason == ReasonCode::bad_user_name_or_password || reason == ReasonCode::not_authorized)) {
-    seen.kind = ProblemKind::wrong_login;
+    seen.kind = ProblemKind::login_failed;
     detail = login_detail(step, connection, why);
     seen.detail = detail;
   } else if (reason == ReasonCode::connection_rate_exceeded && logs_in) {
-    const Problem* culprit = problems.worst_at(ProblemKind::wrong_login, host_of(address));
-    seen.kind = ProblemKind::login_wait;
+    const Problem* culprit = problems.worst_at(ProblemKind::login_failed, host_of(address));
+    seen.kind = ProblemKind::login_throttled;
     seen.subject = host_of(address);
     if (culprit != nullptr) detail = culprit->subject;
     seen.other = culprit == nullptr ? std::string_view("one of its clients") : detail;
@@ -133,9 +133,9 @@ void note_silence(Step& step, const Connection& connection, Milliseconds silence
   const std::string silent =
       std::to_string(silence / 1s) + " s" +
       (connection.will_set ? "" : "; it has no will, so no other client was notified");
-  step.context.telemetry.notes.problems.see(
-      {ProblemKind::silent, connection.client_id, connection.origin->address, promised, silent},
-      step.now);
+  step.context.telemetry.notes.problems.see({ProblemKind::keep_alive_timeout, connection.client_id,
+                                             connection.origin->address, promised, silent},
+                                            step.now);
 }
 
 void note_denied(Step& step, std::string_view client_id, std::string_view action,
@@ -164,7 +164,7 @@ void note_turned_away(Step& step, const TurnedAway& event) {
   if (!right.empty()) seen.other = right;
   if (no_tls) seen.kind = ProblemKind::plain_on_tls_port;
   if (event.why == Why::no_websocket) seen.kind = ProblemKind::mqtt_on_http_port;
-  if (event.why == Why::distrusted) seen.kind = ProblemKind::distrusted;
+  if (event.why == Why::distrusted) seen.kind = ProblemKind::server_certificate;
   if (event.why == Why::client_certificate) seen.kind = ProblemKind::client_certificate;
   if (event.why == Why::tls_mismatch) seen.kind = ProblemKind::tls_mismatch;
   step.context.telemetry.notes.problems.see(seen, step.now);
@@ -172,7 +172,8 @@ void note_turned_away(Step& step, const TurnedAway& event) {
 
 void note_ring(Step& step, const Connection& connection, std::string_view topic) {
   step.context.telemetry.notes.problems.see(
-      {ProblemKind::ring, connection.client_id, connection.origin->address, topic}, step.now);
+      {ProblemKind::bridge_loop, connection.client_id, connection.origin->address, topic},
+      step.now);
 }
 
 void note_echo(Step& step, Connection& connection, const Message& message) {

@@ -34,7 +34,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::repaired, "repaired", 1, 1min, 24h,
      "Leads without the data that were damaged: {detail}.",
      "See the log and data.dir/quarantine for the missing data, and check the disk."},
-    {Kind::refilling, "refilling", 1, 10s, 10s,
+    {Kind::resyncing, "resyncing", 1, 10s, 10s,
      "Has damaged data, and cannot take over. The full sync that replaces them is {detail}.",
      "Keep the other node running, and check the disk of this one."},
     {Kind::archive_stalled, "archive_stalled", 1, 10s, 10s, "Its log cannot be archived: {detail}.",
@@ -43,7 +43,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::no_backup, "no_backup", 1, 10s, 10s, "Its nightly backup {detail}.",
      "Read 'journalctl -u tandemq-backup' on that node, remove the cause, and run 'systemctl start "
      "tandemq-backup'."},
-    {Kind::two_sites, "two_sites", 1, 1min, 1min,
+    {Kind::two_primary_sites, "two_primary_sites", 1, 1min, 1min,
      "Leads, too, at another site ({detail}): clients of the two sites do not see each other's "
      "messages.",
      "Run 'tandemqctl site follow HOST' on both nodes of the old site: see "
@@ -63,7 +63,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "there.",
      "Switch on persistence at that broker, and check how long it keeps sessions and how many "
      "messages."},
-    {Kind::not_carried, "not_carried", 1, 1min, 10min,
+    {Kind::not_bridged, "not_bridged", 1, 1min, 10min,
      "This bridge does not carry some messages, such as one to '{other}': {detail}.",
      "Check the access rules and the size limit of the other site, and 'tandemqctl bridge "
      "settings'. If 'bridge show' counts kept messages, 'bridge retry' sends them again; 'drops' "
@@ -80,23 +80,23 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "The database of this sink has refused single messages: {detail}.",
      "See the column 'reason' there, then replay or delete the rows: docs/SINKS.md, 'Refused "
      "rows'."},
-    {Kind::follower_away, "follower_away", 20, 30s, 30s,
+    {Kind::follower_disconnected, "follower_disconnected", 20, 30s, 30s,
      "No follower at another site is connected here: {detail}.",
      "Start tandemqd there and look at the network between the sites. If this site were lost now, "
      "what the follower lacks would be lost."},
-    {Kind::follower_behind, "follower_behind", 20, 30s, 30s,
+    {Kind::follower_lagging, "follower_lagging", 20, 30s, 30s,
      "This follower at another site is behind: it lacks {detail}.",
      "Look at the line between the sites: it carries less than clients publish. No client waits "
      "for it."},
     {Kind::loop, "loop", 150, 1min, 1min,
      "Publishes to '{detail}' what it receives from there: a loop, {other} messages a second.",
      "Let it publish to another topic. In MQTT 5, a subscription with No Local also helps."},
-    {Kind::ring, "ring", 1, 1min, 10min,
+    {Kind::bridge_loop, "bridge_loop", 1, 1min, 10min,
      "Sends back what this site has sent to another one, such as messages to '{detail}': the "
      "bridges form a ring, and this one does not use MQTT 5. What comes back is dropped.",
      "Remove one bridge of the ring, or let this one use MQTT 5: 'bridge_protocol_version "
      "mqttv50' in mosquitto.conf."},
-    {Kind::same_site, "same_site", 1, 1min, 10min,
+    {Kind::duplicate_site_name, "duplicate_site_name", 1, 1min, 10min,
      "Its site has the same name as this one, so its messages, such as those to '{detail}', are "
      "dropped: it is this broker, or its data are a copy of ours.",
      "Check the address of the bridge. On a copy, run 'tandemqctl bridge rename-site'."},
@@ -109,10 +109,10 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::shared_client_id, "shared_client_id", 3, 1min, 5min,
      "Two devices use this client id: {address} and {other}. Each disconnects the other one.",
      "Give one of them another client id.", true},
-    {Kind::login_wait, "login_wait", 1, 1min, 5min,
+    {Kind::login_throttled, "login_throttled", 1, 1min, 5min,
      "Logins from this address are refused for a while, because '{other}' sends wrong passwords.",
      "Correct the password of '{other}'."},
-    {Kind::wrong_login, "wrong_login", 1, 1min, 10min,
+    {Kind::login_failed, "login_failed", 1, 1min, 10min,
      "Cannot log in: {detail}. It connects from {address}.",
      "Correct it in the device. 'tandemqctl passwd set' changes it in the broker, but then all "
      "devices with that user name need the new one.",
@@ -140,7 +140,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Tried to log in to the web console with a code that is wrong, used or expired.",
      "Run 'tandemqctl console' for a new code. If the address is unknown, block it in the "
      "firewall."},
-    {Kind::distrusted, "distrusted", 1, 1min, 10min,
+    {Kind::server_certificate, "server_certificate", 1, 1min, 10min,
      "Does not accept the certificate of port {detail} ({other}).",
      "Install the CA certificate in the device. 'tandemqctl doctor' checks chain and names."},
     {Kind::client_certificate, "client_certificate", 1, 1min, 10min,
@@ -154,7 +154,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::reconnects, "reconnects", 10, 1min, 2min,
      "Connects again and again. Its last connection ended: {detail}.",
      "See the reasons: tandemqctl explain {subject argument}", true},
-    {Kind::silent, "silent", 1, 1min, 10min,
+    {Kind::keep_alive_timeout, "keep_alive_timeout", 1, 1min, 10min,
      "Was disconnected: it must send something every {detail} s (Keep Alive) and was silent for "
      "{other}.",
      "Check its Keep Alive setting, its power and its network."},
@@ -204,11 +204,12 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::sparkplug_rebirths, "sparkplug_rebirths", 12, 1min, 2min,
      "This Sparkplug node publishes its birth, or is asked for one, again and again.",
      "Look for a host that misses messages, or for reconnects: tandemqctl sparkplug"},
-    {Kind::too_fast, "too_fast", 1, 1min, 1min, "Publishes too fast and is held back by {detail}.",
+    {Kind::rate_limited, "rate_limited", 1, 1min, 1min,
+     "Publishes too fast and is held back by {detail}.",
      "Raise the limit, or let the device publish less often."},
     {Kind::limit, "limit", 1, 1min, 5min, "Has reached {detail}.",
      "Raise the limit, or look for the reason: tandemqctl explain {subject argument}"},
-    {Kind::unconfirmed, "unconfirmed", 1, 1min, 1min,
+    {Kind::unacknowledged, "unacknowledged", 1, 1min, 1min,
      "Is connected, but has not confirmed a message for {detail}; {other} messages wait.",
      "Restart its program."},
     {Kind::slow_reader, "slow_reader", 1, 1min, 5min,
@@ -218,15 +219,16 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Does not get messages of '{detail}', because they are larger than it accepts (Maximum Packet "
      "Size).",
      "Raise this size in the settings of the client, or publish less in one message."},
-    {Kind::queue_filling, "queue_filling", 1, 1min, 1min, "Its queue is filling up: {detail}.",
+    {Kind::queue_near_limit, "queue_near_limit", 1, 1min, 1min,
+     "Its queue is filling up: {detail}.",
      "Reconnect this client. If it is gone for good, delete its session with these messages: "
      "tandemqctl sessions delete {subject argument}"},
-    {Kind::connections_filling, "connections_filling", 1, 1min, 1min,
+    {Kind::connections_near_limit, "connections_near_limit", 1, 1min, 1min,
      "{detail} of {other} possible clients are connected; when the limit is reached, new ones are "
      "refused.",
      "Raise limits.max_connections, or find clients that connect without need: 'tandemqctl clients "
      "list'."},
-    {Kind::certificate_ends, "certificate_ends", 1, 1min, 1min,
+    {Kind::certificate_expiring, "certificate_expiring", 1, 1min, 1min,
      "The certificate of this listener expires in {detail}; then clients refuse to connect.",
      "Renew it, then run 'tandemqctl tls reload'; in a pair, on both nodes."},
     {Kind::bridge_file, "bridge_file", 1, 10s, 10s,
@@ -240,13 +242,14 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "cross can swap.",
      "If it is the bridge of a site that you trust, add 'auth.trust = bridge {detail}' to the "
      "configuration, in a pair on both nodes, and reload. An address trusts all clients there."},
-    {Kind::near_miss, "near_miss", 1, 1min, 10min,
+    {Kind::filter_mismatch, "filter_mismatch", 1, 1min, 10min,
      "Does not get '{detail}': its subscription '{other}.",
      "Correct the subscription, or the topic in the device that publishes it."},
-    {Kind::held_up, "held_up", 1, 1min, 1min,
+    {Kind::publisher_blocked, "publisher_blocked", 1, 1min, 1min,
      "Cannot publish to '{detail}', because the queue of '{other}' is full.",
      "See why that client takes no messages: tandemqctl explain {other argument}", false, true},
-    {Kind::no_takeover, "no_takeover", 1, 10s, 10s, "Could not take over: {detail}.", "{other}."},
+    {Kind::standby_not_ready, "standby_not_ready", 1, 10s, 10s, "Could not take over: {detail}.",
+     "{other}."},
     {Kind::unreachable, "unreachable", 1, 10s, 10s, "Leads, but clients cannot reach it: {detail}.",
      "Run 'tandemqctl doctor' on both nodes."},
     {Kind::config_refused, "config_refused", 1, 10s, 10s,

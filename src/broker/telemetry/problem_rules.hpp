@@ -17,32 +17,32 @@ enum class ProblemKind : std::uint8_t {
   disk_full,      // A node.
   store_damaged,  // A node.
   unreadable_message,
-  disk_stalled,         // A node.
-  certificate_expired,  // A listener.
-  no_standby,           // The other node of the pair.
-  repaired,             // A node that leads with data from which a damaged part is missing.
-  refilling,            // A damaged node that does not lead.
-  archive_stalled,      // A node.
-  no_backup,            // A node whose scheduled backup has failed or is overdue.
-  two_sites,            // A node that leads at another site.
-  slow_commit,          // A node.
-  queue_full,           // The client that does not fetch its messages.
-  bridge_down,          // The client id of a bridge of this broker.
-  bridge_session_lost,  // The same.
-  not_carried,          // The same.
-  sink_stalled,         // The client id of a sink, which reports this itself (mqtt/identity.hpp).
-  sink_unsubscribed,    // The same.
-  sink_refused_rows,    // The same.
-  follower_away,        // A follower at another site, or follower.listen.
-  follower_behind,      // The same.
+  disk_stalled,           // A node.
+  certificate_expired,    // A listener.
+  no_standby,             // The other node of the pair.
+  repaired,               // A node that leads with data from which a damaged part is missing.
+  resyncing,              // A damaged node that does not lead.
+  archive_stalled,        // A node.
+  no_backup,              // A node whose scheduled backup has failed or is overdue.
+  two_primary_sites,      // A node that leads at another site.
+  slow_commit,            // A node.
+  queue_full,             // The client that does not fetch its messages.
+  bridge_down,            // The client id of a bridge of this broker.
+  bridge_session_lost,    // The same.
+  not_bridged,            // The same.
+  sink_stalled,           // The client id of a sink, which reports this itself (mqtt/identity.hpp).
+  sink_unsubscribed,      // The same.
+  sink_refused_rows,      // The same.
+  follower_disconnected,  // A follower at another site, or follower.listen.
+  follower_lagging,       // The same.
   loop,
-  ring,            // The client id of a bridge.
-  same_site,       // The same.
-  invalid_bridge,  // The same.
-  invalid_data,    // A topic or a client id.
+  bridge_loop,          // The client id of a bridge.
+  duplicate_site_name,  // The same.
+  invalid_bridge,       // The same.
+  invalid_data,         // A topic or a client id.
   shared_client_id,
-  login_wait,  // An address whose clients wait because of another one's wrong passwords.
-  wrong_login,
+  login_throttled,  // An address whose clients wait because of another one's wrong passwords.
+  login_failed,
   connection_limit,   // A client, a user or an address.
   refused,            // Any other refusal of a CONNECT.
   tls_on_plain_port,  // An address; so are the next ones.
@@ -51,12 +51,12 @@ enum class ProblemKind : std::uint8_t {
   mqtt_on_http_port,
   http_flood,  // Its connections to admin.http were closed to make room.
   console_login,
-  distrusted,  // The client does not accept the certificate of the broker.
+  server_certificate,  // The client does not accept the certificate of the broker.
   client_certificate,
   tls_mismatch,
   tls_failed,
   reconnects,
-  silent,
+  keep_alive_timeout,
   half_open,
   bad_packet,
   bad_topic,
@@ -71,21 +71,21 @@ enum class ProblemKind : std::uint8_t {
   sparkplug_will,
   sparkplug_gap,
   sparkplug_rebirths,
-  too_fast,
+  rate_limited,
   limit,  // A client, a user or an address.
-  unconfirmed,
+  unacknowledged,
   slow_reader,
   too_large,
-  queue_filling,
-  connections_filling,  // A node.
-  certificate_ends,     // A listener.
-  bridge_file,          // A node whose file differs from the bridges in force.
-  untrusted_bridge,     // A client that claims to be a bridge.
-  near_miss,            // The client that should get a topic.
-  held_up,              // A publisher that waits for a full queue, or is refused because of it.
-  no_takeover,          // A standby that is connected, and would serve no clients.
-  unreachable,          // A primary without its virtual IP.
-  config_refused,       // A node with a file that is unreadable, or edited and not in force.
+  queue_near_limit,
+  connections_near_limit,  // A node.
+  certificate_expiring,    // A listener.
+  bridge_file,             // A node whose file differs from the bridges in force.
+  untrusted_bridge,        // A client that claims to be a bridge.
+  filter_mismatch,         // The client that should get a topic.
+  publisher_blocked,       // A publisher that waits for a full queue, or is refused because of it.
+  standby_not_ready,       // A standby that is connected, and would serve no clients.
+  unreachable,             // A primary without its virtual IP.
+  config_refused,          // A node with a file that is unreadable, or edited and not in force.
   count,
 };
 inline constexpr std::size_t kProblemKinds = static_cast<std::size_t>(ProblemKind::count);

@@ -15,7 +15,7 @@ constexpr Seconds kProblemReportInterval = 60s;
 std::string_view cut_detail(ProblemKind kind, std::string_view text) {
   const bool is_long = kind == ProblemKind::bridge_down || kind == ProblemKind::sink_stalled ||
                        kind == ProblemKind::store_damaged || kind == ProblemKind::archive_stalled ||
-                       kind == ProblemKind::no_backup || kind == ProblemKind::no_takeover ||
+                       kind == ProblemKind::no_backup || kind == ProblemKind::standby_not_ready ||
                        kind == ProblemKind::unreachable;
   return is_long ? text.substr(0, 4 * Problems::kTextMax) : Problems::cut(text);
 }
@@ -91,7 +91,8 @@ std::vector<Problem> first_of_each_kind(const std::vector<Problem>& all) {
   std::map<std::pair<ProblemKind, bool>, std::vector<std::size_t>> places;  // In `first`.
   for (const Problem& one : all) {
     if (rule_of(one.kind).is_effect) continue;
-    if (one.over && one.kind == ProblemKind::queue_filling) continue;  // It is full now, or empty.
+    if (one.over && one.kind == ProblemKind::queue_near_limit)
+      continue;  // It is full now, or empty.
     std::vector<std::size_t>& known = places[{one.kind, one.over}];
     if (known.size() == kMost) {
       ++first[known.back()].others;

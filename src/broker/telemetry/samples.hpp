@@ -26,9 +26,9 @@ class Samples {
 
   // What each figure is called in an answer; their order is that of the values.
   static constexpr std::array<std::string_view, 12> kNames = {
-      "connections",  "connects_s",    "received_s",      "sent_s",
-      "queued",       "deepest_queue", "dropped_s",       "commit_p99_ms",
-      "fsync_p99_ms", "memory_bytes",  "disk_free_bytes", "lag_records"};
+      "connections",  "connects_per_s", "received_per_s",  "sent_per_s",
+      "queued",       "deepest_queue",  "dropped_per_s",   "commit_p99_ms",
+      "fsync_p99_ms", "memory_bytes",   "disk_free_bytes", "lag_records"};
   struct Sample {
     Instant at;
     std::array<float, kNames.size()> values{};

@@ -32,14 +32,14 @@ Result<void> ImportSender::send_page(bool last) {
   const auto answer = send_(arguments);
   if (!answer) return tl::unexpected(answer.error());
   import_ = answer->value("import", Json());
-  for (const auto& [type, count] : answer->at("taken").items())
+  for (const auto& [type, count] : answer->at("imported").items())
     taken_[type] = taken_.value(type, std::uint64_t{0}) + count.get<std::uint64_t>();
   kept_ += answer->value("kept", std::uint64_t{0});
   expired_ += answer->value("expired", std::uint64_t{0});
   for (const Json& refused : answer->at("refused")) {
     ++refused_count_;
     const std::uint64_t place = refused.value("line", std::uint64_t{1}) - 1;
-    if (place < numbers_.size()) refused_(numbers_[place], refused.value("why", std::string()));
+    if (place < numbers_.size()) refused_(numbers_[place], refused.value("reason", std::string()));
   }
   page_.clear();
   numbers_.clear();
@@ -47,8 +47,10 @@ Result<void> ImportSender::send_page(bool last) {
 }
 
 Json ImportSender::totals() const {
-  return {
-      {"taken", taken_}, {"kept", kept_}, {"expired", expired_}, {"refused_count", refused_count_}};
+  return {{"imported", taken_},
+          {"kept", kept_},
+          {"expired", expired_},
+          {"refused_count", refused_count_}};
 }
 
 }  // namespace tandemq

@@ -35,7 +35,7 @@ Result<NodeState> lone_node_state(const std::string& data_dir) {
 
 // No client waits for them. They are in the store, where the broker finds them.
 Config without_bodies(Config config) {
-  config.memory.bodies_max_bytes = 0;
+  config.memory.message_cache_bytes = 0;
   return config;
 }
 
@@ -93,7 +93,7 @@ Result<void> OfflineBroker::recover_copy(Term term_seen) {
   if (!store) return tl::unexpected(std::move(store.error()));
   store_ = std::move(*store);
   RecoverOptions how;
-  how.bodies_max_bytes = config_.memory.bodies_max_bytes;
+  how.message_cache_bytes = config_.memory.message_cache_bytes;
   const Recovery recovery = recover(*store_, state_, how);
   if (!recovery.damage.empty() || !recovery.broken.empty())
     return failure("A part of the data cannot be read:\n" + report_of(recovery));

@@ -45,12 +45,12 @@ class ExportCount {
 // Consumes a line that is not part of the exported data. Returns true if it was such a line.
 bool take_remark(std::string_view line, std::string& error) {
   const bool error_line = line.starts_with(R"({"error":)");
-  if (!error_line && !line.starts_with(R"({"left_out":)")) return false;
+  if (!error_line && !line.starts_with(R"({"omitted":)")) return false;
   const Result<Json> remark = parse_json(line);
   if (error_line) {
     error = remark ? remark->value("error", std::string("?")) : std::string(line);
   } else if (remark) {
-    inform(std::to_string(remark->value("left_out", std::uint64_t{0})) +
+    inform(std::to_string(remark->value("omitted", std::uint64_t{0})) +
            " deliveries left out: they were over before they could be read.");
   }
   return true;

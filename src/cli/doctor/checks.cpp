@@ -15,7 +15,7 @@ namespace {
 constexpr std::uint64_t kFullPercent = 85;  // Of the connections that are possible.
 constexpr Milliseconds kClocksApart = 1s;
 constexpr Milliseconds kClocksFarApart = 60s;
-constexpr std::string_view kNobodyLeads = "nobody leads";  // As status has it.
+constexpr std::string_view kNoPrimaryPhase = "no primary";  // As status has it.
 
 std::string megabytes(std::uint64_t bytes) {
   return std::to_string(bytes >> 20U) + " MB";
@@ -63,9 +63,9 @@ void check_data(const Facts& facts, Report& report) {
                         "run doctor as root");
   const std::string room =
       "the disk of data.dir = " + directory + " has " + megabytes(facts.disk_free_bytes) + " free";
-  if (facts.disk_free_bytes < store.floor_bytes)
+  if (facts.disk_free_bytes < store.min_free_bytes)
     return report.error(
-        room + ", store.floor_bytes is " + megabytes(store.floor_bytes) +
+        room + ", store.min_free_bytes is " + megabytes(store.min_free_bytes) +
         ": tandemqd does not start; free some space (data.dir/quarantine, old backups)");
   if (facts.disk_free_bytes < store.low_bytes)
     return report.error(
@@ -207,7 +207,7 @@ void check_bridge(const BridgeFacts& facts, Report& report) {
 
 void check_bridges(const Facts& facts, Report& report) {
   for (const BridgeFacts& bridge : facts.bridges) check_bridge(bridge, report);
-  for (const std::string& sentence : facts.unreached_sites)
+  for (const std::string& sentence : facts.unreachable_sites)
     report.warning(sentence +
                    ". After a failover this bridge would not work: 'tandemqctl bridge "
                    "test NAME' shows all steps");
@@ -224,7 +224,7 @@ void check_peer(const Facts& facts, Report& report) {
                         " is the address of this node: set the address of the other one");
   if (!runs(facts)) return;
   if (facts.peer_connected) return report.ok("the other node at " + peer + " is connected");
-  if (facts.phase == kNobodyLeads) return report.ok("the other node at " + peer + " answers");
+  if (facts.phase == kNoPrimaryPhase) return report.ok("the other node at " + peer + " answers");
   const bool has_problem = !facts.peer_problem.empty();
   report.error(
       "the other node at " + peer + " is not connected" +
@@ -237,7 +237,7 @@ void check_peer(const Facts& facts, Report& report) {
 void check_pair(const Facts& facts, Report& report) {
   if (!has_peer(facts) || !runs(facts)) return;
   if (!facts.waits.empty()) return report.error(facts.waits);
-  if (facts.phase == kNobodyLeads)
+  if (facts.phase == kNoPrimaryPhase)
     return report.error(
         "neither node leads: compare 'tandemqctl status' on both, and run 'tandemqctl promote' on "
         "the one with the higher log position");
@@ -331,7 +331,7 @@ void check_queues(const Facts& facts, Report& report) {
   for (const std::string& queue : facts.full_queues)
     report.warning(queue +
                    ": reconnect the client, or delete its session with 'tandemqctl sessions delete "
-                   "CLIENT'. limits.session_expiry_max_s deletes forgotten sessions");
+                   "CLIENT'. limits.max_session_expiry_s deletes forgotten sessions");
   if (facts.full_queues.empty()) report.ok("no queue of a session is half full");
 }
 
@@ -430,14 +430,14 @@ constexpr Check kChecks[] = {
     {"peer", check_peer},
     {"pair", check_pair},
     {"followers", check_followers},
-    {"alike", check_alike},
+    {"settings", check_alike},
     {"versions", check_versions},
     {"clocks", check_clocks},
     {"vip", check_vip},
     {"keepalived", check_keepalived},
     {"policy", check_policy},
     {"witness", check_witness},
-    {"wake", check_wake},
+    {"tickle", check_wake},
     {"memory", check_memory},
     {"connections", check_connections},
     {"queues", check_queues},

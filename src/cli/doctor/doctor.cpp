@@ -146,7 +146,7 @@ void take_status(const Json& status, doctor::Facts& facts) {
   facts.leads = text_of(status, "role") == "primary";
   const Json peer = part_of(status, "peer");
   facts.failover_role = text_of(part_of(status, "failover"), "role");
-  facts.waits = text_of(part_of(status, "failover"), "waits");
+  facts.waits = text_of(part_of(status, "failover"), "waiting_for");
   facts.phase = text_of(part_of(status, "replication"), "phase");
   facts.in_sync = peer.value("in_sync", false);
   const Json takeover = part_of(part_of(status, "failover"), "verdict");
@@ -154,12 +154,12 @@ void take_status(const Json& status, doctor::Facts& facts) {
                     text_of(takeover, "remedy")};
   facts.peer_connected = peer.value("connected", false);
   facts.peer_problem = text_of(peer, "problem");
-  facts.vip_here = maybe<bool>(part_of(status, "vip"), "here");
+  facts.vip_here = maybe<bool>(part_of(status, "vip"), "assigned");
   const Json witness = part_of(status, "witness");
-  facts.witness_answers = maybe<bool>(witness, "answers");
-  facts.witness_trouble = text_of(witness, "trouble");
+  facts.witness_answers = maybe<bool>(witness, "available");
+  facts.witness_trouble = text_of(witness, "problem");
   const Json process = part_of(status, "process");
-  facts.files_max = process.value("files_max", std::uint64_t{0});
+  facts.files_max = process.value("max_open_files", std::uint64_t{0});
   facts.net_raw = maybe<bool>(process, "net_raw");
   facts.connections = status.value("connections", std::uint64_t{0});
   facts.connections_max = status.value("connections_max", std::uint64_t{0});
@@ -172,7 +172,7 @@ void take_status(const Json& status, doctor::Facts& facts) {
   const Json logins = part_of(status, "logins");
   facts.login_wait = Milliseconds(maybe < std::int64_t), Milliseconds > (logins, "wait_ms");
   facts.cold_start = estimate_cold_start(part_of(logins, "cold_start"));
-  const Json repeated = part_of(logins, "wrong_again");
+  const Json repeated = part_of(logins, "repeated_failure");
   facts.repeated_logins = repeated.value("count", std::uint64_t{0});
   facts.repeated_client = text_of(repeated, "client");
   facts.repeated_user = text_of(repeated, "user");
@@ -181,13 +181,13 @@ void take_status(const Json& status, doctor::Facts& facts) {
     facts.followers.push_back({text_of(one, "node"), one.value("connected", false),
                                one.value("lag_records", std::uint64_t{0}),
                                one.value("lag_ms", std::int64_t{0}),
-                               one.contains("leads_in_term")});
-  facts.other_site = text_of(part_of(status, "other_site"), "leads_too");
-  facts.unreached_sites = status.value("unreached_sites", std::vector<std::string>());
+                               one.contains("promoted_in_term")});
+  facts.other_site = text_of(part_of(status, "other_site"), "other_primary");
+  facts.unreachable_sites = status.value("unreachable_sites", std::vector<std::string>());
   if (!facts.peer_connected) return;  // What it said before may be true no more.
   facts.peer_version = text_of(peer, "version");
   facts.clock_offset = Milliseconds(maybe < std::int64_t), Milliseconds > (peer, "clock_offset_ms");
-  facts.peer_vip_here = maybe<bool>(peer, "vip_here");
+  facts.peer_vip_here = maybe<bool>(peer, "vip_assigned");
   facts.different_settings = peer.value("different_settings", std::vector<std::string>());
 }
 
@@ -246,10 +246,10 @@ void take_idle_sessions(const AdminClient& client, doctor::Facts& facts) {
 // The check of the queues reports the fullest ones.
 bool is_among_fullest(const Json& problem, const Json& status) {
   const std::string kind = text_of(problem, "kind");
-  if (kind != "queue_full" && kind != "queue_filling") return false;
+  if (kind != "queue_full" && kind != "queue_near_limit") return false;
   const Json fullest = part_of(status, "queues").value("fullest", Json::array());
   return std::any_of(fullest.begin(), fullest.end(), [&](const Json& queue) {
-    return Problems::cut(text_of(queue, "client")) == text_of(problem, "who");
+    return Problems::cut(text_of(queue, "client")) == text_of(problem, "subject");
   });
 }
 
@@ -258,8 +258,8 @@ void take_problems(const AdminClient& client, const Json& status, doctor::Facts&
   if (!rows) return;
   std::vector<std::string> lines;
   for (const Json& row : *rows)
-    if (row.contains("who") && !row.value("over", true) && !is_among_fullest(row, status))
-      lines.push_back(text_of(row, "who") + ": " + text_of(row, "text"));
+    if (row.contains("subject") && !row.value("resolved", true) && !is_among_fullest(row, status))
+      lines.push_back(text_of(row, "subject") + ": " + text_of(row, "text"));
   facts.problems = std::move(lines);
 }
 
@@ -293,7 +293,7 @@ std::optional<std::string> ask_bridges(const AdminClient& client) {
   const auto rows = client.ask_rows("bridge settings");
   if (!rows) return std::nullopt;
   std::string text;
-  for (const Json& row : *rows) text += text_of(row, "sentence") + "\n";
+  for (const Json& row : *rows) text += text_of(row, "note") + "\n";
   return text;
 }
 
@@ -410,13 +410,12 @@ int run_doctor(const AdminClient& client, const Request& request) {
   }
   // Only root's findings are stored, because other users see less.
   if (::geteuid() == 0 && !request.arguments.contains("config"))
-    static_cast<void>(client.ask("findings take", Json{{"findings", json_text(all)}}));
+    static_cast<void>(client.ask("findings store", Json{{"findings", json_text(all)}}));
   const std::string count = std::to_string(all.size() - shown.size());
   const std::string rest = shown.empty()
                                ? "All " + count + " checks are in order. To list them, run"
                                : count + " more checks are in order. To list them, run";
-  if (shown.size() < all.size())
-    shown.push_back({{"sentence", rest + ": tandemqctl doctor --all"}});
+  if (shown.size() < all.size()) shown.push_back({{"note", rest + ": tandemqctl doctor --all"}});
   print_rows(request, shown);
   return good ? kDone : kRefused;
 }

@@ -126,7 +126,7 @@ struct Facts {
   std::string other_site;  // Of a follower that was promoted: this node leads there, too.
 
   // The other sites of bridges that the standby does not reach, a sentence each.
-  std::vector<std::string> unreached_sites;
+  std::vector<std::string> unreachable_sites;
 
   // The machine.
   bool data_dir_exists = false;

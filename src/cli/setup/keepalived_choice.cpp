@@ -25,7 +25,7 @@ const NetworkAddress* find_own(const Config& config, const KeepalivedWords& word
   const std::string listen = host_of(config.replication.listen);
   const auto is_meant = [&](const NetworkAddress& one) {
     return (words.interface.empty() || one.interface == words.interface) &&
-           (words.own_ip.empty() || same_address(one.address, words.own_ip)) &&
+           (words.local_ip.empty() || same_address(one.address, words.local_ip)) &&
            std::none_of(virtual_ones.begin(), virtual_ones.end(), [&one](const std::string& other) {
              return same_address(one.address, without_prefix(other));
            });
@@ -36,7 +36,7 @@ const NetworkAddress* find_own(const Config& config, const KeepalivedWords& word
   auto found = std::find_if(here.begin(), here.end(), is_beside);
   if (found == here.end())
     found = std::find_if(here.begin(), here.end(), [&](const NetworkAddress& one) {
-      const bool is_named = !words.own_ip.empty() || same_address(one.address, listen);
+      const bool is_named = !words.local_ip.empty() || same_address(one.address, listen);
       return is_meant(one) && is_named && same_network(one.address, vip, 0);
     });
   return found == here.end() ? nullptr : &*found;
@@ -85,7 +85,7 @@ Result<KeepalivedConfig> keepalived_choice(const Config& config, const Keepalive
   choice.claim_file = config.failover.vip_claim_file;
   choice.router_id = words.router_id != 0 ? words.router_id : default_router_id(choice.vip);
   choice.interface = words.interface;
-  choice.own_address = words.own_ip;
+  choice.own_address = words.local_ip;
   const NetworkAddress* own = find_own(config, words, here);
   if (own != nullptr) {
     choice.interface = own->interface;
@@ -93,7 +93,7 @@ Result<KeepalivedConfig> keepalived_choice(const Config& config, const Keepalive
   }
   if (choice.interface.empty() || choice.own_address.empty())
     return failure("no address of this machine is in the network of vip.address = " + choice.vip +
-                   ": name where the clients are with --interface and --own-ip");
+                   ": name where the clients are with --interface and --local-ip");
   choice.peer_address = words.peer_ip;
   const std::string peer = host_of(config.replication.peer);
   const bool is_near = own == nullptr || same_network(peer, own->address, own->prefix);

@@ -19,7 +19,7 @@ struct Config;
 // What the operator has said; empty or 0: nothing.
 struct KeepalivedWords {
   std::string interface = {};
-  std::string own_ip = {};
+  std::string local_ip = {};
   std::string peer_ip = {};
   std::uint32_t router_id = 0;  // The default is the last byte of the first virtual address.
 };

@@ -70,7 +70,7 @@ int run_keepalived_config(const AdminClient& client, const Request& request) {
   const auto named_id = arguments.value("router_id", std::uint32_t{0});
   const auto router_id = named_id != 0 ? named_id : installed_router_id(file, *config);
   if (!router_id) return complain(kRefused, router_id.error().text + "; name it with --router-id");
-  const KeepalivedWords words{text_of(arguments, "interface"), text_of(arguments, "own_ip"),
+  const KeepalivedWords words{text_of(arguments, "interface"), text_of(arguments, "local_ip"),
                               text_of(arguments, "peer_ip"), *router_id};
   const auto choice = keepalived_choice(*config, words, *here);
   if (!choice) return complain(choice.error());

@@ -27,7 +27,7 @@ constexpr const char* kDataAside = "/before-pair/";
 
 // In sync, and clients reach the node that leads.
 bool is_ready(const Json& status) {
-  const bool has_address = part_of(status, "vip").value("here", false);
+  const bool has_address = part_of(status, "vip").value("assigned", false);
   return meets(status, {"", true}) && (has_address || text_of(status, "role") != "primary");
 }
 

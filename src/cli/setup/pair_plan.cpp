@@ -174,7 +174,7 @@ Result<std::string> keepalived_of(const std::string& vip, const MachineFacts& ma
   config.failover.vip_address = vip;
   config.failover.vip_role_file = "/run/tandemq/role";
   config.failover.vip_claim_file = "/run/tandemq/claim";
-  const KeepalivedWords words{.own_ip = own_address, .router_id = router_id};
+  const KeepalivedWords words{.local_ip = own_address, .router_id = router_id};
   const auto choice = keepalived_choice(config, words, machine.addresses);
   if (!choice) return tl::unexpected(choice.error());
   return keepalived_config(*choice);

@@ -90,7 +90,7 @@ Result<void> check_new_witness(const NodeBefore& before, const SettingValues& se
 // the primary from the witness.
 Result<void> release_primary(const AdminClient& client) {
   const auto is_released = [&] {
-    const auto left = client.ask("witness leave");
+    const auto left = client.ask("witness suspend");
     return left && !left->value("primary_uses_witness", true);
   };
   if (poll_until(kLeaveTimeout, is_released)) return {};
@@ -105,7 +105,7 @@ Result<void> check_removal(const NodeBefore& before) {
   const Json peer = peer_status(before);
   const Json differences = peer.value("different_settings", Json::array());
   if (text_of(status, "role") == "primary" && peer.value("connected", false) &&
-      !part_of(status, "witness").value("answers", true) &&
+      !part_of(status, "witness").value("available", true) &&
       std::ranges::count(differences, Json("witness.etcd")) == 0)
     return failure("The witness does not answer. Run this command on the standby first.");
   return check_same_version(before);
@@ -189,7 +189,7 @@ Result<NodeChange> plan_witness_add(const AdminClient& client, const Request& re
   if (!before.status) return failure("The broker is not running. Run 'systemctl start tandemq'.");
   // Otherwise a node that restarts without its peer would wait for a record that no node writes.
   change.before_install = [&client]() -> Result<void> {
-    const auto left = client.ask("witness leave");
+    const auto left = client.ask("witness suspend");
     return left ? Result<void>() : failure(left.error().text);
   };
   return change;

@@ -161,7 +161,8 @@ Result<void> return_to_pair(const AdminClient& client, SiteStep step) {
 Result<void> await_serving(const AdminClient& client, const Config& config) {
   const auto serves = [&] {
     const Json status = client.ask("status").value_or(Json::object());
-    const bool has_address = !uses_keepalived(config) || part_of(status, "vip").value("here", true);
+    const bool has_address =
+        !uses_keepalived(config) || part_of(status, "vip").value("assigned", true);
     return text_of(status, "role") == "primary" && has_address;
   };
   if (poll_until(kSiteRoleTimeout, serves)) return {};

@@ -46,7 +46,7 @@ bool runs_as_follower(const Json& status) {
 }
 
 Result<SiteStep> next_site_step(const Json& status, PeerPort peer, bool alone) {
-  if (part_of(status, "other_site").contains("leads_too"))
+  if (part_of(status, "other_site").contains("other_primary"))
     return failure(
         "Both sites lead. Run 'tandemqctl site follow HOST' on both nodes of the old site first.");
   if (!runs_as_follower(status)) return SiteStep::none;

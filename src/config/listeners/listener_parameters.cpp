@@ -131,8 +131,8 @@ Result<void> take_mount_point(std::string& mount_point, std::string_view value) 
 constexpr std::array kLimits = {
     "limits.max_connections", "limits.accept_rate",  "limits.connections_per_address",
     "limits.message_rate",    "limits.byte_rate",    "limits.max_packet_size",
-    "limits.receive_maximum", "limits.max_inflight", "limits.subscriptions_max",
-    "limits.topic_alias_max", "mqtt.max_qos",
+    "limits.receive_maximum", "limits.max_inflight", "limits.max_subscriptions",
+    "limits.max_topic_alias", "mqtt.max_qos",
 };
 
 template <std::size_t number>
@@ -221,8 +221,8 @@ constexpr Parameter kParameters[] = {
     {"max_packet_size", false, limit<5>},
     {"receive_maximum", false, limit<6>},
     {"max_inflight", false, limit<7>},
-    {"subscriptions_max", false, limit<8>},
-    {"topic_alias_max", false, limit<9>},
+    {"max_subscriptions", false, limit<8>},
+    {"max_topic_alias", false, limit<9>},
     {"max_qos", false, limit<10>},
     {"versions", false,
      [](ListenerConfig& to, std::string value) { return take_versions(to.versions, value); }},

@@ -15,7 +15,8 @@ constexpr std::uint64_t kPacketSizeMax = 268'435'460;
 constexpr std::array<std::string_view, 2> kRefusedPublish = {"acknowledge", "close"};
 
 constexpr ConfigOption kLimitOptions[] = {
-    {"memory.bodies_max_bytes", [](Config& c) -> ConfigField { return &c.memory.bodies_max_bytes; },
+    {"memory.message_cache_bytes",
+     [](Config& c) -> ConfigField { return &c.memory.message_cache_bytes; },
      size(kMega, kKilo* kGiga), kLive,
      "Memory for messages, in bytes. Beyond that, messages that wait for clients that are away "
      "stay only on the disk, and are read when the client returns. The broker uses at most a "
@@ -119,35 +120,35 @@ constexpr ConfigOption kLimitOptions[] = {
      "What happens to messages of some topics when a queue is full: 'POLICY topic FILTER', with a "
      "policy of limits.queue_full. Repeat the key for more; "
      "the first filter that matches counts. Example: 'block topic orders/#'."},
-    {"limits.block_max_ms", [](Config& c) -> ConfigField { return &c.limits.block_max; },
+    {"limits.block_timeout_ms", [](Config& c) -> ConfigField { return &c.limits.block_max; },
      number(1, 3'600'000), kLive,
      "Milliseconds after which a publisher that waits for a full queue is disconnected."},
     {"limits.outbox_bytes", [](Config& c) -> ConfigField { return &c.limits.outbox_bytes; },
      size(4 * kKilo, kGiga), kLive,
      "Bytes that may wait to be sent on one connection. A client that reads too slowly first "
      "loses QoS 0 messages, and is then disconnected."},
-    {"limits.topic_alias_max", [](Config& c) -> ConfigField { return &c.limits.topic_alias_max; },
+    {"limits.max_topic_alias", [](Config& c) -> ConfigField { return &c.limits.max_topic_alias; },
      number(0, 65'535), kLive, "Topic aliases of one connection, in each direction. 0: none."},
-    {"limits.topic_levels_max", [](Config& c) -> ConfigField { return &c.limits.topic_levels_max; },
+    {"limits.max_topic_levels", [](Config& c) -> ConfigField { return &c.limits.max_topic_levels; },
      number(1, 65'535), kLive, "Levels that a topic or a topic filter may have."},
-    {"limits.subscriptions_max",
-     [](Config& c) -> ConfigField { return &c.limits.subscriptions_max; },
+    {"limits.max_subscriptions",
+     [](Config& c) -> ConfigField { return &c.limits.max_subscriptions; },
      number(1, 100 * kMillion), kLive,
      "Subscriptions that one session may have. All clients together may have 25,000 shared groups, "
      "and 100,000 levels beyond the 16th in filters with wildcards; a value above 100,000 raises "
      "both in proportion."},
-    {"limits.retained_messages_max",
-     [](Config& c) -> ConfigField { return &c.limits.retained_messages_max; },
+    {"limits.max_retained_messages",
+     [](Config& c) -> ConfigField { return &c.limits.max_retained_messages; },
      number(0, 1'000 * kMillion), kLive,
      "Retained messages that the broker may have. A message that would add another one is "
      "refused (0x97); a will is published, but not retained."},
-    {"limits.retained_bytes_max",
-     [](Config& c) -> ConfigField { return &c.limits.retained_bytes_max; }, size(0, kKilo* kGiga),
+    {"limits.max_retained_bytes",
+     [](Config& c) -> ConfigField { return &c.limits.max_retained_bytes; }, size(0, kKilo* kGiga),
      kLive,
      "Bytes of all retained messages: their payloads, topics and properties. A message beyond that "
      "is refused "
      "(0x97)."},
-    {"limits.sessions_max", [](Config& c) -> ConfigField { return &c.limits.sessions_max; },
+    {"limits.max_sessions", [](Config& c) -> ConfigField { return &c.limits.max_sessions; },
      number(0, 100'000'000), kLive,
      "Sessions that outlive their connection. At this number, clients that ask for a new one "
      "are refused (0x97); others are served. 0: no limit."},
@@ -156,7 +157,7 @@ constexpr ConfigOption kLimitOptions[] = {
      kLive,
      "Sessions of one user that outlive their connection. At this number, clients of that user "
      "that ask for a new one are refused (0x97). Anonymous clients do not count. 0: no limit."},
-    {"limits.wills_bytes_max", [](Config& c) -> ConfigField { return &c.limits.wills_bytes_max; },
+    {"limits.max_will_bytes", [](Config& c) -> ConfigField { return &c.limits.max_will_bytes; },
      size(0, kKilo* kGiga), kLive,
      "Bytes of all wills together, at most an eighth of memory.max_bytes. Beyond that, clients "
      "with a will are refused (0x97)."},
@@ -165,8 +166,8 @@ constexpr ConfigOption kLimitOptions[] = {
      "The longest Keep Alive in seconds. An MQTT 5 client that asks for more, or for none, "
      "gets this value (Server Keep Alive). Paho Python 1.6 ignores it, and is disconnected "
      "when it is idle. 65535: no limit."},
-    {"limits.session_expiry_max_s",
-     [](Config& c) -> ConfigField { return &c.limits.session_expiry_max_s; },
+    {"limits.max_session_expiry_s",
+     [](Config& c) -> ConfigField { return &c.limits.max_session_expiry_s; },
      number(0, 0xFFFF'FFFF), kLive,
      "The longest time in seconds that a session outlives its connection. 4294967295: no "
      "limit."},
@@ -218,7 +219,8 @@ constexpr ConfigOption kLimitOptions[] = {
     {"mqtt.dead_letter_topic", [](Config& c) -> ConfigField { return &c.mqtt.dead_letter_topic; },
      any(), kLive,
      "A topic prefix for dropped messages: they are published again as PREFIX/REASON/TOPIC. "
-     "A message whose payload is on the disk only (see memory.bodies_max_bytes) is only counted. "
+     "A message whose payload is on the disk only (see memory.message_cache_bytes) is only "
+     "counted. "
      "Empty: dropped messages are only counted."},
     {"mqtt.server_reference", [](Config& c) -> ConfigField { return &c.mqtt.server_reference; },
      any(), kLive,

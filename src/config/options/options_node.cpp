@@ -104,14 +104,14 @@ constexpr ConfigOption kNodeOptions[] = {
      "The claim with a list of roles of auth.acl_file. The client has these roles while it is "
      "connected. Empty: tokens give no roles."},
 
-    {"auth.failures_max", [](Config& c) -> ConfigField { return &c.auth.failures_max; },
+    {"auth.max_failures", [](Config& c) -> ConfigField { return &c.auth.max_failures; },
      number(0, 1'000), kLive,
      "Wrong passwords that are free for each address (of IPv6 the first 64 bits). After that, "
      "the answer to each further wrong one is delayed by one second, doubled each time, and at "
      "most this many are checked at the same time; others are refused (0x9F, MQTT 3: code 3). "
      "Clients with the right password are not delayed. The same wrong password again does not "
      "count. An address is forgotten an hour after its last wrong password. 0: off."},
-    {"auth.failure_pause_max_s", [](Config& c) -> ConfigField { return &c.auth.failure_pause_max; },
+    {"auth.max_failure_delay_s", [](Config& c) -> ConfigField { return &c.auth.failure_pause_max; },
      number(1, 3'600), kLive, "The longest delay after a wrong password, in seconds."},
     {"auth.http_url", [](Config& c) -> ConfigField { return &c.auth.http_url; }, any(),
      kAfterRestart,
@@ -130,7 +130,8 @@ constexpr ConfigOption kNodeOptions[] = {
      "A file of bridges to other sites. If it has changed, a start or a reload of the primary "
      "applies it as 'tandemqctl bridge apply' does; see docs/BRIDGES.md."},
 
-    {"audit.to", [](Config& c) -> ConfigField { return &c.audit.to; }, any(), kAfterRestart,
+    {"audit.destination", [](Config& c) -> ConfigField { return &c.audit.to; }, any(),
+     kAfterRestart,
      "Where the audit trail is written: none, stderr, journal, or the path of a file. It has a "
      "line for each client that connects, disconnects, is refused or lacks a right, and for "
      "each command of tandemqctl. SIGHUP reopens the file. docs/AUDIT.md describes the fields."},
@@ -157,7 +158,7 @@ constexpr ConfigOption kNodeOptions[] = {
      "what is damaged; 'tandemqd --repair' starts it without these data. quarantine: the node "
      "starts without these data. Both move them to data.dir/quarantine. A node of a pair always "
      "starts, and gets a full sync from the other node."},
-    {"store.log_bytes_max", [](Config& c) -> ConfigField { return &c.store.log_bytes_max; },
+    {"store.log_keep_bytes", [](Config& c) -> ConfigField { return &c.store.log_keep_bytes; },
      size(kMega, kKilo* kGiga), kAfterRestart,
      "Bytes of the log that are kept for 'tandemqctl explain' when they are no longer needed "
      "otherwise. The log consists of files of this size, at most 64M, and takes up to two "
@@ -167,7 +168,7 @@ constexpr ConfigOption kNodeOptions[] = {
      "Free bytes on the disk below which the broker refuses messages that it would have to "
      "store (0x97; MQTT 3 clients wait), new persistent sessions and their subscriptions. It "
      "accepts them again when there is space."},
-    {"store.floor_bytes", [](Config& c) -> ConfigField { return &c.store.floor_bytes; },
+    {"store.min_free_bytes", [](Config& c) -> ConfigField { return &c.store.min_free_bytes; },
      size(0, kKilo* kGiga), kAfterRestart,
      "Free bytes on the disk below which a node does not start."},
     {"store.scrub_bytes_per_day",

@@ -77,13 +77,13 @@ constexpr ConfigOption kPairOptions[] = {
      size(64 * kKilo, kKilo* kGiga), kAfterRestart,
      "With replication.mode = async, bytes of the log that a standby may lag behind. Beyond "
      "that, publishers are slowed down."},
-    {"replication.log_bytes_max",
-     [](Config& c) -> ConfigField { return &c.replication.log_bytes_max; },
+    {"replication.log_keep_bytes",
+     [](Config& c) -> ConfigField { return &c.replication.log_keep_bytes; },
      size(kMega, kKilo* kGiga), kAfterRestart,
      "Bytes of the log that are kept for a standby that is away. A standby that needs an older "
      "part gets a full sync."},
-    {"replication.image_bytes_per_s",
-     [](Config& c) -> ConfigField { return &c.replication.image_bytes_per_s; },
+    {"replication.full_sync_bytes_per_s",
+     [](Config& c) -> ConfigField { return &c.replication.full_sync_bytes_per_s; },
      size(0, kKilo* kGiga), kAfterRestart,
      "The speed limit of a full sync, in bytes a second. 0: no limit."},
 

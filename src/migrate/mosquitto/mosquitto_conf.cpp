@@ -204,7 +204,7 @@ class ConfTranslator {
     const MosquittoValue* expiry = everywhere_.find("persistent_client_expiration");
     if (expiry == nullptr) return;
     if (const auto seconds = duration_of(expiry->value))
-      return set_number("limits.session_expiry_max_s", *seconds, expiry->place);
+      return set_number("limits.max_session_expiry_s", *seconds, expiry->place);
     note(Kind::left_out,
          expiry->place + "its value is not a number with one of s, h, d, w, m, y; it is left out.");
   }

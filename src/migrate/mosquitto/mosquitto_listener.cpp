@@ -210,7 +210,7 @@ class ListenerTranslator {
     constexpr std::pair<const char*, const char*> kLimits[] = {
         {"max_connections", "max_connections"},
         {"max_qos", "max_qos"},
-        {"max_topic_alias", "topic_alias_max"}};
+        {"max_topic_alias", "max_topic_alias"}};
     for (const auto& [option, parameter] : kLimits) {
       const auto number = mosquitto_number(value(option));
       const bool is_default =

@@ -60,9 +60,9 @@ TEST_CASE("tables with a long client id fit 80 columns, and have the whole id") 
   const std::string id(41, 'x');
   for (const char* command : {"problems", "clients list", "queue list", "sessions list"}) {
     Json row{{"client", id},
-             {"who", id},
+             {"subject", id},
              {"address", "192.168.100.100:54321"},
-             {"away_since", kNow.ms - 61'000},
+             {"offline_since", kNow.ms - 61'000},
              {"text", "The queue of '" + id + "' is full: tandemqctl sessions delete " + id}};
     RowTable table(find_command(command)->columns, {80, false});
     const std::string text = table.add({row}, kNow) + "\n";

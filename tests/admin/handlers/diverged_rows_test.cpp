@@ -30,9 +30,9 @@ TEST_CASE("a message is shown with what was published") {
   const auto rows = rows_of({stored(5, "a/b", "text"), queued(kAnn, 0, 5)});
   REQUIRE(rows.size() == 2);
   CHECK(json_text(rows[0]) ==
-        R"({"lsn":7,"at":1234,"what":"message","message":5,"topic":"a/b","qos":1,)"
+        R"({"lsn":7,"at":1234,"type":"message","message":5,"topic":"a/b","qos":1,)"
         R"("retain":false,"payload":"text"})");
-  CHECK(rows[1]["what"] == "queued");
+  CHECK(rows[1]["type"] == "queued");
   CHECK(rows[1]["message"] == 5);
 }
 
@@ -61,7 +61,7 @@ TEST_CASE("messages alone are shown if nothing else is wanted") {
   const auto rows =
       rows_of({Subscribed{kAnn, "a", 1, 0}, stored(5, "a", "x"), Sent{kAnn, 1}}, true);
   REQUIRE(rows.size() == 1);
-  CHECK(rows[0]["what"] == "message");
+  CHECK(rows[0]["type"] == "message");
 }
 
 TEST_CASE("every kind of mutation is shown in words") {
@@ -97,7 +97,7 @@ TEST_CASE("every kind of mutation is shown in words") {
   REQUIRE(all.size() == std::variant_size_v<Mutation>);
   const auto rows = rows_of(all);
   REQUIRE(rows.size() == all.size());
-  for (const Json& row : rows) CHECK_FALSE(row["what"].get<std::string>().empty());
+  for (const Json& row : rows) CHECK_FALSE(row["type"].get<std::string>().empty());
   CHECK(rows[0]["detail"] == "never expires");
   CHECK(rows[3]["topic"] == "a/#");
   CHECK(rows[3]["qos"] == 2);

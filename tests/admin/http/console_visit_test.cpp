@@ -179,8 +179,8 @@ TEST_CASE("an operator may run all commands, a viewer those that only look") {
         "{\"client\":\"a\"}\n");
   CHECK(served.client().Post("/v1/status", kViewer, "", kJsonBody)->status == 200);
   for (const char* path : {"/v1/clients/kick", "/v1/queue/peek", "/v1/retained/get"})
-    CHECK(code_of(served.post(path, kViewer, R"({"client":"a"})")) == "not_allowed");
-  CHECK(code_of(served.post("/v1/console", kOperator, "{}")) == "not_allowed");
+    CHECK(code_of(served.post(path, kViewer, R"({"client":"a"})")) == "forbidden");
+  CHECK(code_of(served.post("/v1/console", kOperator, "{}")) == "forbidden");
   const std::vector<AdminCall> calls = served.calls();
   REQUIRE(calls.size() == 6);
   CHECK(calls[0].command == "clients kick");
@@ -198,8 +198,8 @@ TEST_CASE("without a token there is no answer, and each error has its code") {
   CHECK(served.post("/v1/status", old, "{}").status == 401);
   CHECK(served.post("/v1/status", guess, "{}").status == 429);
   CHECK(code_of(served.post("/v1/clients/dance", kOperator, "{}")) == "not_found");
-  CHECK(code_of(served.post("/v1/clients/kick", kOperator, "{}")) == "wrong_request");
-  CHECK(code_of(served.get("/v1/status", kOperator)) == "wrong_method");
+  CHECK(code_of(served.post("/v1/clients/kick", kOperator, "{}")) == "bad_request");
+  CHECK(code_of(served.get("/v1/status", kOperator)) == "method_not_allowed");
 }
 
 TEST_CASE("a code becomes a session") {
@@ -207,7 +207,7 @@ TEST_CASE("a code becomes a session") {
   const auto session = parse_json(served.post("/v1/login", {}, R"({"code":"viewer"})").body);
   REQUIRE(session);
   CHECK(json_text(*session) ==
-        R"({"token":"viewer","role":"viewer","user":"root","ends_at":1796000000000})");
+        R"({"token":"viewer","role":"viewer","user":"root","expires_at":1796000000000})");
   CHECK(served.post("/v1/login", {}, R"({"code":"used"})").status == 401);
   CHECK(served.post("/v1/login", {}, "{}").status == 400);
 }
@@ -217,7 +217,7 @@ TEST_CASE("beyond loopback the console needs TLS, and machines do not") {
   CHECK(served.get("/metrics", {}).status == 200);
   CHECK(served.get("/health/live", {}).status == 200);
   CHECK(served.get("/", {}).status == 200);
-  CHECK(code_of(served.get("/", kBrowser)) == "not_allowed");
+  CHECK(code_of(served.get("/", kBrowser)) == "forbidden");
   CHECK(served.post("/v1/status", kOperator, "{}").status == 403);
   CHECK(served.post("/v1/login", {}, R"({"code":"viewer"})").status == 403);
 }

@@ -117,9 +117,9 @@ TEST_CASE("every route answers with what its port says, and its type") {
   CHECK(served.get("/metrics").get_header_value("Content-Type") ==
         "text/plain; version=0.0.4; charset=utf-8");
   CHECK(served.get("/status?pretty=1").body == "{\"role\":\"primary\",\"term\":7}\n");
-  CHECK(
-      served.get("/health/live").body ==
-      "{\"role\":\"primary\",\"live\":true,\"ready\":true,\"primary\":true,\"why\":\"It is.\"}\n");
+  CHECK(served.get("/health/live").body ==
+        "{\"role\":\"primary\",\"live\":true,\"ready\":true,\"primary\":true,\"reason\":\"It "
+        "is.\"}\n");
   CHECK(served.get("/status").get_header_value("Connection") == "close");
 }
 

@@ -41,7 +41,7 @@ TEST_CASE("a line of JSON has its fields in one order, and leaves out what there
   event.why = "no";
   CHECK(audit_json(audit_fields(event, "a")) ==
         R"({"time":"2023-11-14T22:13:20.123Z","node":"a","event":"login_refused","client":"",)"
-        R"("mqtt":"5.0","reason_code":135,"why":"no"})");
+        R"("mqtt":"5.0","reason_code":135,"reason":"no"})");
 }
 
 TEST_CASE("a line of text is pairs, and what is not one word stands in quotes") {
@@ -67,7 +67,7 @@ TEST_CASE("a command names the process, its arguments and what came of it") {
         R"("result":"ok"})");
   call.error = "No.";
   const std::string line = audit_text(audit_fields(call, "a"));
-  CHECK(line.ends_with("result=failed why=No."));
+  CHECK(line.ends_with("result=failed reason=No."));
 }
 
 TEST_CASE("the journal gets a field for each, and what was refused as a notice") {

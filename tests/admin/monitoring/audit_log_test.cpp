@@ -109,7 +109,8 @@ TEST_CASE("lines that a full disk does not take are counted, and the next one sa
   const std::lock_guard lock(warnings.mutex);
   REQUIRE(warnings.texts.size() == 1);
   CHECK(warnings.texts.front() ==
-        "audit.to = /dev/full: it cannot be written: No space left on device; lines are lost, and "
+        "audit.destination = /dev/full: it cannot be written: No space left on device; lines are "
+        "lost, and "
         "counted");
 }
 
@@ -171,7 +172,7 @@ TEST_CASE("a file that cannot be opened stops the start with its key and name") 
   const std::string path = directory.file("none/audit.log");
   const auto opened = audit_to(path, warnings)->open();
   REQUIRE_FALSE(opened);
-  CHECK(opened.error().text == "audit.to = " + path +
+  CHECK(opened.error().text == "audit.destination = " + path +
                                    " cannot be opened: No such file or directory; it has to be a "
                                    "file that this user may write, in a directory that is there");
 }

@@ -94,8 +94,7 @@ TEST_CASE("a standby is ready when it follows and is in sync, and never primary"
       {standby("following", true), true, "It follows the primary and is in sync."},
       {standby("following", false), false, "It could not take over: it is not in sync yet."},
       {standby("no connection", true), false, "It could not take over: it has no connection"},
-      {standby("nobody leads", true), false,
-       "Neither node leads: see 'tandemqctl status' on both."},
+      {standby("no primary", true), false, "Neither node leads: see 'tandemqctl status' on both."},
       {standby("following", true, "port 1883 is in use. Free it"), false,
        "It could not take over: port 1883 is in use. Free it."}};
   for (const Row& row : rows) {

@@ -166,10 +166,10 @@ TEST_CASE("each value of a node that serves stands under its name and label") {
       {"tandemq_received_bytes_total", 1'099'511'627'776},
       {"tandemq_messages_acknowledged_total{level=\"memory\"}", 40},
       {"tandemq_messages_acknowledged_total{level=\"local\"}", 42},
-      {"tandemq_messages_repeated_total", 45},
+      {"tandemq_messages_duplicate_total", 45},
       {"tandemq_messages_dropped_total{reason=\"queue_full\"}", 100},
       {"tandemq_messages_dropped_total{reason=\"disk_full\"}", 108},
-      {"tandemq_takeovers_total", 9},
+      {"tandemq_session_takeovers_total", 9},
       {"tandemq_connections_refused_total", 8},
   };
   for (const auto& row : expected) {
@@ -195,7 +195,7 @@ TEST_CASE("every limit has its sample, and the memory its own") {
           static_cast<double>(50 + i));
   }
   CHECK(seen.at("tandemq_memory_pressure") == 2);
-  CHECK(seen.at("tandemq_held_publishers") == 4);
+  CHECK(seen.at("tandemq_paused_publishers") == 4);
   CHECK(seen.at("tandemq_memory_max_bytes") == 1'000);
 }
 
@@ -251,7 +251,7 @@ TEST_CASE("a standby tells of its role, log, link and machine, and not of client
   CHECK_FALSE(seen.contains("tandemq_replication_lag_bytes"));
   CHECK_FALSE(seen.contains("tandemq_replication_lag_seconds"));
   CHECK_FALSE(seen.contains("tandemq_second_path_silence_seconds"));
-  CHECK_FALSE(seen.contains("tandemq_gateway_answers"));
+  CHECK_FALSE(seen.contains("tandemq_gateway_up"));
   CHECK_FALSE(seen.contains("tandemq_connections"));
   CHECK(seen.contains("tandemq_resident_memory_bytes"));
 }
@@ -339,12 +339,12 @@ TEST_CASE("the second path and the gateways have figures where they are used") {
   failover.gateway_answers = true;
   const auto seen = samples(node_with(core_stats(status)));
   CHECK(seen.at("tandemq_second_path_silence_seconds") == doctest::Approx(0.04));
-  CHECK(seen.at("tandemq_gateway_answers") == 1);
+  CHECK(seen.at("tandemq_gateway_up") == 1);
   failover.second_path_age.reset();
   failover.gateway_answers = false;
   const auto later = samples(node_with(core_stats(status)));
   CHECK(std::isinf(later.at("tandemq_second_path_silence_seconds")));
-  CHECK(later.at("tandemq_gateway_answers") == 0);
+  CHECK(later.at("tandemq_gateway_up") == 0);
 }
 
 TEST_CASE("a witness has figures where there is one, and an age once it has answered") {
@@ -355,8 +355,8 @@ TEST_CASE("a witness has figures where there is one, and an age once it has answ
   CHECK_FALSE(core_stats(status).peer->witness_age.has_value());
   pair.witness = WitnessStatus{true, false, 250, "", {}};
   const auto seen = samples(node_with(core_stats(status)));
-  CHECK(seen.at("tandemq_witness_answers") == 1);
-  CHECK(seen.at("tandemq_witness_takes_writes") == 0);
+  CHECK(seen.at("tandemq_witness_up") == 1);
+  CHECK(seen.at("tandemq_witness_writable") == 0);
   CHECK(seen.at("tandemq_witness_age_seconds") == doctest::Approx(0.25));
 }
 

@@ -67,7 +67,7 @@ TEST_CASE("refused messages have the limits of the queue, and a retry leaves roo
     refuse_oldest(lab);
   }
   CHECK(count_refused(lab.state(), kBridge) == 4);
-  CHECK(lab.drops(DropReason::not_carried) == 1);
+  CHECK(lab.drops(DropReason::not_bridged) == 1);
   Step step(lab.context(), lab.now, lab.primary().effects());
   CHECK(retry_refused(step, kBridge) == 2);
   lab.settle();

@@ -204,7 +204,7 @@ TEST_CASE("a message of a bridge that waits for room is not mistaken for a ring"
     lab.context().backpressure.room_made = true;  // As when any other queue shrinks.
     device.publish("other", "x", 1);
   }
-  CHECK(lab.drops(DropReason::ring) == 0);
+  CHECK(lab.drops(DropReason::bridge_loop) == 0);
   CHECK(payloads(lab.join(v5("reader", 1'000))).size() == 2);
 }
 
@@ -223,10 +223,10 @@ TEST_CASE("a ring without MQTT 5 is cut, and a problem names the bridge") {
     lab.advance(5ms);
   }
   CHECK(rounds < 500);
-  CHECK(lab.drops(DropReason::ring) == 1);
+  CHECK(lab.drops(DropReason::bridge_loop) == 1);
   const auto problems = lab.context().telemetry.notes.problems.list();
   REQUIRE(problems.size() == 1);
-  CHECK(problems.front().kind == ProblemKind::ring);
+  CHECK(problems.front().kind == ProblemKind::bridge_loop);
   CHECK(problems.front().subject == "edge");
 }
 
@@ -330,7 +330,7 @@ TEST_CASE("a site with the name of this one is a problem") {
   bridge.publish(from_far("x", 1, "5 1 " + own + " far"));
   CHECK(problems.list().empty());
   bridge.publish(from_far("x", 1, "5 2 " + own));
-  CHECK(problems.goes_on(ProblemKind::same_site, "copy"));
+  CHECK(problems.goes_on(ProblemKind::duplicate_site_name, "copy"));
 }
 
 TEST_CASE("a copy that comes behind many other messages is not taken, with any QoS") {
@@ -350,5 +350,5 @@ TEST_CASE("a copy that comes behind many other messages is not taken, with any Q
   for (int qos = 0; qos < 2; ++qos) slow.publish(from_far("x", qos, "5 1 far"));
   slow.publish(from_far("x", 0, "5 2 far"));
   CHECK(payloads(reader).empty());
-  CHECK(lab.drops(DropReason::too_late) == 2);
+  CHECK(lab.drops(DropReason::out_of_order) == 2);
 }

@@ -262,24 +262,24 @@ TEST_CASE("a reload without limits lets in a client that was about to be refused
 TEST_CASE(
     "beyond their limits new persistent sessions and wills are refused, and others are served") {
   Config config = quiet();
-  config.limits.sessions_max = 2;
-  config.limits.wills_bytes_max = 11;
+  config.limits.max_sessions = 2;
+  config.limits.max_will_bytes = 11;
   Lab lab(config);
   lab.join(v5("a", 60));
   lab.join(v5("b", 60)).lose();
   CHECK(lab.connect(v5("c", 60)).next() == "CONNACK 0x97");
   CHECK(lab.connect(v5("c")).next() == "CONNACK");
   CHECK(lab.connect(v5("b", 60)).next() == "CONNACK present");
-  CHECK(hits(lab, Limit::sessions_max) == 1);
+  CHECK(hits(lab, Limit::max_sessions) == 1);
   CHECK(lab.connect(with_will(v5("d"), will("w", "0123456789"))).next() == "CONNACK");
   CHECK(lab.connect(with_will(v5("d"), will("w", "9876543210"))).next() == "CONNACK");
   CHECK(lab.connect(with_will(v5("e"), will("w", "x"))).next() == "CONNACK 0x97");
-  CHECK(hits(lab, Limit::wills_bytes_max) == 1);
+  CHECK(hits(lab, Limit::max_will_bytes) == 1);
 }
 
-TEST_CASE("the properties of a retained message count toward limits.retained_bytes_max") {
+TEST_CASE("the properties of a retained message count toward limits.max_retained_bytes") {
   Config config = quiet();
-  config.limits.retained_bytes_max = 20;
+  config.limits.max_retained_bytes = 20;
   Lab lab(config);
   Client& client = lab.join(v5("p"));
   mqtt::Publish packet = retained("t", "1", 1);
@@ -291,7 +291,7 @@ TEST_CASE("the properties of a retained message count toward limits.retained_byt
 
 TEST_CASE("retained messages have as many bytes as they may; one may take the place of another") {
   Config config = quiet();
-  config.limits.retained_bytes_max = 20;
+  config.limits.max_retained_bytes = 20;
   Lab lab(config);
   Client& client = lab.join(v5("p"));
   CHECK(client.publish(retained("t", "123456789", 1)) == ReasonCode::no_matching_subscribers);
@@ -300,7 +300,7 @@ TEST_CASE("retained messages have as many bytes as they may; one may take the pl
   CHECK(client.publish(retained("u", "1234567890", 1)) == ReasonCode::quota_exceeded);
   CHECK(client.publish(retained("u", "987654321", 1)) == ReasonCode::no_matching_subscribers);
   CHECK(client.publish(message("v", "not retained", 1)) == ReasonCode::no_matching_subscribers);
-  CHECK(hits(lab, Limit::retained_bytes_max) == 2);
+  CHECK(hits(lab, Limit::max_retained_bytes) == 2);
   CHECK(client.publish(retained("u", "", 1)) == ReasonCode::no_matching_subscribers);
   CHECK(client.publish(retained("v", "1", 1)) == ReasonCode::no_matching_subscribers);
   CHECK(lab.state().retained_bytes() == 12);

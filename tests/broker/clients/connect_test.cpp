@@ -192,7 +192,7 @@ TEST_CASE("CONNACK says what differs from the specification's defaults and nothi
   CHECK(property_ids(lab.join(v5("a", 100))) == "34 39 ");
   CHECK(property_ids(lab.join(v311("b"))).empty());
   Lab plain(config_with([](Config& c) {
-    c.limits.topic_alias_max = 0;
+    c.limits.max_topic_alias = 0;
     c.limits.max_packet_size = 268'435'460;
   }));
   CHECK(property_ids(plain.join(v5("a", 100))).empty());
@@ -209,7 +209,7 @@ TEST_CASE("[MQTT-3.2.2-9] CONNACK names what is not available") {
 }
 
 TEST_CASE("the session expiry is capped, and the client is told") {
-  Lab lab(config_with([](Config& c) { c.limits.session_expiry_max_s = 50; }));
+  Lab lab(config_with([](Config& c) { c.limits.max_session_expiry_s = 50; }));
   Client& capped = lab.join(v5("a", 100));
   CHECK(number(capped, PropertyId::session_expiry_interval) == 50);
   CHECK(number(lab.join(v5("b", 40)), PropertyId::session_expiry_interval) == 0xDEAD);

@@ -137,7 +137,7 @@ TEST_CASE("one device that keeps using an old password costs its neighbours noth
   answer(lab, "old", v5("faulty"));
   for (int i = 2; i <= 100; ++i) CHECK(answer(lab, "old", v5("faulty")) == "CONNACK 0x86");
   CHECK(answer(lab, "secret") == "CONNACK checked");
-  CHECK(lab.context().telemetry.counters.logins_paused == 0);
+  CHECK(lab.context().telemetry.counters.logins_throttled == 0);
   REQUIRE(warnings.size() == 1);  // After ten repetitions; the next one comes after a hundred.
   CHECK(warnings[0] ==
         "client 'faulty' from 192.0.2.7:1 keeps trying the same wrong password of user 'bob', 10 "
@@ -193,7 +193,7 @@ TEST_CASE("an address with too many wrong guesses is refused: 0x9F, to MQTT 3 co
   CHECK(answer(lab, "next", v5("next")) == "CONNACK 0x9F");
   const auto connack = begin(lab, "next", v311("old")).take<mqtt::Connack>();
   CHECK(mqtt::connack_code_311(connack.reason) == 3);
-  CHECK(lab.context().telemetry.counters.logins_paused == 2);
+  CHECK(lab.context().telemetry.counters.logins_throttled == 2);
   CHECK(answer(lab, "secret", v5("good"), "192.0.2.8:1") == "CONNACK checked");
   CHECK(answer(lab, "secret", v5("good")) == "CONNACK");  // It is known by now.
 }
@@ -219,9 +219,9 @@ TEST_CASE("a login that tries no secret is no guess") {
   CHECK(answer(lab, "secret", v5("good"), "") == "CONNACK checked");
 }
 
-TEST_CASE("with auth.failures_max 0 no login has to wait") {
+TEST_CASE("with auth.max_failures 0 no login has to wait") {
   Config config = quiet();
-  config.auth.failures_max = 0;
+  config.auth.max_failures = 0;
   Lab lab(config, with_bob());
   for (int i = 0; i < 20; ++i) CHECK(answer(lab, std::to_string(i)) == "CONNACK 0x86 checked");
   CHECK(answer(lab, "secret") == "CONNACK checked");

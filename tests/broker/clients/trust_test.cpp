@@ -64,8 +64,8 @@ TEST_CASE("a ring without MQTT 5 is cut, whichever of its bridges are trusted") 
       Client& in = trusts_entry ? lab.join_trusted(claiming("in")) : lab.join(claiming("in"));
       Client& out = trusts_exit ? lab.join_trusted(claiming("out")) : lab.join(claiming("out"));
       CHECK(run_ring(lab, in, out, "t") < 500);
-      CHECK(lab.drops(DropReason::ring) == 1);
-      CHECK(lab.context().telemetry.notes.problems.goes_on(ProblemKind::ring, "in"));
+      CHECK(lab.drops(DropReason::bridge_loop) == 1);
+      CHECK(lab.context().telemetry.notes.problems.goes_on(ProblemKind::bridge_loop, "in"));
     }
 }
 
@@ -79,7 +79,7 @@ TEST_CASE("a guest that fakes a ring causes no message of others to be dropped")
   SUBCASE("to a second connection of its own") {
     run_ring(lab, guest, lab.join(claiming("helper")), "guest");
   }
-  REQUIRE(lab.drops(DropReason::ring) == 1);
+  REQUIRE(lab.drops(DropReason::bridge_loop) == 1);
   next.subscribe("t", 1);
   for (Client* edge : {&lab.join_trusted(claiming("one")), &lab.join(claiming("two"))})
     for (int i = 0; i < 3; ++i) edge->publish("t", "on", 1);
@@ -90,7 +90,7 @@ TEST_CASE("a guest that fakes a ring through an untrusted bridge withholds nothi
   Lab lab;
   Client& next = lab.join(claiming("next"));
   run_ring(lab, lab.join(claiming("guest")), next, "guest");
-  REQUIRE(lab.drops(DropReason::ring) == 1);
+  REQUIRE(lab.drops(DropReason::bridge_loop) == 1);
   next.subscribe("t", 1);
   for (Client* edge : {&lab.join_trusted(claiming("one")), &lab.join(claiming("two"))})
     for (int i = 0; i < 3; ++i) edge->publish("t", "on", 1);

@@ -30,9 +30,9 @@ TEST_CASE(
   CHECK(lab.state().wills().empty());  // [MQTT-3.1.2-10]
 }
 
-TEST_CASE("a will that limits.retained_messages_max does not allow is published, not retained") {
+TEST_CASE("a will that limits.max_retained_messages does not allow is published, not retained") {
   Config config = quiet();
-  config.limits.retained_messages_max = 1;
+  config.limits.max_retained_messages = 1;
   Lab lab(config);
   Client& watch = watcher(lab);
   for (const char* const name : {"c1", "c2"}) {

@@ -104,7 +104,7 @@ TEST_CASE("block: a message is counted once, however often it is tried") {
   CHECK(lab.drops(DropReason::packet_too_large) == 1);
 }
 
-TEST_CASE("block: a publisher that has waited limits.block_max_ms is closed") {
+TEST_CASE("block: a publisher that has waited limits.block_timeout_ms is closed") {
   Lab lab(full_at(1, QueueFull::block));
   sleeper(lab);
   Client& publisher = lab.join(v5("p"));

@@ -16,7 +16,7 @@ namespace {
 
 Config tiny() {
   Config config = quiet();
-  config.memory.bodies_max_bytes = 1;
+  config.memory.message_cache_bytes = 1;
   return config;
 }
 

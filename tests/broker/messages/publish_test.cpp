@@ -215,7 +215,7 @@ TEST_CASE(
 
 TEST_CASE("MQTT 3: a message that a quota refuses is not acknowledged, for it may be taken later") {
   Config config = quiet();
-  config.limits.retained_messages_max = 0;
+  config.limits.max_retained_messages = 0;
   Lab lab(config);
   Client& client = lab.join(v311("c"));
   client.send(retained("t", "x", 1, 1));
@@ -267,7 +267,7 @@ TEST_CASE("topics of the server cannot be published to") {
 
 TEST_CASE("a topic of too many levels is refused with 0x90") {
   Config config = quiet();
-  config.limits.topic_levels_max = 3;
+  config.limits.max_topic_levels = 3;
   Lab lab(config);
   Client& client = lab.join(v5("c"));
   CHECK(client.publish("a/b/c", "x", 1) == ReasonCode::no_matching_subscribers);
@@ -303,9 +303,9 @@ TEST_CASE(
   CHECK(client.take<mqtt::Publish>().properties == sent);
 }
 
-TEST_CASE("limits.retained_messages_max refuses another topic, not a change of one") {
+TEST_CASE("limits.max_retained_messages refuses another topic, not a change of one") {
   Config config = quiet();
-  config.limits.retained_messages_max = 1;
+  config.limits.max_retained_messages = 1;
   Lab lab(config);
   Client& client = lab.join(v5("c"));
   CHECK(client.publish(retained("a", "1", 1)) == ReasonCode::no_matching_subscribers);

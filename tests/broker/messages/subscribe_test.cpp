@@ -164,8 +164,8 @@ TEST_CASE("a filter that is not well-formed ends the connection: 0x81, of $share
 
 TEST_CASE("what is over a limit is refused a filter at a time, the others are granted") {
   Config config = quiet();
-  config.limits.subscriptions_max = 1;
-  config.limits.topic_levels_max = 2;
+  config.limits.max_subscriptions = 1;
+  config.limits.max_topic_levels = 2;
   Lab lab(config);
   Client& client = lab.join(v5("c"));
   client.send(mqtt::Subscribe{1, {}, {entry("a/b/c"), entry("a"), entry("b"), entry("a")}});
@@ -183,7 +183,7 @@ TEST_CASE("[MQTT311-3.8.4-5] without the right to subscribe: 0x87, in 3.1.1 0x80
 
 TEST_CASE("[MQTT-3.9.2-1] a SUBACK says why a filter is refused, if it fits") {
   Config config = quiet();
-  config.limits.subscriptions_max = 1;
+  config.limits.max_subscriptions = 1;
   Lab lab(config);
   const auto why = [&](mqtt::Connect packet, std::vector<mqtt::SubscribeEntry> entries) {
     Client& client = lab.join(std::move(packet));
@@ -193,13 +193,13 @@ TEST_CASE("[MQTT-3.9.2-1] a SUBACK says why a filter is refused, if it fits") {
     return text == nullptr ? std::string() : *text;
   };
   CHECK(why(v5("a"), {entry("a")}).empty());
-  CHECK(why(v5("b"), {entry("a"), entry("b")}) == "limits.subscriptions_max is reached");
+  CHECK(why(v5("b"), {entry("a"), entry("b")}) == "limits.max_subscriptions is reached");
   const std::vector<mqtt::SubscribeEntry> many(40, entry("a/b"));
   std::vector<mqtt::SubscribeEntry> refused{entry("a")};
   refused.insert(refused.end(), many.begin(), many.end());
   CHECK(why(with(v5("c"), PropertyId::maximum_packet_size, 120U), refused).empty());
   CHECK(why(with(v5("d"), PropertyId::maximum_packet_size, 200U), refused) ==
-        "limits.subscriptions_max is reached");
+        "limits.max_subscriptions is reached");
 }
 
 TEST_CASE(

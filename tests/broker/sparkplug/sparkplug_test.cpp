@@ -104,7 +104,7 @@ TEST_CASE("a certificate needs the right to read its birth") {
 
 TEST_CASE("a birth is delivered although the limit of retained messages refuses its certificate") {
   Config config = quiet();
-  config.limits.retained_messages_max = 1;
+  config.limits.max_retained_messages = 1;
   Lab lab(config);
   Client& host = join_host(lab);
   born_node(lab, "n", 1);

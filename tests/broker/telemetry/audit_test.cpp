@@ -54,13 +54,14 @@ using Lines = std::vector<std::string>;
 TEST_CASE("who wants warnings only hears of nothing else") {
   std::vector<What> heard;
   Audit audit;
-  audit.report(event_of(What::login_paused));  // Nobody listens: nothing happens.
+  audit.report(event_of(What::login_throttled));  // Nobody listens: nothing happens.
   audit.listen([&](AuditEvent&& event) { heard.push_back(event.what); }, false);
   CHECK_FALSE(audit.active());
   for (const What what :
-       {What::connected, What::login_paused, What::roles_unknown, What::login_repeated})
+       {What::connected, What::login_throttled, What::roles_unknown, What::login_repeated})
     audit.report(event_of(what));
-  CHECK(heard == std::vector<What>{What::login_paused, What::roles_unknown, What::login_repeated});
+  CHECK(heard ==
+        std::vector<What>{What::login_throttled, What::roles_unknown, What::login_repeated});
   audit.listen([&](AuditEvent&& event) { heard.push_back(event.what); }, true);
   audit.report(event_of(What::connected));
   CHECK(heard.size() == 4);

@@ -83,7 +83,8 @@ TEST_CASE("the worst problem that goes on is first, and those that are over are 
 TEST_CASE("a kind with many culprits leaves room for the others") {
   Problems problems;
   for (int i = 0; i < 50; ++i)
-    problems.see({ProblemKind::distrusted, "192.0.2." + std::to_string(i)}, kStart + Seconds(i));
+    problems.see({ProblemKind::server_certificate, "192.0.2." + std::to_string(i)},
+                 kStart + Seconds(i));
   problems.see({ProblemKind::denied, "press-7", {}, "hall/1", "publish to"}, kStart);
   const std::vector<Problem> first = first_of_each_kind(problems.list());
   REQUIRE(first.size() == 4);

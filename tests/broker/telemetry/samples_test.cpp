@@ -42,14 +42,14 @@ TEST_CASE("a sample has rates of what is counted, levels of the rest, and is due
   const auto rows = samples.since(Instant{}, 100);
   REQUIRE(rows.size() == 1);
   CHECK(rows[0].at == at(1));
-  CHECK(value_of(rows[0], "received_s") == 1);
+  CHECK(value_of(rows[0], "received_per_s") == 1);
   CHECK(value_of(rows[0], "queued") == 1);
 }
 
 TEST_CASE("a count that began again has no rate below zero") {
   Samples samples = samples_of(3);
   samples.take({}, at(4));
-  CHECK(value_of(samples.since(at(4), 1).at(0), "received_s") == 0);
+  CHECK(value_of(samples.since(at(4), 1).at(0), "received_per_s") == 0);
 }
 
 TEST_CASE("a slow commit among a hundred does not move the p99, two do") {

@@ -20,7 +20,7 @@ struct Broker {
   Result<Json> answer(const Json& arguments) {
     asked.push_back(arguments);
     return Json{{"import", 7U},
-                {"taken", {{"session", 2U}}},
+                {"imported", {{"session", 2U}}},
                 {"expired", 1U},
                 {"refused", std::exchange(refused, Json::array())}};
   }
@@ -62,13 +62,14 @@ TEST_CASE("a page has at most a megabyte, unless a line alone has more") {
 TEST_CASE("what is refused is told with its line in the file, empty lines counted") {
   Bench bench;
   for (const char* line : {"a", "", "b\r", "c"}) CHECK(bench.sender.add(line));
-  bench.broker.refused = Json::array({Json{{"line", 2U}, {"why", "No."}}});
+  bench.broker.refused = Json::array({Json{{"line", 2U}, {"reason", "No."}}});
   CHECK(bench.sender.finish());
   CHECK(bench.broker.asked[0]["lines"] == "a\nb\nc");
   CHECK(bench.refusals == Refusals{{3, "No."}});
   CHECK(bench.sender.refused_count() == 1);
-  CHECK(bench.sender.totals() ==
-        Json{{"taken", {{"session", 2U}}}, {"kept", 0U}, {"expired", 1U}, {"refused_count", 1U}});
+  CHECK(
+      bench.sender.totals() ==
+      Json{{"imported", {{"session", 2U}}}, {"kept", 0U}, {"expired", 1U}, {"refused_count", 1U}});
 }
 
 TEST_CASE("a broker that does not answer ends the import") {

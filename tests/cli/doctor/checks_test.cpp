@@ -28,8 +28,9 @@ bool all_ok(const Facts& facts) {
 TEST_CASE("of a pair in order every check says so, in one line, and none is left out") {
   const auto verdicts = examine(sound_facts());
   CHECK(all_ok(sound_facts()));
-  for (const char* check : {"daemon", "configuration", "data", "files", "secrets", "peer", "pair",
-                            "versions", "clocks", "vip", "keepalived", "policy", "wake", "logins"})
+  for (const char* check :
+       {"daemon", "configuration", "data", "files", "secrets", "peer", "pair", "versions", "clocks",
+        "vip", "keepalived", "policy", "tickle", "logins"})
     CHECK_MESSAGE(std::any_of(verdicts.begin(), verdicts.end(),
                               [&](const Verdict& verdict) { return verdict.check == check; }),
                   check);
@@ -55,7 +56,7 @@ TEST_CASE("a bridge that would fail, here or on the standby, is named before it 
   CHECK(found(facts, "bridges", Verdict::Level::error, "has expired"));
   facts.bridges[1].problem = "ca = 'x' cannot be read";
   CHECK(found(facts, "bridges", Verdict::Level::error, "could not connect from this node: ca"));
-  facts.unreached_sites = {"the standby does not reach mqtts://w"};
+  facts.unreachable_sites = {"the standby does not reach mqtts://w"};
   CHECK(found(facts, "bridges", Verdict::Level::warning, "After a failover"));
 }
 
@@ -92,9 +93,9 @@ TEST_CASE("a node that could not take over is an error on both, settings that di
   facts.takeover = {"blocked", "port 1883 is in use", "Free it"};
   CHECK(found(facts, "pair", Verdict::Level::error,
               "the standby could not take over: port 1883 is in use. Free it"));
-  CHECK(found(facts, "alike", Verdict::Level::ok, "the same users"));
-  facts.different_settings = {"auth.acl_file", "limits.sessions_max"};
-  CHECK(found(facts, "alike", Verdict::Level::warning, "auth.acl_file, limits.sessions_max:"));
+  CHECK(found(facts, "settings", Verdict::Level::ok, "the same users"));
+  facts.different_settings = {"auth.acl_file", "limits.max_sessions"};
+  CHECK(found(facts, "settings", Verdict::Level::warning, "auth.acl_file, limits.max_sessions:"));
 }
 
 TEST_CASE("a broker of another version than tandemqctl has not been restarted") {
@@ -123,7 +124,7 @@ TEST_CASE("a data.dir that is not there, and a disk that is nearly full, are tol
   CHECK(found(facts, "data", Verdict::Level::warning, "free some space"));
   facts.disk_free_bytes = facts.config->store.low_bytes - 1;
   CHECK(found(facts, "data", Verdict::Level::error, "new messages are refused"));
-  facts.disk_free_bytes = facts.config->store.floor_bytes - 1;
+  facts.disk_free_bytes = facts.config->store.min_free_bytes - 1;
   CHECK(found(facts, "data", Verdict::Level::error, "does not start"));
 }
 
@@ -206,7 +207,7 @@ TEST_CASE("a peer that is not connected is told with the reason, or with where t
   CHECK(found(facts, "peer", Verdict::Level::error, "has our own node.id"));
   facts.peer_problem.clear();
   CHECK(found(facts, "peer", Verdict::Level::error, "firewall"));
-  facts.phase = "nobody leads";
+  facts.phase = "no primary";
   CHECK(found(facts, "peer", Verdict::Level::ok, "answers"));
 }
 
@@ -215,7 +216,7 @@ TEST_CASE("a node alone has nothing that is about a pair") {
   facts.config->replication = {};
   facts.config->failover = {};
   CHECK(found(facts, "peer", Verdict::Level::ok, "single node"));
-  for (const char* check : {"pair", "policy", "vip", "keepalived", "wake", "secrets"})
+  for (const char* check : {"pair", "policy", "vip", "keepalived", "tickle", "secrets"})
     CHECK_FALSE(found(facts, check, Verdict::Level::ok, ""));
 }
 
@@ -225,7 +226,7 @@ TEST_CASE("a pair without a leader, without a standby in sync or with held ackno
   CHECK(found(facts, "pair", Verdict::Level::warning, "not in sync"));
   facts.failover_role = "stalled";
   CHECK(found(facts, "pair", Verdict::Level::error, "clients wait for their acknowledgements"));
-  facts.phase = "nobody leads";
+  facts.phase = "no primary";
   CHECK(found(facts, "pair", Verdict::Level::error, "neither node leads"));
   facts.waits = "This node has no data";
   CHECK(found(facts, "pair", Verdict::Level::error, "has no data"));
@@ -270,7 +271,7 @@ TEST_CASE("of each policy it is said what it cannot promise") {
 TEST_CASE("a broker that may not send what wakes idle clients is told") {
   Facts facts = sound_facts();
   facts.net_raw = false;
-  CHECK(found(facts, "wake", Verdict::Level::warning, "CAP_NET_RAW"));
+  CHECK(found(facts, "tickle", Verdict::Level::warning, "CAP_NET_RAW"));
 }
 
 TEST_CASE("a witness that does not answer, or has no record, is an error") {

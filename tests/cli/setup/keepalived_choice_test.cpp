@@ -92,10 +92,10 @@ TEST_CASE("a virtual IP in a network of its own goes where replication listens, 
   config.failover.vip_address = "198.51.100.1/32";
   CHECK(chosen(config, {}).interface == "eth1");
   const KeepalivedConfig named =
-      chosen(config, {.interface = "eth0", .own_ip = "192.0.2.2", .peer_ip = "192.0.2.1"});
+      chosen(config, {.interface = "eth0", .local_ip = "192.0.2.2", .peer_ip = "192.0.2.1"});
   CHECK(named.own_address == "192.0.2.2");
   config.replication.listen = "0.0.0.0:7400";
-  CHECK(has(problem(config, {}), "--interface and --own-ip"));
+  CHECK(has(problem(config, {}), "--interface and --local-ip"));
 }
 
 TEST_CASE("an IPv6 virtual IP has an IPv6 address beside it") {
@@ -106,7 +106,7 @@ TEST_CASE("an IPv6 virtual IP has an IPv6 address beside it") {
 
 TEST_CASE("what is not here is taken as the operator says it") {
   const KeepalivedConfig choice =
-      chosen(settings(), {.interface = "bond0", .own_ip = "192.0.2.7", .peer_ip = "192.0.2.8"});
+      chosen(settings(), {.interface = "bond0", .local_ip = "192.0.2.7", .peer_ip = "192.0.2.8"});
   CHECK(choice.interface == "bond0");
   CHECK(choice.own_address == "192.0.2.7");
 }

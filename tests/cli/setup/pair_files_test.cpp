@@ -71,7 +71,7 @@ TEST_CASE("the joining machine refuses settings that run a program or name a pat
   CHECK(joining.error("limits.max_inflight = 5").empty());
   for (const std::string line :
        {"vip.command = /bin/true", "[failover]\nfence_command = /bin/true", "data.dir = /srv",
-        "audit.to = /srv/audit", "admin.socket = /srv/socket", "admin.group = users",
+        "audit.destination = /srv/audit", "admin.socket = /srv/socket", "admin.group = users",
         "vip.role_file = /srv/role", "replication.secret_file = /srv/secret",
         "listener = unix:///srv/socket", "include /srv/*.conf", "auth.jwt_keys = /srv/keys",
         "node.id = c", "vip.address = 192.0.2.10/24 dev eth1", "vip.address = 192.0.2.10/24x",

@@ -73,7 +73,7 @@ TEST_CASE("a node takes over from the other site only in sync, and while its pee
 TEST_CASE("a site switchover continues from the state that it finds") {
   Json promoted = follower_status("primary", "unknown", false);
   CHECK(next_site_step(promoted, PeerPort::closed, false).value() == SiteStep::lead);
-  promoted["other_site"]["leads_too"] = "far";
+  promoted["other_site"]["other_primary"] = "far";
   CHECK(refuses(next_site_step(promoted, PeerPort::closed, false), "Both sites lead"));
   const Json orphan = follower_status("standby", "unknown", true);
   CHECK(next_site_step(orphan, PeerPort::has_taken_over, false).value() == SiteStep::join);

@@ -33,7 +33,7 @@ TEST_CASE("a listener has the limits of its URL, and those of the node otherwise
                                "&max_packet_size=4K&message_rate=9&byte_rate=1M&ack=memory",
                                "mqtts://localhost:3?cert=c&key=k&connections_per_address=3"
                                "&max_inflight=5&receive_maximum=6"
-                               "&subscriptions_max=11"});
+                               "&max_subscriptions=11"});
   config.limits.max_connections = 1'000;
   config.limits.max_inflight = 2'000;
   const ListenerLimits limits(config);
@@ -55,7 +55,7 @@ TEST_CASE("a listener has the limits of its URL, and those of the node otherwise
   CHECK(limits.of(3).connections_per_address == 3);
   CHECK(limits.of(3).max_inflight == 5);
   CHECK(limits.of(3).receive_maximum == 6);
-  CHECK(limits.of(3).subscriptions_max == 11);
+  CHECK(limits.of(3).max_subscriptions == 11);
 }
 
 TEST_CASE("a limit of a listener is checked as the option is") {

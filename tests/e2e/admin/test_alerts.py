@@ -109,7 +109,7 @@ def test_the_board_and_the_documentation_name_what_a_pair_exports(pair, tmp_path
     server = Authority(tmp_path / "authority").issue("server")
     (tmp_path / "bridges.conf").write_text(
         f"[west]\naddress = mqtt://127.0.0.1:{free_port()}\ntopic = hall/# out 1\n")
-    one = pair(f"--admin.http_token_file={token}", "--audit.to=stderr",
+    one = pair(f"--admin.http_token_file={token}", "--audit.destination=stderr",
                f"--bridge.file={tmp_path / 'bridges.conf'}", "--failover.gateway=127.0.0.1",
                policy="gateway", own=lambda name: [
                    f"--admin.http=127.0.0.1:{ports[name]}",

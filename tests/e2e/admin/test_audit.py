@@ -39,7 +39,7 @@ def audited(daemon, tmp_path):
     users = scram_line("ann", "ann-password") + scram_line("root", "root-password")
     one = daemon(f"--auth.password_file={written(tmp_path / 'passwords', users)}",
                  f"--auth.acl_file={written(tmp_path / 'rules', RULES)}",
-                 f"--audit.to={tmp_path / 'audit.log'}", "--auth.anonymous=false")
+                 f"--audit.destination={tmp_path / 'audit.log'}", "--auth.anonymous=false")
     one.trail = tmp_path / "audit.log"
     return one
 
@@ -63,7 +63,7 @@ def test_come_and_go(audited, version):
     assert came["address"].startswith("127.0.0.1:") and came["listener"].startswith("mqtt://")
     assert came["mqtt"] == {V5: "5.0"}.get(version, "3.1.1")
     assert (went["event"], went["reason_code"]) == ("disconnected", 0)
-    assert "disconnected by the client" in went["why"]
+    assert "disconnected by the client" in went["reason"]
 
 
 @rule("a refused login names the user that was claimed, and no password", (V5, ))
@@ -107,7 +107,7 @@ def test_commands_name_the_process_and_no_payload(audited):
     assert published["arguments"] == {"topic": "t/x", "payload_size": 9}
     assert (kicked["command"], kicked["arguments"], kicked["result"]) == \
         ("clients kick", {"client": "nobody"}, "failed")
-    assert "No client 'nobody' is connected." in kicked["why"]
+    assert "No client 'nobody' is connected." in kicked["reason"]
     assert (listed["command"], listed["result"]) == ("clients list", "ok")
     assert "hush-hush" not in audited.trail.read_text()
 
@@ -128,21 +128,21 @@ def test_the_file_is_opened_anew_on_sighup(audited):
 
 
 def test_a_full_disk_costs_lines_and_no_client(daemon):
-    one = daemon("--audit.to=/dev/full")
+    one = daemon("--audit.destination=/dev/full")
     for _ in range(20):
         one.connected().disconnect()
-    one.await_text("audit.to = /dev/full: it cannot be written: No space left on device")
+    one.await_text("audit.destination = /dev/full: it cannot be written: No space left on device")
 
 
 def test_lines_of_text_on_stderr(daemon):
-    one = daemon("--audit.to=stderr", "--audit.format=text")
+    one = daemon("--audit.destination=stderr", "--audit.format=text")
     client_id = unique("text client")
     one.connected(client_id=client_id).disconnect()
     one.await_text(f' a disconnected client="{client_id}" user={profile.USER} address=127.0.0.1:')
 
 
 def test_a_trail_that_cannot_be_is_refused_with_its_key(daemon, tmp_path):
-    with pytest.raises(AssertionError, match="audit.to = .* cannot be opened: No such file"):
-        daemon(f"--audit.to={tmp_path}/none/audit.log")
-    with pytest.raises(AssertionError, match="audit.to = 'syslog': expected none, stderr"):
-        daemon("--audit.to=syslog")
+    with pytest.raises(AssertionError, match="audit.destination = .* cannot be opened: No such file"):
+        daemon(f"--audit.destination={tmp_path}/none/audit.log")
+    with pytest.raises(AssertionError, match="audit.destination = 'syslog': expected none, stderr"):
+        daemon("--audit.destination=syslog")

@@ -49,7 +49,7 @@ def states(node):
 
 def refusals(node):
     return [row for row in node.ask_rows("problems")
-            if row.get("kind") == "config_refused" and not row.get("over")]
+            if row.get("kind") == "config_refused" and not row.get("resolved")]
 
 
 def append(path, text):
@@ -72,7 +72,7 @@ class Plant:
             (etc / "acl").write_text(OPEN_RULES)
             (etc / "tandemq.conf").write_text(
                 f"auth.password_file = {etc}/passwd\nauth.acl_file = {etc}/acl\n"
-                "auth.anonymous = false\nauth.failures_max = 0\n")
+                "auth.anonymous = false\nauth.max_failures = 0\n")
         self.pair = start(own=lambda name: (f"--config={self.etc[name]}/tandemq.conf",
                                             *options(self.etc[name])), **how)
         self.pair.await_equal()
@@ -186,7 +186,7 @@ def test_settings_are_shared_and_an_edit_applies_at_a_start_too(plant):
     append(plant.file(b, "tandemq.conf"), "limits.max_inflight = 8\n")
     b.restart()
     plant.pair.until(lambda: value(a, "limits.max_inflight") == "8", "the edit to reach a")
-    await_finding(a, "alike", OK, "the same")
+    await_finding(a, "settings", OK, "the same")
 
 
 def test_a_file_that_only_one_node_names_is_in_force_on_both(plant):

@@ -82,7 +82,7 @@ def consoles(pair, tmp_path):
     ports = {name: free_port() for name in "ab"}
     both = pair(own=lambda name: (
         f"--admin.http=https://127.0.0.1:{ports[name]}?cert={cert}&key={key}",
-        f"--audit.to={tmp_path / name}.audit"))
+        f"--audit.destination={tmp_path / name}.audit"))
     both.await_sync()
     return both, lambda node: Browser(ports[node.name], cert)
 
@@ -100,7 +100,7 @@ def test_a_code_opens_one_session_and_its_token_outlives_the_node(consoles, tmp_
     code = url.split("/#")[1]
     status, session = browser.log_in(code)
     assert status == 200 and session["role"] == "operator" and session["user"]
-    assert 11 < (session["ends_at"] / 1000 - time.time()) / 3600 < 13
+    assert 11 < (session["expires_at"] / 1000 - time.time()) / 3600 < 13
     assert browser_at(first).log_in(code)[0] == 401
     # The news of the login shares the link with the log, and precedes the second record from now.
     with pair.connected() as client:
@@ -131,9 +131,9 @@ def test_a_code_opens_one_session_and_its_token_outlives_the_node(consoles, tmp_
         pair.until(lambda: "last_takeover" in with_token.call("status")[1]["failover"],
                    "the gap to be noted")
     gap = with_token.call("status")[1]["failover"]["last_takeover"]
-    assert 0 < gap["unserved_ms"] < (time.monotonic() - began + 1) * 1000
-    assert [row["unserved_ms"] for row in with_token.call("events")[1] if "unserved_ms" in row] == [
-        gap["unserved_ms"]]
+    assert 0 < gap["downtime_ms"] < (time.monotonic() - began + 1) * 1000
+    assert [row["downtime_ms"] for row in with_token.call("events")[1] if "downtime_ms" in row] == [
+        gap["downtime_ms"]]
     first.launch()
 
 
@@ -146,7 +146,7 @@ def test_a_used_code_stays_used_after_a_restart(daemon):
     node.restart()
     assert Browser(port).log_in(code)[0] == 401
     assert browser.call("status")[0] == 200
-    assert [row["who"] for row in browser.call("problems")[1]
+    assert [row["subject"] for row in browser.call("problems")[1]
             if row.get("kind") == "console_login"] == ["127.0.0.1"]
     assert Browser(port).log_in(code_of(node))[0] == 200
 
@@ -186,7 +186,7 @@ def test_wrong_codes_and_ended_sessions_get_nothing(consoles):
     other = browser_at(pair.standby)
     other.token = browser.token
     assert other.call("status")[0] == 200
-    assert ctl_of(pair.primary).record("console", "--end")["ended"]
+    assert ctl_of(pair.primary).record("console", "--end-sessions")["ended"]
     assert browser.call("status")[0] == 401
     pair.until(lambda: other.call("status")[0] == 401, "the other node to end the session")
     pair.standby.restart()
@@ -196,13 +196,13 @@ def test_wrong_codes_and_ended_sessions_get_nothing(consoles):
 def test_a_viewer_only_looks(consoles):
     pair, browser_at = consoles
     viewer = browser_at(pair.primary)
-    status, session = viewer.log_in(code_of(pair.primary, "--view", "--days=365"))
+    status, session = viewer.log_in(code_of(pair.primary, "--read-only", "--days=365"))
     assert status == 200 and session["role"] == "viewer"
-    assert session["ends_at"] / 1000 - time.time() > 364 * 86400
+    assert session["expires_at"] / 1000 - time.time() > 364 * 86400
     with pair.connected(client_id="one"):
         assert [row["client"] for row in viewer.call("clients list")[1]] == ["one"]
         status, answer = viewer.call("clients kick", client="one")
-        assert status == 403 and answer["error"]["code"] == "not_allowed"
+        assert status == 403 and answer["error"]["code"] == "forbidden"
         assert viewer.call("publish", topic="t")[0] == 403
         assert viewer.call("clients list")[0] == 200
 
@@ -230,7 +230,7 @@ def test_a_stream_lasts_and_machines_do_not_wait(consoles):
 def test_names_are_found_by_a_part_of_them(consoles):
     pair, browser_at = consoles
     browser = browser_at(pair.primary)
-    browser.log_in(code_of(pair.primary, "--view"))
+    browser.log_in(code_of(pair.primary, "--read-only"))
     with pair.connected(client_id="Press-4") as press, pair.connected(client_id="saw"):
         press.publish("hall/PRESS/4", "21.5", qos=1, retain=True)
         rows = browser.call("find", text="press")[1]
@@ -249,7 +249,7 @@ def test_the_status_comes_each_second_until_the_session_ends(consoles):
     states = [json.loads(stream.readline()) for _ in range(3)]
     assert time.monotonic() - since > 1.5
     assert all(one["role"] == "primary" and one["peer"]["in_sync"] for one in states)
-    assert ctl_of(pair.primary).record("console", "--end")["ended"]
+    assert ctl_of(pair.primary).record("console", "--end-sessions")["ended"]
     wait_until(lambda: not stream.readline(), "the stream to end with its session")
 
 
@@ -265,7 +265,7 @@ def test_a_command_whose_body_arrives_after_the_end_of_the_session_is_refused(co
                          server_hostname="127.0.0.1") as line:
         line.sendall(head.encode())
         assert line.recv(100).startswith(b"HTTP/1.1 100")  # The token has been accepted.
-        assert ctl_of(pair.primary).record("console", "--end")["ended"]
+        assert ctl_of(pair.primary).record("console", "--end-sessions")["ended"]
         line.sendall(body)
         assert line.recv(100).startswith(b"HTTP/1.1 401")
 
@@ -273,7 +273,7 @@ def test_a_command_whose_body_arrives_after_the_end_of_the_session_is_refused(co
 def test_the_audit_trail_keeps_only_the_beginning_of_a_long_path(consoles, tmp_path):
     pair, browser_at = consoles
     browser = browser_at(pair.primary)
-    browser.log_in(code_of(pair.primary, "--view"))
+    browser.log_in(code_of(pair.primary, "--read-only"))
     assert browser.call("q" * 8_000)[0] == 404
     audit = tmp_path / f"{pair.primary.name}.audit"
     pair.until(lambda: "q" * 100 in audit.read_text(), "the command in the audit trail")
@@ -284,7 +284,7 @@ def test_both_nodes_show_what_the_doctor_has_found_on_both(consoles):
     require(STORING_DOCTOR)
     pair, browser_at = consoles
     browser = browser_at(pair.standby)
-    browser.log_in(code_of(pair.primary, "--view"))
+    browser.log_in(code_of(pair.primary, "--read-only"))
     assert {row["state"] for row in browser.call("findings")[1]} == {"not checked"}
     for node in pair.nodes:
         node.ctl("doctor")

@@ -154,7 +154,7 @@ def test_a_queue_is_shown_peeked_at_and_purged(started):
     assert ctl.record("queue", "show", "away")["queued"] == 0
     drops = ctl.rows("drops", "--client=away")
     assert [(drop["reason"], drop["topic"]) for drop in drops] == [("purged", "t")] * 3
-    assert "No message was dropped" in ctl.rows("drops", "--client=somebody")[0]["sentence"]
+    assert "No message was dropped" in ctl.rows("drops", "--client=somebody")[0]["note"]
 
 
 def test_drops_are_followed(started):

@@ -180,7 +180,7 @@ def test_a_configuration_that_is_wrong_is_told_without_a_broker(tmp_path):
 def test_keepalived_is_looked_at(node, tmp_path, words, reason):
     one = node("a", *vip_options(tmp_path, "203.0.113.10/24"))
     conf = tmp_path / "keepalived.conf"
-    printed = one.ctl("keepalived-config", "--interface=eth0", "--own-ip=203.0.113.1",
+    printed = one.ctl("keepalived-config", "--interface=eth0", "--local-ip=203.0.113.1",
                       "--peer-ip=203.0.113.2")
     conf.write_text(json.loads(printed.stdout)["config"].replace("weight 0 reverse", words))
     findings = examine(one, f"--keepalived-conf={conf}")["keepalived"]

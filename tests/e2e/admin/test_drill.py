@@ -20,7 +20,7 @@ def drill(one, node, *words):
     done = node.ctl("drill", probes(one), *words)
     rows = {}
     for row in map(json.loads, done.stdout.splitlines()):
-        rows.setdefault(row["step"], {})[row["what"]] = row["value"]
+        rows.setdefault(row["step"], {})[row["item"]] = row["value"]
     return done.returncode, rows, done.stderr
 
 
@@ -38,23 +38,23 @@ def test_a_drill_under_load_ends_as_it_began(pair):
         one.until(lambda: flow.acknowledged >= wanted, "traffic")
     one.tries_both = False
     assert leader.leads()
-    assert list(rows) == ["before", "there", "between", "back", "after", "result"]
+    assert list(rows) == ["before", "switchover", "switched", "switchback", "after", "result"]
     print(rows)
-    for step, to in (("there", "b"), ("back", "a")):
-        assert rows[step]["leads"] == to
+    for step, to in (("switchover", "b"), ("switchback", "a")):
+        assert rows[step]["primary"] == to
         assert rows[step]["time without service, ms"] > 0
         assert rows[step]["records lost"] == 0
         assert rows[step]["- answered"] > 0
-    terms = [rows[step]["term"] for step in ("before", "there", "back")]
+    terms = [rows[step]["term"] for step in ("before", "switchover", "switchback")]
     assert terms == [terms[0], terms[0] + 1, terms[0] + 2]
     for step in ("before", "after"):
         assert rows[step]["digest of a"] == rows[step]["digest of b"]
-        assert rows[step]["durable sessions of a"] == 2  # Of the queue and the flow.
-    assert rows["between"]["durable sessions of a"] == 2
+        assert rows[step]["persistent sessions of a"] == 2  # Of the queue and the flow.
+    assert rows["switched"]["persistent sessions of a"] == 2
     assert rows["after"]["log position of a"] > rows["before"]["log position of a"]
     result = rows["result"]
     assert result["RPO, records"] == 0 and result["as before"] is True
-    gaps = [rows[step]["time without service, ms"] for step in ("there", "back")]
+    gaps = [rows[step]["time without service, ms"] for step in ("switchover", "switchback")]
     assert result["RTO, ms"] == max(gaps)
     assert "the leadership moves to b" in said and "moves back to a" in said
     queue.expect_all(one, flow)
@@ -67,7 +67,7 @@ def test_a_drill_is_shown_as_a_table(pair):
                            probes(one)], capture_output=True, text=True, timeout=2 * PATIENCE_S)
     assert done.returncode == 0, done.stderr
     lines = done.stdout.splitlines()
-    assert lines[0].split() == ["STEP", "WHAT", "VALUE"]
+    assert lines[0].split() == ["STEP", "ITEM", "VALUE"]
     assert lines[-1].split() == ["result", "as", "before", "yes"]
 
 

@@ -9,7 +9,7 @@ def explain(ctl, *words):
     """The rows, and the sentences behind them."""
     lines = ctl.rows("explain", *words)
     rows = [line for line in lines if "event" in line]
-    return rows, [line["sentence"] for line in lines if "sentence" in line]
+    return rows, [line["note"] for line in lines if "note" in line]
 
 
 def events(rows, name):

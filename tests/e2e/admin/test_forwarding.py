@@ -20,7 +20,7 @@ ABOUT_ONE_NODE = ("status", "problems", "events", "history", "health", "findings
                   "backup", "config", "tls", "log")
 VALUES = {"client": "device", "topic": "state", "filter": "state", "text": "dev"}
 # These differ between two calls on one node, too.
-CHANGING = ("at", "since", "first_lsn", "last_lsn", "ours", "theirs", "sentence")
+CHANGING = ("at", "since", "first_lsn", "last_lsn", "local_digest", "peer_digest", "note")
 
 
 def post(connection, command, arguments, headers=None):
@@ -88,7 +88,7 @@ def test_each_command_of_the_table_gives_the_same_result_on_both_nodes(pair):
     connection.request("GET", "/v1/commands")
     table = [command for command in json.loads(connection.getresponse().read())
              if not command["name"].startswith((*ABOUT_ONE_NODE, "import"))  # One at a time.
-             and command["answer"] != "live"]
+             and command["response"] != "live"]
     results = {}
     with one.connected(V5, "device") as client:
         client.publish("state", b"on", qos=1, retain=True)
@@ -106,7 +106,7 @@ def test_each_command_of_the_table_gives_the_same_result_on_both_nodes(pair):
 
 
 def test_changes_and_streams_work_on_a_standby_and_the_primary_audits_the_caller(pair, tmp_path):
-    one = pair(own=lambda name: (f"--audit.to={tmp_path / name}.audit",))
+    one = pair(own=lambda name: (f"--audit.destination={tmp_path / name}.audit",))
     one.await_sync()
     ctl = ctl_of(one.standby)
     ctl.text("publish", "--retain", "state", "on")
@@ -141,9 +141,9 @@ def test_changes_and_streams_work_on_a_standby_and_the_primary_audits_the_caller
 
 def test_a_console_on_the_standby_has_no_more_rights_than_on_the_primary(pair, tmp_path):
     one = pair("--admin.http=127.0.0.1:0",
-               own=lambda name: (f"--audit.to={tmp_path / name}.audit",))
+               own=lambda name: (f"--audit.destination={tmp_path / name}.audit",))
     one.await_sync()
-    viewer, operator = console_session(one.standby, "--view"), console_session(one.standby)
+    viewer, operator = console_session(one.standby, "--read-only"), console_session(one.standby)
     assert viewer("clients list")[0] == 200
     assert viewer("publish", topic="t", payload="x")[0] == 403
     assert viewer("retained get", topic="t")[0] == 403

@@ -25,7 +25,7 @@ def health(one, kind, may_hang=False):
     status, body = ask(one, f"/health/{kind}") if may_hang else ask_health(one, kind)
     assert body.endswith("\n") and body.count("\n") == 1
     told = json.loads(body)
-    assert told["why"].endswith(".")
+    assert told["reason"].endswith(".")
     assert told[kind] == (status == 200) and status in (200, 503)
     return status, told
 
@@ -250,10 +250,10 @@ def test_a_standby_without_its_primary_is_alive_and_not_ready(pair):
     one.await_equal()
     one.primary.kill()
     one.until(lambda: codes(one.standby) == [200, 503, 503], "the standby to be not ready")
-    assert "no connection" in health(one.standby, "ready")[1]["why"]
+    assert "no connection" in health(one.standby, "ready")[1]["reason"]
     one.promote(one.standby)
     assert codes(one.primary) == [200, 200, 200]
-    assert "it is not connected" in health(one.primary, "ready")[1]["why"]
+    assert "it is not connected" in health(one.primary, "ready")[1]["reason"]
 
 
 def test_both_nodes_of_a_pair_tell_of_the_replication(pair):

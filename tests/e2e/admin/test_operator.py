@@ -24,7 +24,7 @@ def test_the_status_says_why_a_node_has_its_role_and_what_it_would_do(pair):
     one.await_sync()
     one.until(lambda: [role_of(node) for node in one.nodes] == ["paired", "insync"], "a pair")
     primary = one.primary.status()["failover"]
-    assert primary["event"] == "standby near" and primary["why"]
+    assert primary["event"] == "standby caught up" and primary["reason"]
     assert primary["since"] <= time.time() * 1000 + 1000
     assert primary["serves_if_peer_dies"]
     assert primary["if_peer_dies"].startswith("goes on alone: at once if only its process dies")
@@ -54,16 +54,16 @@ def test_events_are_kept_across_lives_and_restarts(pair):
     one.until(lambda: role_of(old) == "insync", "the old primary to follow")
     took = steps(new)
     at = took.index(("insync", "claiming", "primary gone"))
-    assert took[at + 1:at + 3] == [("claiming", "promoting", "proven"),
-                                   ("promoting", "solo", "serves")]
+    assert took[at + 1:at + 3] == [("claiming", "promoting", "confirmed"),
+                                   ("promoting", "solo", "serving")]
     history = steps(old)
     assert history[0] == ("", "reconciling", "started")
-    assert ("promoting", "solo", "serves") in history  # Before it was killed,
+    assert ("promoting", "solo", "serving") in history  # Before it was killed,
     assert history.count(("", "reconciling", "started")) == 2  # and it has come back.
     assert history[-1][1] in ("syncing", "insync")
     terms = [row["term"] for row in events(old, "--limit=100")]
     assert terms == sorted(terms) and terms[-1] > terms[0]
-    assert all(row["why"] and row["at"] > 0 for row in events(old))
+    assert all(row["reason"] and row["at"] > 0 for row in events(old))
     assert len(events(old, "-n", "2")) == 2
 
 
@@ -166,7 +166,7 @@ def test_health_is_an_exit_code(pair):
     one.until(lambda: health(one.standby) == 0, "the standby to be ready")
     assert [health(one.primary, word) for word in ("--live", "--ready", "--serving")] == [0, 0, 0]
     assert [health(one.standby, word) for word in ("--live", "--ready", "--serving")] == [0, 0, 1]
-    assert json.loads(one.standby.ctl("health").stdout)["why"]
+    assert json.loads(one.standby.ctl("health").stdout)["reason"]
     one.kill()
     one.until(lambda: health(one.standby) == 1, "the standby to know that it is alone")
     assert health(one.standby, "--live") == 0
@@ -192,7 +192,7 @@ def test_verify_compares_both_nodes_while_they_work(pair):
     done = one.primary.ctl("verify")
     assert done.returncode == 0, done.stderr
     answer = json.loads(done.stdout)
-    assert answer["verdict"] == "equal" and answer["ours"] == answer["theirs"]
+    assert answer["verdict"] == "equal" and answer["local_digest"] == answer["peer_digest"]
     assert answer["sessions"] >= 300 and answer["parts"] >= 2
     assert 0 < answer["first_lsn"] <= answer["last_lsn"]
     assert one.in_sync()
@@ -232,8 +232,8 @@ def test_verify_finds_a_standby_that_differs(lone_primary):
         assert code == 0 and answer["verdict"] == "equal"
     with FakeStandby(port, secret, answer=lambda digest: digest ^ 1):
         code, answer = verified(node)
-        assert code == 1 and answer["verdict"] == "different" and answer["why"]
-        assert answer["ours"] != answer["theirs"]
+        assert code == 1 and answer["verdict"] == "different" and answer["reason"]
+        assert answer["local_digest"] != answer["peer_digest"]
 
 
 VIP = ("--vip.address=203.0.113.10/24", "--vip.role_file={}/role", "--vip.claim_file={}/claim")
@@ -244,13 +244,13 @@ def test_keepalived_config_is_made_of_the_nodes_own_settings(daemon, tmp_path):
     one = daemon("--node.id=n1", *words)
     ctl = Ctl(one.directory / "admin.sock")
     wait_until(lambda: one.ask("status"), "the admin socket", one.text)
-    named = ("--interface=eth9", "--own-ip=203.0.113.1", "--peer-ip=203.0.113.2", "--router-id=7")
+    named = ("--interface=eth9", "--local-ip=203.0.113.1", "--peer-ip=203.0.113.2", "--router-id=7")
     text = ctl.text("keepalived-config", *named)
     for line in ("router_id n1", f'file "{tmp_path}/role"', "interface eth9", "virtual_router_id 7",
                  "unicast_src_ip 203.0.113.1", "203.0.113.10/24", "weight 0 reverse"):
         assert line in text, text
     assert ctl.record("keepalived-config", *named)["config"] == text
-    assert "--interface and --own-ip" in ctl.refused("keepalived-config")
+    assert "--interface and --local-ip" in ctl.refused("keepalived-config")
     path = tmp_path / "tandemq.conf"
     path.write_text("node.id = n1\n" + "".join(
         word[2:].replace("=", " = ") + "\n" for word in words))

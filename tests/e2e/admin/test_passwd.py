@@ -34,7 +34,7 @@ def test_a_user_comes_changes_and_goes(daemon, users):
         {"user": "anna", "kind": "argon2id", "done": "added"}]
     assert path.stat().st_mode & 0o777 == 0o600
     path.chmod(0o640)
-    one = daemon(f"--auth.password_file={path}", "--auth.failures_max=0")
+    one = daemon(f"--auth.password_file={path}", "--auth.max_failures=0")
     assert lets_in(one, "anna", "first") and not lets_in(one, "anna", "first\nignored")
     assert passwd("set", "anna", password="second") == [
         {"user": "anna", "kind": "argon2id", "done": "replaced"}]

@@ -71,7 +71,7 @@ class Plant:
     def problems(self, kind, **arguments):
         """Returns the rows of this kind that are not over."""
         return [row for row in self.one.ask_rows("problems", **arguments)
-                if row.get("kind") == kind and not row["over"]]
+                if row.get("kind") == kind and not row["resolved"]]
 
     def await_problem(self, kind, **timeout):
         wait_until(lambda: self.problems(kind), f"the problem {kind}", self.one.text, **timeout)
@@ -143,7 +143,7 @@ def test_connections_that_are_refused(plant, symptoms):
     ])
     plant.says("explain one-more", "limits.connections_per_address is reached")
     plant.one.await_text("problem: 127.0.0.11: Speaks TLS on port")
-    assert value(metrics(plant.one), "tandemq_problems", kind="wrong_login") == 2
+    assert value(metrics(plant.one), "tandemq_problems", kind="login_failed") == 2
 
 
 def test_a_neighbour_behind_the_same_router(plant, symptoms):
@@ -154,7 +154,7 @@ def test_a_neighbour_behind_the_same_router(plant, symptoms):
             number += 1
             client = stack.enter_context(Client(plant.one.port, source="127.0.0.20"))
             client.send(wire.connect("bad-scale", user="line4", password=f"wrong {number}"))
-            return plant.problems("login_wait")
+            return plant.problems("login_throttled")
         wait_until(is_paused, "logins to be paused", plant.one.text)
     symptoms.expect(plant.one, [
         (6, "right password refused, because a neighbour has a wrong one", PROBLEMS,
@@ -334,7 +334,7 @@ def test_clients_that_hang_or_read_slowly(plant, symptoms):
         for _ in range(2):
             time.sleep(11)  # A connection that is replaced sooner counts as that of another device.
             old.enter_context(plant.device("forklift", 25))
-        plant.await_problem("unconfirmed", timeout_s=120)
+        plant.await_problem("unacknowledged", timeout_s=120)
         symptoms.expect(plant.one, [
             (16, "drops: router forgot the connection, device comes again", PROBLEMS,
              "forklift Comes back from 127.0.0.25 while its old connection is still open"),
@@ -408,7 +408,7 @@ def fill_queue(plant, client_id):
     with plant.device("plc") as plc:
         for number in range(20):
             plc.publish("hall/1", b"", 1, number + 1)
-    wait_until(lambda: any(client_id.startswith(row["who"])
+    wait_until(lambda: any(client_id.startswith(row["subject"])
                            for row in plant.problems("queue_full")), "the full queue to be noticed")
 
 
@@ -416,7 +416,7 @@ def test_a_remedy_can_be_pasted_into_a_shell_whatever_the_client_id(plant, tmp_p
     for client_id in ("a b; touch hacked", "it's", "--all", "$(touch hacked)",
                       "x'; touch hacked; '"):
         fill_queue(plant, client_id)
-        text = next(row["text"] for row in plant.ctl.rows("problems") if row["who"] == client_id)
+        text = next(row["text"] for row in plant.ctl.rows("problems") if row["subject"] == client_id)
         words = text.split(": tandemqctl ", 1)[1]
         subprocess.run(["sh", "-c", f"{CTL} --socket={plant.ctl.socket} {words}"], cwd=tmp_path,
                        check=True)
@@ -429,7 +429,7 @@ def test_a_problem_is_over_when_its_remedy_was_followed(plant):
     # A problem that is merely not seen any more is over after a minute.
     wait_until(lambda: not plant.problems("queue_full"), "the problem to be over", timeout_s=30)
     text = plant.ctl.text("problems")
-    assert "Over: Its queue is full" in text and "sessions delete" not in text
+    assert "Resolved: Its queue is full" in text and "sessions delete" not in text
 
 
 def test_a_long_client_id_finds_its_problem(plant):

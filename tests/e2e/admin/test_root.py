@@ -186,7 +186,7 @@ def test_a_night_prunes_only_after_a_success_and_a_failure_is_a_problem(site):
 
     def findings():
         return [row["finding"] for row in broker.ask_rows("problems") or ()
-                if row.get("kind") == "no_backup" and not row["over"]]
+                if row.get("kind") == "no_backup" and not row["resolved"]]
 
     broker.stop()
     plant_link(site.data / "backup.status.new", other)
@@ -330,7 +330,7 @@ def test_doctor_and_keepalived_config_distrust_the_names_that_the_broker_gives(s
     findings = site.ctl("--json", "doctor", status=None).splitlines()
     assert any('"check":"bridge' in line and "Permission denied" in line for line in findings)
 
-    words = ("keepalived-config", "--interface=eth0", "--own-ip=192.0.2.1", "--peer-ip=192.0.2.2")
+    words = ("keepalived-config", "--interface=eth0", "--local-ip=192.0.2.1", "--peer-ip=192.0.2.2")
     assert "--config=FILE" in site.ctl(*words, status=1)
     site.configure(f"vip.role_file = {run}/role", f"vip.claim_file = {run}/claim")
     assert f"{run}/role" in site.ctl(*words)

@@ -50,7 +50,7 @@ def test_move(pair, version, tmp_path):
     settle(one)
     totals = move(source, target, tmp_path)
     assert totals["refused_count"] == 0
-    taken = totals["taken"]
+    taken = totals["imported"]
     assert (taken["session"], taken["queued"], taken["retained"]) == (2, 6, 2)
     other.restart()  # It is as durable as anything else.
     with resume(other, version, "away") as away:
@@ -87,14 +87,14 @@ def test_a_will_moves_with_the_time_at_which_it_is_due(pair, tmp_path):
     exported["at"] = due_ms = int(time.time() * 1000) + 2000  # As if most of the hour were over.
     path = tmp_path / "export.jsonl"
     path.write_text("".join(json.dumps(line) + "\n" for line in lines))
-    assert target.record("import", str(path))["taken"]["will"] == 1
+    assert target.record("import", str(path))["imported"]["will"] == 1
     with resume(other, wire.V5, "watcher") as watcher:
         watcher.take("gone", qos=1)
     assert time.time() * 1000 > due_ms - 500
 
 
 def test_messages_on_disk_only_are_exported_and_shown(pair, tmp_path):
-    one, source, other, target = pair("--memory.bodies_max_bytes=1M")
+    one, source, other, target = pair("--memory.message_cache_bytes=1M")
     leave_subscribed(one, wire.V311, "away", "t")
     body = "x" * 10_000
     with one.connected() as sender:
@@ -105,7 +105,7 @@ def test_messages_on_disk_only_are_exported_and_shown(pair, tmp_path):
     rows = source.rows("queue", "peek", "away", "--limit=500")
     assert [row["payload"].split()[0] for row in rows] == [str(n) for n in range(500)]
     assert "oldest_at" in source.record("queue", "show", "away")
-    assert move(source, target, tmp_path)["taken"]["queued"] == 500
+    assert move(source, target, tmp_path)["imported"]["queued"] == 500
     with resume(other, wire.V311, "away") as away:
         for n in range(500):
             away.take(f"{n} {body}")

@@ -67,7 +67,7 @@ def test_a_removed_bridge_leaves_nothing_behind(daemon, edge, tmp_path):
         client.publish("a", "1", 1)
     assert "1 messages wait for 'west'" in ctl.refused("bridge", "remove", "west")
     done = act(one, "remove", "--force")
-    assert done["deleted"] == 1 and "is deleted" in done["there"] and "[west]" in done["next"]
+    assert done["deleted"] == 1 and "is deleted" in done["remote"] and "[west]" in done["next"]
     wait_until(lambda: not listed(one), "its end")
     with Client(edge.port, V5) as there:
         there.connect()
@@ -125,7 +125,7 @@ def test_a_name_that_cannot_be_resolved_stops_no_client(daemon, tmp_path):
     file = tmp_path / "b.conf"
     file.write_text("[west]\naddress = mqtt://no-such-host.invalid\ntopic = a out 1\n")
     one = daemon(f"--bridge.file={file}")
-    wait_until(lambda: "no such name" in bridge_of(one).get("why", ""), "the reason", one.text)
+    wait_until(lambda: "no such name" in bridge_of(one).get("reason", ""), "the reason", one.text)
     with one.connected(V5) as client:
         client.publish("a", "1", 1)
     assert show(one)["queued"] == 1

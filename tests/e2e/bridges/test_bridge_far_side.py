@@ -82,7 +82,7 @@ def test_a_message_at_which_the_site_closes_does_not_hold_up_the_others(daemon, 
             there.subscribe(("t", 1))
             here.publish("t", bytes(20_000), 1)
             here.publish("t", "next", 1)
-            await_problem(one, "not_carried")
+            await_problem(one, "not_bridged")
             there.take("next")
     finally:
         edge.stop()
@@ -129,7 +129,7 @@ def test_qos_2_from_before_the_first_connection_reaches_a_site_with_qos_1(daemon
         proxy.refuse()
         port = proxy.between([edge.port, edge.port])[0]
         one = daemon(f"--bridge.file={write_bridge(tmp_path / 'b.conf', port, 't out 2')}")
-        wait_until(lambda: bridge_of(one).get("why"), "the first attempt")
+        wait_until(lambda: bridge_of(one).get("reason"), "the first attempt")
         with one.connected(V5) as here, edge.connected(V5) as there:
             there.subscribe(("t", 1))
             here.publish("t", "early", 2)

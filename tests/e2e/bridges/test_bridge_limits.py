@@ -33,7 +33,7 @@ def test_an_alarm_passes_a_thousand_messages_that_the_hub_does_not_take(daemon, 
         there.take("fire")
     wait_until(lambda: show(one)["refused_kept"] == 1000, "the refusals", one.text)
     assert one.text().count("bridge 'west': connected to") <= 1 + (11 if hub is edge else 1)
-    wait_until(lambda: "not_carried" in str(one.ask_rows("problems")), "the problem")
+    wait_until(lambda: "not_bridged" in str(one.ask_rows("problems")), "the problem")
 
 
 @pytest.fixture(name="site")

@@ -30,7 +30,7 @@ def test_access_rules_do_not_apply_to_a_bridge_whose_link_is_down(daemon, tmp_pa
             sensor.publish("hall/t", str(n), 1)
     assert bridge_of(one)["queued"] == 10
     verdict = ctl_of(one).record("acl", "test", "subscribe", "hall/#", "--client=$bridge/west")
-    assert verdict["allowed"] and "do not apply to the bridges" in verdict["why"]
+    assert verdict["allowed"] and "do not apply to the bridges" in verdict["reason"]
     hub.start()
     with hub.connected(**READER) as reader:
         for n in range(10):
@@ -103,7 +103,7 @@ def test_what_a_changed_file_loses_is_announced_and_counted(daemon, edge, tmp_pa
     assert "No line carries 2 of" in apply(one, tmp_path, edge.port, "b out 1")
     act(one, "resume")
     wait_until(lambda: bridge_of(one)["queued"] == 0, "the drop")
-    wait_until(lambda: "not_carried" in str(one.ask_rows("drops")), "its reason")
+    wait_until(lambda: "not_bridged" in str(one.ask_rows("drops")), "its reason")
     shown = show(one)
     assert (shown["refused"], shown["refused_kept"], shown["dropped"]) == (0, 2, 1)
     assert "no line gives it a name" in ctl.text("problems")

@@ -79,8 +79,8 @@ def test_a_ring_of_three_sites_takes_each_message_once(daemon, tmp_path):
     sites = [start(daemon, tmp_path, f"site{i}", ports[i], ports[(i + 1) % 3]) for i in range(3)]
     await_bridges(sites)
     check_once(sites)
-    assert sum(value(metrics(one), "tandemq_messages_repeated_total") for one in sites) > 0
-    assert any(row["repeated"] > 0 for one in sites for row in bridges(one))
+    assert sum(value(metrics(one), "tandemq_messages_duplicate_total") for one in sites) > 0
+    assert any(row["duplicates"] > 0 for one in sites for row in bridges(one))
 
 
 def test_a_ring_without_trust_loses_nothing_and_comes_to_rest(daemon, tmp_path):
@@ -141,7 +141,7 @@ def test_a_ring_through_mqtt_3_is_found_and_cut(daemon, tmp_path):
             there.connect()
             there.subscribe(("t/#", 1))
             device.publish("t/a", "round", 1)
-            wait_until(lambda: any(row.get("kind") == "ring" for row in first.ask_rows("problems")),
+            wait_until(lambda: any(row.get("kind") == "bridge_loop" for row in first.ask_rows("problems")),
                        "the problem", first.text)
             await_empty((first, second))
             device.publish("t/a", "once more", 1)

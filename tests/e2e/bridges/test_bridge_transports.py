@@ -141,7 +141,7 @@ def test_the_proxy_password_is_read_for_each_connection_and_never_shown(daemon, 
     file, wrong = tmp_path / "proxy.password", f"old{PROXY_PASSWORD}"
     proxy = tinyproxy(f"BasicAuth plant {PROXY_PASSWORD}") + proxy_login(file, wrong)
     one = daemon(bridge_option(tmp_path, through(hub.urls["ws"], proxy)))
-    wait_until(lambda: "it refuses the login" in bridge_of(one).get("why", ""), "the reason",
+    wait_until(lambda: "it refuses the login" in bridge_of(one).get("reason", ""), "the reason",
                one.text)
     shown = str(steps_of(one, 1))
     file.write_text(f"{PROXY_PASSWORD}\n")

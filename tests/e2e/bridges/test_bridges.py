@@ -80,7 +80,7 @@ def test_a_backlog_for_an_unreachable_site_stops_no_client(daemon, tmp_path):
     file = write_bridge(tmp_path / "b.conf", port, "a out 1")
     one = daemon(f"--bridge.file={file}", "--limits.queue_full=block",
                  "--limits.bridge_queued_messages=100")
-    wait_until(lambda: "cannot be reached" in bridge_of(one).get("why", ""), "the reason", one.text)
+    wait_until(lambda: "cannot be reached" in bridge_of(one).get("reason", ""), "the reason", one.text)
     with one.connected(V5) as client:
         client.publish("a", "early", 1)
     (tmp_path / "edge").mkdir()
@@ -152,7 +152,7 @@ def test_tls_and_passwords(daemon, tmp_path):
     one = daemon(f"--bridge.file={file}")
     try:
         wait_until(lambda: bridge_of(one)["state"] == "refused", "the refusal", one.text)
-        assert "check user, password_file" in bridge_of(one)["why"]
+        assert "check user, password_file" in bridge_of(one)["reason"]
         secret.write_text("right\n")
         write_bridge(file, port, "a out 1", "b out 1", scheme="mqtts",
                      more=("user = plant7", f"password_file = {secret}"),
@@ -162,7 +162,7 @@ def test_tls_and_passwords(daemon, tmp_path):
         # Somebody else's certificate.
         write_bridge(file, port, "a out 1", scheme="mqtts", query="")
         assert Ctl(one.directory / "admin.sock").run("config", "reload").returncode == 0
-        wait_until(lambda: "its certificate is refused" in bridge_of(one).get("why", ""), "the reason")
+        wait_until(lambda: "its certificate is refused" in bridge_of(one).get("reason", ""), "the reason")
     finally:
         edge.stop()
 

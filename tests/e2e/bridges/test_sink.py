@@ -65,7 +65,7 @@ def subscribed(broker):
 def problem(broker, kind):
     """Returns the row of the open problem as text, or an empty text."""
     return "".join(str(row) for row in broker.ask_rows("problems")
-                   if row.get("kind") == kind and not row.get("over"))
+                   if row.get("kind") == kind and not row.get("resolved"))
 
 
 def await_empty_queues(broker):

@@ -51,11 +51,11 @@ def test_acl_test_says_which_rule_decides(ruled):
     ctl = ctl_of(ruled)
     assert ctl.record("acl", "test", "publish", "line/1", "--user=ann") == {
         "allowed": True, "user": "ann", "rule": "topic readwrite line/#", "section": "role line",
-        "line": 3, "why": "This rule allows it, and none denies it."}
+        "line": 3, "reason": "This rule allows it, and none denies it."}
     denied = ctl.record("acl", "test", "receive", "shown/secret", "--user=bob")
     assert (denied["allowed"], denied["section"], denied["line"]) == (False, "role viewer", 6)
     none = ctl.record("acl", "test", "receive", "line/1", "--user=bob")
-    assert (none["allowed"], none["why"]) == (False, "No rule allows it.")
+    assert (none["allowed"], none["reason"]) == (False, "No rule allows it.")
     brought = ctl.record("acl", "test", "receive", "line/1", "--user=bob", "--roles=x,line")
     assert brought["allowed"] and brought["section"] == "role line"
     with as_user(ruled, "ann") as ann:

@@ -147,7 +147,7 @@ def test_byte_by_byte(broker):
 
 def test_bent_streams(daemon):
     """Every byte of a valid session is replaced in turn; the broker and the others live on."""
-    one = daemon("--auth.failures_max=0")  # Otherwise each bent password waits longer.
+    one = daemon("--auth.max_failures=0")  # Otherwise each bent password waits longer.
     stream = good_session()
     with bystanders_of(one):
         for at in range(len(stream)):

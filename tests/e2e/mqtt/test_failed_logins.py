@@ -25,7 +25,7 @@ def attempt(one, version, password, reason, address="127.0.0.1"):
 def decided(one):
     """Returns how many logins were found wrong, or were refused without a check."""
     status = one.ask("status")
-    return status["logins_failed"] + status["logins_paused"]
+    return status["logins_failed"] + status["logins_throttled"]
 
 
 def guess(one, version):
@@ -52,7 +52,7 @@ def test_wrong_passwords(daemon, tmp_path, version):
 
     def is_paused():
         late.append(guess(one, version))
-        return one.ask("status")["logins_paused"] > 0
+        return one.ask("status")["logins_throttled"] > 0
 
     wait_until(is_paused, "a guess that is refused without a check", one.text)
     late[-1].expect(CONNACK, reason=PAUSED.get(version, 3))
@@ -92,9 +92,9 @@ def test_scram(daemon, tmp_path, version):
         faulty.expect(CONNACK, reason=0x87)
 
 
-@rule("with auth.failures_max = 0 no login has to wait", (V5, ))
+@rule("with auth.max_failures = 0 no login has to wait", (V5, ))
 def test_off(daemon, tmp_path, version):
-    one = guarded(daemon, tmp_path, "--auth.failures_max=0")
+    one = guarded(daemon, tmp_path, "--auth.max_failures=0")
     for _ in range(12):
         attempt(one, version, "wrong", 0x86)
     attempt(one, version, "right", 0)

@@ -31,15 +31,15 @@ def test_one_device_with_an_old_password_keeps_out_no_other_one_behind_its_addre
         daemon, tmp_path):
     one = daemon(*logins_of(tmp_path, ["faulty", *names(20)]))
     with Fleet([one.port], [], retry_s=0.05, wrong=["faulty"]) as faulty:
-        play_until(faulty, lambda: "wrong_again" in one.ask("status")["logins"], "a repeated login")
+        play_until(faulty, lambda: "repeated_failure" in one.ask("status")["logins"], "a repeated login")
         faulty.play(1)
         with Fleet([one.port], names(20)) as good:
             assert good.run(LIMIT_S), one.text()
             assert not good.refusals
         faulty.play(1)
     status = one.ask("status")
-    assert status["logins_paused"] == 0
-    assert status["logins"]["wrong_again"]["client"] == "faulty"
+    assert status["logins_throttled"] == 0
+    assert status["logins"]["repeated_failure"]["client"] == "faulty"
     one.await_text("client 'faulty' from 127.0.0.1")
 
 
@@ -66,7 +66,7 @@ def test_the_standby_knows_the_passwords_that_the_primary_has_verified(pair, tmp
         assert fleet.run(LIMIT_S), nodes.text()
         assert fleet.refusals[WRONG] == 0
     logins = nodes.primary.status()["logins"]
-    assert logins["remembered"] >= 40 and logins["checked"] <= 1, logins
+    assert logins["cached"] >= 40 and logins["checked"] <= 1, logins
 
 
 @pytest.mark.scaled

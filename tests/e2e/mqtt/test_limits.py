@@ -166,9 +166,9 @@ def test_full_block(daemon, version, qos):
     blocks(one, version, topic, back, sender, qos)
 
 
-@rule("queue_full = block: after limits.block_max_ms the publisher is disconnected")
+@rule("queue_full = block: after limits.block_timeout_ms the publisher is disconnected")
 def test_full_block_bounded(daemon, version):
-    one, topic, back, sender = filled(daemon, version, "block", "--limits.block_max_ms=300")
+    one, topic, back, sender = filled(daemon, version, "block", "--limits.block_timeout_ms=300")
     for n in range(3):
         sender.publish(topic, str(n), 1, n + 1)
     started = time.monotonic()

@@ -34,7 +34,7 @@ def verify(one):
 
 
 def test_a_queue_on_the_disk_drops_its_oldest_and_survives_a_restart_and_a_failover(pair):
-    one = pair("--memory.bodies_max_bytes=1M", f"--limits.max_queued_messages={KEPT}")
+    one = pair("--memory.message_cache_bytes=1M", f"--limits.max_queued_messages={KEPT}")
     one.await_sync()
     with one.connected(client_id="pump", **PERSISTENT) as pump:
         pump.subscribe(("valve", 1))

@@ -182,9 +182,9 @@ def test_byte_rate(daemon, version):
 # --- what a client leaves with the broker
 
 
-@rule("limits.retained_bytes_max: one message too many is refused, one in the place of another not")
+@rule("limits.max_retained_bytes: one message too many is refused, one in the place of another not")
 def test_retained_bytes(daemon, version):
-    one = daemon(ANY_PORT, "--limits.retained_bytes_max=10K")
+    one = daemon(ANY_PORT, "--limits.max_retained_bytes=10K")
     client = one.connected(version)
 
     def retain(topic, size):
@@ -200,7 +200,7 @@ def test_retained_bytes(daemon, version):
     else:
         client.send(wire.publish("c", b"x" * 4000, 1, 9, retain=True, version=version))
         client.expect_closed()
-    assert hits(one, "retained_bytes_max") == 1
+    assert hits(one, "max_retained_bytes") == 1
     rows = ctl_of(one).rows("retained", "list", "#")
     sizes = {row["topic"]: row["payload_bytes"] for row in rows}
     assert sizes == ({"a": 4000, "b": 2000, "c": 4000} if version == V5 else {"a": 4000, "b": 4000})
@@ -208,18 +208,18 @@ def test_retained_bytes(daemon, version):
 
 @rule("limits on subscriptions, levels and packets have their counters", NEW)
 def test_counters(daemon, version):
-    one = daemon(ANY_PORT, "--limits.subscriptions_max=2", "--limits.topic_levels_max=3",
+    one = daemon(ANY_PORT, "--limits.max_subscriptions=2", "--limits.max_topic_levels=3",
                  "--limits.max_packet_size=1K")
     client = one.connected(version)
     assert client.subscribe("a", "b", "c").codes == [0, 0, 0x97]
     assert client.subscribe("a/b/c/d").codes == [0x8F]
     assert client.publish("a/b/c", b"", 1).reason < 0x80
     assert client.publish("a/b/c/d", b"", 1).reason == 0x90
-    assert (hits(one, "subscriptions_max"), hits(one, "topic_levels_max")) == (1, 2)
+    assert (hits(one, "max_subscriptions"), hits(one, "max_topic_levels")) == (1, 2)
     client.send(wire.publish("a", b"x" * 2000, version=version))
     client.expect_refusal(0x95)
     assert hits(one, "max_packet_size") == 1
-    for limit in ("subscriptions_max", "topic_levels_max", "max_packet_size"):
+    for limit in ("max_subscriptions", "max_topic_levels", "max_packet_size"):
         one.await_text(f"limits.{limit} was reached")
 
 
@@ -230,7 +230,7 @@ def test_counters(daemon, version):
 def test_listener_limits(daemon, version):
     port = free_port()
     limits = "&".join(("max_connections=2", "max_packet_size=2K", "receive_maximum=5",
-                       "message_rate=50", "subscriptions_max=1", "connections_per_address=1"))
+                       "message_rate=50", "max_subscriptions=1", "connections_per_address=1"))
     one = daemon(ANY_PORT, f"--listener=mqtt://127.0.0.1:{port}?{limits}")
     there = [joined(one, version, source, port) for source in (HERE, THERE)]
     refused(one, version, "127.0.0.4", 0x97, port)
@@ -330,7 +330,7 @@ def test_memory(daemon, version, tmp_path):
         wait_until(lambda: one.ask("status")["memory"]["max_bytes"] == limit, "the new limit")
 
     def is_held():
-        return one.ask("clients show", client=heavy.client.client_id)["held"]
+        return one.ask("clients show", client=heavy.client.client_id)["paused"]
 
     def is_let_in():
         with one.client(version) as client:

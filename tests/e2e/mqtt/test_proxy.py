@@ -64,7 +64,7 @@ def test_a_client_behind_haproxy_is_known_by_its_own_address(daemon, tmp_path, s
         client.publish("large", bytes(300_000), 0)
         assert len(client.take(topic="large").payload) == 300_000
         client.disconnect()
-    assert entry.refused("header") == 0 and entry.refused("stranger") == 0
+    assert entry.refused("header") == 0 and entry.refused("untrusted") == 0
 
 
 @pytest.mark.parametrize("tls", [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3])
@@ -123,7 +123,7 @@ def test_who_comes_from_elsewhere_is_refused_whatever_it_says(daemon):
     for header in (LINE, LOCAL, b""):
         with proxied(entry.port, header, "127.0.0.1") as stranger:
             stranger.expect_closed()
-    entry.await_refused("stranger", 3)
+    entry.await_refused("untrusted", 3)
     entry.one.await_text("only the addresses of its parameter 'proxy' may connect")
 
 

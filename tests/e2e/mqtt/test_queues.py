@@ -46,7 +46,7 @@ def test_forgotten_session(daemon, version):
     queues = ctl.record("status")["queues"]
     assert (queues["at_95"], queues["when_full"]) == (len(names), "drop_oldest")
     assert {row["client"] for row in ctl.rows("drops")} == set(names)
-    assert any("100 % full" in row.get("sentence", "") for row in ctl.rows("explain", names[0]))
+    assert any("100 % full" in row.get("note", "") for row in ctl.rows("explain", names[0]))
     doctor = map(json.loads, ctl.run("--json", "doctor").stdout.splitlines())
     found = [row["finding"] for row in doctor if row["check"] == "queues"]
     assert len(found) == len(names)

@@ -87,6 +87,6 @@ def test_the_operator_sees_which_nodes_are_back_after_a_takeover(pair, daemon):
         assert [(row["kind"], row["name"], row["state"]) for row in rows] == [
             ("host", "scada", "online"), ("node", "plant/back", "online"),
             ("node", "plant/dead", "offline")]
-        assert rows[1]["birth_seen_by"] == "scada" and last["sentence"].endswith(summary)
+        assert rows[1]["birth_seen_by"] == "scada" and last["note"].endswith(summary)
         explained = plant.primary.ask_rows("explain", topic=topic("NDEATH", "dead"))
-        assert any("had not logged in again" in row.get("sentence", "") for row in explained)
+        assert any("had not logged in again" in row.get("note", "") for row in explained)

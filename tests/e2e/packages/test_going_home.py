@@ -56,7 +56,7 @@ def bring_back(a, b, far):
                    f"{one.host} to report two sites", one.text)
         assert one.call("tandemqctl", "health").returncode == 1
         assert "the other site leads, too" in one.run("tandemqctl", "status")
-        wait_until(lambda one=one: "two_sites" in one.run("tandemqctl", "--json", "problems"),
+        wait_until(lambda one=one: "two_primary_sites" in one.run("tandemqctl", "--json", "problems"),
                    f"a problem on {one.host}", one.text)
 
 

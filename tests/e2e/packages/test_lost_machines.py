@@ -26,7 +26,7 @@ def settings_of(one):
 
 def backup_problems(one):
     rows = map(json.loads, one.run("tandemqctl", "--json", "problems").splitlines())
-    return [row["finding"] for row in rows if row.get("kind") == "no_backup" and not row["over"]]
+    return [row["finding"] for row in rows if row.get("kind") == "no_backup" and not row["resolved"]]
 
 
 def test_six_commands_make_a_pair_again_after_both_machines_are_lost(machines, tmp_path):

@@ -26,7 +26,7 @@ def configure(one, peer, secret):
 def keepalived_is_seen(node):
     """A standby declines the lead until then."""
     status = node.call("tandemqctl", "--json", "status")  # It fails in the moment of a role change.
-    return status.returncode == 0 and json.loads(status.stdout)["failover"]["clients_side"] not in (
+    return status.returncode == 0 and json.loads(status.stdout)["failover"]["client_network"] not in (
         "no address", "no carrier")
 
 

@@ -171,7 +171,7 @@ def moment():
 
 def test_a_point_in_time_is_brought_back(daemon, tmp_path):
     archive = tmp_path / "archive"
-    one = daemon(f"--store.archive_dir={archive}", "--store.log_bytes_max=1M")
+    one = daemon(f"--store.archive_dir={archive}", "--store.log_keep_bytes=1M")
     ctl = ctl_of(one)
     leave_session(one)
     publish(one, "1")
@@ -232,7 +232,7 @@ def test_an_archive_that_cannot_be_written_holds_nobody_up(daemon, tmp_path):
     one.await_text("the log cannot be archived")
 
     def is_reported():
-        return any(row.get("kind") == "archive_stalled" and not row["over"]
+        return any(row.get("kind") == "archive_stalled" and not row["resolved"]
                    for row in one.ask_rows("problems") or ())
 
     wait_until(is_reported, "the problem", one.text)
@@ -297,7 +297,7 @@ def test_what_is_not_damaged_is_served_and_the_rest_kept(damaged, option):
     assert len(payloads) > 100
     assert list((one.directory / "data" / "quarantine").glob("*/damage.jsonl"))
     one.stop()
-    assert ctl.record("store", "verify", data_dir(one))["sound"] is True
+    assert ctl.record("store", "verify", data_dir(one))["valid"] is True
     one.options = usual
     one.start()
     assert queued(one) == payloads
@@ -320,9 +320,9 @@ def test_verify_says_what_a_sound_store_holds(started, tmp_path):
     assert "there is no store in" in ctl.refused("store", "verify", f"--data-dir={tmp_path}")
     one.kill()
     verified = ctl.record("store", "verify", data_dir(one))
-    assert verified["sound"] is True and verified["damage"] == []
+    assert verified["valid"] is True and verified["damage"] == []
     assert verified["sessions"] == 1 and verified["messages"] == 3
-    assert "sound:" in ctl.text("store", "verify", data_dir(one))
+    assert "valid:" in ctl.text("store", "verify", data_dir(one))
     one.start()
     assert queued(one) == ["1", "2", "3"]
 

@@ -122,7 +122,7 @@ def test_a_missed_night_is_a_problem_on_either_node(pair):
     for node in pair().nodes:
         def findings():
             return [row["finding"] for row in node.ask_rows("problems") or ()
-                    if row.get("kind") == "no_backup" and not row["over"]]
+                    if row.get("kind") == "no_backup" and not row["resolved"]]
 
         def last_backup(hours):
             (node.directory / "status").write_text(f"{int(time.time() - hours * 3600) * 1000}\n")

@@ -12,7 +12,7 @@ from support.wait import wait_until
 PERSISTENT = {"clean": False, "props": {"session_expiry": 600}}
 COUNT = 60
 # After a restart, the bodies of the backlog are only in table files.
-ON_DISK = "--memory.bodies_max_bytes=1M"
+ON_DISK = "--memory.message_cache_bytes=1M"
 FAST_SCRUB = "--store.scrub_bytes_per_day=100000G"
 
 
@@ -42,7 +42,7 @@ def stop_with_backlog_in_tables(node):
 
 def problems(node):
     return {row["kind"]: row for row in node.ask_rows("problems") or ()
-            if "kind" in row and not row["over"]}
+            if "kind" in row and not row["resolved"]}
 
 
 def await_problem(node, kind):
@@ -68,7 +68,7 @@ def test_a_backlog_that_is_unreadable_for_a_while_arrives_complete_and_in_order(
     node.start()
     flag.write_text(".sst")
     with node.connected(client_id="pump", **PERSISTENT) as pump:
-        assert await_problem(node, "unreadable_message")["who"] == "pump"
+        assert await_problem(node, "unreadable_message")["subject"] == "pump"
         assert "Input/output error" in await_problem(node, "store_damaged")["finding"]
         export = ctl_of(node).run("export")
         assert export.returncode != 0 and b"The export is incomplete" in export.stderr
@@ -122,7 +122,7 @@ def test_a_standby_that_needs_a_damaged_record_gets_a_full_sync(pair):
     one.standby.launch()
     one.until(lambda: one.standby.says("a full sync from"), "a full sync")
     one.until(lambda: one.primary.says("stored data are damaged"), "the primary to report damage")
-    one.until(lambda: (one.standby.ask("status") or {}).get("durable_sessions") == 1,
+    one.until(lambda: (one.standby.ask("status") or {}).get("persistent_sessions") == 1,
               "the session to reach the standby")
 
 

@@ -42,7 +42,7 @@ async def kill_at_random(load, kills, seconds):
 def test_nothing_acknowledged_is_lost_in_a_series_of_crashes(daemon):
     kills, seconds = scaled((10, 20), (50, 120))
     # So little memory and log that crashes also meet rounds of the tables, trims, and reading back.
-    one = daemon("--store.log_bytes_max=1M", "--memory.bodies_max_bytes=1M")
+    one = daemon("--store.log_keep_bytes=1M", "--memory.message_cache_bytes=1M")
     load = run_load(one, lambda load: kill_at_random(load, kills, seconds))
     assert load.kills >= kills
     assert load.busy_kills >= load.kills // 3, "most kills came before anybody was served"

@@ -15,7 +15,7 @@ BLOCK = 4096
 REFILLED = "the full sync is complete"
 # The scrub reads a small store several times a second.
 SCRUB = "--store.scrub_bytes_per_day=10000G"
-SMALL = ("--memory.bodies_max_bytes=1M", "--store.log_bytes_max=1M")
+SMALL = ("--memory.message_cache_bytes=1M", "--store.log_keep_bytes=1M")
 
 
 def overwrite(path, offset, size):
@@ -52,7 +52,7 @@ def await_health(one):
     def is_healthy():
         one.find_primary()
         status = one.standby.ask("status")
-        return (status and "refill" not in status["replication"] and one.in_sync()
+        return (status and "resync" not in status["replication"] and one.in_sync()
                 and (one.primary.ask("verify") or {}).get("verdict") == "equal")
 
     one.until(is_healthy, "both nodes to be sound and equal")
@@ -78,7 +78,7 @@ def retained(node):
 
 
 def waits(node):
-    return node.status()["failover"].get("waits", "")
+    return node.status()["failover"].get("waiting_for", "")
 
 
 @pytest.mark.parametrize("stop", [kill_both, publish_alone])
@@ -90,7 +90,7 @@ def test_the_sound_node_leads_and_refills_a_former_primary_that_was_repaired(pai
     a.options += ("--repair",)
     a.launch()
     one.until(lambda: "are damaged" in waits(a), "a to say why it waits")
-    assert a.status()["replication"]["refill"] == "waiting"
+    assert a.status()["replication"]["resync"] == "waiting"
     one.until(lambda: "Has damaged data" in a.ctl("problems").stdout, "the problem")
     assert a.ctl("promote").returncode == 1
     b.launch()

@@ -18,7 +18,7 @@ from support.symptoms import PROBLEMS
 from support.wait import wait_until
 
 MEGABYTE = 1_000_000
-SETTINGS = ["--store.low_bytes=200M", "--store.floor_bytes=100M", "--store.log_bytes_max=1M",
+SETTINGS = ["--store.low_bytes=200M", "--store.min_free_bytes=100M", "--store.log_keep_bytes=1M",
             "--limits.max_queued_messages=1000000", "--limits.max_queued_bytes=1G"]
 PAYLOAD = os.urandom(20_000)  # Which no compression makes smaller.
 QUOTA_EXCEEDED = 0x97

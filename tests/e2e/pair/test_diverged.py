@@ -87,7 +87,7 @@ def test_a_former_primary_follows_a_forced_one_that_calls_it_first(pair, proxy):
     term = b.status()["term"]
     proxy.may_dial["a"].clear()
     a.launch()
-    one.until(lambda: a.status()["failover"].get("waits"),
+    one.until(lambda: a.status()["failover"].get("waiting_for"),
               "a to take the call of b, and to wait")
     proxy.may_dial["a"].set()
     one.await_equal()
@@ -112,7 +112,7 @@ def test_what_one_node_took_alone_is_shown_and_published_again(pair):
     assert [row["topic"] for row in messages if row["retain"]] == ["t/kept", "gone"]
     everything = rows(a, "diverged", "show", name)
     assert {"message", "queued", "retained", "no longer retained"} <= {
-        row["what"] for row in everything}
+        row["type"] for row in everything}
     assert [row["lsn"] for row in everything] == sorted(row["lsn"] for row in everything)
 
     assert "is not the primary" in refused(a, "diverged", "replay", name)

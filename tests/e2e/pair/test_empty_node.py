@@ -71,7 +71,7 @@ def test_nor_does_it_with_a_witness_that_lists_it(witnessed, policy):
     pair.write()
     assert pair.lists() == ["a", "b"]
     lose_both_and_the_data_of(pair, b)
-    pair.until(lambda: b.status()["witness"]["answers"], "b to see the witness")
+    pair.until(lambda: b.status()["witness"]["available"], "b to see the witness")
     expect_refusal(pair, b)
     a.launch()
     pair.await_leader(a)
@@ -79,7 +79,7 @@ def test_nor_does_it_with_a_witness_that_lists_it(witnessed, policy):
 
 
 def test_by_force_it_leads_and_the_data_of_the_other_one_are_kept_whole(pair):
-    one = pair("--store.log_bytes_max=1M")
+    one = pair("--store.log_keep_bytes=1M")
     a, b = one.nodes
     with one.connected() as client:
         for number in range(1, 101):
@@ -97,7 +97,7 @@ def test_by_force_it_leads_and_the_data_of_the_other_one_are_kept_whole(pair):
     a.launch()
     one.await_equal()
     assert b.leads() and len(rows(b, "retained", "list")) == 1
-    kept = next(row for row in rows(a, "diverged", "list") if row["holds"] == "everything")
+    kept = next(row for row in rows(a, "diverged", "list") if row["contents"] == "everything")
     assert kept["messages"] == 100 and "damage" not in kept
     assert len(rows(a, "diverged", "show", kept["name"])) == 100
 
@@ -115,7 +115,7 @@ def test_after_a_power_cut_of_both_the_one_that_is_back_says_what_may_be_missing
     lose_power(one)
     a.launch()
     one.until(lambda: a.says("The last acknowledged messages may be missing here"), "the log")
-    waits = one.until(lambda: a.status()["failover"].get("waits"), "the status to say so")
+    waits = one.until(lambda: a.status()["failover"].get("waiting_for"), "the status to say so")
     assert "Start the other node" in waits and "'tandemqctl promote --force'" in waits
     assert waits in a.ctl("doctor").stdout
     b.launch()
@@ -126,8 +126,8 @@ def test_after_a_power_cut_of_both_the_one_that_is_back_says_what_may_be_missing
 def test_without_room_for_a_full_sync_beside_its_data_a_node_waits_and_says_so(witnessed):
     """Its old data stay until the new ones are whole."""
     megabyte = 1_000_000
-    pair = witnessed("--store.low_bytes=200M", "--store.floor_bytes=100M",
-                     "--store.log_bytes_max=1M", "--replication.log_bytes_max=2M",
+    pair = witnessed("--store.low_bytes=200M", "--store.min_free_bytes=100M",
+                     "--store.log_keep_bytes=1M", "--replication.log_keep_bytes=2M",
                      small_disks={"b": 420 * megabyte}, timing=long_timeouts)
     a, b = pair.nodes
     b.kill()  # Its disk is gone with it.

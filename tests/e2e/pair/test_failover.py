@@ -25,7 +25,7 @@ async def fail_over(load, rounds):
 @pytest.mark.parametrize("mode", ["written", "flushed"])
 def test_nothing_acknowledged_is_lost_when_the_standby_takes_over(pair, mode):
     # So little memory and log that failovers also meet rounds of the tables, trims, reading back.
-    one = pair("--store.log_bytes_max=1M", "--memory.bodies_max_bytes=1M", mode=mode)
+    one = pair("--store.log_keep_bytes=1M", "--memory.message_cache_bytes=1M", mode=mode)
     rounds = scaled(6, 30)
     load = run_load(one, lambda load: fail_over(load, rounds))
     assert load.kills >= rounds

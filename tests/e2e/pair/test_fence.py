@@ -55,12 +55,12 @@ def test_the_operator_ends_the_other_node(pair, fence):
     done = left.ctl("fence", "--force")
     assert done.returncode == 0, done.stderr
     assert json.loads(done.stdout) == {
-        "succeeded": True, "end": "it ended with exit code 0", "output": ["ending peer"]}
+        "succeeded": True, "outcome": "it ended with exit code 0", "output": ["ending peer"]}
     assert dead.process.wait(PATIENCE_S) == -signal.SIGKILL
     dead.is_away = True
     (event,) = fenced(left)
     assert event["from"] == event["to"]
-    assert event["why"] == "the operator ordered it: it ended with exit code 0"
+    assert event["reason"] == "the operator ordered it: it ended with exit code 0"
     assert left.status()["failover"]["event"] != "fence"
     assert left.says("the fence command runs, as the operator has ordered") == 1
     one.promote(left)
@@ -76,9 +76,9 @@ def test_a_fence_that_fails_says_so(pair, fence):
     done = one.primary.ctl("fence")
     assert done.returncode == 1
     answer = json.loads(done.stdout)
-    assert not answer["succeeded"] and answer["end"] == "it ended with exit code 7"
+    assert not answer["succeeded"] and answer["outcome"] == "it ended with exit code 7"
     assert answer["output"] == ["ending peer", "no target"]
-    assert fenced(one.primary)[0]["why"].endswith("it ended with exit code 7")
+    assert fenced(one.primary)[0]["reason"].endswith("it ended with exit code 7")
     one.standby.launch()
     one.await_sync()
 

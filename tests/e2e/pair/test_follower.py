@@ -118,7 +118,7 @@ def test_a_follower_cannot_sign_console_logins_for_the_pair(sites):
 
 
 def test_a_follower_that_was_away_too_long_gets_everything_anew(sites):
-    one = sites("--store.log_bytes_max=1M", "--replication.log_bytes_max=2M")
+    one = sites("--store.log_keep_bytes=1M", "--replication.log_keep_bytes=2M")
     one.pair.await_sync()
     queue = Queue(one.pair)
     one.await_equal()
@@ -150,9 +150,9 @@ def test_it_never_leads_beside_the_pair_unless_forced_and_both_say_so(sites, tmp
     one.until(lambda: (one.far.ask("bridge list") or {}).get("state") == "paused",
               "a paused bridge")
     assert rows(one.pair.primary, "bridge", "list")[0]["state"] != "paused"
-    one.until(lambda: "leads_too" in one.far.status()["other_site"], "the follower to know")
-    one.until(lambda: (one.report() or {}).get("leads_in_term"), "the pair to know")
-    one.until(lambda: any(row.get("kind") == "two_sites"
+    one.until(lambda: "other_primary" in one.far.status()["other_site"], "the follower to know")
+    one.until(lambda: (one.report() or {}).get("promoted_in_term"), "the pair to know")
+    one.until(lambda: any(row.get("kind") == "two_primary_sites"
                           for row in one.pair.primary.ask_rows("problems")), "a problem")
 
 

@@ -11,14 +11,14 @@ from support.flow import Flow, Queue
 from support.full_sync import fill, start_with_long_log
 
 MESSAGES = 20_000
-FIGURES = ("rows", "rows_about", "bytes", "bytes_about", "rows_per_s", "left_s")
+FIGURES = ("rows", "estimated_rows", "bytes", "estimated_bytes", "rows_per_s", "remaining_s")
 
 
 def image(node):
     """Of a full sync, as status tells; None: there is none."""
     status = node.ask("status")
     replication = status and status.get("replication", {})
-    return replication.get("image") if replication and replication["phase"] == "image" else None
+    return replication.get("full_sync") if replication and replication["phase"] == "full sync" else None
 
 
 def rows_taken(one):
@@ -34,7 +34,7 @@ def log_of(one):
 def note(node, seen):
     """Keeps the figures of a full sync that is well on its way."""
     now = image(node)
-    if not now or not now["rows"] or "left_s" not in now:
+    if not now or not now["rows"] or "remaining_s" not in now:
         return False
     seen[node.name] = now
     return True
@@ -48,8 +48,8 @@ def expect_tidy(one):
 
 @pytest.mark.scaled
 def test_after_a_long_absence_the_standby_gets_everything_under_load(pair, proxy):
-    one = pair("--store.log_bytes_max=1M", "--replication.log_bytes_max=8M",
-               "--replication.image_bytes_per_s=8M", peer_ports=proxy.between)
+    one = pair("--store.log_keep_bytes=1M", "--replication.log_keep_bytes=8M",
+               "--replication.full_sync_bytes_per_s=8M", peer_ports=proxy.between)
     seen = {}
 
     async def harm(load):
@@ -71,9 +71,9 @@ def test_after_a_long_absence_the_standby_gets_everything_under_load(pair, proxy
     run_load(one, harm, rate=200)
     for name in "ab":
         assert all(figure in seen[name] for figure in FIGURES), seen[name]
-        assert 0 < seen[name]["rows"] < seen[name]["rows_about"], seen[name]
+        assert 0 < seen[name]["rows"] < seen[name]["estimated_rows"], seen[name]
         # The tables may be some seconds old; what they do not have yet comes from the log.
-        assert seen[name]["bytes_about"] > MESSAGES * 200, seen[name]
+        assert seen[name]["estimated_bytes"] > MESSAGES * 200, seen[name]
     assert one.primary.name == "b"
     seen["queue"].expect_all(one, seen["flow"])
     one.await_equal()

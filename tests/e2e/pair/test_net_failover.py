@@ -84,8 +84,8 @@ def test_a_drill_measures_the_virtual_address(net_pair):
     leader = pair.primary
     words = [CTL, f"--socket={leader.directory / 'admin.sock'}", "--json", "drill"]
     shown = pair.network.run(leader.name, words)  # It must not fail.
-    rows = {(row["step"], row["what"]): row["value"] for row in map(json.loads, shown.splitlines())}
-    there, back = (rows[step, "time without service, ms"] for step in ("there", "back"))
+    rows = {(row["step"], row["item"]): row["value"] for row in map(json.loads, shown.splitlines())}
+    there, back = (rows[step, "time without service, ms"] for step in ("switchover", "switchback"))
     assert there > 0 and back > 0
     assert rows["result", "RTO, ms"] == max(there, back)
     assert leader.leads()

@@ -13,7 +13,7 @@ from support.witnessed_pair import Watch
 MEGABYTE = 1_000_000
 SMALL_DISK = 420 * MEGABYTE
 LOW = 150 * MEGABYTE
-DISK_LIMITS = ("--store.low_bytes=200M", "--store.floor_bytes=100M")
+DISK_LIMITS = ("--store.low_bytes=200M", "--store.min_free_bytes=100M")
 QUOTA_EXCEEDED = 0x97
 IDLE_CLIENTS = scaled(1_000, 10_000)
 OFFERS = scaled(5, 6)  # The next one comes 8 or 16 s later.
@@ -124,8 +124,8 @@ def test_row_22_keepalived_that_starts_on_the_standby_alone_brings_the_lead_ther
 
 
 def test_row_28_a_standby_that_was_away_for_longer_than_the_log_is_held_gets_everything(witnessed):
-    pair = witnessed("--store.log_bytes_max=1M", "--replication.log_bytes_max=1M",
-                     "--replication.image_bytes_per_s=4M", timing=long_timeouts)
+    pair = witnessed("--store.log_keep_bytes=1M", "--replication.log_keep_bytes=1M",
+                     "--replication.full_sync_bytes_per_s=4M", timing=long_timeouts)
     a, b = pair.nodes
     pair.write()
     b.kill()

@@ -18,7 +18,7 @@ def outdated(node):
 
 def silence_ms(node):
     """For how long it has heard nothing on the second path."""
-    return node.status()["failover"]["second_path"]["heard_ms_ago"]
+    return node.status()["failover"]["second_path"]["seen_ms_ago"]
 
 
 @pytest.mark.parametrize("policy", ["heartbeat", "gateway"])
@@ -50,7 +50,7 @@ def test_a_standby_that_still_hears_its_primary_does_not_take_over(net_pair):
                     policy="heartbeat", second_path=True)
     a, b = pair.nodes
     pair.cut()
-    pair.until(lambda: b.status()["peer"]["heard_ms_ago"] > HEARTBEAT_MS + 1_000,
+    pair.until(lambda: b.status()["peer"]["seen_ms_ago"] > HEARTBEAT_MS + 1_000,
                "the link to be silent")
     assert a.leads() and not b.leads() and not b.says("-> claiming")
     pair.heal()

@@ -49,9 +49,9 @@ def test_the_verdict_recovers_with_keepalived(net_pair):
     pair = net_pair(policy="heartbeat")
     a, b = pair.nodes
     pair.keepalived["b"].stop()
-    pair.until(lambda: "no_takeover" in problems(a), "the verdict")
+    pair.until(lambda: "standby_not_ready" in problems(a), "the verdict")
     pair.keepalived["b"].start()
-    pair.until(lambda: "no_takeover" not in problems(a), "the end of the problem")
+    pair.until(lambda: "standby_not_ready" not in problems(a), "the end of the problem")
     assert b.ask("health")["ready"]
     pair.lose_host(a)
     pair.await_served()

@@ -96,7 +96,7 @@ def test_row_10_without_the_witness_a_healthy_pair_goes_on_and_nobody_takes_over
     a, b = pair.nodes
     pair.await_ready_standby()
     pair.etcd.kill()
-    pair.until(lambda: "trouble" in a.status()["witness"], "a to miss the witness")
+    pair.until(lambda: "problem" in a.status()["witness"], "a to miss the witness")
     pair.write()
     assert a.leads()
     a.kill()
@@ -129,7 +129,7 @@ def test_row_12_a_witness_that_has_lost_its_data_is_told_anew_by_command(witness
     pair = witnessed(timing=long_timeouts)
     a, b = pair.nodes
     pair.etcd.lose_data()
-    pair.until(lambda: "witness repair" in a.status()["witness"].get("trouble", ""),
+    pair.until(lambda: "witness repair" in a.status()["witness"].get("problem", ""),
                "a to miss its record")
     pair.write()
     assert b.ctl("witness", "repair").returncode != 0
@@ -143,10 +143,10 @@ def test_row_13_a_witness_that_stalls_for_two_seconds_stops_no_client(witnessed)
     a = pair.primary
     with Watch(pair):
         pair.etcd.pause()
-        pair.until(lambda: "trouble" in a.status()["witness"], "a to miss the witness")
+        pair.until(lambda: "problem" in a.status()["witness"], "a to miss the witness")
         pair.write()
         pair.etcd.go_on()
-        pair.until(lambda: a.status()["witness"]["answers"], "the witness to answer")
+        pair.until(lambda: a.status()["witness"]["available"], "the witness to answer")
     assert a.leads()
     pair.await_rest()
 
@@ -170,7 +170,7 @@ def test_row_24_the_one_that_comes_back_alone_leads_only_if_it_has_all(witnessed
     pair.write()
     a.kill()
     b.launch()
-    pair.until(lambda: b.status()["witness"]["answers"], "b to see the witness")
+    pair.until(lambda: b.status()["witness"]["available"], "b to see the witness")
     pair.until(lambda: b.status()["witness"]["primary"] == "a", "b to know who led")
     assert b.ctl("promote").returncode != 0
     assert not b.leads()
@@ -205,7 +205,7 @@ def test_a_forced_promotion_ends_the_old_term_and_keeps_what_it_had_alone(witnes
     pair.write()
     a.kill()
     b.launch()
-    pair.until(lambda: b.status()["witness"]["answers"], "b to see the witness")
+    pair.until(lambda: b.status()["witness"]["available"], "b to see the witness")
     assert b.ctl("promote", "--force").returncode == 0
     pair.await_leader(b)
     a.launch()
@@ -252,7 +252,7 @@ def test_without_the_witness_a_switchover_is_refused_and_the_primary_goes_on(wit
     pair.write()
     pair.heal()
     pair.etcd.kill()
-    pair.until(lambda: "trouble" in a.status()["witness"], "a to miss the witness")
+    pair.until(lambda: "problem" in a.status()["witness"], "a to miss the witness")
     for node in pair.nodes:
         refused = node.ctl("switchover")
         assert refused.returncode == 1 and "does not answer" in refused.stderr, refused
@@ -296,7 +296,7 @@ def test_row_40_a_witness_that_is_restored_from_a_backup_is_told_what_is_true(wi
     pair.until(lambda: pair.lists() == ["a"], "the witness to list a alone again")
     a.kill()
     b.launch()
-    pair.until(lambda: b.status()["witness"]["answers"], "b to see the witness")
+    pair.until(lambda: b.status()["witness"]["available"], "b to see the witness")
     assert b.ctl("promote").returncode != 0
     assert not b.leads()
     a.launch()
@@ -309,7 +309,7 @@ def test_row_41_a_full_witness_is_enough_for_the_loss_of_a_node(witnessed, harm)
     pair = witnessed(quota_bytes=SMALL_BYTES, timing=tolerant if "host" in harm else long_timeouts)
     pair.etcd.fill()
     for node in pair.nodes:
-        pair.until(lambda node=node: not node.status()["witness"]["takes_writes"],
+        pair.until(lambda node=node: not node.status()["witness"]["writable"],
                    f"{node.name} to say that the witness is full")
         assert "takes no writes" in node.ctl("doctor").stdout
     assert pair.primary.ctl("switchover").returncode != 0

@@ -75,7 +75,7 @@ def test_the_secret_is_changed_without_an_outage(pair):
     one.secret.write_text(old)
     b.restart()  # It has the old one alone, and dials.
     one.await_sync()
-    await_finding(a, "alike", OK, "the same users")
+    await_finding(a, "settings", OK, "the same users")
     reload(b, new + old)
     one.switch_over(b)  # Now the one that dials has the new one first, too.
     one.await_sync()

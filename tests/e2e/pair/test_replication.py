@@ -33,7 +33,7 @@ def test_an_acknowledgement_waits_for_the_standby(pair, proxy):
 @pytest.mark.parametrize("end", ["kill", "stop"])
 def test_after_a_short_absence_the_standby_catches_up_from_the_log(pair, end):
     # The node's own limit of the log is smaller than what is written in the meantime.
-    one = pair("--store.log_bytes_max=1M", "--replication.log_bytes_max=200M")
+    one = pair("--store.log_keep_bytes=1M", "--replication.log_keep_bytes=200M")
 
     async def harm(load):
         await load.until(one.in_sync, "the standby to be in sync")

@@ -17,7 +17,7 @@ def restore(node, backup):
 
 
 def waits(node):
-    return node.status()["failover"].get("waits", "")
+    return node.status()["failover"].get("waiting_for", "")
 
 
 @pytest.fixture

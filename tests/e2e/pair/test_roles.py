@@ -76,7 +76,7 @@ def test_a_primary_that_is_demoted_alone_does_not_lead_again_by_itself(pair):
         assert not old.leads()
     one.until(lambda: old.says("this node follows") >= 2, "another life of the old primary")
     new.launch()
-    one.until(lambda: all(node.status()["replication"]["phase"] == "nobody leads"
+    one.until(lambda: all(node.status()["replication"]["phase"] == "no primary"
                           for node in one.nodes), "the two to have met")
     assert not leaders(one)
     one.promote(old)

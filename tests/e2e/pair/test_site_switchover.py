@@ -39,7 +39,7 @@ def follow_far(sites, node):
 
 
 def reports_two_sites(node):
-    return any(row.get("kind") == "two_sites" and not row.get("over")
+    return any(row.get("kind") == "two_primary_sites" and not row.get("resolved")
                for row in node.ask_rows("problems") or ())
 
 
@@ -97,7 +97,7 @@ def test_all_nodes_report_two_leading_sites_until_the_old_one_follows(sites):
     a, b = sites.pair.nodes
     for node in (a, b, sites.far):
         sites.until(lambda node=node: reports_two_sites(node), f"a problem on {node.name}")
-        assert node.status()["other_site"]["leads_too"]
+        assert node.status()["other_site"]["other_primary"]
         health = node.ctl("health")
         assert health.returncode == 1 and "Two sites lead" in health.stdout, health.stdout
     assert a.ctl("health", "--serving").returncode == 0

@@ -49,7 +49,7 @@ def test_a_standby_that_stands_still_delays_acknowledgements_once(pair, mode):
 @pytest.mark.scaled
 def test_the_memory_of_the_primary_is_bounded_while_the_standby_stands_still(pair):
     """It holds neither a link nor payloads for it. tests/bench/replicated.py measures the rest."""
-    one = pair(TIMEOUT, "--memory.bodies_max_bytes=1M")
+    one = pair(TIMEOUT, "--memory.message_cache_bytes=1M")
     one.await_sync()
     size, count = 50_000, scaled(800, 2000)
     with Flow(one, size=size, retain=True) as flow:

@@ -18,7 +18,7 @@ def stalled_ms(node):
 def expect_report(node):
     """Checks all the places in which `node` reports that its disk is stalled."""
     def has_problem():
-        return any(row.get("kind") == "disk_stalled" and not row["over"]
+        return any(row.get("kind") == "disk_stalled" and not row["resolved"]
                    for row in node.ask_rows("problems") or [])
 
     wait_until(lambda: stalled_ms(node) and has_problem(), "the report of the stall", node.text)

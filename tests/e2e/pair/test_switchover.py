@@ -22,7 +22,7 @@ WORK = RATE // 5  # Messages between two steps.
 @pytest.mark.parametrize("mode", ["written", "flushed"])
 def test_a_switchover_moves_the_clients_and_loses_nothing(pair, mode):
     round_trips, answers = scaled(1, 3), []
-    one = pair("--store.log_bytes_max=1M", "--memory.bodies_max_bytes=1M", mode=mode)
+    one = pair("--store.log_keep_bytes=1M", "--memory.message_cache_bytes=1M", mode=mode)
 
     async def harm(load):
         one.tries_both = True

@@ -27,7 +27,7 @@ async def kill_and_wait(load, rounds):
 @pytest.mark.parametrize("mode", ["written", "flushed"])
 def test_nothing_acknowledged_is_lost_when_the_standby_takes_over_by_itself(pair, mode):
     rounds = scaled(4, 20)
-    one = pair("--store.log_bytes_max=1M", "--memory.bodies_max_bytes=1M", mode=mode,
+    one = pair("--store.log_keep_bytes=1M", "--memory.message_cache_bytes=1M", mode=mode,
                policy="heartbeat")
     load = run_load(one, lambda load: kill_and_wait(load, rounds))
     assert load.kills >= rounds
@@ -146,10 +146,10 @@ def test_the_log_and_status_say_why_a_node_leads(pair):
     one.until(lambda: role_of(one.primary) == "paired", "the primary to have a standby")
     failover = one.primary.status()["failover"]
     assert (failover["role"], failover["policy"]) == ("paired", "heartbeat")
-    assert failover["event"] == "standby near" and failover["why"]
+    assert failover["event"] == "standby caught up" and failover["reason"]
     one.until(lambda: role_of(one.standby) == "insync", "the standby to know")
     one.primary.kill()
     taken = one.await_takeover()
-    taken.await_text("failover: promoting -> solo (serves)")
+    taken.await_text("failover: promoting -> solo (serving)")
     assert taken.says("failover: insync -> claiming (primary gone)")
-    assert taken.says("failover: claiming -> promoting (proven)")
+    assert taken.says("failover: claiming -> promoting (confirmed)")

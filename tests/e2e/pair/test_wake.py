@@ -32,7 +32,7 @@ def test_idle_clients_are_woken_by_the_node_that_takes_over(net_pair):
     asleep = idle_clients(pair, IDLE_CLIENTS)
     heir = take_over(pair)
     woken = connect_all_anew(pair, asleep)
-    assert heir.status()["failover"]["wake"]["sent"] >= IDLE_CLIENTS
+    assert heir.status()["failover"]["tickle_acks"]["sent"] >= IDLE_CLIENTS
     for client in woken:
         client.drop()
 
@@ -45,7 +45,7 @@ def test_the_capability_is_not_handed_on_to_the_commands_of_the_operator(net_pai
         status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
         sets = dict(line.split(":\t") for line in status.splitlines() if line.startswith("Cap"))
         assert int(sets["CapAmb"], 16) == 0 and int(sets["CapEff"], 16) >> NET_RAW & 1
-        assert node.status()["failover"]["wake"]["enabled"]
+        assert node.status()["failover"]["tickle_acks"]["enabled"]
 
 
 def test_without_the_capability_idle_clients_sleep_on_and_the_node_says_so(net_pair):
@@ -53,8 +53,8 @@ def test_without_the_capability_idle_clients_sleep_on_and_the_node_says_so(net_p
     pair = net_pair(policy="heartbeat", wrapper=WITHOUT_NET_RAW)
     asleep = idle_clients(pair, IDLE_CLIENTS)
     heir = take_over(pair)
-    assert heir.status()["failover"]["wake"] == {"enabled": False,
-                                                 "why_not": "it needs CAP_NET_RAW"}
+    assert heir.status()["failover"]["tickle_acks"] == {"enabled": False,
+                                                 "reason": "it needs CAP_NET_RAW"}
     assert heir.says("after a takeover idle clients reconnect at their next keep-alive") == 1
     with select.epoll() as poller:
         for descriptor in asleep:

@@ -135,7 +135,7 @@ class Contract:
                       self.cut_in_traffic, self.far_restart, self.failover, self.failover_in_outage,
                       self.last_reconnect):
             self.phase = phase.__name__.replace("_", " ")
-            self.losses_reported = self.sightings("bridge_session_lost", "not_carried")
+            self.losses_reported = self.sightings("bridge_session_lost", "not_bridged")
             phase()
             self.check()
         assert show(self.pair.primary).get("protocol") == self.protocol, "the protocol has changed"
@@ -334,7 +334,7 @@ class Contract:
                     and ("lost", stream.topic, payload.decode()) not in self.deviations]
 
         def is_reported():
-            return self.sightings("bridge_session_lost", "not_carried") > self.losses_reported
+            return self.sightings("bridge_session_lost", "not_bridged") > self.losses_reported
 
         # New messages must flow whatever was lost. The second round is behind all echoes.
         for _ in range(2):

@@ -35,8 +35,8 @@ class Fortress:
             f"--auth.password_file={passwords}", f"--auth.acl_file={rules}",
             f"--config={config}" if config else f"--limits.connect_timeout_ms={CONNECT_TIMEOUT_MS}",
             "--limits.max_packet_size=1M", "--limits.outbox_bytes=1M",
-            f"--limits.retained_messages_max={RETAINED_MAX}",
-            f"--limits.subscriptions_max={SUBSCRIPTIONS_MAX}",
+            f"--limits.max_retained_messages={RETAINED_MAX}",
+            f"--limits.max_subscriptions={SUBSCRIPTIONS_MAX}",
         )
 
     def port_for(self, attack):

@@ -35,7 +35,7 @@ class Disk:
         daemon.stop()
         data = daemon.directory / "data"
         data.symlink_to(shutil.move(data, self.path / "data"))
-        daemon.options = (*daemon.options, "--store.low_bytes=16M", "--store.floor_bytes=2M")
+        daemon.options = (*daemon.options, "--store.low_bytes=16M", "--store.min_free_bytes=2M")
         daemon.begin()
         daemon.disk = self
 

@@ -21,8 +21,8 @@ def fill(one, queue_topic, count, size):
 
 def start_with_long_log(pair, bytes_per_s, *options, **how):
     """A pair whose standby has lost its disk while it was away; and a queue with its flow."""
-    one = pair("--store.log_bytes_max=1M", "--replication.log_bytes_max=2M",
-               f"--replication.image_bytes_per_s={bytes_per_s}", *options, **how)
+    one = pair("--store.log_keep_bytes=1M", "--replication.log_keep_bytes=2M",
+               f"--replication.full_sync_bytes_per_s={bytes_per_s}", *options, **how)
     one.await_sync()
     one.standby.await_text("this node is in sync")
     one.standby.kill()

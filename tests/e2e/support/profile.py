@@ -22,7 +22,7 @@ pattern write $SYS/broker/connection/%c/state
 """
 OPEN = "--auth.anonymous=true"  # No logins and no access rules.
 # The reserve file has half this size. To fill the usual 64 MB on a tmpfs is a third of a start.
-SMALL_RESERVE = "--store.floor_bytes=2M"
+SMALL_RESERVE = "--store.min_free_bytes=2M"
 ACCESS_SETTINGS = ("auth.anonymous", "auth.password_file", "auth.acl_file", "auth.jwt_keys",
                    "auth.http_url")
 
@@ -44,7 +44,7 @@ def strict_options(directory, options):
     added = [] if "threads.net" in own else [f"--threads.net={net_threads}"]
     if "threads.net_always" not in own:
         added.append("--threads.net_always=true")
-    if "store.floor_bytes" not in own:
+    if "store.min_free_bytes" not in own:
         added.append(SMALL_RESERVE)
     if own.intersection(ACCESS_SETTINGS):
         return added, None

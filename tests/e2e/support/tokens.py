@@ -94,4 +94,4 @@ def key_set(path, *keys):
 def token_options(path, *more):
     return (f"--auth.jwt_keys={path}", f"--auth.jwt_issuer={ISSUER}",
             f"--auth.jwt_audience={AUDIENCE}", "--auth.anonymous=false",
-            "--auth.failures_max=0", *more)
+            "--auth.max_failures=0", *more)

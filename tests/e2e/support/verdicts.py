@@ -37,7 +37,7 @@ def verdict(node):
 
 def problems(node):
     return {row["kind"]: row["text"] for row in node.ask_rows("problems")
-            if "kind" in row and not row.get("over")}
+            if "kind" in row and not row.get("resolved")}
 
 
 def on_b(*commands):
@@ -180,7 +180,7 @@ def _expect_no(pair, reason, began):
     if not verdict(a)["may_switch"]:
         assert a.ctl("switchover").returncode != 0
     if verdict(a)["state"] == "blocked":
-        pair.until(lambda: reason in problems(a).get("no_takeover", ""), "the problem")
+        pair.until(lambda: reason in problems(a).get("standby_not_ready", ""), "the problem")
         pair.until(lambda: verdict(b) == verdict(a), "the same verdict on b")
         assert not b.ask("health")["ready"] and reason in a.ctl("doctor").stdout
     return seconds

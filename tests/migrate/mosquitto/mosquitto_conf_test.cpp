@@ -84,8 +84,8 @@ TEST_CASE("numbers, flags and paths reach their keys") {
   CHECK(config.mqtt.sys_interval == 0s);
   CHECK_FALSE(config.mqtt.allow_empty_client_id);
   CHECK(config.auth.acl_file == "/a/acl");
-  CHECK(config.limits.session_expiry_max_s == 172'800);
-  CHECK(config_of("persistent_client_expiration 90s\n").limits.session_expiry_max_s == 90);
+  CHECK(config.limits.max_session_expiry_s == 172'800);
+  CHECK(config_of("persistent_client_expiration 90s\n").limits.max_session_expiry_s == 90);
 }
 
 TEST_CASE("a limit of 0 is no limit, and a value that is not allowed here is brought near") {

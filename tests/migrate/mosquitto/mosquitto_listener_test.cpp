@@ -68,7 +68,7 @@ TEST_CASE("limits and what else is about one listener stay with it") {
                 "listener 2 ::1\nmount_point kitchen/\naccept_protocol_versions 4, 5\n"
                 "listener 3 ::1\nprotocol websockets\nwebsockets_origin http://a\n"
                 "websockets_origin http://b\nenable_proxy_protocol 2\n") ==
-        Lines{"mqtt://[::1]:1?max_connections=10&max_qos=1&topic_alias_max=0",
+        Lines{"mqtt://[::1]:1?max_connections=10&max_qos=1&max_topic_alias=0",
               "mqtt://[::1]:2?mount_point=kitchen/&versions=3.1.1%2C5",
               "ws://[::1]:3/*?proxy=127.0.0.1&origin=http://a%2Chttp://b"});
 }
