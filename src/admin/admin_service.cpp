@@ -2,16 +2,14 @@
 
 #include "admin/forwarding.hpp"
 #include "admin/handlers/ask.hpp"
+#include "admin/handlers/handlers.hpp"
 #include "admin/http/socket_group.hpp"
-#include "admin/monitoring/health.hpp"
 #include "base/version.hpp"
-#include "broker/bridging/refused_messages.hpp"
 #include "config/admin_address.hpp"
 #include "config/files.hpp"
 #include "config/options/options.hpp"
 #include "core/disk_guard.hpp"
 #include "os/process_limits.hpp"
-#include "topic/name.hpp"
 
 #include <utility>
 
@@ -19,14 +17,12 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kTokenSizeMin = 16;  // Bytes.
-constexpr Milliseconds kMonitoringTimeout =
-    1s;  // A load balancer gives up sooner than an operator.
 
 }  // namespace
 
-AdminService::AdminService(Parts parts, Callbacks callbacks)
+AdminService::AdminService(AdminParts parts, AdminSocket& socket)
     : parts_(std::move(parts)),
-      callbacks_(std::move(callbacks)),
+      socket_(socket),
       config_(parts_.config),
       audit_log_(config_.audit, config_.node_id,
                  {[this] { return parts_.clock.now(); },
@@ -50,9 +46,8 @@ Result<void> AdminService::open() {
 
 Result<void> AdminService::start() {
   streams_ = std::make_unique<AdminStreams>(parts_.runner);
-  CommandCallbacks callbacks{parts_.runner, *streams_};
-  add_callbacks(callbacks);
-  CommandHandlers handlers = make_command_handlers(callbacks);
+  context_.emplace(AdminContext{parts_, *streams_, console_, config_.data_dir, config_.node_id});
+  CommandHandlers handlers = make_command_handlers(*context_);
   CallReport report_call;
   if (audit_log_.active()) {
     report_call = [this](AdminCall&& call) {
@@ -66,8 +61,8 @@ Result<void> AdminService::start() {
   }
   if (config_.admin_socket.empty()) return {};
   start_http(handlers, report_call);
-  admin_server_ = std::make_unique<AdminServer>(parts_.admin_socket, std::move(handlers),
-                                                std::move(report_call));
+  admin_server_ =
+      std::make_unique<AdminServer>(socket_, std::move(handlers), std::move(report_call));
   if (auto started = admin_server_->start(); !started) return started;
   const bool is_default = config_.admin_group == Config{}.admin_group;
   if (const auto given = give_to_group(config_.admin_socket, config_.admin_group, is_default);
@@ -119,11 +114,9 @@ void AdminService::start_http(const CommandHandlers& handlers, const CallReport&
   stats.policy = value_of(config_, *find_option("failover.policy"));
   stats.disk_low_bytes = config_.store.low_bytes;
   HttpServer::Callbacks callbacks;
-  callbacks.metrics = [this, stats, directory = config_.data_dir] {
-    return metrics(stats, directory);
-  };
+  callbacks.metrics = [this, stats] { return metrics(stats); };
   callbacks.status = [status = handlers.records.at("status")] { return status(Json::object()); };
-  callbacks.health = [this] { return health(); };
+  callbacks.health = [this] { return node_health(*context_); };
   callbacks.console = console_.callbacks();
   callbacks.console.log_in = [this, log_in = callbacks.console.log_in](const std::string& code,
                                                                        const std::string& address) {
@@ -144,57 +137,24 @@ void AdminService::start_http(const CommandHandlers& handlers, const CallReport&
 
 void AdminService::report_problem(ProblemKind kind, const std::string& network,
                                   std::uint64_t count) {
-  const auto see = [kind, network, count](ClientNotes& notes, Instant now) {
+  post_to_notes(parts_, [kind, network, count](ClientNotes& notes, Instant now) {
     notes.problems.see({kind, network, {}, {}, {}, count}, now);
-  };
-  parts_.runner.post([see](Primary& primary,
-                           Instant now) { see(primary.broker().context().telemetry.notes, now); },
-                     [see, this] { see(parts_.data.notes, parts_.clock.now()); });
+  });
 }
 
-std::string AdminService::metrics(NodeStats stats, const std::string& directory) {
+std::string AdminService::metrics(NodeStats stats) {
   stats.resident_bytes = resident_bytes();
-  stats.disk_free_bytes = free_disk_bytes(directory);
-  const auto ask = [this] { return callbacks_.stats(); };
-  if (auto core = ask_core(parts_.io, ask, kMonitoringTimeout)) stats.core = std::move(*core);
+  stats.disk_free_bytes = free_disk_bytes(context_->data_dir);
+  if (auto core = ask_core(
+          parts_.io, [this] { return parts_.node.stats(); }, kMonitoringTimeout))
+    stats.core = std::move(*core);
   // The reports need the core thread too, and would wait for it longer than Prometheus does.
-  if (stats.core) stats.bridges = bridges().value_or(std::vector<BridgeReport>());
+  if (stats.core) stats.bridges = bridge_reports(*context_).value_or(std::vector<BridgeReport>());
   if (audit_log_.active()) {
     stats.audit_lines = audit_log_.counts().lines;
     stats.audit_lost = audit_log_.counts().lost;
   }
   return metrics_text(stats, parts_.runner.timings());
-}
-
-// A standby has none.
-Result<std::vector<BridgeReport>> AdminService::bridges() {
-  auto statuses = callbacks_.bridges();
-  if (!statuses) return tl::unexpected(statuses.error());
-  std::vector<BridgeReport> reports;
-  for (BridgeStatus& status : *statuses) reports.push_back({std::move(status)});
-  if (reports.empty()) return reports;
-  return ask(parts_.runner, [reports](Primary& primary, Instant) {
-    std::vector<BridgeReport> all = reports;
-    for (BridgeReport& one : all) {
-      const State& state = primary.broker().state();
-      const std::string client_id = std::string(kBridgePrefix) + one.status.name;
-      one.refused_kept = count_refused(state, client_id);
-      const Session* const session = state.find_session(client_id);
-      const auto& repeated = primary.broker().context().sites.repeated;
-      if (const auto found = repeated.find(client_id); found != repeated.end())
-        one.repeated = found->second;
-      if (session == nullptr) continue;
-      one.queued = session->outgoing.size();
-      one.queued_bytes = session->outgoing.queued_bytes();
-    }
-    return all;
-  });
-}
-
-HealthReport AdminService::health() {
-  const auto ask = [this] { return health_of(callbacks_.status(), callbacks_.stops()); };
-  const auto health = ask_core(parts_.io, ask, kMonitoringTimeout);
-  return health ? *health : health_of(tl::unexpected(health.error()), false);
 }
 
 }  // namespace tandemq

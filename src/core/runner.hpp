@@ -60,6 +60,7 @@ class Runner {
   // From now on this node serves; core thread, once.
   void lead(const Config& config, Role role);
   [[nodiscard]] bool leads() const { return role_.has_value(); }
+  [[nodiscard]] Feed& feed() { return role_->feed; }  // Only while this node leads.
 
   // Core thread. The number that the sink's connection ids must carry.
   std::uint8_t add_sink(Sink sink);

@@ -289,16 +289,16 @@ Result<ConfigService::Outcome> ConfigService::commit(const View& view, ConfigPro
 
 // Only the core thread may use the node's streams: they end before this worker does.
 Result<void> ConfigService::record_block(const ConfigPut& block) {
-  const auto promise = std::make_shared<std::promise<Result<void>>>();
-  const auto refuse = [promise] { promise->set_value(failure(kRoleChanged)); };
+  const Reply<void> reply;
+  const auto refuse = [reply] { reply(failure(kRoleChanged)); };
   parts_.runner.post(
       [=, this](Primary& primary, Instant now) {
         if (parts_.node.switches_over()) return refuse();
         Step(primary.broker().context(), now, primary.effects()).apply(block);
-        parts_.node.streams().when_committed(primary, [promise] { promise->set_value({}); });
+        parts_.node.streams().when_committed(primary, [reply] { reply({}); });
       },
       refuse);
-  return await(parts_.io, promise->get_future(), kFlushTimeout);
+  return reply.wait(parts_.io, kFlushTimeout);
 }
 
 Result<ConfigService::Outcome> ConfigService::send_to_primary(const View& view,
@@ -320,16 +320,16 @@ Result<ConfigService::Outcome> ConfigService::send_to_primary(const View& view,
 // both nodes in every replication mode, because a revocation must survive a failover.
 Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
                                                     const ConfigProposal* recorded) {
-  // The old configuration returns through the promise, so that this thread frees it.
+  // The old configuration returns through the reply, so that this thread frees it.
   using Swapped = std::pair<BuiltConfig, Lines>;
-  const auto promise = std::make_shared<std::promise<Result<Swapped>>>();
+  const Reply<Swapped> reply;
   const auto swapped = std::make_shared<Swapped>(std::move(built), Lines());
   const auto swap = [this, swapped](Primary* primary) {
     std::swap(configuration_.in_force, swapped->first);
     swapped->second = parts_.node.use_new_config(primary);
   };
-  const auto answer = [promise, swapped] { promise->set_value(std::move(*swapped)); };
-  const auto refuse = [promise] { promise->set_value(failure(kRoleChanged)); };
+  const auto answer = [reply, swapped] { reply(std::move(*swapped)); };
+  const auto refuse = [reply] { reply(failure(kRoleChanged)); };
   if (recorded == nullptr) {
     parts_.runner.post(
         [=, this](Primary& primary, Instant) {
@@ -358,7 +358,7 @@ Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
         },
         refuse);
   }
-  return await(parts_.io, promise->get_future(), kFlushTimeout).map([](Swapped old) {
+  return reply.wait(parts_.io, kFlushTimeout).map([](Swapped old) {
     return std::move(old.second);
   });
 }

@@ -53,30 +53,24 @@ void Node::make_pair() {
 }
 
 void Node::make_control(AdminSocket& admin_socket) {
-  AdminService::Callbacks callbacks;
-  callbacks.status = [this] { return status(); };
-  callbacks.stats = [this] { return stats(); };
-  callbacks.stops = [this] { return !stop_at_.is_never(); };
-  callbacks.reload = [this](bool force, Reloaded reloaded) {
+  NodeMethods methods;
+  methods.status = [this] { return status(); };
+  methods.stats = [this] { return stats(); };
+  methods.is_stopping = [this] { return !stop_at_.is_never(); };
+  methods.reload = [this](bool force, Reloaded reloaded) {
     reload(force, [this, reloaded = std::move(reloaded)](Result<std::vector<std::string>> lines) {
       if (const std::string hint = differences_line(status()); lines && !hint.empty())
         lines->push_back(hint);
       reloaded(std::move(lines));
     });
   };
-  callbacks.configure = [this](std::string command, Json arguments, auto done) {
+  methods.configure = [this](std::string command, Json arguments, auto done) {
     config_service_.run(std::move(command), std::move(arguments), std::move(done));
   };
-  callbacks.certificates = [this] { return certificates_.rows(); };
-  callbacks.feed = [this]() -> Feed& { return *feed_; };
-  callbacks.bridges = [this] { return server_->bridges().status(); };
-  callbacks.bridge_changed = [this](const std::string& name) {
-    server_->bridges().look_again(name);
-  };
-  callbacks.bridges_set = [this] { start_bridges(); };
-  control_.emplace(AdminService::Parts{io_, clock_, config_, certificates_, admin_socket, data_,
-                                       archiver_.get(), history_, runner_, pair_.get(), log_},
-                   std::move(callbacks));
+  methods.start_bridges = [this] { start_bridges(); };
+  control_.emplace(AdminParts{io_, clock_, config_, certificates_, data_, archiver_.get(), history_,
+                              runner_, server_->bridges(), pair_.get(), log_, std::move(methods)},
+                   admin_socket);
 }
 
 Result<void> Node::begin_role() {

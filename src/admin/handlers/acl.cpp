@@ -97,7 +97,7 @@ Result<Json> ask_rules(const BrokerContext& context, AclQuestion question) {
   return json;
 }
 
-Result<Json> test_acl(const CommandCallbacks& callbacks, const Json& arguments) {
+Result<Json> test_acl(const AdminContext& admin, const Json& arguments) {
   AclQuestion question;
   const std::string action = text_of(arguments, "action");
   question.action = action == "publish"     ? Action::publish
@@ -115,16 +115,15 @@ Result<Json> test_acl(const CommandCallbacks& callbacks, const Json& arguments) 
   question.roles = split_roles(text_of(arguments, "roles"));
   question.listener = text_of(arguments, "listener");
   question.takes_connection = !arguments.contains("user") && !arguments.contains("roles");
-  auto answer = ask(callbacks.runner, [question](Primary& primary, Instant) {
+  return ask(admin.runner, [question](Primary& primary, Instant) {
     return ask_rules(primary.broker().context(), question);
   });
-  return answer ? std::move(*answer) : tl::unexpected(std::move(answer.error()));
 }
 
 }  // namespace
 
-void add_acl_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers) {
-  handlers.records["acl test"] = [callbacks](const Json& a) { return test_acl(callbacks, a); };
+void add_acl_handlers(HandlerTable& table) {
+  table.add("acl test", test_acl);
 }
 
 }  // namespace tandemq

@@ -1,8 +1,9 @@
-// ask: a question to the core thread from another one, which waits for the answer, but not for
-// ever. What is asked must hold no reference to the caller's locals: it may run after it gave up.
+// ask: how another thread has the core thread call a function, and waits for the result. All forms
+// fail after a timeout, or when the core stops. So a question must hold no reference to the
+// caller's locals: it may run after the caller has given up. It returns a value or a Result of one.
 #pragma once
 
-#include "admin/handlers/admin_streams.hpp"
+#include "admin/handlers/context.hpp"
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "broker/step.hpp"
@@ -17,9 +18,6 @@
 
 namespace tandemq {
 
-inline constexpr const char* kNoAnswer =
-    "The broker does not answer in time; a change may still happen.";
-
 inline constexpr const char* kNotPrimary =
     "This node is not the primary, or no longer. Run the command on the primary: "
     "'tandemqctl status' names it.";
@@ -27,52 +25,92 @@ inline constexpr const char* kNotPrimary =
 inline constexpr Milliseconds kCoreTimeout = 5s;
 inline constexpr Milliseconds kCorePollInterval = 100ms;  // To notice that the core has stopped.
 
+// Carries one result from the core thread to the thread that waits. Copies share that result.
 template <class Answer>
-Result<Answer> await(const asio::io_context& core, std::future<Result<Answer>> answer,
-                     Milliseconds timeout = kCoreTimeout) {
-  for (Milliseconds waited{}; waited < timeout; waited += kCorePollInterval) {
-    if (answer.wait_for(kCorePollInterval) == std::future_status::ready) return answer.get();
-    if (core.stopped()) return failure("The broker is stopping, or restarting with a new role.");
-  }
-  return failure(kNoAnswer);
-}
+class Reply {
+ public:
+  void operator()(Result<Answer> answer) const { promise_->set_value(std::move(answer)); }
 
-// To the core thread and back, whatever the role of the node is.
+  // Call one of these, once.
+  [[nodiscard]] std::future<Result<Answer>> future() const { return promise_->get_future(); }
+  Result<Answer> wait(const asio::io_context& core, Milliseconds timeout = kCoreTimeout) const {
+    std::future<Result<Answer>> answer = future();
+    for (Milliseconds waited{}; waited < timeout; waited += kCorePollInterval) {
+      if (answer.wait_for(kCorePollInterval) == std::future_status::ready) return answer.get();
+      if (core.stopped()) return failure("The broker is stopping, or restarting with a new role.");
+    }
+    return failure("The broker does not answer in time; a change may still happen.");
+  }
+
+ private:
+  std::shared_ptr<std::promise<Result<Answer>>> promise_ =
+      std::make_shared<std::promise<Result<Answer>>>();
+};
+
+// The Reply for a question that returns T or Result<T>.
+template <class T>
+struct ReplyFor : std::type_identity<Reply<T>> {};
+template <class T>
+struct ReplyFor<Result<T>> : std::type_identity<Reply<T>> {};
+template <class Question, class... Arguments>
+using ReplyTo = typename ReplyFor<std::invoke_result_t<Question, Arguments...>>::type;
+
+// Calls `question()`, in either role.
 template <class Question>
 auto ask_core(asio::io_context& core, Question question, Milliseconds timeout = kCoreTimeout) {
-  using Answer = std::invoke_result_t<Question>;
-  const auto promise = std::make_shared<std::promise<Result<Answer>>>();
-  std::future<Result<Answer>> answer = promise->get_future();
-  asio::post(core, [promise, question = std::move(question)] { promise->set_value(question()); });
-  return await(core, std::move(answer), timeout);
+  const ReplyTo<Question> reply;
+  asio::post(core, [reply, question = std::move(question)] { reply(question()); });
+  return reply.wait(core, timeout);
 }
 
-// `question` is called with the Primary and the time.
+// Calls `start(reply)`, in either role, for work that calls the reply later.
+template <class Answer, class Start>
+Result<Answer> ask_core_later(asio::io_context& core, Start start, Milliseconds timeout) {
+  const Reply<Answer> reply;
+  asio::post(core, [reply, start = std::move(start)] { start(reply); });
+  return reply.wait(core, timeout);
+}
+
+// Calls `question(primary, now)`. Fails unless this node is the primary.
 template <class Question>
 auto ask(Runner& runner, Question question) {
-  using Answer = std::invoke_result_t<Question, Primary&, Instant>;
-  const auto promise = std::make_shared<std::promise<Result<Answer>>>();
-  std::future<Result<Answer>> answer = promise->get_future();
-  runner.post([promise, question = std::move(question)](
-                  Primary& primary, Instant now) { promise->set_value(question(primary, now)); },
-              [promise] { promise->set_value(failure(kNotPrimary)); });
-  return await(runner.io(), std::move(answer));
+  const ReplyTo<Question, Primary&, Instant> reply;
+  runner.post([reply, question = std::move(question)](
+                  Primary& primary, Instant now) { reply(question(primary, now)); },
+              [reply] { reply(failure(kNotPrimary)); });
+  return reply.wait(runner.io());
 }
 
-// `what` is called with a Step; the answer comes when its effects are committed.
-template <class Change>
-auto change(Runner& runner, AdminStreams& streams, Change what) {
-  using Answer = std::invoke_result_t<Change, Step&>;
-  const auto promise = std::make_shared<std::promise<Result<Answer>>>();
-  std::future<Result<Answer>> answer = promise->get_future();
-  runner.post(
-      [promise, &streams, what = std::move(what)](Primary& primary, Instant now) {
+// Calls `edit(step)`, and returns when its effects are committed. Fails unless this node is the
+// primary.
+template <class Edit>
+auto change(const AdminContext& admin, Edit edit) {
+  const ReplyTo<Edit, Step&> reply;
+  admin.runner.post(
+      [reply, &admin, edit = std::move(edit)](Primary& primary, Instant now) {
         Step step(primary.broker().context(), now, primary.effects());
-        const auto done = std::make_shared<Answer>(what(step));
-        streams.when_committed(primary, [promise, done] { promise->set_value(std::move(*done)); });
+        const auto done = std::make_shared<std::invoke_result_t<Edit, Step&>>(edit(step));
+        admin.streams.when_committed(primary, [reply, done] { reply(std::move(*done)); });
       },
-      [promise] { promise->set_value(failure(kNotPrimary)); });
-  return await(runner.io(), std::move(answer));
+      [reply] { reply(failure(kNotPrimary)); });
+  return reply.wait(admin.io);
+}
+
+// Calls `use(notes, now)` with the broker's notes, or with a standby's copy. Does not wait.
+template <class Use>
+void post_to_notes(const AdminParts& admin, Use use) {
+  admin.runner.post([use](Primary& primary,
+                          Instant now) { use(primary.broker().context().telemetry.notes, now); },
+                    [use, &admin] { use(admin.data.notes, admin.clock.now()); });
+}
+
+// Calls `question(notes, now)`, in either role.
+template <class Question>
+auto ask_notes(const AdminContext& admin, Question question) {
+  const ReplyTo<Question, ClientNotes&, Instant> reply;
+  post_to_notes(
+      admin, [reply, question](ClientNotes& notes, Instant now) { reply(question(notes, now)); });
+  return reply.wait(admin.io);
 }
 
 }  // namespace tandemq

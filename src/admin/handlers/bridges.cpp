@@ -14,6 +14,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <future>
 #include <optional>
 #include <sstream>
 #include <thread>
@@ -55,8 +56,8 @@ RowSource sentence_rows(const std::vector<std::string>& lines) {
   return at_once(std::move(rows));
 }
 
-Result<RowSource> list_bridges(const CommandCallbacks& callbacks) {
-  const auto reports = callbacks.bridges();
+Result<RowSource> list_bridges(const AdminContext& admin, const Json&) {
+  const auto reports = bridge_reports(admin);
   if (!reports) return tl::unexpected(reports.error());
   std::vector<Json> rows;
   for (const BridgeReport& one : *reports) rows.push_back(to_json(one));
@@ -68,8 +69,13 @@ Result<RowSource> list_bridges(const CommandCallbacks& callbacks) {
 
 // ---------------------------------------------------------------- bridge test
 
-Result<BridgeSettings> find_bridge(const CommandCallbacks& callbacks, const std::string& name) {
-  auto all = callbacks.bridge_settings();
+Result<std::vector<BridgeSettings>> bridge_settings(const AdminContext& admin) {
+  return ask_core(
+      admin.io, [&admin] { return bridges_in_force(*admin.data.state, admin.config.cluster_id); });
+}
+
+Result<BridgeSettings> find_bridge(const AdminContext& admin, const std::string& name) {
+  auto all = bridge_settings(admin);
   if (!all) return tl::unexpected(std::move(all.error()));
   const auto found = std::find_if(all->begin(), all->end(),
                                   [&](const BridgeSettings& one) { return one.name == name; });
@@ -79,14 +85,25 @@ Result<BridgeSettings> find_bridge(const CommandCallbacks& callbacks, const std:
   return failure("This broker has no bridge '" + name + "'." + (names.empty() ? "" : names + "."));
 }
 
+// Starts the trial of the standby, whose steps arrive later. Without a peer there are none.
+std::future<Result<Json>> test_from_standby(const AdminContext& admin) {
+  const Reply<Json> reply;
+  if (admin.pair == nullptr) {
+    reply(Json::array());
+  } else {
+    asio::post(admin.io, [&admin, reply] { admin.pair->requests().try_bridges(reply); });
+  }
+  return reply.future();
+}
+
 // The trial of this node, then that of the standby.
 class BridgeTest {
  public:
-  BridgeTest(const CommandCallbacks& callbacks, BridgeSettings settings, std::string node,
+  BridgeTest(const AdminContext& admin, BridgeSettings settings, std::string node,
              std::string test_topic)
       : name_(settings.name),
         node_(std::move(node)),
-        standby_(callbacks.try_bridges()),
+        standby_(test_from_standby(admin)),
         trial_(io_, std::move(settings), BridgeTrial::Depth::all, steady_now,
                std::move(test_topic)) {}
 
@@ -143,8 +160,8 @@ class BridgeTest {
   BridgeTrial trial_;
 };
 
-Result<RowSource> test_bridge(const CommandCallbacks& callbacks, const Json& arguments) {
-  auto settings = find_bridge(callbacks, text_of(arguments, "name"));
+Result<RowSource> test_bridge(const AdminContext& admin, const Json& arguments) {
+  auto settings = find_bridge(admin, text_of(arguments, "name"));
   if (!settings) return tl::unexpected(std::move(settings.error()));
   if (arguments.contains("topic"))
     return sentence_rows(explain_topic(settings->topics, text_of(arguments, "topic")));
@@ -153,10 +170,10 @@ Result<RowSource> test_bridge(const CommandCallbacks& callbacks, const Json& arg
       (test_topic.empty() || !is_valid_name(test_topic + "/retained")))
     return failure("--publish needs a topic name without wildcards, such as --publish=test/" +
                    settings->name + ", not '" + excerpt(test_topic) + "'.");
-  const auto config = callbacks.config();
+  const auto config = current_config(admin);
   if (!config) return tl::unexpected(config.error());
   const auto test =
-      std::make_shared<BridgeTest>(callbacks, std::move(*settings), config->node_id, test_topic);
+      std::make_shared<BridgeTest>(admin, std::move(*settings), config->node_id, test_topic);
   return RowSource([test](std::vector<Json>& rows) { return test->take(rows); });
 }
 
@@ -169,19 +186,19 @@ std::string client_id_of(const std::string& bridge) {
 // Calls `what` with a Step. When that is committed, the links follow the new settings, even if the
 // command has timed out by then.
 template <class Change>
-auto change_settings(const CommandCallbacks& callbacks, Change what) {
-  auto answer = ask(callbacks.runner, [callbacks, what](Primary& primary, Instant now) {
+auto change_settings(const AdminContext& admin, Change what) {
+  auto answer = ask(admin.runner, [&admin, what](Primary& primary, Instant now) {
     Step step(primary.broker().context(), now, primary.effects());
     auto done = what(step);
-    callbacks.streams.when_committed(primary, callbacks.bridges_set);
+    admin.streams.when_committed(primary, admin.node.start_bridges);
     return done;
   });
-  const auto committed = change(callbacks.runner, callbacks.streams, [](Step&) { return true; });
+  const auto committed = change(admin, [](Step&) { return true; });
   return committed ? answer : tl::unexpected(committed.error());
 }
 
-Result<RowSource> apply_bridges(const CommandCallbacks& callbacks, const Json& arguments) {
-  const auto config = callbacks.config();
+Result<RowSource> apply_bridges(const AdminContext& admin, const Json& arguments) {
+  const auto config = current_config(admin);
   if (!config) return tl::unexpected(config.error());
   if (!arguments.contains("text")) return failure("'bridge apply' needs the text of the file.");
   const auto wanted =
@@ -192,15 +209,15 @@ Result<RowSource> apply_bridges(const CommandCallbacks& callbacks, const Json& a
   };
   const auto set = [wanted](Step& step) { return set_bridges(step, *wanted); };
   const bool dry_run = arguments.value("dry_run", false);
-  auto lines = dry_run ? ask(callbacks.runner, compare) : change_settings(callbacks, set);
+  auto lines = dry_run ? ask(admin.runner, compare) : change_settings(admin, set);
   if (!lines) return tl::unexpected(lines.error());
   if (lines->empty()) return sentence_rows({"These bridges are in force already."});
   if (dry_run) lines->emplace_back("This was a dry run. Nothing was changed.");
   return sentence_rows(*lines);
 }
 
-Result<RowSource> show_bridge_settings(const CommandCallbacks& callbacks) {
-  const auto bridges = callbacks.bridge_settings();
+Result<RowSource> show_bridge_settings(const AdminContext& admin, const Json&) {
+  const auto bridges = bridge_settings(admin);
   if (!bridges) return tl::unexpected(bridges.error());
   if (bridges->empty()) return sentence_rows({"# There are no bridges."});
   std::vector<std::string> lines;
@@ -209,39 +226,40 @@ Result<RowSource> show_bridge_settings(const CommandCallbacks& callbacks) {
   return sentence_rows(lines);
 }
 
-Result<Json> set_paused(const CommandCallbacks& callbacks, const std::string& name, bool paused) {
-  const auto settings = find_bridge(callbacks, name);
+template <bool kPaused>
+Result<Json> set_paused(const AdminContext& admin, const Json& arguments) {
+  const std::string name = text_of(arguments, "name");
+  const auto settings = find_bridge(admin, name);
   if (!settings) return tl::unexpected(settings.error());
-  const auto done = change(callbacks.runner, callbacks.streams, [settings, paused](Step& step) {
+  const auto done = change(admin, [settings](Step& step) {
     const std::string client_id = client_of(*settings);
     prepare_session(step, client_id, subscriptions_here(*settings));
-    set_mark(step, client_id, client_id + std::string(kPausedMark), paused);
+    set_mark(step, client_id, client_id + std::string(kPausedMark), kPaused);
     return true;
   });
   if (!done) return tl::unexpected(done.error());
-  callbacks.bridge_changed(name);
-  if (!paused) return Json{{"name", name}, {"result", "connecting"}};
+  admin.bridges.look_again(name);
+  if (!kPaused) return Json{{"name", name}, {"result", "connecting"}};
   return Json{{"name", name},
               {"result", "paused; messages wait"},
               {"next", "tandemqctl bridge resume " + shell_argument(name)}};
 }
 
-Result<Json> retry_bridge(const CommandCallbacks& callbacks, const std::string& name) {
-  const auto kept =
-      change(callbacks.runner, callbacks.streams, [client_id = client_id_of(name)](Step& step) {
-        return count_refused(step.state, client_id);
-      });
+Result<Json> retry_bridge(const AdminContext& admin, const Json& arguments) {
+  const std::string name = text_of(arguments, "name");
+  const auto kept = change(admin, [client_id = client_id_of(name)](Step& step) {
+    return count_refused(step.state, client_id);
+  });
   if (!kept) return tl::unexpected(kept.error());
   if (*kept == 0)
-    if (const auto known = find_bridge(callbacks, name); !known)
-      return tl::unexpected(known.error());
+    if (const auto known = find_bridge(admin, name); !known) return tl::unexpected(known.error());
   std::size_t moved = 0;
   std::size_t page = kOperatePage;
   // Messages that are refused again come back, so the loop ends at the initial count.
   while (page == kOperatePage && moved < *kept) {
-    const auto next = change(
-        callbacks.runner, callbacks.streams,
-        [client_id = client_id_of(name)](Step& step) { return retry_refused(step, client_id); });
+    const auto next = change(admin, [client_id = client_id_of(name)](Step& step) {
+      return retry_refused(step, client_id);
+    });
     if (!next) return tl::unexpected(next.error());
     page = *next;
     moved += page;
@@ -272,10 +290,11 @@ std::string end_session_there(BridgeSettings settings) {
          "); it ends by itself after " + std::to_string(expiry_s / 3'600) + " hours";
 }
 
-Result<Json> remove_bridge(const CommandCallbacks& callbacks, const std::string& name, bool force) {
-  const auto settings = find_bridge(callbacks, name);
+Result<Json> remove_bridge(const AdminContext& admin, const Json& arguments) {
+  const std::string name = text_of(arguments, "name");
+  const auto settings = find_bridge(admin, name);
   const std::string client_id = client_id_of(name);
-  const auto waiting = ask(callbacks.runner, [client_id](Primary& primary, Instant) {
+  const auto waiting = ask(admin.runner, [client_id](Primary& primary, Instant) {
     std::size_t count = 0;
     const State& state = primary.broker().state();
     for (const std::string& one : {client_id, refused_session_of(client_id)})
@@ -285,11 +304,11 @@ Result<Json> remove_bridge(const CommandCallbacks& callbacks, const std::string&
   if (!waiting) return tl::unexpected(waiting.error());
   if (!*waiting && !settings) return tl::unexpected(settings.error());
   const std::size_t count = waiting->value_or(0);
-  if (count > 0 && !force)
+  if (count > 0 && !arguments.value("force", false))
     return failure(std::to_string(count) + " messages wait for '" + name +
                    "'. To delete them, run: tandemqctl bridge remove --force " +
                    shell_argument(name));
-  const auto has_file = change_settings(callbacks, [client_id, name](Step& step) {
+  const auto has_file = change_settings(admin, [client_id, name](Step& step) {
     delete_session(step, refused_session_of(client_id));
     delete_session(step, client_id);
     step.apply(BridgeSet{name, ""});
@@ -305,12 +324,11 @@ Result<Json> remove_bridge(const CommandCallbacks& callbacks, const std::string&
 }
 
 // Messages that were published after the copy was made must not keep the name of the original.
-Result<Json> give_site_new_name(const CommandCallbacks& callbacks) {
-  const auto name =
-      change(callbacks.runner, callbacks.streams, [entropy = Entropy().take()](Step& step) {
-        rename_site(step, entropy, false);
-        return step.context.sites.own;
-      });
+Result<Json> give_site_new_name(const AdminContext& admin, const Json&) {
+  const auto name = change(admin, [entropy = Entropy().take()](Step& step) {
+    rename_site(step, entropy, false);
+    return step.context.sites.own;
+  });
   if (!name) return tl::unexpected(name.error());
   if (name->empty()) return failure("This site has no name yet, because it never had a bridge.");
   return Json{{"result", "this site is now " + *name}};
@@ -336,21 +354,22 @@ std::string sentence_of(const BridgeStatus& status) {
   return {};
 }
 
-Result<BridgeReport> find_report(const CommandCallbacks& callbacks, const std::string& name) {
-  auto reports = callbacks.bridges();
+Result<BridgeReport> find_report(const AdminContext& admin, const std::string& name) {
+  auto reports = bridge_reports(admin);
   if (!reports) return tl::unexpected(reports.error());
   for (BridgeReport& one : *reports)
     if (one.status.name == name) return std::move(one);
   return failure(kNotPrimary);
 }
 
-Result<Json> show_bridge(const CommandCallbacks& callbacks, const std::string& name) {
-  const auto settings = find_bridge(callbacks, name);
+Result<Json> show_bridge(const AdminContext& admin, const Json& arguments) {
+  const std::string name = text_of(arguments, "name");
+  const auto settings = find_bridge(admin, name);
   if (!settings) return tl::unexpected(settings.error());
-  const auto before = find_report(callbacks, name);
+  const auto before = find_report(admin, name);
   if (!before) return tl::unexpected(before.error());
   std::this_thread::sleep_for(kMeasured);
-  const auto report = find_report(callbacks, name);
+  const auto report = find_report(admin, name);
   if (!report) return tl::unexpected(report.error());
   const BridgeStatus& status = report->status;
   Json json = to_json(*report);
@@ -362,7 +381,7 @@ Result<Json> show_bridge(const CommandCallbacks& callbacks, const std::string& n
   json["caveats"] = status.caveats;
   json["sessions_lost"] = status.sessions_lost;
   json["refused_kept"] = report->refused_kept;
-  if (const auto replication = callbacks.replication())
+  if (const auto replication = node_status(admin))
     for (const Json& one : replication->value("unreachable_sites", Json::array()))
       if (one.get<std::string>().find("bridge '" + name + "'") != std::string::npos)
         json["standby"] = one;
@@ -373,12 +392,12 @@ Result<Json> show_bridge(const CommandCallbacks& callbacks, const std::string& n
     json["last_error"] = status.last_error;
     json["last_error_at"] = status.last_error_at.ms;
   }
-  auto oldest = ask(callbacks.runner, [client_id = client_id_of(name)](Primary& primary, Instant) {
+  auto oldest = ask(admin.runner, [client_id = client_id_of(name)](Primary& primary, Instant) {
     const Session* const session = primary.broker().state().find_session(client_id);
     return session == nullptr ? std::vector<DeliveryReport>() : peek_queue(*session, 0, 1);
   });
   if (!oldest) return tl::unexpected(oldest.error());
-  read_missing(callbacks, *oldest);
+  read_missing(admin, *oldest);
   if (!oldest->empty() && oldest->front().message)
     json["oldest_at"] = oldest->front().message->published_at.ms;
   return json;
@@ -386,31 +405,41 @@ Result<Json> show_bridge(const CommandCallbacks& callbacks, const std::string& n
 
 }  // namespace
 
-void add_bridge_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers) {
-  handlers.rows["bridge list"] = [callbacks](const Json&) { return list_bridges(callbacks); };
-  handlers.rows["bridge apply"] = [callbacks](const Json& a) {
-    return apply_bridges(callbacks, a);
-  };
-  handlers.rows["bridge settings"] = [callbacks](const Json&) {
-    return show_bridge_settings(callbacks);
-  };
-  const auto about = [&](const char* command,
-                         Result<Json> (*run)(const CommandCallbacks&, const std::string&)) {
-    handlers.records[command] = [callbacks, run](const Json& a) {
-      return run(callbacks, text_of(a, "name"));
-    };
-  };
-  about("bridge show", show_bridge);
-  about("bridge pause", [](auto& all, auto& name) { return set_paused(all, name, true); });
-  about("bridge resume", [](auto& all, auto& name) { return set_paused(all, name, false); });
-  about("bridge retry", retry_bridge);
-  handlers.records["bridge remove"] = [callbacks](const Json& a) {
-    return remove_bridge(callbacks, text_of(a, "name"), a.value("force", false));
-  };
-  handlers.records["bridge rename-site"] = [callbacks](const Json&) {
-    return give_site_new_name(callbacks);
-  };
-  handlers.rows["bridge test"] = [callbacks](const Json& a) { return test_bridge(callbacks, a); };
+Result<std::vector<BridgeReport>> bridge_reports(const AdminContext& admin) {
+  auto statuses = admin.bridges.status();
+  if (!statuses) return tl::unexpected(statuses.error());
+  std::vector<BridgeReport> reports;
+  for (BridgeStatus& status : *statuses) reports.push_back({std::move(status)});
+  if (reports.empty()) return reports;
+  return ask(admin.runner, [reports](Primary& primary, Instant) {
+    std::vector<BridgeReport> all = reports;
+    for (BridgeReport& one : all) {
+      const State& state = primary.broker().state();
+      const std::string client_id = client_id_of(one.status.name);
+      one.refused_kept = count_refused(state, client_id);
+      const Session* const session = state.find_session(client_id);
+      const auto& repeated = primary.broker().context().sites.repeated;
+      if (const auto found = repeated.find(client_id); found != repeated.end())
+        one.repeated = found->second;
+      if (session == nullptr) continue;
+      one.queued = session->outgoing.size();
+      one.queued_bytes = session->outgoing.queued_bytes();
+    }
+    return all;
+  });
+}
+
+void add_bridge_handlers(HandlerTable& table) {
+  table.add("bridge list", list_bridges);
+  table.add("bridge show", show_bridge);
+  table.add("bridge apply", apply_bridges);
+  table.add("bridge settings", show_bridge_settings);
+  table.add("bridge test", test_bridge);
+  table.add("bridge pause", set_paused<true>);
+  table.add("bridge resume", set_paused<false>);
+  table.add("bridge retry", retry_bridge);
+  table.add("bridge remove", remove_bridge);
+  table.add("bridge rename-site", give_site_new_name);
 }
 
 }  // namespace tandemq

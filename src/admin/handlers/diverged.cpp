@@ -21,17 +21,17 @@ constexpr std::size_t kPageBytes = 1U << 20U;           // Of payload in one pag
 constexpr std::uint64_t kMessagesBetweenRows = 10'000;  // Of a replay that goes on.
 constexpr std::size_t kReasonsMax = 20;                 // That are shown separately.
 
-std::string directory_of(const CommandCallbacks& callbacks) {
-  return callbacks.data_dir + "/diverged";
+std::string directory_of(const AdminContext& admin) {
+  return admin.data_dir + "/diverged";
 }
 
 std::string name_in(const Json& arguments) {
   return arguments.value("name", std::string());
 }
 
-Result<std::shared_ptr<DivergedReader>> open_tail(const CommandCallbacks& callbacks,
+Result<std::shared_ptr<DivergedReader>> open_tail(const AdminContext& admin,
                                                   const Json& arguments) {
-  const auto path = diverged_path(directory_of(callbacks), name_in(arguments));
+  const auto path = diverged_path(directory_of(admin), name_in(arguments));
   if (!path) return tl::unexpected(path.error());
   auto reader = std::make_shared<DivergedReader>();
   if (auto opened = reader->open(*path); !opened) return tl::unexpected(opened.error());
@@ -52,15 +52,12 @@ Json to_json(const DivergedTail& tail) {
   return row;
 }
 
-Result<RowSource> list(const CommandCallbacks& callbacks) {
-  const auto tails = list_diverged(directory_of(callbacks));
+Result<RowSource> list(const AdminContext& admin, const Json&) {
+  const auto tails = list_diverged(directory_of(admin));
   if (!tails) return tl::unexpected(tails.error());
   std::vector<Json> lines;
   for (const DivergedTail& tail : *tails) lines.push_back(to_json(tail));
-  return RowSource([lines = std::move(lines)](std::vector<Json>& rows) {
-    rows = lines;
-    return false;
-  });
+  return at_once(std::move(lines));
 }
 
 std::size_t payload_bytes(const OpenedRecord& record) {
@@ -71,8 +68,8 @@ std::size_t payload_bytes(const OpenedRecord& record) {
   return bytes;
 }
 
-Result<RowSource> show(const CommandCallbacks& callbacks, const Json& arguments) {
-  auto opened = open_tail(callbacks, arguments);
+Result<RowSource> show(const AdminContext& admin, const Json& arguments) {
+  auto opened = open_tail(admin, arguments);
   if (!opened) return tl::unexpected(opened.error());
   const auto rows_of = std::make_shared<DivergedRows>(arguments.value("messages", false));
   return RowSource([reader = std::move(*opened), rows_of](std::vector<Json>& rows) {
@@ -146,16 +143,15 @@ ReplayTotals replay_page(Step& step, const std::vector<ReplayStep>& page, Replay
 // last row that was seen says how far it has come.
 class Replay {
  public:
-  Replay(const CommandCallbacks& callbacks, std::shared_ptr<DivergedReader> reader)
-      : callbacks_(callbacks), reader_(std::move(reader)) {}
+  Replay(const AdminContext& admin, std::shared_ptr<DivergedReader> reader)
+      : admin_(admin), reader_(std::move(reader)) {}
 
   // As a RowSource.
   bool operator()(std::vector<Json>& rows) {
     const auto page = std::make_shared<std::vector<ReplayStep>>();
     const auto more = read_page(*page);
-    auto totals =
-        change(callbacks_.runner, callbacks_.streams,
-               [page, totals = totals_](Step& step) { return replay_page(step, *page, totals); });
+    auto totals = change(
+        admin_, [page, totals = totals_](Step& step) { return replay_page(step, *page, totals); });
     if (totals) totals_ = std::move(*totals);
     const bool goes_on = totals && more && *more;
     const std::uint64_t done = totals_.published + totals_.skipped;
@@ -197,36 +193,34 @@ class Replay {
     return row;
   }
 
-  CommandCallbacks callbacks_;
+  const AdminContext& admin_;
   std::shared_ptr<DivergedReader> reader_;
   ReplayTotals totals_;
   std::uint64_t shown_ = 0;  // Messages, by the last row.
 };
 
 // Refused where this node does not lead, before anything is read.
-Result<RowSource> replay(const CommandCallbacks& callbacks, const Json& arguments) {
-  const auto leads = ask(callbacks.runner, [](Primary&, Instant) { return true; });
+Result<RowSource> replay(const AdminContext& admin, const Json& arguments) {
+  const auto leads = ask(admin.runner, [](Primary&, Instant) { return true; });
   if (!leads) return tl::unexpected(leads.error());
-  auto opened = open_tail(callbacks, arguments);
+  auto opened = open_tail(admin, arguments);
   if (!opened) return tl::unexpected(opened.error());
-  return RowSource(Replay(callbacks, std::move(*opened)));
+  return RowSource(Replay(admin, std::move(*opened)));
 }
 
-Result<Json> delete_tail(const CommandCallbacks& callbacks, const Json& arguments) {
-  if (auto done = delete_diverged(directory_of(callbacks), name_in(arguments)); !done)
+Result<Json> delete_tail(const AdminContext& admin, const Json& arguments) {
+  if (auto done = delete_diverged(directory_of(admin), name_in(arguments)); !done)
     return tl::unexpected(done.error());
   return Json{{"deleted", name_in(arguments)}};
 }
 
 }  // namespace
 
-void add_diverged_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers) {
-  handlers.rows["diverged list"] = [callbacks](const Json&) { return list(callbacks); };
-  handlers.rows["diverged show"] = [callbacks](const Json& a) { return show(callbacks, a); };
-  handlers.rows["diverged replay"] = [callbacks](const Json& a) { return replay(callbacks, a); };
-  handlers.records["diverged delete"] = [callbacks](const Json& a) {
-    return delete_tail(callbacks, a);
-  };
+void add_diverged_handlers(HandlerTable& table) {
+  table.add("diverged list", list);
+  table.add("diverged show", show);
+  table.add("diverged replay", replay);
+  table.add("diverged delete", delete_tail);
 }
 
 }  // namespace tandemq

@@ -159,11 +159,11 @@ LogTrail read_log(const Store& store, const Question& question, SessionId sessio
 }
 
 // Of messages that are known by their number alone.
-Result<void> find_topics(const CommandCallbacks& callbacks, std::vector<HistoryRow>& rows) {
+Result<void> find_topics(const AdminContext& admin, std::vector<HistoryRow>& rows) {
   std::map<MessageId, std::string> topics;
   for (const HistoryRow& row : rows)
     if (row.message != MessageId::none && row.text.empty()) topics.emplace(row.message, "");
-  auto found = ask(callbacks.runner, [topics](Primary& primary, Instant) {
+  auto found = ask(admin.runner, [topics](Primary& primary, Instant) {
     std::map<MessageId, std::string> known = topics;
     for (auto& [id, topic] : known) {
       if (const MessageRef body = primary.broker().state().body(id))
@@ -175,7 +175,7 @@ Result<void> find_topics(const CommandCallbacks& callbacks, std::vector<HistoryR
   std::vector<MessageId> on_disk;
   for (const auto& [id, topic] : *found)
     if (topic.empty()) on_disk.push_back(id);
-  for (const MessageRef& message : read_bodies(*callbacks.store, on_disk).bodies)
+  for (const MessageRef& message : read_bodies(*admin.data.store, on_disk).bodies)
     (*found)[message->id] = message->topic.substr(0, History::kTextMax);
   for (HistoryRow& row : rows)
     if (row.message != MessageId::none && row.text.empty()) row.text = (*found)[row.message];
@@ -310,9 +310,8 @@ Result<std::vector<std::string>> about_wills(Runner& runner, const Question& que
   });
 }
 
-Result<std::vector<Json>> answer_topic(const CommandCallbacks& callbacks,
-                                       const Question& question) {
-  auto events = topic_events(callbacks.runner, question.topic, question.rows_max);
+Result<std::vector<Json>> answer_topic(const AdminContext& admin, const Question& question) {
+  auto events = topic_events(admin.runner, question.topic, question.rows_max);
   if (!events) return tl::unexpected(events.error());
   std::erase_if(*events, [&](const TopicEvent& one) { return one.row.at < question.since; });
   std::vector<Json> lines;
@@ -327,10 +326,10 @@ Result<std::vector<Json>> answer_topic(const CommandCallbacks& callbacks,
         (detail.empty() ? "" : ", " + detail);
     lines.push_back(std::move(json));
   }
-  const auto subscribed = subscriptions_of(callbacks.runner, question.topic);
+  const auto subscribed = subscriptions_of(admin.runner, question.topic);
   if (!subscribed) return tl::unexpected(subscribed.error());
   const auto say = [&lines](std::string text) { lines.push_back(Json{{"note", std::move(text)}}); };
-  const auto wills = about_wills(callbacks.runner, question);
+  const auto wills = about_wills(admin.runner, question);
   if (!wills) return tl::unexpected(wills.error());
   if (last != nullptr) {
     say("Published last at " + show_log_time(last->row.at.ms) + ", by " +
@@ -344,12 +343,12 @@ Result<std::vector<Json>> answer_topic(const CommandCallbacks& callbacks,
   say(subscribed->getting.empty()
           ? "No client gets it."
           : "These clients get its next message: " + listed(subscribed->getting) + ".");
-  const auto full = ask(callbacks.runner, [topic = question.topic](Primary& primary, Instant) {
+  const auto full = ask(admin.runner, [topic = question.topic](Primary& primary, Instant) {
     return full_receivers(std::as_const(primary.broker()).context(), topic);
   });
   if (!full) return tl::unexpected(full.error());
   if (!full->empty()) say(sentence_of(StoppedTopic{question.topic, *full}));
-  const auto denied = ask(callbacks.runner, [topic = question.topic](Primary& primary, Instant) {
+  const auto denied = ask(admin.runner, [topic = question.topic](Primary& primary, Instant) {
     std::vector<std::string> clients;
     for (const Problem& one :
          std::as_const(primary.broker()).context().telemetry.notes.problems.list())
@@ -437,30 +436,30 @@ std::string address_sentence(Runner& runner, const std::string& address) {
          ". See its problems: tandemqctl problems " + address;
 }
 
-Result<std::vector<Json>> answer(const CommandCallbacks& callbacks, const Question& question) {
-  auto present = ask(callbacks.runner, [question](Primary& primary, Instant now) {
+Result<std::vector<Json>> answer(const AdminContext& admin, const Question& question) {
+  auto present = ask(admin.runner, [question](Primary& primary, Instant now) {
     return present_of(std::as_const(primary.broker()).context(), question.client_id, question.topic,
                       now);
   });
   if (!present) return tl::unexpected(present.error());
   Reach reach;
-  auto events = read_events(callbacks.runner, question, present->cursor, reach);
+  auto events = read_events(admin.runner, question, present->cursor, reach);
   if (!events) return tl::unexpected(events.error());
-  const LogTrail trail = read_log(*callbacks.store, question, present->session_id, reach);
+  const LogTrail trail = read_log(*admin.data.store, question, present->session_id, reach);
   std::vector<HistoryRow> rows =
       add_visits(merge(std::move(*events), trail.rows()), present->visits);
-  if (const auto found = find_topics(callbacks, rows); !found) return tl::unexpected(found.error());
+  if (const auto found = find_topics(admin, rows); !found) return tl::unexpected(found.error());
   std::erase_if(rows, [&](const HistoryRow& row) { return row.at < question.since; });
   if (!present->session && rows.empty())
-    present->similar = similar_client(callbacks.runner, question.client_id);
+    present->similar = similar_client(admin.runner, question.client_id);
   std::vector<std::string> sentences = conclude(*present, rows, show_log_time);
   if (!present->session && rows.empty() && parse_ip_address(question.client_id))
-    sentences.front() = address_sentence(callbacks.runner, question.client_id);
-  auto more = question.topic.empty() ? missed_topics(callbacks.runner, question, *present, rows)
-                                     : about_topic(callbacks.runner, question, *present, rows);
+    sentences.front() = address_sentence(admin.runner, question.client_id);
+  auto more = question.topic.empty() ? missed_topics(admin.runner, question, *present, rows)
+                                     : about_topic(admin.runner, question, *present, rows);
   if (!more) return tl::unexpected(more.error());
   std::move(more->begin(), more->end(), std::back_inserter(sentences));
-  const auto wills = about_wills(callbacks.runner, question);
+  const auto wills = about_wills(admin.runner, question);
   if (!wills) return tl::unexpected(wills.error());
   sentences.insert(sentences.end(), wills->begin(), wills->end());
   std::erase_if(rows, [&](const HistoryRow& row) {
@@ -476,19 +475,21 @@ Result<std::vector<Json>> answer(const CommandCallbacks& callbacks, const Questi
   return lines;
 }
 
+Result<RowSource> explain(const AdminContext& admin, const Json& arguments) {
+  const auto question = question_of(arguments);
+  if (!question) return tl::unexpected(question.error());
+  auto lines =
+      question->client_id.empty() ? answer_topic(admin, *question) : answer(admin, *question);
+  if (!lines) return tl::unexpected(lines.error());
+  if (arguments.value("limit", kRowsUsual) == 0)
+    std::erase_if(*lines, [](const Json& line) { return !line.contains("note"); });
+  return at_once(std::move(*lines));
+}
+
 }  // namespace
 
-void add_explain_handler(const CommandCallbacks& callbacks, CommandHandlers& handlers) {
-  handlers.rows["explain"] = [callbacks](const Json& arguments) -> Result<RowSource> {
-    const auto question = question_of(arguments);
-    if (!question) return tl::unexpected(question.error());
-    auto lines = question->client_id.empty() ? answer_topic(callbacks, *question)
-                                             : answer(callbacks, *question);
-    if (!lines) return tl::unexpected(lines.error());
-    if (arguments.value("limit", kRowsUsual) == 0)
-      std::erase_if(*lines, [](const Json& line) { return !line.contains("note"); });
-    return at_once(std::move(*lines));
-  };
+void add_explain_handlers(HandlerTable& table) {
+  table.add("explain", explain);
 }
 
 }  // namespace tandemq

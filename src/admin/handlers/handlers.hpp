@@ -1,93 +1,90 @@
-// commands: what each command of the table does on this node. A handler runs on a thread of the
-// admin server: it posts a question to the core, waits for the answer, and makes it JSON. A change
-// is answered when it is committed. Lists ask page by page, so the core is never held up.
+// handlers: what each command of the table does on this node. A handler is a function of the
+// AdminContext and the arguments, which have been checked against the command's entry. It runs on a
+// thread of a server, asks the core thread with a function of ask.hpp, and returns a record or a
+// source of rows. A list asks page by page, so the core is never held up.
+//
+// To add a command, write its entry in admin/commands/*_commands.cpp and its handler in the file of
+// its subject here, and add the handler to the table at the end of that file. show_client() in
+// clients.cpp is a short example.
 #pragma once
 
-#include "admin/handlers/admin_streams.hpp"
+#include "admin/commands/command_handlers.hpp"
+#include "admin/handlers/context.hpp"
 #include "admin/http/http_server.hpp"
-#include "admin/http/server.hpp"
-#include "admin/monitoring/metrics.hpp"
 #include "base/time.hpp"
-#include "config/config.hpp"
-#include "core/runner.hpp"
 #include "diagnostics/inspect.hpp"
-#include "failover/role_event.hpp"
-#include "recovery/backup.hpp"
-#include "replication/comparison.hpp"
 
-#include <deque>
-#include <functional>
-#include <future>
-#include <string>
+#include <cstdint>
 #include <vector>
 
 namespace tandemq {
 
-struct CommandCallbacks {
-  Runner& runner;
-  AdminStreams& streams;
-  // Any thread; they ask ConfigService. `reload` returns a line for each change.
-  std::function<Result<std::vector<std::string>>(bool force)> reload = nullptr;
-  std::function<Result<std::vector<Json>>(const std::string& command, const Json& arguments)>
-      configure = nullptr;
-  // Any thread; they ask the core thread, whatever the role.
-  std::function<Result<Json>()> replication = nullptr;
-  std::function<Result<Json>(bool force)> promote = nullptr;
-  std::function<Result<Json>()> demote = nullptr;
-  std::function<Result<Json>(bool establish)> witness = nullptr;
-  std::function<Result<Json>()> leave_witness = nullptr;
-  std::function<Result<Json>()> switchover = nullptr;
-  std::function<Result<Json>()> site_handover = nullptr;
-  std::function<Result<Json>(const Json& arguments)> console = nullptr;
-  std::function<Result<std::vector<Json>>()> findings = nullptr;
-  std::function<Result<Json>(const Json& arguments)> take_findings = nullptr;
-  std::function<Result<Json>(bool force)> fence = nullptr;  // Takes its time.
-  std::function<Result<std::deque<failover::RoleEvent>>()> role_events = nullptr;
-  std::function<Result<Result<void>>()> begin_comparison = nullptr;
-  std::function<Result<Comparison>()> comparison = nullptr;
-  std::function<Result<std::vector<Problem>>()> problems = nullptr;  // Of either role.
-  std::function<Result<std::vector<Samples::Sample>>(Minutes period, std::size_t rows)> samples =
-      nullptr;  // Of either role.
-  std::function<Result<std::vector<BridgeReport>>()> bridges = nullptr;
-  std::function<Result<std::vector<BridgeSettings>>()> bridge_settings = nullptr;  // In force.
-  std::function<void()> bridges_set = nullptr;  // Core thread: new settings are committed.
-  std::function<void(const std::string& name)> bridge_changed = nullptr;  // See Bridges.
-  std::function<std::future<Result<Json>>()> try_bridges = nullptr;       // By the standby.
-  std::function<HealthReport()> health = nullptr;
-  std::function<Result<Config>()> config = nullptr;
-  std::function<Result<std::vector<Json>>()> certificates = nullptr;
-  std::function<std::string()> log_level = nullptr;                 // Any thread.
-  std::function<void(const std::string&)> set_log_level = nullptr;  // Any thread.
-  // Of the store; any thread.
-  std::function<Json()> store_info = nullptr;
-  std::function<Result<Backup>(const std::string& directory,
-                               const std::function<void(const std::string&)>& progress)>
-      create_backup = nullptr;   // Takes its time.
-  const Store* store = nullptr;  // To read from; any thread.
-  std::string data_dir{};
+// Returns a handler for each command that a broker executes.
+CommandHandlers make_command_handlers(const AdminContext& admin);
+
+// The clock of the values "at", "since" and "*_at" that a handler returns.
+enum class Times : std::uint8_t {
+  log,   // The clock of the log. They are converted to wall time for the caller.
+  wall,  // They stay as they are: they are wall time already, or positions such as tables_at.
 };
 
-// Few enough for one page.
+// Collects the handlers under the names of their commands.
+class HandlerTable {
+ public:
+  template <class Answer>
+  using Handler = Result<Answer> (*)(const AdminContext& admin, const Json& arguments);
+
+  HandlerTable(const AdminContext& admin, CommandHandlers& handlers)
+      : admin_(admin), handlers_(handlers) {}
+
+  void add(const char* command, Handler<Json> handler, Times times = Times::log);
+  void add(const char* command, Handler<RowSource> handler, Times times = Times::log);
+
+  // Add a handler that has state of its own.
+  void add_record(const char* command, RecordHandler handler, Times times = Times::log);
+  void add_rows(const char* command, RowsHandler handler, Times times = Times::log);
+  [[nodiscard]] const AdminContext& admin() const { return admin_; }
+
+ private:
+  const AdminContext& admin_;
+  CommandHandlers& handlers_;
+};
+
+void add_node_handlers(HandlerTable& table);
+void add_problem_handlers(HandlerTable& table);
+void add_pair_handlers(HandlerTable& table);
+void add_vip_handlers(HandlerTable& table);
+void add_diverged_handlers(HandlerTable& table);
+void add_bridge_handlers(HandlerTable& table);
+void add_client_handlers(HandlerTable& table);
+void add_list_handlers(HandlerTable& table);
+void add_live_handlers(HandlerTable& table);
+void add_explain_handlers(HandlerTable& table);
+void add_store_handlers(HandlerTable& table);
+void add_transfer_handlers(HandlerTable& table);
+void add_acl_handlers(HandlerTable& table);
+void add_config_handlers(HandlerTable& table);
+
+// ---- For several handlers. Any thread but the core's; an error means that the core did not
+// answer.
+
+// The time that monitoring waits for the core thread. A load balancer gives up before an operator.
+inline constexpr Milliseconds kMonitoringTimeout = 1s;
+
+// Returns the role of this node and the state of its pair, as `status` shows them.
+Result<Json> node_status(const AdminContext& admin);
+// Returns the health of this node, which is not live if the core thread does not answer.
+HealthReport node_health(const AdminContext& admin);
+// Returns a copy of the settings in force.
+Result<Config> current_config(const AdminContext& admin);
+// Returns the bridges that run on this node, with their queues. A standby has none.
+Result<std::vector<BridgeReport>> bridge_reports(const AdminContext& admin);
+// Reads the messages of these deliveries that are only on the disk.
+void read_missing(const AdminContext& admin, std::vector<DeliveryReport>& deliveries);
+
+// Returns a source that yields these rows as its only page.
 RowSource at_once(std::vector<Json> all);
-
-// What the callbacks refer to outlives the handlers.
-CommandHandlers make_command_handlers(const CommandCallbacks& callbacks);
-
-// Their parts: one object each, and rows.
-void add_record_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers);
-void add_list_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers);
-void add_role_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers);
-void add_live_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers);
-void add_store_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers);
-void add_explain_handler(const CommandCallbacks& callbacks, CommandHandlers& handlers);
-void add_transfer_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers);
-void add_acl_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers);
-void add_problem_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers);
-void add_bridge_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers);
-void add_vip_handler(const CommandCallbacks& callbacks, CommandHandlers& handlers);
-void add_diverged_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers);
-
-// Puts the messages in that are on disk only.
-void read_missing(const CommandCallbacks& callbacks, std::vector<DeliveryReport>& deliveries);
+// Appends the row that ends a stream with an error. Returns false, for a RowSource to return.
+bool end_with_error(std::vector<Json>& rows, const Error& error);
 
 }  // namespace tandemq

@@ -1,10 +1,9 @@
+// Handlers that list clients, sessions, queues and messages, a page at a time.
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/client_filter.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/reports.hpp"
 #include "base/format.hpp"
-#include "config/options/options.hpp"
-#include "core/body_reader.hpp"
 #include "diagnostics/inspect.hpp"
 #include "diagnostics/sparkplug_report.hpp"
 #include "topic/name.hpp"
@@ -87,10 +86,7 @@ RowSource pages(Runner& runner, std::uint64_t limit, List list, Keeps keeps = {}
       next.items = list(std::as_const(primary.broker()).context(), next.cursor);
       return next;
     });
-    if (!page) {
-      rows.push_back(Json{{"error", page.error().text}});
-      return false;
-    }
+    if (!page) return end_with_error(rows, page.error());
     cursor = std::move(page->cursor);
     for (const Item& item : page->items) {
       if (left == 0) return false;
@@ -102,31 +98,31 @@ RowSource pages(Runner& runner, std::uint64_t limit, List list, Keeps keeps = {}
   };
 }
 
-Result<RowSource> list_subscriptions(const CommandCallbacks& callbacks, const Json& arguments) {
+Result<RowSource> list_subscriptions(const AdminContext& admin, const Json& arguments) {
   if (!arguments.contains("client"))
-    return pages<SubscriptionCursor>(callbacks.runner, limit_of(arguments),
+    return pages<SubscriptionCursor>(admin.runner, limit_of(arguments),
                                      [](const BrokerContext& context, SubscriptionCursor& cursor) {
                                        return tandemq::list_subscriptions(context, cursor);
                                      });
-  return pages<SubscriptionCursor>(callbacks.runner, limit_of(arguments),
+  return pages<SubscriptionCursor>(admin.runner, limit_of(arguments),
                                    [client_id = arguments.value("client", std::string())](
                                        const BrokerContext& context, SubscriptionCursor& cursor) {
                                      return list_subscriptions_of(context, client_id, cursor);
                                    });
 }
 
-Result<RowSource> list_sessions(const CommandCallbacks& callbacks, const Json& arguments) {
+Result<RowSource> list_sessions(const AdminContext& admin, const Json& arguments) {
   if (!arguments.contains("idle"))
-    return pages<SessionCursor>(callbacks.runner, limit_of(arguments),
+    return pages<SessionCursor>(admin.runner, limit_of(arguments),
                                 [](const BrokerContext& context, SessionCursor& cursor) {
                                   return tandemq::list_sessions(context, cursor);
                                 });
   const auto idle = parse_age(arguments.value("idle", std::string()));
   if (!idle) return tl::unexpected(idle.error());
-  const auto now = ask(callbacks.runner, [](Primary&, Instant at) { return at; });
+  const auto now = ask(admin.runner, [](Primary&, Instant at) { return at; });
   if (!now) return tl::unexpected(now.error());
   return pages<SessionCursor>(
-      callbacks.runner, limit_of(arguments),
+      admin.runner, limit_of(arguments),
       [before = *now - *idle](const BrokerContext& context, SessionCursor& cursor) {
         auto sessions = tandemq::list_sessions(context, cursor);
         std::erase_if(sessions,
@@ -171,13 +167,13 @@ RowSource in_order(RowSource source, const Json& arguments, const std::string& u
   };
 }
 
-Result<RowSource> list_clients(const CommandCallbacks& callbacks, const Json& arguments) {
+Result<RowSource> list_clients(const AdminContext& admin, const Json& arguments) {
   const auto filter = ClientFilter::from(arguments);
   if (!filter) return tl::unexpected(filter.error());
-  const auto now = ask(callbacks.runner, [](Primary&, Instant at) { return at; });
+  const auto now = ask(admin.runner, [](Primary&, Instant at) { return at; });
   if (!now) return tl::unexpected(now.error());
   const bool sorts = arguments.contains("sort") || arguments.contains("top");
-  return in_order(pages<SessionCursor>(callbacks.runner, sorts ? UINT64_MAX : limit_of(arguments),
+  return in_order(pages<SessionCursor>(admin.runner, sorts ? UINT64_MAX : limit_of(arguments),
                                        [filter = *filter, now = *now](const BrokerContext& context,
                                                                       SessionCursor& cursor) {
                                          auto clients = tandemq::list_clients(context, cursor);
@@ -190,14 +186,14 @@ Result<RowSource> list_clients(const CommandCallbacks& callbacks, const Json& ar
 }
 
 // The clients for which messages wait.
-Result<RowSource> list_queues(const CommandCallbacks& callbacks, const Json& arguments) {
+Result<RowSource> list_queues(const AdminContext& admin, const Json& arguments) {
   const auto filter = ClientFilter::from(arguments);
   if (!filter) return tl::unexpected(filter.error());
-  const auto now = ask(callbacks.runner, [](Primary&, Instant at) { return at; });
+  const auto now = ask(admin.runner, [](Primary&, Instant at) { return at; });
   if (!now) return tl::unexpected(now.error());
   return in_order(
       pages<SessionCursor>(
-          callbacks.runner, UINT64_MAX,
+          admin.runner, UINT64_MAX,
           [filter = *filter, now = *now](const BrokerContext& context, SessionCursor& cursor) {
             std::vector<QueueReport> queues;
             for (const auto& one : tandemq::list_sessions(context, cursor))
@@ -209,10 +205,10 @@ Result<RowSource> list_queues(const CommandCallbacks& callbacks, const Json& arg
       arguments, "queued");
 }
 
-Result<RowSource> list_retained(const CommandCallbacks& callbacks, const Json& arguments) {
+Result<RowSource> list_retained(const AdminContext& admin, const Json& arguments) {
   const std::string filter = arguments.value("filter", std::string("#"));
   if (!is_valid_filter(filter)) return failure("'" + filter + "' is not a topic filter.");
-  return pages<TopicCursor>(callbacks.runner, limit_of(arguments),
+  return pages<TopicCursor>(admin.runner, limit_of(arguments),
                             [filter](const BrokerContext& context, TopicCursor& cursor) {
                               return tandemq::list_retained(context, filter, cursor);
                             });
@@ -230,13 +226,13 @@ std::vector<std::string> sparkplug_sentences(const SparkplugView& view) {
   return sentences;
 }
 
-Result<RowSource> show_sparkplug(const CommandCallbacks& callbacks, const Json& arguments) {
-  const auto sentences = ask(callbacks.runner, [](Primary& primary, Instant) {
+Result<RowSource> show_sparkplug(const AdminContext& admin, const Json& arguments) {
+  const auto sentences = ask(admin.runner, [](Primary& primary, Instant) {
     return sparkplug_sentences(primary.broker().context().sparkplug);
   });
   if (!sentences) return tl::unexpected(sentences.error());
   return RowSource(
-      [list = pages<SparkplugCursor>(callbacks.runner, limit_of(arguments), &list_sparkplug),
+      [list = pages<SparkplugCursor>(admin.runner, limit_of(arguments), &list_sparkplug),
        sentences = *sentences](std::vector<Json>& rows) {
         if (list(rows)) return true;
         if (rows.empty() || !rows.back().contains("error"))
@@ -281,30 +277,30 @@ std::vector<std::string> counted_topics(const Telemetry& telemetry) {
 }
 
 // Clients, connected or not, then topics.
-Result<RowSource> find_names(const CommandCallbacks& callbacks, const Json& arguments) {
+Result<RowSource> find_names(const AdminContext& admin, const Json& arguments) {
   const std::string text = text_of(arguments, "text");
   // Topics without a retained message that clients have published to, as far as they are counted.
-  const auto live = find_noted(callbacks.runner, text, "topic", counted_topics,
+  const auto live = find_noted(admin.runner, text, "topic", counted_topics,
                                [](const State& state, const std::string& topic) {
                                  return state.find_retained(topic) != nullptr;
                                });
   if (!live) return tl::unexpected(live.error());
   // Clients that were refused, or whose session has ended.
   const auto past = find_noted(
-      callbacks.runner, text, "client",
+      admin.runner, text, "client",
       [](const Telemetry& telemetry) { return telemetry.notes.visits.client_ids(); },
       [](const State& state, const std::string& id) { return state.find_session(id) != nullptr; });
   if (!past) return tl::unexpected(past.error());
   std::vector<RowSource> sources = {
       pages<SessionCursor>(
-          callbacks.runner, UINT64_MAX,
+          admin.runner, UINT64_MAX,
           [](const BrokerContext& context, SessionCursor& cursor) {
             return tandemq::list_sessions(context, cursor);
           },
           [text](const SessionReport& one) { return has_text(one.client_id, text); }),
       at_once(*past), at_once(*live),
       pages<TopicCursor>(
-          callbacks.runner, UINT64_MAX,
+          admin.runner, UINT64_MAX,
           [](const BrokerContext& context, TopicCursor& cursor) {
             return tandemq::list_retained(context, "#", cursor);
           },
@@ -322,26 +318,23 @@ Result<RowSource> find_names(const CommandCallbacks& callbacks, const Json& argu
 
 constexpr std::size_t kPeekPage = 100;  // Each may be large.
 
-Result<RowSource> peek(const CommandCallbacks& callbacks, const Json& arguments) {
+Result<RowSource> peek(const AdminContext& admin, const Json& arguments) {
   constexpr std::uint64_t kUsual = 10;
   const std::string client_id = arguments.value("client", std::string());
-  const auto known = ask(callbacks.runner, [client_id](Primary& primary, Instant) {
+  const auto known = ask(admin.runner, [client_id](Primary& primary, Instant) {
     return primary.broker().state().find_session(client_id) != nullptr;
   });
   if (!known) return tl::unexpected(known.error());
   if (!*known) return failure("There is no session of a client '" + client_id + "'.");
-  return RowSource([callbacks, client_id, skip = arguments.value("skip", std::size_t{0}),
+  return RowSource([&admin, client_id, skip = arguments.value("skip", std::size_t{0}),
                     left = arguments.value("limit", kUsual)](std::vector<Json>& rows) mutable {
     const std::size_t count = std::min<std::uint64_t>(left, kPeekPage);
-    auto page = ask(callbacks.runner, [client_id, skip, count](Primary& primary, Instant) {
+    auto page = ask(admin.runner, [client_id, skip, count](Primary& primary, Instant) {
       const Session* session = primary.broker().state().find_session(client_id);
       return session == nullptr ? std::vector<DeliveryReport>() : peek_queue(*session, skip, count);
     });
-    if (!page) {
-      rows.push_back(Json{{"error", page.error().text}});
-      return false;
-    }
-    read_missing(callbacks, *page);
+    if (!page) return end_with_error(rows, page.error());
+    read_missing(admin, *page);
     for (const DeliveryReport& delivery : *page) rows.push_back(to_json(delivery));
     skip += page->size();
     left -= page->size();
@@ -350,121 +343,54 @@ Result<RowSource> peek(const CommandCallbacks& callbacks, const Json& arguments)
 }
 
 // What has been dropped, and with --follow what is dropped from now on.
-Result<RowSource> list_drops(const CommandCallbacks& callbacks, const Json& arguments) {
+Result<RowSource> list_drops(const AdminContext& admin, const Json& arguments) {
   struct Seen {
     std::vector<Drop> drops;
     std::uint64_t since = 0;
     bool all = false;
     Instant started_at;
   };
-  return RowSource(
-      [&runner = callbacks.runner, client_id = arguments.value("client", std::string()),
-       follow = arguments.value("follow", false), left = limit_of(arguments),
-       since = std::uint64_t{0}, wait = false, none = true](std::vector<Json>& rows) mutable {
-        if (wait) std::this_thread::sleep_for(kRowsWait);
-        const auto seen = ask(runner, [client_id, since](Primary& primary, Instant) {
-          const BrokerContext& context = primary.broker().context();
-          Seen page{{}, since, false, context.telemetry.started_at};
-          page.drops = tandemq::list_drops(context, client_id, page.since);
-          const auto& latest = context.telemetry.drops.latest();
-          page.all = latest.empty() || latest.back().sequence < page.since;
-          return page;
-        });
-        if (!seen) {
-          rows.push_back(Json{{"error", seen.error().text}});
-          return false;
-        }
-        since = seen->since;
-        wait = seen->all;
-        for (const Drop& drop : seen->drops) {
-          if (left == 0) return false;
-          rows.push_back(to_json(drop));
-          none = false;
-          --left;
-        }
-        if (none && seen->all && !follow)
-          rows.push_back(Json{{"note", "No message was dropped since " +
-                                           show_log_time(seen->started_at.ms) + "."}});
-        return left > 0 && (follow || !seen->all);
-      });
-}
-
-Result<RowSource> show_config(const CommandCallbacks& callbacks, const Json& arguments) {
-  const auto config = callbacks.config();
-  if (!config) return tl::unexpected(config.error());
-  std::vector<Json> rows;
-  for (const ConfigOption& option : config_options()) {
-    const std::string value = value_of(*config, option);
-    const std::string usual = default_of(option);
-    if (value == usual && arguments.value("changed", false)) continue;
-    Json row{
-        {"key", option.key}, {"value", value}, {"default", usual}, {"changed", value != usual}};
-    if (is_repeatable(option)) row["values"] = values_of(*config, option);
-    rows.push_back(std::move(row));
-  }
-  return at_once(std::move(rows));
-}
-
-Result<RowSource> reload_config(const CommandCallbacks& callbacks, const Json& arguments) {
-  const auto lines = callbacks.reload(arguments.value("force", false));
-  if (!lines) return tl::unexpected(lines.error());
-  std::vector<Json> rows;
-  for (const std::string& line : *lines) rows.push_back(Json{{"change", line}});
-  return at_once(std::move(rows));
-}
-
-Result<RowSource> list_certificates(const CommandCallbacks& callbacks) {
-  auto rows = callbacks.certificates();
-  if (!rows) return tl::unexpected(rows.error());
-  return at_once(std::move(*rows));
+  return RowSource([&runner = admin.runner, client_id = arguments.value("client", std::string()),
+                    follow = arguments.value("follow", false), left = limit_of(arguments),
+                    since = std::uint64_t{0}, wait = false,
+                    none = true](std::vector<Json>& rows) mutable {
+    if (wait) std::this_thread::sleep_for(kRowsWait);
+    const auto seen = ask(runner, [client_id, since](Primary& primary, Instant) {
+      const BrokerContext& context = primary.broker().context();
+      Seen page{{}, since, false, context.telemetry.started_at};
+      page.drops = tandemq::list_drops(context, client_id, page.since);
+      const auto& latest = context.telemetry.drops.latest();
+      page.all = latest.empty() || latest.back().sequence < page.since;
+      return page;
+    });
+    if (!seen) return end_with_error(rows, seen.error());
+    since = seen->since;
+    wait = seen->all;
+    for (const Drop& drop : seen->drops) {
+      if (left == 0) return false;
+      rows.push_back(to_json(drop));
+      none = false;
+      --left;
+    }
+    if (none && seen->all && !follow)
+      rows.push_back(Json{
+          {"note", "No message was dropped since " + show_log_time(seen->started_at.ms) + "."}});
+    return left > 0 && (follow || !seen->all);
+  });
 }
 
 }  // namespace
 
-RowSource at_once(std::vector<Json> all) {
-  return [all = std::move(all)](std::vector<Json>& rows) {
-    rows = all;
-    return false;
-  };
-}
-
-void read_missing(const CommandCallbacks& callbacks, std::vector<DeliveryReport>& deliveries) {
-  std::vector<MessageId> ids;
-  for (const DeliveryReport& delivery : deliveries)
-    if (delivery.id != MessageId::none && !delivery.message) ids.push_back(delivery.id);
-  if (ids.empty()) return;
-  for (const MessageRef& body : read_bodies(*callbacks.store, ids).bodies)
-    for (DeliveryReport& delivery : deliveries)
-      if (delivery.id == body->id) delivery.message = body;
-}
-
-void add_list_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers) {
-  handlers.rows["clients list"] = [callbacks](const Json& a) { return list_clients(callbacks, a); };
-  handlers.rows["queue list"] = [callbacks](const Json& a) { return list_queues(callbacks, a); };
-  handlers.rows["sessions list"] = [callbacks](const Json& a) {
-    return list_sessions(callbacks, a);
-  };
-  handlers.rows["subscriptions list"] = [callbacks](const Json& a) {
-    return list_subscriptions(callbacks, a);
-  };
-  handlers.rows["retained list"] = [callbacks](const Json& a) {
-    return list_retained(callbacks, a);
-  };
-  handlers.rows["sparkplug"] = [callbacks](const Json& a) { return show_sparkplug(callbacks, a); };
-  handlers.rows["find"] = [callbacks](const Json& a) { return find_names(callbacks, a); };
-  handlers.rows["queue peek"] = [callbacks](const Json& a) { return peek(callbacks, a); };
-  handlers.rows["drops"] = [callbacks](const Json& a) { return list_drops(callbacks, a); };
-  handlers.rows["config show"] = [callbacks](const Json& a) { return show_config(callbacks, a); };
-  handlers.rows["config reload"] = handlers.rows["tls reload"] = [callbacks](const Json& a) {
-    return reload_config(callbacks, a);
-  };
-  for (const std::string_view command :
-       {"config diff", "config history", "config rollback", "config items", "config commit",
-        "config outdated", "passwd change"})
-    handlers.rows[std::string(command)] = [callbacks, command](const Json& a) {
-      return callbacks.configure(std::string(command), a).map(at_once);
-    };
-  handlers.rows["tls list"] = [callbacks](const Json&) { return list_certificates(callbacks); };
+void add_list_handlers(HandlerTable& table) {
+  table.add("clients list", list_clients);
+  table.add("queue list", list_queues);
+  table.add("sessions list", list_sessions);
+  table.add("subscriptions list", list_subscriptions);
+  table.add("retained list", list_retained);
+  table.add("sparkplug", show_sparkplug);
+  table.add("find", find_names);
+  table.add("queue peek", peek);
+  table.add("drops", list_drops);
 }
 
 }  // namespace tandemq

@@ -1,9 +1,11 @@
+// Handlers that stream messages and protocol events as they happen.
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/reports.hpp"
 #include "topic/name.hpp"
 
 #include <memory>
+#include <optional>
 #include <utility>
 
 namespace tandemq {
@@ -79,21 +81,21 @@ bool is_filter(const std::string& filter) {
   return shared && is_valid_filter(shared->filter);
 }
 
-Result<RowSource> subscribe(const CommandCallbacks& callbacks, const Json& arguments) {
+Result<RowSource> subscribe(const AdminContext& admin, const Json& arguments) {
   const auto filters = arguments["filter"].get<std::vector<std::string>>();
   for (const std::string& filter : filters)
     if (!is_filter(filter)) return failure("'" + filter + "' is not a topic filter.");
   const auto qos = static_cast<mqtt::QoS>(arguments.value("qos", 0));
   const auto buffer = std::make_shared<StreamBuffer>();
-  AdminStreams& streams = callbacks.streams;
+  AdminStreams& streams = admin.streams;
   // A caller that stops waiting leaves an end mark, which follows the beginning.
   const auto id = std::make_shared<ConnectionId>();
-  auto stream = std::make_shared<LiveStream>(callbacks.runner, buffer,
+  auto stream = std::make_shared<LiveStream>(admin.runner, buffer,
                                              [&streams, id](Primary& primary, Instant now) {
                                                streams.end_subscription(primary, now, *id);
                                              });
   const auto began =
-      ask(callbacks.runner, [&streams, filters, qos, buffer, id](Primary& primary, Instant now) {
+      ask(admin.runner, [&streams, filters, qos, buffer, id](Primary& primary, Instant now) {
         return *id = streams.subscribe(primary, now, filters, qos, buffer);
       });
   if (!began) return tl::unexpected(began.error());
@@ -106,30 +108,44 @@ Trace::Subject subject_of(const std::string& name) {
                            : Trace::Subject::address;
 }
 
-Result<RowSource> trace(const CommandCallbacks& callbacks, const Json& arguments) {
+Result<RowSource> trace(const AdminContext& admin, const Json& arguments) {
   const Trace::Subject subject = subject_of(arguments["subject"].get<std::string>());
   const auto value = arguments["value"].get<std::string>();
   if (subject == Trace::Subject::topic && !is_valid_filter(value))
     return failure("'" + value + "' is not a topic filter.");
   const auto buffer = std::make_shared<StreamBuffer>();
-  AdminStreams& streams = callbacks.streams;
+  AdminStreams& streams = admin.streams;
   const auto watch = std::make_shared<std::uint64_t>();
   auto stream = std::make_shared<LiveStream>(
-      callbacks.runner, buffer,
+      admin.runner, buffer,
       [&streams, watch](Primary& primary, Instant) { streams.end_trace(primary, *watch); });
   const auto began =
-      ask(callbacks.runner, [&streams, subject, value, buffer, watch](Primary& primary, Instant) {
+      ask(admin.runner, [&streams, subject, value, buffer, watch](Primary& primary, Instant) {
         return *watch = streams.start_trace(primary, subject, value, buffer);
       });
   if (!began) return tl::unexpected(began.error());
   return rows_of(std::move(stream), ConnectionId::none);
 }
 
+Result<Json> stop_traces(const AdminContext& admin, const Json& arguments) {
+  std::optional<Trace::Subject> subject;
+  if (arguments.contains("subject")) subject = subject_of(text_of(arguments, "subject"));
+  std::optional<std::string> value;
+  if (arguments.contains("value")) value = text_of(arguments, "value");
+  const auto stopped =
+      ask(admin.runner, [&streams = admin.streams, subject, value](Primary& primary, Instant) {
+        return streams.end_traces(primary, subject, value);
+      });
+  if (!stopped) return tl::unexpected(stopped.error());
+  return Json{{"stopped", *stopped}};
+}
+
 }  // namespace
 
-void add_live_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers) {
-  handlers.rows["subscribe"] = [callbacks](const Json& a) { return subscribe(callbacks, a); };
-  handlers.rows["trace start"] = [callbacks](const Json& a) { return trace(callbacks, a); };
+void add_live_handlers(HandlerTable& table) {
+  table.add("subscribe", subscribe);
+  table.add("trace start", trace);
+  table.add("trace stop", stop_traces);
 }
 
 }  // namespace tandemq

@@ -58,8 +58,8 @@ struct Wanted {
 
 // Clients that try to connect to a standby are refused. An operator may have come to the wrong
 // node.
-void add_hint_of_standby(const CommandCallbacks& callbacks, std::vector<Json>& rows) {
-  const Result<Json> status = callbacks.replication();
+void add_hint_of_standby(const AdminContext& admin, std::vector<Json>& rows) {
+  const Result<Json> status = node_status(admin);
   if (!status || status->value("role", std::string()) == "primary") return;
   const auto text_at = [&](const char* pointer) {
     return status->value(Json::json_pointer(pointer), std::string());
@@ -71,20 +71,18 @@ void add_hint_of_standby(const CommandCallbacks& callbacks, std::vector<Json>& r
 }
 
 // With --follow each problem comes again when it begins or ends.
-Result<RowSource> list_problems(const CommandCallbacks& callbacks, const Json& arguments) {
+Result<RowSource> list_problems(const AdminContext& admin, const Json& arguments) {
   const Wanted wanted{std::string(Problems::cut(text_of(arguments, "subject"))),
                       std::string(Problems::cut(text_of(arguments, "topic")))};
   const bool follow = arguments.value("follow", false);
   const bool each = follow || arguments.value("all", false) || wanted.is_narrow();
   using Shown = std::map<std::pair<ProblemKind, std::string>, std::pair<Instant, bool>>;
-  return RowSource([callbacks, wanted, follow, each, left = arguments.value("limit", kProblemsMax),
+  return RowSource([&admin, wanted, follow, each, left = arguments.value("limit", kProblemsMax),
                     shown = Shown(), first = true](std::vector<Json>& rows) mutable {
     if (!std::exchange(first, false)) std::this_thread::sleep_for(kRowsWait);
-    const auto all = callbacks.problems();
-    if (!all) {
-      rows.push_back(Json{{"error", all.error().text}});
-      return false;
-    }
+    const auto all =
+        ask_notes(admin, [](const ClientNotes& notes, Instant) { return notes.problems.list(); });
+    if (!all) return end_with_error(rows, all.error());
     for (const Problem& one : each ? *all : first_of_each_kind(*all)) {
       if (!wanted(one) || left == 0) continue;
       const std::pair state(one.since, one.over);
@@ -97,7 +95,7 @@ Result<RowSource> list_problems(const CommandCallbacks& callbacks, const Json& a
     if (follow) return left > 0;
     if (std::none_of(all->begin(), all->end(), wanted) || (rows.empty() && left > 0))
       rows.push_back(Json{{"note", "No problems."}});
-    if (!wanted.is_narrow()) add_hint_of_standby(callbacks, rows);
+    if (!wanted.is_narrow()) add_hint_of_standby(admin, rows);
     return false;
   });
 }
@@ -168,10 +166,10 @@ Json to_json(const TrafficRate& rate, const char* name) {
   return json;
 }
 
-Result<RowSource> show_top(const CommandCallbacks& callbacks, const Json& arguments) {
+Result<RowSource> show_top(const AdminContext& admin, const Json& arguments) {
   const bool topics = arguments.value("topics", false);
-  const auto view = topics ? std::make_shared<TopicView>(callbacks.runner) : nullptr;
-  const auto look = [view, &runner = callbacks.runner] {
+  const auto view = topics ? std::make_shared<TopicView>(admin.runner) : nullptr;
+  const auto look = [view, &runner = admin.runner] {
     return view ? view->look() : look_at_clients(runner);
   };
   auto before = look();
@@ -184,10 +182,7 @@ Result<RowSource> show_top(const CommandCallbacks& callbacks, const Json& argume
     const auto now = std::chrono::steady_clock::now();
     if (now - at < kMeasuredFor) return true;
     auto after = look();
-    if (!after) {
-      rows.push_back(Json{{"error", after.error().text}});
-      return false;
-    }
+    if (!after) return end_with_error(rows, after.error());
     const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(now - at);
     const Instant measured_at = log_time(Clock().now());
     for (const TrafficRate& rate : rates_of(before, *after, took)) {
@@ -204,15 +199,14 @@ Result<RowSource> show_top(const CommandCallbacks& callbacks, const Json& argume
 }
 
 // Two looks, a second apart: what has come between them is the rate.
-Result<RowSource> list_topics(const CommandCallbacks& callbacks, const Json& arguments) {
+Result<RowSource> list_topics(const AdminContext& admin, const Json& arguments) {
   std::string branch = arguments.value("branch", std::string());
   while (branch.ends_with('/')) branch.pop_back();
   // A wildcard would make one step of the core thread visit all retained topics.
   if (branch.find_first_of("+#") != std::string::npos)
     return failure("BRANCH is the beginning of a topic, and cannot contain + or #.");
-  const auto look = [view = std::make_shared<TopicView>(callbacks.runner),
-                     &runner = callbacks.runner, branch,
-                     limit = arguments.value("limit", kBranchesUsual)] {
+  const auto look = [view = std::make_shared<TopicView>(admin.runner), &runner = admin.runner,
+                     branch, limit = arguments.value("limit", kBranchesUsual)] {
     return ask(runner, [branch, limit](Primary& primary, Instant) {
       return list_branches(std::as_const(primary.broker()).context(), branch,
                            std::min<std::uint64_t>(limit, kBranchesMax));
@@ -227,10 +221,7 @@ Result<RowSource> list_topics(const CommandCallbacks& callbacks, const Json& arg
     const std::chrono::duration<double> took = std::chrono::steady_clock::now() - at;
     if (took < kMeasuredFor) return true;
     const auto after = look();
-    if (!after) {
-      rows.push_back(Json{{"error", after.error().text}});
-      return false;
-    }
+    if (!after) return end_with_error(rows, after.error());
     for (const TopicBranch& one : *after) {
       const auto was = std::find_if(before.begin(), before.end(),
                                     [&](const TopicBranch& old) { return old.topic == one.topic; });
@@ -253,10 +244,10 @@ Result<RowSource> list_topics(const CommandCallbacks& callbacks, const Json& arg
 
 }  // namespace
 
-void add_problem_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers) {
-  handlers.rows["problems"] = [callbacks](const Json& a) { return list_problems(callbacks, a); };
-  handlers.rows["clients top"] = [callbacks](const Json& a) { return show_top(callbacks, a); };
-  handlers.rows["topics list"] = [callbacks](const Json& a) { return list_topics(callbacks, a); };
+void add_problem_handlers(HandlerTable& table) {
+  table.add("problems", list_problems);
+  table.add("clients top", show_top);
+  table.add("topics list", list_topics);
 }
 
 }  // namespace tandemq

@@ -1,8 +1,11 @@
+// Handlers for `store info` and `backup stream`.
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "base/base64.hpp"
+#include "core/disk_guard.hpp"
 #include "os/files.hpp"
 #include "os/semaphore.hpp"
+#include "recovery/backup.hpp"
 #include "recovery/reports.hpp"
 
 #include <algorithm>
@@ -17,7 +20,7 @@
 namespace tandemq {
 namespace {
 
-Result<Json> show_store(const CommandCallbacks& callbacks, const Json& arguments) {
+Result<Json> show_store(const AdminContext& admin, const Json& arguments) {
   if (arguments.contains("data_dir"))
     return failure("The broker knows its own store only; tandemqctl looks into another data_dir.");
   struct Seen {
@@ -25,12 +28,15 @@ Result<Json> show_store(const CommandCallbacks& callbacks, const Json& arguments
     std::uint64_t bodies_bytes = 0;
     bool disk_low = false;
   };
-  const auto seen = ask(callbacks.runner, [](Primary& primary, Instant) {
+  const auto seen = ask(admin.runner, [](Primary& primary, Instant) {
     const BrokerContext& context = std::as_const(primary.broker()).context();
     return Seen{context.state.message_count(), context.state.body_bytes(),
                 context.backpressure.disk_low};
   });
-  Json json = callbacks.store_info();
+  const RocksStore& store = *admin.data.on_disk;
+  Json json = to_json(store.info(), tables_at_of(store));
+  json["disk_free_bytes"] = free_disk_bytes(admin.data_dir);
+  if (admin.archiver != nullptr) json["archived"] = admin.archiver->archived();
   if (!seen) return json;  // A standby's is of interest too.
   json["disk_low"] = seen->disk_low;
   json["memory"] = {{"bodies", seen->bodies}, {"bodies_bytes", seen->bodies_bytes}};
@@ -43,13 +49,10 @@ Result<Json> show_store(const CommandCallbacks& callbacks, const Json& arguments
 // thread, and removes the copy.
 class BackupStream {
  public:
-  using Create = std::function<Result<Backup>(const std::string& directory,
-                                              const std::function<void(const std::string&)>&)>;
-
-  BackupStream(Create create, std::string directory)
+  BackupStream(const AdminContext& admin, std::string directory)
       : directory_(std::move(directory)),
         news_(SIZE_MAX, [this] { wake_.release(); }),
-        thread_([this, create = std::move(create)] { copy(create); }) {}
+        thread_([this, &admin] { copy(admin); }) {}
   ~BackupStream() {
     thread_.join();
     std::error_code ignored;  // The next start tries again.
@@ -77,11 +80,15 @@ class BackupStream {
   }
 
  private:
-  void copy(const Create& create) {
-    const auto backup = create(directory_, [this](const std::string& text) {
-      news_.put({{"progress", text}});
-    });
-    if (!backup) return void(news_.put({{"error", backup.error().text}}));
+  void copy(const AdminContext& admin) {
+    const auto report = [this](const std::string& text) { news_.put({{"progress", text}}); };
+    const auto backup =
+        create_backup(*admin.data.on_disk, directory_, admin.node_id, admin.clock.wall(), report);
+    if (!backup) {
+      admin.log->error("the store cannot be copied for a backup: {}", backup.error().text);
+      return void(news_.put({{"error", backup.error().text}}));
+    }
+    admin.log->info("the store was copied for a backup, at record {}", backup->position.lsn);
     const auto files = list_directory(directory_ + "/store");
     if (!files) return void(news_.put({{"error", files.error().text}}));
     for (const std::string& name : *files) names_.push_back("store/" + name);
@@ -122,20 +129,26 @@ class BackupStream {
   std::thread thread_;
 };
 
+std::string backup_copies_directory(const AdminContext& admin) {
+  return admin.data_dir + "/backup.tmp";
+}
+
+Result<RowSource> stream_backup(const AdminContext& admin, const Json&) {
+  static std::atomic<std::uint64_t> count{0};
+  const auto stream = std::make_shared<BackupStream>(
+      admin, backup_copies_directory(admin) + "/" + std::to_string(++count));
+  return RowSource([stream](std::vector<Json>& rows) { return stream->next(rows); });
+}
+
 }  // namespace
 
-void add_store_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers) {
-  handlers.records["store info"] = [callbacks](const Json& a) { return show_store(callbacks, a); };
-  const std::string copies = callbacks.data_dir + "/backup.tmp";
+void add_store_handlers(HandlerTable& table) {
+  table.add("store info", show_store, Times::wall);
+  table.add("backup stream", stream_backup, Times::wall);
   // Removes the copies that a crash has left. A backup reports a directory that is still in use.
   std::error_code ignored;
-  if (!callbacks.data_dir.empty()) std::filesystem::remove_all(copies, ignored);
-  handlers.rows["backup stream"] = [create = callbacks.create_backup, copies](const Json&) {
-    static std::atomic<std::uint64_t> count{0};
-    const auto stream =
-        std::make_shared<BackupStream>(create, copies + "/" + std::to_string(++count));
-    return Result<RowSource>([stream](std::vector<Json>& rows) { return stream->next(rows); });
-  };
+  if (!table.admin().data_dir.empty())
+    std::filesystem::remove_all(backup_copies_directory(table.admin()), ignored);
 }
 
 }  // namespace tandemq

@@ -1,3 +1,4 @@
+// Handlers for `export` and `import lines`.
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "base/version.hpp"
@@ -24,27 +25,24 @@ struct ExportedPage {
 // missing, if any are.
 class ExportRows {
  public:
-  ExportRows(const CommandCallbacks& callbacks, ExportScope scope)
-      : callbacks_(callbacks), scope_(std::move(scope)) {}
+  ExportRows(const AdminContext& admin, ExportScope scope)
+      : admin_(admin), scope_(std::move(scope)) {}
 
   bool operator()(std::vector<Json>& rows) {
     auto page =
-        ask(callbacks_.runner, [scope = scope_, cursor = cursor_](Primary& primary, Instant now) {
+        ask(admin_.runner, [scope = scope_, cursor = cursor_](Primary& primary, Instant now) {
           ExportedPage next{{}, cursor, now};
           next.lines = export_page(primary.broker().state(), scope, next.cursor);
           return next;
         });
-    if (!page) {
-      rows.push_back(Json{{"error", page.error().text}});
-      return false;
-    }
+    if (!page) return end_with_error(rows, page.error());
     if (!std::exchange(begun_, true))
       rows.push_back(
           line_json(HeaderLine{kLineFormat, "tandemq " + std::string(kVersion), page->at}));
     cursor_ = std::move(page->cursor);
     const std::vector<MessageId> wanted = text_->wanted(page->lines);
     BodiesRead read;
-    if (!wanted.empty()) read = read_bodies(*callbacks_.store, wanted);
+    if (!wanted.empty()) read = read_bodies(*admin_.data.store, wanted);
     if (!read.error.empty()) {
       rows.push_back(Json{{"error", "The export is incomplete: " + read.error + "."}});
       return false;
@@ -57,14 +55,14 @@ class ExportRows {
   }
 
  private:
-  CommandCallbacks callbacks_;
+  const AdminContext& admin_;
   ExportScope scope_;
   ExportCursor cursor_;
   std::shared_ptr<ExportText> text_ = std::make_shared<ExportText>();
   bool begun_ = false;
 };
 
-Result<RowSource> export_lines(const CommandCallbacks& callbacks, const Json& arguments) {
+Result<RowSource> export_lines(const AdminContext& admin, const Json& arguments) {
   ExportScope scope;
   scope.client = arguments.value("client", std::string());
   scope.sessions = !arguments.value("retained_only", false);
@@ -72,31 +70,27 @@ Result<RowSource> export_lines(const CommandCallbacks& callbacks, const Json& ar
   const bool one = !scope.client.empty();
   if ((one ? 1 : 0) + (scope.sessions ? 0 : 1) + (scope.retained ? 0 : 1) > 1)
     return failure("client, retained_only and sessions_only exclude each other.");
-  return RowSource(ExportRows(callbacks, std::move(scope)));
+  return RowSource(ExportRows(admin, std::move(scope)));
 }
 
 // ---------------------------------------------------------------- import
 
-Result<Json> import_lines(const CommandCallbacks& callbacks,
-                          const std::shared_ptr<ImportDesk>& desk, const Json& arguments) {
+Result<Json> import_lines(const AdminContext& admin, const std::shared_ptr<ImportDesk>& desk,
+                          const Json& arguments) {
   auto read = read_import_page(arguments, Milliseconds(-wall_ms(0)));
   if (!read) return tl::unexpected(std::move(read.error()));
   const auto page = std::make_shared<const ImportPage>(std::move(*read));
-  auto answer = change(callbacks.runner, callbacks.streams,
-                       [desk, page](Step& step) { return desk->take(step, *page); });
-  if (!answer) return tl::unexpected(std::move(answer.error()));
-  if (!*answer) return tl::unexpected(std::move(answer->error()));
-  return to_json(*page, std::move(**answer));
+  return change(admin, [desk, page](Step& step) { return desk->take(step, *page); })
+      .map([&](auto taken) { return to_json(*page, std::move(taken)); });
 }
 
 }  // namespace
 
-void add_transfer_handlers(const CommandCallbacks& callbacks, CommandHandlers& handlers) {
-  handlers.rows["export"] = [callbacks](const Json& a) { return export_lines(callbacks, a); };
-  handlers.records["import lines"] = [callbacks,
-                                      desk = std::make_shared<ImportDesk>()](const Json& a) {
-    return import_lines(callbacks, desk, a);
-  };
+void add_transfer_handlers(HandlerTable& table) {
+  table.add("export", export_lines);
+  table.add_record("import lines",
+                   [&admin = table.admin(), desk = std::make_shared<ImportDesk>()](
+                       const Json& arguments) { return import_lines(admin, desk, arguments); });
 }
 
 }  // namespace tandemq

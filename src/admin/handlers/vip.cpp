@@ -74,20 +74,22 @@ Result<Json> describe_vip(const std::string& vip, const Config& config) {
   return Json{{"address", vip}, {"connections", count}, {"from", from}};
 }
 
+Result<RowSource> list_vips(const AdminContext& admin, const Json&) {
+  const auto config = current_config(admin);
+  if (!config) return tl::unexpected(config.error());
+  std::vector<Json> rows;
+  for (const std::string& vip : vip_addresses(config->failover.vip_address)) {
+    auto row = describe_vip(vip, *config);
+    if (!row) return tl::unexpected(std::move(row.error()));
+    rows.push_back(std::move(*row));
+  }
+  return at_once(std::move(rows));
+}
+
 }  // namespace
 
-void add_vip_handler(const CommandCallbacks& callbacks, CommandHandlers& handlers) {
-  handlers.rows["vip list"] = [callbacks](const Json&) -> Result<RowSource> {
-    const auto config = callbacks.config();
-    if (!config) return tl::unexpected(config.error());
-    std::vector<Json> rows;
-    for (const std::string& vip : vip_addresses(config->failover.vip_address)) {
-      auto row = describe_vip(vip, *config);
-      if (!row) return tl::unexpected(std::move(row.error()));
-      rows.push_back(std::move(*row));
-    }
-    return at_once(std::move(rows));
-  };
+void add_vip_handlers(HandlerTable& table) {
+  table.add("vip list", list_vips);
 }
 
 }  // namespace tandemq

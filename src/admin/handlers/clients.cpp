@@ -1,0 +1,186 @@
+// Handlers that show or change one client, session, queue or message.
+#include "admin/handlers/ask.hpp"
+#include "admin/handlers/handlers.hpp"
+#include "admin/handlers/reports.hpp"
+#include "broker/operate.hpp"
+#include "diagnostics/inspect.hpp"
+#include "topic/name.hpp"
+
+#include <optional>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+tl::unexpected<Error> no_session(const std::string& client_id) {
+  return failure("There is no session of a client '" + client_id + "'.");
+}
+
+tl::unexpected<Error> not_connected(const std::string& client_id) {
+  return failure("No client '" + client_id + "' is connected.");
+}
+
+Result<Json> show_client(const AdminContext& admin, const Json& arguments) {
+  const std::string client_id = text_of(arguments, "client");
+  const auto report = ask(admin.runner, [client_id](Primary& primary, Instant) {
+    return inspect_client(primary.broker().context(), client_id);
+  });
+  if (!report) return tl::unexpected(report.error());
+  if (!*report) return not_connected(client_id);
+  return to_json(**report);
+}
+
+Result<Json> show_session(const AdminContext& admin, const Json& arguments) {
+  const std::string client_id = text_of(arguments, "client");
+  const auto report = ask(admin.runner, [client_id](Primary& primary, Instant) {
+    return inspect_session(primary.broker().context(), client_id);
+  });
+  if (!report) return tl::unexpected(report.error());
+  if (!*report) return no_session(client_id);
+  return to_json(**report);
+}
+
+Result<Json> kick_client(const AdminContext& admin, const Json& arguments) {
+  const std::string client_id = text_of(arguments, "client");
+  const auto kicked = change(admin, [client_id](Step& step) { return kick(step, client_id); });
+  if (!kicked) return tl::unexpected(kicked.error());
+  if (!*kicked) return not_connected(client_id);
+  return Json{{"kicked", client_id}};
+}
+
+Result<Json> end_session_of(const AdminContext& admin, const Json& arguments) {
+  const std::string client_id = text_of(arguments, "client");
+  const auto deleted =
+      change(admin, [client_id](Step& step) { return delete_session(step, client_id); });
+  if (!deleted) return tl::unexpected(deleted.error());
+  if (!*deleted) return no_session(client_id);
+  return Json{{"deleted", client_id}};
+}
+
+Result<Json> get_retained(const AdminContext& admin, const Json& arguments) {
+  const std::string topic = text_of(arguments, "topic");
+  const auto message = ask(admin.runner, [topic](Primary& primary, Instant) {
+    return primary.broker().state().find_retained(topic);
+  });
+  if (!message) return tl::unexpected(message.error());
+  if (!*message) return failure("No message is retained under '" + topic + "'.");
+  Json json = retained_json(**message);
+  put_payload(json, "payload", (*message)->payload);
+  return json;
+}
+
+Result<Json> clear_retained(const AdminContext& admin, const Json& arguments) {
+  const std::string filter = text_of(arguments, "filter");
+  if (!is_valid_filter(filter)) return failure("'" + filter + "' is not a topic filter.");
+  struct Page {
+    TopicCursor cursor;
+    std::size_t count = 0;
+  };
+  Page page;
+  std::size_t count = 0;
+  while (!page.cursor.done) {
+    auto next = change(admin, [filter, page](Step& step) {
+      Page further = page;
+      further.count = delete_retained(step, filter, further.cursor);
+      return further;
+    });
+    if (!next) return tl::unexpected(next.error());
+    page = std::move(*next);
+    count += page.count;
+  }
+  return Json{{"deleted", count}};
+}
+
+Result<Json> show_queue(const AdminContext& admin, const Json& arguments) {
+  const std::string client_id = text_of(arguments, "client");
+  struct Seen {
+    std::optional<SessionReport> session;
+    std::vector<DeliveryReport> oldest;
+    LimitsConfig limits;
+  };
+  auto seen = ask(admin.runner, [client_id](Primary& primary, Instant) {
+    const BrokerContext& context = primary.broker().context();
+    Seen all{inspect_session(context, client_id), {}, context.policy.config.limits};
+    if (all.session) all.oldest = peek_queue(*context.state.find_session(client_id), 0, 1);
+    return all;
+  });
+  if (!seen) return tl::unexpected(seen.error());
+  if (!seen->session) return no_session(client_id);
+  Json json{{"client", client_id},
+            {"connected", seen->session->connected},
+            {"inflight", seen->session->inflight_count},
+            {"queued", seen->session->queued_count},
+            {"queued_bytes", seen->session->queued_bytes},
+            {"max_messages", seen->limits.max_queued_messages},
+            {"max_bytes", seen->limits.max_queued_bytes}};
+  read_missing(admin, seen->oldest);
+  const bool known = !seen->oldest.empty() && seen->oldest.front().message;
+  if (known) json["oldest_at"] = seen->oldest.front().message->published_at.ms;
+  return json;
+}
+
+Result<Json> purge(const AdminContext& admin, const Json& arguments) {
+  const std::string client_id = text_of(arguments, "client");
+  std::size_t purged = 0;
+  std::size_t page = kOperatePage;
+  // What comes meanwhile is not waited for.
+  const auto report = ask(admin.runner, [client_id](Primary& primary, Instant) {
+    return inspect_session(primary.broker().context(), client_id);
+  });
+  if (!report) return tl::unexpected(report.error());
+  if (!*report) return no_session(client_id);
+  while (page == kOperatePage && purged < (*report)->queued_count) {
+    const auto next =
+        change(admin, [client_id](Step& step) { return purge_queue(step, client_id).value_or(0); });
+    if (!next) return tl::unexpected(next.error());
+    page = *next;
+    purged += page;
+  }
+  return Json{{"purged", purged}};
+}
+
+Result<Json> publish(const AdminContext& admin, const Json& arguments) {
+  Result<std::string> payload = take_payload(arguments, "payload");
+  if (!payload) return tl::unexpected(payload.error());
+  Message message;
+  message.topic = text_of(arguments, "topic");
+  message.payload = std::move(*payload);
+  message.qos = static_cast<mqtt::QoS>(arguments.value("qos", 0));
+  message.retain = arguments.value("retain", false);
+  message.publisher = "tandemqctl";
+  const auto expiry = arguments.find("expiry");
+  const std::int64_t expiry_s = expiry == arguments.end() ? -1 : expiry->get<std::int64_t>();
+  const auto routed = change(admin, [message, expiry_s](Step& step) {
+    Message own = message;
+    if (expiry_s >= 0) own.expires_at = step.now + Seconds(expiry_s);
+    return publish_message(step, std::move(own));
+  });
+  if (!routed) return tl::unexpected(routed.error());
+  switch (*routed) {
+    case Routed::no_subscribers:
+      return Json{{"result", "to no subscriber"}};
+    case Routed::partly_dropped:
+      return failure("Published, but the queue of a receiver is full: see 'tandemqctl drops'.");
+    case Routed::delivered:
+    case Routed::queue_full:
+    case Routed::disk_full:
+      break;
+  }
+  return Json{{"result", "to its subscribers"}};
+}
+
+}  // namespace
+
+void add_client_handlers(HandlerTable& table) {
+  table.add("clients show", show_client);
+  table.add("clients kick", kick_client);
+  table.add("sessions show", show_session);
+  table.add("sessions delete", end_session_of);
+  table.add("retained get", get_retained);
+  table.add("retained delete", clear_retained);
+  table.add("queue show", show_queue);
+  table.add("queue purge", purge);
+  table.add("publish", publish);
+}
+
+}  // namespace tandemq

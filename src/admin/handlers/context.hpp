@@ -1,0 +1,69 @@
+// AdminContext: the parts of a node that the handlers of commands work with. Handlers run on the
+// threads of the servers, so they use a part within a question to the core thread (ask.hpp), unless
+// its comment here allows any thread. Owned by AdminService, and outlives all handlers and streams.
+#pragma once
+
+#include "admin/console_service.hpp"
+#include "admin/handlers/admin_streams.hpp"
+#include "admin/monitoring/metrics.hpp"
+#include "base/json.hpp"
+#include "base/result.hpp"
+#include "config/config.hpp"
+#include "core/archiver.hpp"
+#include "core/clock.hpp"
+#include "core/data.hpp"
+#include "core/log.hpp"
+#include "core/runner.hpp"
+#include "failover/role_history.hpp"
+#include "net/bridges.hpp"
+#include "net/tls/certificates.hpp"
+#include "pair/node_status.hpp"
+#include "pair/pair_service.hpp"
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <asio/io_context.hpp>
+
+namespace tandemq {
+
+// The methods of Node itself, which stands above this layer and so cannot be included.
+struct NodeMethods {
+  template <class Value>
+  using Done = std::function<void(Result<Value>)>;
+
+  std::function<NodeStatus()> status;
+  std::function<CoreStats()> stats;
+  std::function<bool()> is_stopping;
+  std::function<void(bool force, Done<std::vector<std::string>>)> reload;
+  std::function<void(std::string command, Json arguments, Done<std::vector<Json>>)> configure;
+  std::function<void()> start_bridges;  // Call it when new settings of bridges are committed.
+};
+
+// The parts that Node owns.
+struct AdminParts {
+  asio::io_context& io;  // The event loop of the core thread.
+  const Clock& clock;    // Any thread.
+  const Config& config;
+  const Certificates& certificates;
+  Data& data;                // Any thread may read from its store.
+  const Archiver* archiver;  // Null if the log is not archived. Any thread.
+  const failover::RoleHistory& history;
+  Runner& runner;
+  Bridges& bridges;                     // Any thread may call status() and look_again().
+  PairService* pair;                    // Null if there is no peer.
+  std::shared_ptr<spdlog::logger> log;  // Any thread.
+  NodeMethods node;
+};
+
+struct AdminContext : AdminParts {
+  AdminStreams& streams;
+  ConsoleService& console;
+  // Copies of the settings that never change at run time, for any thread.
+  std::string data_dir;
+  std::string node_id;
+};
+
+}  // namespace tandemq

@@ -1,0 +1,144 @@
+// Handlers that show how this node is doing. They work in either role.
+#include "admin/handlers/ask.hpp"
+#include "admin/handlers/handlers.hpp"
+#include "admin/handlers/reports.hpp"
+#include "base/version.hpp"
+#include "core/disk_guard.hpp"
+#include "diagnostics/inspect.hpp"
+#include "os/process_limits.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cmath>
+#include <thread>
+#include <utility>
+
+namespace tandemq {
+namespace {
+
+constexpr std::uint64_t kEventsShown = 20;
+constexpr std::chrono::seconds kWatchEvery{1};
+
+// "mqtt on port 1883, mqtts on port 8883"
+std::string listeners_of(const Config& config) {
+  std::string text;
+  for (const ListenerConfig& one : config.listeners)
+    text += (text.empty() ? "" : ", ") + one.scheme + " on " +
+            (one.unix_path.empty() ? "port " + std::to_string(one.port) : one.unix_path);
+  return text;
+}
+
+Result<Json> show_status(const AdminContext& admin, const Json&) {
+  auto replication = node_status(admin);
+  if (!replication) return replication;
+  Json status{{"version", kVersion}};
+  status.update(*replication);
+  if (status["role"] == "primary") {
+    const auto seen = ask(admin.runner, [](Primary& primary, Instant now) {
+      return inspect_status(primary.broker().context(), now);
+    });
+    if (!seen) return tl::unexpected(seen.error());
+    status.update(to_json(*seen));
+  }
+  if (const auto config = current_config(admin)) {
+    status["listeners"] = listeners_of(*config);
+    status["max_queued_messages"] = config->limits.max_queued_messages;
+    status["disk"] = {{"free_bytes", free_disk_bytes(config->data_dir)},
+                      {"low_bytes", config->store.low_bytes}};
+  }
+  status["memory_bytes"] = resident_bytes();
+  status["process"] = {{"max_open_files", open_files_max()}};
+  if (const auto raw = may_send_raw()) status["process"]["net_raw"] = *raw;
+  return status;
+}
+
+Result<Json> show_health(const AdminContext& admin, const Json&) {
+  return to_json(node_health(admin));
+}
+
+// Whole numbers where they are large, so that a long list stays short.
+Json number_of(float value) {
+  constexpr float kHundred = 100;
+  if (value >= kHundred) return static_cast<std::uint64_t>(value + 0.5F);
+  return std::round(static_cast<double>(value) * kHundred) / kHundred;
+}
+
+Result<RowSource> list_samples(const AdminContext& admin, const Json& arguments) {
+  constexpr std::uint32_t kMinutes = 60;
+  constexpr std::uint32_t kRows = 30;
+  const Minutes age(arguments.value("minutes", kMinutes));
+  const auto samples = ask_notes(admin, [age, rows_max = arguments.value("rows", kRows)](
+                                            const ClientNotes& notes, Instant now) {
+    return notes.samples.since(now - age, rows_max);
+  });
+  if (!samples) return tl::unexpected(samples.error());
+  std::vector<Json> rows;
+  for (const Samples::Sample& sample : *samples) {
+    Json& row = rows.emplace_back(Json{{"at", sample.at.ms}});
+    for (std::size_t i = 0; i < sample.values.size(); ++i)
+      row[std::string(Samples::kNames[i])] = number_of(sample.values[i]);
+  }
+  return at_once(std::move(rows));
+}
+
+Json to_json(const failover::RoleEvent& event) {
+  Json json{{"at", event.at.ms},    {"term", event.term}, {"from", event.from},
+            {"event", event.event}, {"to", event.to},     {"reason", event.why}};
+  if (event.unserved_for) json["downtime_ms"] = event.unserved_for->count();
+  return json;
+}
+
+Result<RowSource> list_events(const AdminContext& admin, const Json& arguments) {
+  const auto events = ask_core(admin.io, [&admin] { return admin.history.events(); });
+  if (!events) return tl::unexpected(events.error());
+  const std::uint64_t wanted = arguments.value("limit", kEventsShown);
+  std::vector<Json> rows;
+  for (std::size_t i = events->size() - std::min<std::size_t>(wanted, events->size());
+       i < events->size(); ++i)
+    rows.push_back(to_json((*events)[i]));
+  return at_once(std::move(rows));
+}
+
+// Each second. The web console notices by it that a node has died.
+Result<RowSource> watch_pair(const AdminContext& admin, const Json&) {
+  using Clock = std::chrono::steady_clock;
+  return RowSource([&admin, next = Clock::time_point()](std::vector<Json>& rows) mutable {
+    const Clock::time_point now = Clock::now();
+    if (now < next) {
+      std::this_thread::sleep_for(std::min<Clock::duration>(next - now, kRowsWait));
+      return true;
+    }
+    next = now + kWatchEvery;
+    auto status = node_status(admin);
+    if (!status) return end_with_error(rows, status.error());
+    rows.push_back(std::move(*status));
+    return true;
+  });
+}
+
+Result<RowSource> list_findings(const AdminContext& admin, const Json&) {
+  return ask_core(admin.io, [&admin] { return admin.console.findings(); }).map(at_once);
+}
+
+Result<Json> store_findings(const AdminContext& admin, const Json& arguments) {
+  return ask_core(admin.io, [&admin, arguments] { return admin.console.take_findings(arguments); });
+}
+
+Result<Json> open_console(const AdminContext& admin, const Json& arguments) {
+  return ask_core(admin.io, [&admin, arguments] { return admin.console.execute(arguments); });
+}
+
+}  // namespace
+
+void add_node_handlers(HandlerTable& table) {
+  table.add("status", show_status);
+  table.add("health", show_health);
+  table.add("history", list_samples);
+  table.add("events", list_events);
+  table.add("watch", watch_pair);
+  table.add("findings", list_findings);
+  table.add("findings store", store_findings);
+  table.add("console", open_console);
+}
+
+}  // namespace tandemq

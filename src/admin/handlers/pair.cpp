@@ -1,0 +1,118 @@
+// Handlers that compare the nodes of a pair, move the primary role, and manage the witness.
+#include "admin/handlers/ask.hpp"
+#include "admin/handlers/handlers.hpp"
+#include "replication/comparison.hpp"
+
+#include <array>
+#include <chrono>
+#include <cstdio>
+#include <thread>
+
+namespace tandemq {
+namespace {
+
+constexpr std::chrono::seconds kVerifyTimeout{25};  // tandemqctl has 30.
+constexpr std::chrono::milliseconds kVerifyPollInterval{10};
+constexpr Milliseconds kFenceReplyTimeout = 35s;     // The fence command may run for 30 s.
+constexpr Milliseconds kHandoverReplyTimeout = 25s;  // Longer than those of SiteHandover.
+
+std::string hexadecimal(std::uint64_t number) {
+  std::array<char, 17> digits{};
+  std::snprintf(digits.data(), digits.size(), "%016llx", static_cast<unsigned long long>(number));
+  return digits.data();
+}
+
+Json to_json(const Comparison& seen) {
+  const bool equal = seen.phase() == Comparison::Phase::equal;
+  return {{"verdict", equal ? "equal" : "different"},
+          {"first_lsn", seen.first_lsn()},
+          {"last_lsn", seen.last_lsn()},
+          {"parts", seen.parts()},
+          {"sessions", seen.next_session()},
+          {"local_digest", hexadecimal(seen.ours())},
+          {"peer_digest", hexadecimal(seen.theirs())},
+          {"reason", seen.why()}};
+}
+
+// Each part waits for the standby; the broker goes on meanwhile.
+Result<Json> verify(const AdminContext& admin, const Json&) {
+  const auto begun = ask(admin.runner, [&admin](Primary&, Instant) {
+    return admin.runner.feed().begin_comparison().map_error(
+        [](const Error& why) { return Error{"Nothing was compared: " + why.text + "."}; });
+  });
+  if (!begun) return tl::unexpected(begun.error());
+  const auto until = std::chrono::steady_clock::now() + kVerifyTimeout;
+  while (std::chrono::steady_clock::now() < until) {
+    const auto seen =
+        ask(admin.runner, [&admin](Primary&, Instant) { return admin.runner.feed().comparison(); });
+    if (!seen) return tl::unexpected(seen.error());
+    if (seen->phase() == Comparison::Phase::broken)
+      return failure("The comparison came to no end: " + seen->why() + ".");
+    if (seen->phase() != Comparison::Phase::under_way) return to_json(*seen);
+    std::this_thread::sleep_for(kVerifyPollInterval);
+  }
+  return failure("The comparison takes longer than 25 s; it goes on. Ask again later.");
+}
+
+// Calls `request` on the core thread with the PairRequests and a Reply, and waits for that reply.
+template <class Request>
+Result<Json> ask_pair(const AdminContext& admin, Request request,
+                      Milliseconds timeout = kCoreTimeout) {
+  if (admin.pair == nullptr) return failure("This node has no peer: replication.peer is not set.");
+  return ask_core_later<Json>(
+      admin.io,
+      [&admin, request](const Reply<Json>& reply) { request(admin.pair->requests(), reply); },
+      timeout);
+}
+
+Result<Json> promote(const AdminContext& admin, const Json& arguments) {
+  if (admin.pair == nullptr) return failure("This node is the primary already.");
+  const bool force = arguments.value("force", false);
+  return ask_pair(admin, [force](PairRequests& pair, auto reply) { pair.promote(force, reply); });
+}
+
+Result<Json> demote(const AdminContext& admin, const Json&) {
+  return ask_pair(admin, [](PairRequests& pair, auto reply) { pair.demote(reply); });
+}
+
+Result<Json> switch_over(const AdminContext& admin, const Json&) {
+  return ask_pair(admin, [](PairRequests& pair, auto reply) { pair.switchover(reply); });
+}
+
+Result<Json> hand_over_site(const AdminContext& admin, const Json&) {
+  const auto request = [](PairRequests& pair, auto reply) { pair.site_handover(reply); };
+  return ask_pair(admin, request, kHandoverReplyTimeout);
+}
+
+Result<Json> fence_peer(const AdminContext& admin, const Json& arguments) {
+  const bool force = arguments.value("force", false);
+  const auto request = [force](PairRequests& pair, auto reply) { pair.fence(force, reply); };
+  return ask_pair(admin, request, kFenceReplyTimeout);
+}
+
+template <bool kEstablish>
+Result<Json> ask_witness(const AdminContext& admin, const Json&) {
+  if (admin.pair == nullptr) return failure("There is no witness: witness.etcd is not set.");
+  return ask_pair(admin, [](PairRequests& pair, auto reply) { reply(pair.witness(kEstablish)); });
+}
+
+Result<Json> leave_witness(const AdminContext& admin, const Json&) {
+  return ask_pair(admin, [](PairRequests& pair, auto reply) { reply(pair.leave_witness()); });
+}
+
+}  // namespace
+
+void add_pair_handlers(HandlerTable& table) {
+  table.add("verify", verify);
+  table.add("promote", promote);
+  table.add("demote", demote);
+  table.add("switchover", switch_over);
+  table.add("site handover", hand_over_site);
+  table.add("fence", fence_peer);
+  table.add("witness show", ask_witness<false>);
+  table.add("witness init", ask_witness<true>);
+  table.add("witness repair", ask_witness<true>);
+  table.add("witness suspend", leave_witness);
+}
+
+}  // namespace tandemq
