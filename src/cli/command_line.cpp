@@ -15,6 +15,8 @@ namespace {
 using Kind = CommandArgument::Kind;
 using Type = CommandArgument::Type;
 
+constexpr std::size_t kSlipsMax = 3;  // The largest edit distance of a suggestion.
+
 struct Option {
   std::string name;  // As it was written, without the dashes.
   std::optional<std::string> value;
@@ -25,20 +27,18 @@ struct Sorted {
   std::vector<Option> options;
 };
 
-// An option means the same in every command, so that it can stand before the command too.
-const CommandArgument* find_anywhere(std::string_view option) {
-  for (const Command& command : commands())
-    for (const CommandArgument& argument : command.arguments)
-      if ((argument.kind == Kind::option || argument.kind == Kind::flag) &&
-          option_of(argument.name).substr(2) == option)
-        return &argument;
+// Returns null if the command has no such option. `option` is written without its dashes.
+const CommandArgument* option_named(const Command& command, std::string_view option) {
+  for (const CommandArgument& argument : command.arguments)
+    if (!argument.is_positional() && option_of(argument.name).substr(2) == option) return &argument;
   return nullptr;
 }
 
+// An option means the same in every command, so it may also come before the command.
 bool takes_value(std::string_view option) {
-  if (option == "socket") return true;
-  const CommandArgument* argument = find_anywhere(option);
-  return argument != nullptr && argument->kind == Kind::option;
+  for (const Command& command : commands())
+    if (const auto* argument = option_named(command, option)) return argument->kind == Kind::option;
+  return option == "socket";
 }
 
 Result<Sorted> sort_words(const std::vector<std::string>& words) {
@@ -82,17 +82,16 @@ bool is_near(std::string_view wrong, std::string_view right, std::size_t& least)
 
 // What the first one or two words were meant to be; empty: nothing looks like them.
 std::string nearest_command(const std::vector<std::string>& plain) {
-  constexpr std::size_t kSlipsMax = 3;
   std::size_t least = kSlipsMax + 1;
   std::string nearest;
   const std::string two = plain.size() > 1 ? plain[0] + " " + plain[1] : plain[0];
-  for (const Command& command : commands()) {
+  for (const Command& command : public_commands()) {
     const std::string_view first = command.name.substr(0, command.name.find(' '));
     if (is_near(two, command.name, least)) nearest = command.name;
     if (is_near(plain.front(), first, least)) nearest = first;
   }
   if (!nearest.empty()) return nearest;
-  for (const Command& command : commands())
+  for (const Command& command : public_commands())
     if (command.name.ends_with(" " + plain.front())) return std::string(command.name);
   return {};
 }
@@ -111,7 +110,7 @@ const Command* take_name(std::vector<std::string>& plain) {
 
 std::string commands_beginning(const std::string& words) {
   std::string names;
-  for (const Command& command : commands())
+  for (const Command& command : public_commands())
     if (command.name.starts_with(words + " "))
       names.append(names.empty() ? "" : ", ").append(command.name);
   return names;
@@ -142,25 +141,18 @@ Json value_of(const CommandArgument& argument, const std::string& text) {
 }
 
 std::string nearest_option(const Command& command, std::string_view wrong) {
-  constexpr std::size_t kSlipsMax = 3;
   std::size_t least = kSlipsMax + 1;
   std::string nearest;
-  for (const CommandArgument& argument : command.arguments) {
-    const bool is_option = argument.kind == Kind::option || argument.kind == Kind::flag;
-    const std::string name = option_of(argument.name);
-    if (is_option && is_near(wrong, std::string_view(name).substr(2), least)) nearest = name;
-  }
+  for (const CommandArgument& argument : command.arguments)
+    if (!argument.is_positional() && is_near(wrong, name_of(argument).substr(2), least))
+      nearest = name_of(argument);
   return nearest.empty() ? "" : " Did you mean " + nearest + "?";
 }
 
 Result<void> take_option(Request& request, const Option& option) {
-  const auto all = request.command->arguments;
-  const auto argument = std::find_if(all.begin(), all.end(), [&](const CommandArgument& a) {
-    return option_of(a.name).substr(2) == option.name &&
-           (a.kind == Kind::option || a.kind == Kind::flag);
-  });
+  const CommandArgument* const argument = option_named(*request.command, option.name);
   const std::string name(request.command->name);
-  if (argument == all.end())
+  if (argument == nullptr)
     return failure("'" + name + "' has no option --" + option.name + "." +
                    nearest_option(*request.command, option.name));
   if (argument->kind == Kind::flag && option.value)
@@ -182,10 +174,8 @@ Result<void> take_option(Request& request, const Option& option) {
 void take_short_limit(const Command& command, std::vector<std::string>& plain,
                       std::vector<Option>& options) {
   const auto dash = std::find(plain.begin(), plain.end(), "-n");
-  const bool has_limit =
-      std::any_of(command.arguments.begin(), command.arguments.end(),
-                  [](const CommandArgument& argument) { return argument.name == "limit"; });
-  if (!has_limit || dash == plain.end() || dash + 1 == plain.end()) return;
+  if (find_argument(command, "limit") == nullptr || dash == plain.end() || dash + 1 == plain.end())
+    return;
   options.push_back({"limit", *(dash + 1)});
   plain.erase(dash, dash + 2);
 }

@@ -14,7 +14,7 @@ std::set<std::string> options_of(const Command* command) {
   std::set<std::string> options = {"--help", "--json", "--socket="};
   if (command == nullptr) return options;
   for (const CommandArgument& argument : command->arguments)
-    if (argument.kind == Kind::option || argument.kind == Kind::flag)
+    if (!argument.is_positional())
       options.insert(option_of(argument.name) + (argument.kind == Kind::option ? "=" : ""));
   return options;
 }
@@ -29,7 +29,7 @@ std::set<std::string> completions(const std::vector<std::string>& words) {
 
   std::set<std::string> found;
   const Command* command = nullptr;
-  for (const Command& one : commands()) {
+  for (const Command& one : public_commands()) {
     const std::string name = std::string(one.name) + " ";
     if (line.starts_with(name) && (command == nullptr || one.name.size() > command->name.size()))
       command = &one;

@@ -7,29 +7,46 @@
 #include <cstddef>
 #include <iterator>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
 constexpr std::size_t kHelpColumns = 80;
 constexpr std::string_view kHead =
-    "Usage: tandemqctl [--socket=PATH] [--json] COMMAND ...\n"
-    "Shows what a running tandemqd does, and operates it; restores its data.\n"
-    "If something does not work, begin with: tandemqctl problems\n\n";
+    "Usage: tandemqctl [--socket=PATH] [--json] COMMAND [ARGUMENT...]\n"
+    "Inspects and operates tandemqd. To find a fault, run: tandemqctl problems\n\n"
+    "Commands by group ('tandemqctl GROUP --help' or 'COMMAND --help' shows more):\n";
 constexpr std::string_view kOptions =
-    "\nOptions may stand anywhere:\n"
-    "  --socket=PATH  the broker's admin.socket; otherwise $TANDEMQ_SOCKET, or\n"
-    "                 /run/tandemq/admin.sock\n"
-    "  --json         print JSON: one object, or one object a line for lists\n"
-    "  --help         this text, or that of a command: tandemqctl COMMAND --help\n"
-    "  --version      the version of tandemqctl; with --verbose, also its libraries\n"
-    "\nExit status: 0 done, 1 the broker says no, 2 wrong usage or no broker.\n"
-    "Offline, with --data-dir: 1 the data are damaged, or it was not possible.\n";
+    "\nOptions, which may appear anywhere:\n"
+    "  --socket=PATH  the admin socket; by default $TANDEMQ_SOCKET if it is set,\n"
+    "                 otherwise /run/tandemq/admin.sock\n"
+    "  --json         print JSON; lists have one object per line\n"
+    "  --version      print the version; with --verbose, also the libraries\n"
+    "\nExit status: 0 success, 1 refused or failed, 2 usage error or no broker.\n";
+
+struct GroupHelp {
+  Command::Group group;
+  std::string_view name;
+  std::string_view title;
+};
+constexpr GroupHelp kGroups[] = {
+    {Command::Group::monitoring, "monitoring", "Status and health"},
+    {Command::Group::diagnosis, "diagnosis", "Finding the cause of a problem"},
+    {Command::Group::connections, "connections", "Clients, their sessions and their queues"},
+    {Command::Group::messages, "messages", "Messages and topics"},
+    {Command::Group::bridges, "bridges", "Bridges to other brokers"},
+    {Command::Group::security, "security", "Users, access rules and certificates"},
+    {Command::Group::settings, "settings", "Configuration and logging"},
+    {Command::Group::setup, "setup", "Setting up and changing a pair"},
+    {Command::Group::failover, "failover", "Changing the primary"},
+    {Command::Group::data, "data", "Backups, export and import"}};
 
 constexpr std::string_view kManHead =
     ".\\\" Generated from the command table: make docs\n"
     ".TH TANDEMQCTL 1 \"\" tandemq \"User commands\"\n"
     ".SH NAME\n"
-    "tandemqctl \\- look at a running MQTT broker tandemqd, and operate it\n"
+    "tandemqctl \\- inspect and operate the MQTT broker tandemqd\n"
     ".SH SYNOPSIS\n"
     ".B tandemqctl\n"
     "[\\-\\-socket=PATH] [\\-\\-json] COMMAND ...\n"
@@ -49,27 +66,26 @@ constexpr std::string_view kManHead =
     "do not use the socket. They work on the files of a stopped broker, and must be run by\n"
     "its user or by root.\n"
     ".SH OPTIONS\n"
-    "Options may stand anywhere; a \\-\\- ends them.\n"
+    "Options may appear anywhere; \\-\\- ends them.\n"
     ".TP\n.BI \\-\\-socket= PATH\n"
-    "The socket, admin.socket in the configuration of the broker.\n"
+    "The admin socket: admin.socket in the configuration of the broker.\n"
     ".TP\n.B \\-\\-json\n"
     "Print JSON.\n"
     ".TP\n.B \\-\\-help\n"
-    "Print all commands, or with a COMMAND what it takes.\n"
+    "List the groups of commands. After a group or a command, describe that.\n"
     ".TP\n.B \\-\\-version\n"
     "Print the version. With \\-\\-verbose, also list the libraries and their licences.\n"
     ".SH COMMANDS\n";
 constexpr std::string_view kManTail =
     ".SH EXIT STATUS\n"
-    "0: done. 1: the broker refused it, or found nothing; offline, the data are damaged, or it "
-    "was\n"
-    "not possible. 2: the command line is wrong, or no broker answers.\n"
+    "0: success. 1: the command was refused, failed, found nothing, or found damaged data.\n"
+    "2: the command line is wrong, or no broker responds.\n"
     ".SH ENVIRONMENT\n"
     ".TP\n.B TANDEMQ_SOCKET\n"
-    "The socket, where \\-\\-socket does not name it.\n"
+    "The admin socket, unless \\-\\-socket is given.\n"
     ".SH FILES\n"
     ".TP\n.I /run/tandemq/admin.sock\n"
-    "The socket, where nothing else names it.\n"
+    "The default admin socket.\n"
     ".SH EXAMPLES\n"
     ".nf\n"
     "tandemqctl clients list\n"
@@ -88,63 +104,30 @@ std::string first_sentence(std::string_view about) {
   return std::string(about.substr(0, std::min(about.find(". "), about.size() - 1) + 1));
 }
 
-// The groups of the help, with the first words of their commands. A command without one is last.
-struct Group {
-  std::string_view title;
-  std::string_view words;  // Each between blanks.
-};
-constexpr Group kGroups[] = {
-    {"What is wrong, and why",
-     " status problems explain doctor findings drops events history watch trace health console "},
-    {"Clients, sessions and messages",
-     " find clients sessions subscriptions topics queue retained publish subscribe sparkplug "
-     "bridge "},
-    {"Users, rights and settings", " passwd acl tls config log "},
-    {"The pair",
-     " pair switchover promote demote restart verify drill wait fence witness diverged "
-     "vip site keepalived-config "},
-    {"Data", " backup store export import "},
-    {"Other", " "}};
-
-std::size_t group_of(const Command& command) {
-  const std::string word = " " + std::string(command.name.substr(0, command.name.find(' '))) + " ";
-  std::size_t group = 0;
-  while (group + 1 < std::size(kGroups) &&
-         kGroups[group].words.find(word) == std::string_view::npos)
-    ++group;
-  return group;
+// Returns a line of two columns. The second one is wrapped, and begins after `indent` characters.
+std::string help_row(std::string_view name, std::string_view text, std::size_t indent) {
+  return fmt::format("  {:<{}}  {}\n", name, indent - 4, wrap(text, kHelpColumns, indent));
 }
 
-// "  clients list        Lists the clients that are connected."
-std::string line_of(const Command& command) {
-  constexpr std::size_t kNameColumns = 22;
-  std::string name = "  " + std::string(command.name);
-  name.resize(std::max(kNameColumns, name.size() + 2), ' ');
-  return name + wrap(first_sentence(command.about), kHelpColumns, kNameColumns) + "\n";
-}
-
-std::string name_of(const CommandArgument& argument) {
-  std::string name = option_of(argument.name);
-  const bool plain =
-      argument.kind == CommandArgument::Kind::word || argument.kind == CommandArgument::Kind::words;
-  if (!plain) return name;
-  name.erase(0, 2);
-  std::transform(name.begin(), name.end(), name.begin(),
-                 [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c; });
-  return name;
+std::string overview() {
+  std::string text(kHead);
+  for (const GroupHelp& group : kGroups) {
+    std::string words = " ";  // The first word of each command, once.
+    for (const Command& command : public_commands()) {
+      const std::string word = std::string(command.name.substr(0, command.name.find(' '))) + " ";
+      if (command.group == group.group && words.find(" " + word) == std::string::npos)
+        words += word;
+    }
+    text += help_row(group.name, words.substr(1, words.size() - 2), 15);
+  }
+  return text.append(kOptions);
 }
 
 std::string details_of(const Command& command) {
   std::string text = wrap("Usage: tandemqctl " + usage_of(command), kHelpColumns) + "\n" +
                      wrap(command.about, kHelpColumns) + "\n";
-  for (const CommandArgument& argument : command.arguments) {
-    constexpr std::size_t kWidth = 18;
-    std::string name = name_of(argument);
-    name.resize(std::max(kWidth, name.size() + 2), ' ');
-    text.append("  ").append(name).append(
-        wrap(argument.about, kHelpColumns, std::min(name.size(), kWidth) + 2));
-    text += "\n";
-  }
+  for (const CommandArgument& argument : command.arguments)
+    text += help_row(name_of(argument), argument.about, 20);
   return text;
 }
 
@@ -158,35 +141,41 @@ std::string roff(std::string_view text) {
   return out;
 }
 
+std::string man_entry(const Command& command) {
+  const auto item = [](const std::string& name, std::string_view text) {
+    return ".TP\n.B " + roff(name) + "\n" + roff(text) + "\n";
+  };
+  std::string arguments;
+  for (const CommandArgument& argument : command.arguments)
+    arguments += item(name_of(argument), argument.about);
+  return item(usage_of(command), command.about) +
+         (arguments.empty() ? "" : ".RS\n" + arguments + ".RE\n");
+}
+
 }  // namespace
 
 std::string help_text(std::string_view topic) {
-  if (const Command* command = find_command(topic)) return details_of(*command);
-  std::string text;
-  for (std::size_t group = 0; group < std::size(kGroups); ++group) {
-    std::string lines;
-    for (const Command& command : commands())
-      if (group_of(command) == group &&
-          (topic.empty() || command.name.starts_with(std::string(topic) + " ")))
-        lines += line_of(command);
-    if (lines.empty()) continue;
-    if (topic.empty())
-      text += (text.empty() ? "" : "\n") + std::string(kGroups[group].title) + ":\n";
-    text += lines;
-  }
-  if (text.empty()) return {};
-  return std::string(kHead) + text + std::string(kOptions);
+  if (topic.empty()) return overview();
+  const auto* const group = std::ranges::find(kGroups, topic, &GroupHelp::name);
+  const bool is_group = group != std::end(kGroups);
+  std::string list;
+  for (const Command& command : public_commands())
+    if (is_group ? command.group == group->group
+                 : command.name.starts_with(std::string(topic) + " "))
+      list += help_row(command.name, first_sentence(command.about), 22);
+  if (const Command* command = find_command(topic))
+    return details_of(*command) + (list.empty() ? "" : "\nSee also:\n" + list);
+  if (list.empty()) return {};
+  return fmt::format("{}:\n{}\nFor details, run: tandemqctl COMMAND --help\n",
+                     is_group ? group->title : "Commands", list);
 }
 
 std::string man_page() {
   std::string page(kManHead);
-  for (const Command& command : commands()) {
-    page += ".TP\n.B " + roff(usage_of(command)) + "\n" + roff(command.about) + "\n";
-    if (std::empty(command.arguments)) continue;
-    page += ".RS\n";
-    for (const CommandArgument& argument : command.arguments)
-      page += ".TP\n.B " + roff(name_of(argument)) + "\n" + roff(argument.about) + "\n";
-    page += ".RE\n";
+  for (const GroupHelp& group : kGroups) {
+    page += fmt::format(".SS {} ({})\n", group.title, group.name);
+    for (const Command& command : commands())
+      if (command.group == group.group) page += man_entry(command);
   }
   return page.append(kManTail);
 }

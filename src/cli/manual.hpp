@@ -7,8 +7,8 @@
 
 namespace tandemq {
 
-// Of all commands, of those whose name begins with the topic, or of the one that it names. Empty:
-// there is no such command.
+// Returns the help for a group, a command, or the first words of several commands, and an overview
+// of one screen if `topic` is empty. Returns an empty string for an unknown topic.
 std::string help_text(std::string_view topic);
 
 std::string man_page();  // roff, section 1.

@@ -28,15 +28,15 @@ struct Switch {
   std::string_view about;
 };
 constexpr std::array kSwitches = {
-    Switch{"help", Asked::help, "show this text"},
+    Switch{"help", Asked::help, "print this help"},
     Switch{"repair", Asked::repair,
-           "start although a part of the data cannot be read: it goes to data.dir/quarantine"},
+           "start even if stored data are damaged, and move them to data.dir/quarantine"},
     Switch{"version", Asked::version,
-           "show the version; with --verbose, also the libraries and their licences"},
+           "print the version; with --verbose, also the libraries and their licences"},
     Switch{"check-config", Asked::check_config,
-           "say all that is wrong with the configuration; exit 1 on an error"},
+           "check the configuration and report every problem; exit with status 1 on an error"},
     Switch{"print-config-sample", Asked::print_config_sample,
-           "print a configuration file with every key explained"},
+           "print a configuration file that explains every setting"},
     Switch{"print-config-man", Asked::print_config_man,
            "print the manual page of the configuration file"},
 };
@@ -57,10 +57,12 @@ std::string help_line(std::string name, std::string_view about) {
 }
 
 std::string help_text() {
-  std::string text = "Usage: tandemqd [--config=FILE] [--KEY=VALUE ...]\nAn MQTT broker.\n\n";
-  text += help_line("--config=FILE", "read the configuration from FILE; without it none is read");
+  std::string text =
+      "Usage: tandemqd [--config=FILE] [--KEY=VALUE ...]\nRuns the tandemq MQTT broker.\n\n";
+  text +=
+      help_line("--config=FILE", "read the configuration from FILE; by default no file is read");
   for (const Switch& row : kSwitches) text += help_line("--" + std::string(row.name), row.about);
-  text += "\nKeys of the configuration, with their defaults; they win over FILE:\n" + key_list();
+  text += "\nSettings, with their defaults. On the command line they override FILE:\n" + key_list();
   return text;
 }
 

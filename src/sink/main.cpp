@@ -25,13 +25,13 @@ namespace {
 
 constexpr std::string_view kConfig = "/etc/tandemq/sink-postgresql.conf";
 constexpr std::string_view kHelp =
-    "Usage: tandemq-sink-postgresql [--config=FILE] [SWITCH]\n"
-    "Writes the messages of the tandemq on this machine to a table of PostgreSQL.\n\n"
+    "Usage: tandemq-sink-postgresql [--config=FILE] [OPTION]\n"
+    "Writes the messages of the local tandemq broker to a PostgreSQL table.\n\n"
     "  --config=FILE   read the settings from FILE, not from /etc/tandemq/sink-postgresql.conf\n"
-    "  --check-config  say all that is wrong with the settings; exit 1 on an error\n"
+    "  --check-config  check the settings; exit with status 1 on an error\n"
     "  --print-schema  print the SQL that creates the tables\n"
-    "  --version       show the version; with --verbose, also the libraries and their licences\n"
-    "  --help          show this text\n";
+    "  --version       print the version; with --verbose, also the libraries and their licences\n"
+    "  --help          print this help\n";
 
 int fail(const std::string& text) {
   std::fprintf(stderr, "tandemq-sink-postgresql: %s\n", harmless_lines(text).c_str());

@@ -12,7 +12,7 @@ TEST_CASE("Tab offers the next word of each command that begins so") {
   CHECK(completions({""}).contains("status"));
   CHECK(completions({"cli"}).contains("clients"));  // The shell chooses by what is typed.
   CHECK(completions({"clients", ""}) == Words{"kick", "list", "show", "top"});
-  CHECK(completions({"--json", "import", ""}) == Words{"lines", "mosquitto"});
+  CHECK(completions({"--json", "import", ""}) == Words{"mosquitto"});  // Not the internal one.
   CHECK(completions({"dance", ""}).empty());
 }
 

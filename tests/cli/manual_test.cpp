@@ -24,17 +24,26 @@ std::size_t longest_line(const std::string& text) {
 
 }  // namespace
 
-TEST_CASE("help lists every command in a group, in lines of 80 columns") {
+TEST_CASE("help fits one screen, and its groups list each command that is not internal") {
   const std::string help = help_text("");
+  CHECK(std::ranges::count(help, '\n') < 24);
+  CHECK(longest_line(help) <= 80);
+  std::string lists;
+  for (const std::string group : {"monitoring", "diagnosis", "connections", "messages", "bridges",
+                                  "security", "settings", "setup", "failover", "data"}) {
+    CHECK(help.find("\n  " + group + " ") != std::string::npos);
+    lists += help_text(group);
+  }
+  CHECK(longest_line(lists) <= 80);
+  const std::string page = man_page();
   for (const Command& command : commands()) {
     INFO(command.name);
-    CHECK(help.find("  " + std::string(command.name) + " ") != std::string::npos);
-    CHECK(longest_line(help_text(command.name)) <= 80);
+    const std::string name(command.name);
+    const bool is_public = command.group != Command::Group::internal;
+    CHECK((lists.find("\n  " + name + "  ") != std::string::npos) == is_public);
+    CHECK((is_public || page.find(".B " + name) == std::string::npos));
+    CHECK(longest_line(help_text(name)) <= 80);
   }
-  CHECK(longest_line(help) <= 80);
-  CHECK(help.find("Other:") == std::string::npos);
-  CHECK(help.find("Exit status: 0 done, 1 the broker says no, 2 wrong usage or no broker.") !=
-        std::string::npos);
 }
 
 TEST_CASE("help about the first word lists its commands, about a command all it takes") {
@@ -44,6 +53,7 @@ TEST_CASE("help about the first word lists its commands, about a command all it 
   const std::string peek = help_text("queue peek");
   CHECK(peek.starts_with("Usage: tandemqctl queue peek CLIENT [--limit=NUMBER] [--skip=NUMBER]\n"));
   CHECK(peek.find("  --skip            Skip this many messages first.\n") != std::string::npos);
+  CHECK(help_text("import").find("\n  import mosquitto ") != std::string::npos);
   CHECK(help_text("dance").empty());
 }
 

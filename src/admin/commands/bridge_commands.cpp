@@ -14,6 +14,7 @@ constexpr Columns kBridgeDone = {{"name", "bridge"},
 
 constexpr Command kBridgeCommands[] = {
     {.name = "bridge list",
+     .group = Group::bridges,
      .about =
          "Lists the bridges to other sites: whether each is connected, the last error, and how "
          "many messages wait for the other site. --json also shows refused and dropped messages.",
@@ -28,6 +29,7 @@ constexpr Command kBridgeCommands[] = {
                  {"reason", "REASON"}}},
 
     {.name = "bridge show",
+     .group = Group::bridges,
      .about = "Shows one bridge: its state and since when, waiting messages and how long they will "
               "take, messages that the other site has refused, and the last error. It measures for "
               "a second.",
@@ -56,6 +58,7 @@ constexpr Command kBridgeCommands[] = {
 
     // Settings name files whose content is sent to an address, so the console may not change them.
     {.name = "bridge apply",
+     .group = Group::bridges,
      .about = "Puts the bridges of a file in force on both nodes, and shows what has changed. A "
               "bridge that the file lacks is stopped, and keeps its queue.",
      .effect = Effect::admits,
@@ -66,6 +69,7 @@ constexpr Command kBridgeCommands[] = {
      .columns = {{"note", "LINE"}}},
 
     {.name = "bridge settings",
+     .group = Group::bridges,
      .about = "Prints the bridges in force, as a file for 'bridge apply'.",
      .effect = Effect::reveals,
      .place = Place::node,
@@ -73,6 +77,7 @@ constexpr Command kBridgeCommands[] = {
      .columns = {{"note", "LINE"}}},
 
     {.name = "bridge test",
+     .group = Group::bridges,
      .about = "Tests the connection to the other site of a bridge, step by step: name, TCP, TLS, "
               "login, limits, subscriptions, round trip. The bridge keeps running, and only "
               "--publish sends messages. The standby tests name, TCP and TLS, too. The exit status "
@@ -94,6 +99,7 @@ constexpr Command kBridgeCommands[] = {
                  {"address", "ADDRESS", Show::text, 1}}},
 
     {.name = "bridge pause",
+     .group = Group::bridges,
      .about = "Disconnects a bridge until 'bridge resume', also after a restart or a failover. "
               "Messages for the other site wait.",
      .effect = Effect::changes,
@@ -101,12 +107,14 @@ constexpr Command kBridgeCommands[] = {
      .columns = kBridgeDone},
 
     {.name = "bridge resume",
+     .group = Group::bridges,
      .about = "Connects a bridge that was paused.",
      .effect = Effect::changes,
      .arguments = {kBridgeName},
      .columns = kBridgeDone},
 
     {.name = "bridge retry",
+     .group = Group::bridges,
      .about =
          "Sends messages again that the other site has refused, after those that wait. 'tandemqctl "
          "queue peek $bridge/NAME/refused' shows these messages, 'sessions delete' deletes them.",
@@ -115,6 +123,7 @@ constexpr Command kBridgeCommands[] = {
      .columns = kBridgeDone},
 
     {.name = "bridge remove",
+     .group = Group::bridges,
      .about = "Deletes a bridge, with its session here and at the other site. Refused while "
               "messages wait, unless --force is given.",
      .effect = Effect::changes,
@@ -122,6 +131,7 @@ constexpr Command kBridgeCommands[] = {
      .columns = kBridgeDone},
 
     {.name = "bridge rename-site",
+     .group = Group::bridges,
      .about =
          "Gives this site a new random name. Run it on a broker whose data directory or machine is "
          "a copy of another one: sites with the same name drop each other's messages.",

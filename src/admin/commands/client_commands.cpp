@@ -22,6 +22,7 @@ constexpr CommandArgument kClient = word("client", "The client id.");
 
 constexpr Command kClientCommands[] = {
     {.name = "find",
+     .group = Group::connections,
      .about = "Lists clients and topics with a text in their names: clients that are connected or "
               "away, topics with a retained message, and those that 'topics list' counts.",
      .effect = Effect::shows,
@@ -33,6 +34,7 @@ constexpr Command kClientCommands[] = {
                  {"topic", "TOPIC"}}},
 
     {.name = "clients list",
+     .group = Group::connections,
      .about = "Lists the connected clients.",
      .effect = Effect::shows,
      .answer = Answer::rows,
@@ -59,6 +61,7 @@ constexpr Command kClientCommands[] = {
                  {"sent", "DELIVERED", Show::count}}},
 
     {.name = "clients show",
+     .group = Group::connections,
      .about = "Shows one connected client.",
      .effect = Effect::shows,
      .arguments = {kClient},
@@ -86,6 +89,7 @@ constexpr Command kClientCommands[] = {
                  {"sent", "messages sent", Show::count}}},
 
     {.name = "clients top",
+     .group = Group::connections,
      .about = "Lists the busiest clients or topics, measured for one second: messages published "
               "and delivered, bytes of payload, and the share of all messages.",
      .effect = Effect::shows,
@@ -101,6 +105,7 @@ constexpr Command kClientCommands[] = {
                  {"name", "NAME"}}},
 
     {.name = "topics list",
+     .group = Group::messages,
      .about =
          "Lists the topics directly below a branch, with the messages a second that are published "
          "there and below. Topics without a retained message appear with their next message.",
@@ -118,6 +123,7 @@ constexpr Command kClientCommands[] = {
                  {"last_at", "LAST", Show::age, 3}}},
 
     {.name = "sparkplug",
+     .group = Group::connections,
      .about = "Lists the hosts, edge nodes and devices of Sparkplug B: their state, the last birth "
               "and the host that received it, the last data, gaps in seq and rebirth requests. "
               "After a takeover or a restart it also says which nodes are still missing.",
@@ -136,6 +142,7 @@ constexpr Command kClientCommands[] = {
                  {"client", "CLIENT"}}},
 
     {.name = "clients kick",
+     .group = Group::connections,
      .about = "Disconnects a client with reason code 0x98 (Administrative action). Its will is "
               "published, and its session stays if it outlives the connection.",
      .effect = Effect::changes,
@@ -143,6 +150,7 @@ constexpr Command kClientCommands[] = {
      .columns = {{"kicked", "disconnected"}}},
 
     {.name = "sessions list",
+     .group = Group::connections,
      .about = "Lists the sessions of clients that are connected or away.",
      .effect = Effect::shows,
      .answer = Answer::rows,
@@ -162,6 +170,7 @@ constexpr Command kClientCommands[] = {
                  {"subscriptions", "SUBSCRIPTIONS", Show::count, 4}}},
 
     {.name = "sessions show",
+     .group = Group::connections,
      .about = "Shows one session.",
      .effect = Effect::shows,
      .arguments = {kClient},
@@ -180,6 +189,7 @@ constexpr Command kClientCommands[] = {
                  {"incoming", "QoS 2 not released", Show::count}}},
 
     {.name = "sessions delete",
+     .group = Group::connections,
      .about = "Deletes a session with its subscriptions and its queue. A connected client is "
               "disconnected first. Waiting messages count as dropped.",
      .effect = Effect::changes,
@@ -187,6 +197,7 @@ constexpr Command kClientCommands[] = {
      .columns = {{"deleted", "deleted"}}},
 
     {.name = "subscriptions list",
+     .group = Group::connections,
      .about = "Lists the subscriptions of all sessions, or of one client. A subscription that is "
               "not GRANTED gets no messages until the access rules allow it.",
      .effect = Effect::shows,
@@ -201,6 +212,7 @@ constexpr Command kClientCommands[] = {
                  {"granted", "GRANTED"}}},
 
     {.name = "retained list",
+     .group = Group::messages,
      .about = "Lists the retained messages with topics that match the filter.",
      .effect = Effect::shows,
      .answer = Answer::rows,
@@ -215,6 +227,7 @@ constexpr Command kClientCommands[] = {
                  {"publisher", "PUBLISHER"}}},
 
     {.name = "retained get",
+     .group = Group::messages,
      .about = "Shows the retained message of a topic.",
      .effect = Effect::reveals,
      .arguments = {word("topic", "The topic.")},
@@ -227,6 +240,7 @@ constexpr Command kClientCommands[] = {
                  {"payload", "payload", Show::payload}}},
 
     {.name = "retained delete",
+     .group = Group::messages,
      .about = "Deletes the retained messages with topics that match the filter, and shows how many "
               "there were.",
      .effect = Effect::changes,
@@ -234,6 +248,7 @@ constexpr Command kClientCommands[] = {
      .columns = {{"deleted", "deleted", Show::count}}},
 
     {.name = "queue list",
+     .group = Group::connections,
      .about = "Lists the clients with waiting messages, the longest queue first: how full it is, "
               "and how long the client has been away.",
      .effect = Effect::shows,
@@ -251,6 +266,7 @@ constexpr Command kClientCommands[] = {
                  {"offline_since", "AWAY FOR", Show::age}}},
 
     {.name = "queue show",
+     .group = Group::connections,
      .about = "Shows how many messages wait for a client.",
      .effect = Effect::shows,
      .arguments = {kClient},
@@ -264,6 +280,7 @@ constexpr Command kClientCommands[] = {
                  {"oldest_at", "oldest message", Show::age}}},
 
     {.name = "queue peek",
+     .group = Group::connections,
      .about = "Shows the messages that are in flight to a client and those that wait, the oldest "
               "first, with the first 1,024 bytes of each payload. They stay in the queue.",
      .effect = Effect::reveals,
@@ -281,6 +298,7 @@ constexpr Command kClientCommands[] = {
                  {"payload", "PAYLOAD", Show::payload}}},
 
     {.name = "queue purge",
+     .group = Group::connections,
      .about = "Deletes the messages that wait for a client. They count as dropped. Messages in "
               "flight stay.",
      .effect = Effect::changes,
@@ -288,6 +306,7 @@ constexpr Command kClientCommands[] = {
      .columns = {{"purged", "purged", Show::count}}},
 
     {.name = "publish",
+     .group = Group::messages,
      .about = "Publishes a message. The command ends when the message is as durable as an "
               "acknowledged message of a client.",
      .effect = Effect::changes,
@@ -304,6 +323,7 @@ constexpr Command kClientCommands[] = {
      .columns = {{"result", "published"}}},
 
     {.name = "subscribe",
+     .group = Group::messages,
      .about = "Shows messages as they arrive, until you interrupt it. If the terminal is too slow, "
               "QoS 0 messages may be skipped; a line then shows how many.",
      .effect = Effect::reveals,
@@ -317,6 +337,7 @@ constexpr Command kClientCommands[] = {
                  {"payload", "PAYLOAD", Show::payload}}},
 
     {.name = "drops",
+     .group = Group::diagnosis,
      .about = "Shows the last messages that were not delivered, with the reason.",
      .effect = Effect::shows,
      .answer = Answer::rows,
@@ -331,6 +352,7 @@ constexpr Command kClientCommands[] = {
                  {"topic", "TOPIC"}}},
 
     {.name = "explain",
+     .group = Group::diagnosis,
      .about =
          "Shows why a client got its messages or not, or where the messages of a topic go: what "
          "was sent, when and with which packet id, what the client acknowledged, and then in "
@@ -358,6 +380,7 @@ constexpr Command kClientCommands[] = {
                  {"detail", "DETAIL"}}},
 
     {.name = "trace start",
+     .group = Group::diagnosis,
      .about = "Shows the protocol events of a client, a topic or an address as they happen, until "
               "you interrupt or stop it.",
      .effect = Effect::reveals,
@@ -372,6 +395,7 @@ constexpr Command kClientCommands[] = {
                  {"topic", "TOPIC"}}},
 
     {.name = "trace stop",
+     .group = Group::diagnosis,
      .about = "Stops traces in other terminals: all of them, or those of one subject.",
      .effect = Effect::changes,
      .arguments = {one_of(kSubjects,

@@ -56,12 +56,6 @@ Result<void> check_value(const CommandArgument& argument, const Json& value) {
   return {};
 }
 
-const CommandArgument* find_argument(const Command& command, std::string_view name) {
-  const auto found = std::find_if(command.arguments.begin(), command.arguments.end(),
-                                  [&](const CommandArgument& a) { return a.name == name; });
-  return found == command.arguments.end() ? nullptr : &*found;
-}
-
 std::string upper(std::string_view name) {
   std::string text(name);
   std::transform(text.begin(), text.end(), text.begin(),
@@ -70,22 +64,10 @@ std::string upper(std::string_view name) {
 }
 
 std::string usage_of(const CommandArgument& argument) {
-  std::string text;
-  switch (argument.kind) {
-    case Kind::word:
-      text = upper(argument.name);
-      break;
-    case Kind::words:
-      text = upper(argument.name) + "...";
-      break;
-    case Kind::flag:
-      text = option_of(argument.name);
-      break;
-    case Kind::option:
-      text = option_of(argument.name) +
-             (argument.type == Type::number ? "=NUMBER" : "=" + upper(argument.name));
-      break;
-  }
+  std::string text = name_of(argument);
+  if (argument.kind == Kind::words) text += "...";
+  if (argument.kind == Kind::option)
+    text += argument.type == Type::number ? "=NUMBER" : "=" + upper(argument.name);
   return argument.required ? text : "[" + text + "]";
 }
 
@@ -96,6 +78,12 @@ const Command* find_command(std::string_view name) {
   const auto found =
       std::find_if(all.begin(), all.end(), [&](const Command& c) { return c.name == name; });
   return found == all.end() ? nullptr : &*found;
+}
+
+const CommandArgument* find_argument(const Command& command, std::string_view name) {
+  const auto found = std::find_if(command.arguments.begin(), command.arguments.end(),
+                                  [&](const CommandArgument& a) { return a.name == name; });
+  return found == command.arguments.end() ? nullptr : &*found;
 }
 
 bool is_for_broker(const Command& command) {
@@ -125,6 +113,10 @@ std::string usage_of(const Command& command) {
   std::string text(command.name);
   for (const CommandArgument& argument : command.arguments) text += " " + usage_of(argument);
   return text;
+}
+
+std::string name_of(const CommandArgument& argument) {
+  return argument.is_positional() ? upper(argument.name) : option_of(argument.name);
 }
 
 std::string option_of(std::string_view name) {

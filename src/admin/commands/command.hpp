@@ -36,6 +36,8 @@ struct CommandArgument {
   std::span<const std::string_view> allowed;  // Of a text; empty: any.
   std::string_view about;
   bool local = false;  // For tandemqctl alone; a request does not have it.
+
+  [[nodiscard]] bool is_positional() const { return kind == Kind::word || kind == Kind::words; }
 };
 
 // How a value of the answer is shown to a person.
@@ -59,6 +61,20 @@ struct CommandColumn {
 };
 
 struct Command {
+  // The section of the help and of the manual page.
+  enum class Group : std::uint8_t {
+    monitoring,
+    diagnosis,
+    connections,
+    messages,
+    bridges,
+    security,
+    settings,
+    setup,
+    failover,
+    data,
+    internal,  // Only other commands and systemd units run it, so help and completion omit it.
+  };
   enum class Answer : std::uint8_t {
     record,  // One object.
     rows,    // Any number of objects, a line each.
@@ -78,7 +94,8 @@ struct Command {
     assisted,  // tandemqctl does it, and sends other commands to a running broker.
   };
 
-  std::string_view name;   // "clients list"
+  std::string_view name;  // "clients list"
+  Group group;
   std::string_view about;  // The help text. Its first sentence is the summary.
   Effect effect = Effect::changes;
   Place place = Place::primary;
@@ -88,9 +105,13 @@ struct Command {
   std::initializer_list<CommandColumn> columns{};
 };
 
-std::span<const Command> commands();                 // In the order in which help shows them.
+// Returns all commands in the order of the table, but with the internal ones last.
+std::span<const Command> commands();
+std::span<const Command> public_commands();          // Returns the commands that are not internal.
 const Command* find_command(std::string_view name);  // Null: there is no such command.
-bool is_for_broker(const Command& command);          // tandemqctl does the others.
+// Returns null if the command has no such argument.
+const CommandArgument* find_argument(const Command& command, std::string_view name);
+bool is_for_broker(const Command& command);  // tandemqctl does the others.
 // Whether a standby forwards the command to its primary. The others are about one node.
 bool is_for_primary(const Command& command);
 
@@ -98,6 +119,8 @@ bool is_for_primary(const Command& command);
 Result<void> check_arguments(const Command& command, const Json& arguments);
 
 std::string usage_of(const Command& command);  // "clients list [--limit=NUMBER]"
+// Returns the name on a command line: CLIENT if the argument is positional, otherwise --limit.
+std::string name_of(const CommandArgument& argument);
 std::string option_of(std::string_view name);  // "session_expiry" is --session-expiry.
 
 }  // namespace tandemq

@@ -1,8 +1,16 @@
 #include "admin/commands/command_table.hpp"
 
+#include <algorithm>
 #include <vector>
 
 namespace tandemq {
+namespace {
+
+bool is_public_command(const Command& command) {
+  return command.group != Command::Group::internal;
+}
+
+}  // namespace
 
 std::span<const Command> commands() {
   using namespace command_table;
@@ -11,9 +19,16 @@ std::span<const Command> commands() {
     for (const auto part : {node_commands(), pair_commands(), bridge_commands(), client_commands(),
                             store_commands(), config_commands()})
       joined.insert(joined.end(), part.begin(), part.end());
+    std::stable_partition(joined.begin(), joined.end(), is_public_command);
     return joined;
   }();
   return all;
+}
+
+std::span<const Command> public_commands() {
+  const auto all = commands();
+  return all.first(
+      static_cast<std::size_t>(std::count_if(all.begin(), all.end(), is_public_command)));
 }
 
 }  // namespace tandemq

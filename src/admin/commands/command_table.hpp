@@ -21,6 +21,7 @@ std::span<const Command> config_commands();
 
 using Answer = Command::Answer;
 using Effect = Command::Effect;
+using Group = Command::Group;
 using Place = Command::Place;
 using Kind = CommandArgument::Kind;
 using Type = CommandArgument::Type;

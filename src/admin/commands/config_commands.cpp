@@ -22,6 +22,7 @@ constexpr CommandArgument kVersionOption =
 
 constexpr Command kConfigCommands[] = {
     {.name = "acl test",
+     .group = Group::security,
      .about = "Shows whether a client may publish, subscribe or receive, and which rule of "
               "auth.acl_file decides, with its user, group or role.",
      .effect = Effect::reveals,
@@ -48,6 +49,7 @@ constexpr Command kConfigCommands[] = {
                  {"reason", "reason"}}},
 
     {.name = "passwd set",
+     .group = Group::security,
      .about = "Adds a user or changes a password. It reads the password from the terminal, or from "
               "the first line of the standard input, and says on which nodes it is in force.",
      .effect = Effect::changes,
@@ -59,6 +61,7 @@ constexpr Command kConfigCommands[] = {
      .columns = {{"user", "user"}, {"kind", "hash"}, {"done", "done"}}},
 
     {.name = "passwd generate",
+     .group = Group::security,
      .about = "Adds users with random passwords, and prints the passwords once. Use it for "
               "devices: these passwords cannot be guessed, so they need no slow hash, and "
               "thousands of devices can log in within seconds.",
@@ -72,6 +75,7 @@ constexpr Command kConfigCommands[] = {
      .columns = {{"user", "user"}, {"password", "password"}}},
 
     {.name = "passwd delete",
+     .group = Group::security,
      .about = "Deletes a user on both nodes, and disconnects its clients.",
      .effect = Effect::changes,
      .place = Place::assisted,
@@ -79,6 +83,7 @@ constexpr Command kConfigCommands[] = {
      .columns = {{"user", "user"}, {"kind", "hash"}, {"done", "done"}}},
 
     {.name = "passwd change",
+     .group = Group::internal,
      .about = "Used by 'passwd set' and 'passwd delete' to send their change.",
      .effect = Effect::admits,
      .answer = Answer::rows,
@@ -87,6 +92,7 @@ constexpr Command kConfigCommands[] = {
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "passwd list",
+     .group = Group::security,
      .about = "Lists the users and the kinds of their password hashes.",
      .effect = Effect::reveals,
      .place = Place::assisted,
@@ -95,6 +101,7 @@ constexpr Command kConfigCommands[] = {
      .columns = {{"user", "user"}, {"kind", "hash"}}},
 
     {.name = "config show",
+     .group = Group::settings,
      .about = "Lists the settings in force.",
      .effect = Effect::reveals,
      .place = Place::node,
@@ -104,6 +111,7 @@ constexpr Command kConfigCommands[] = {
          {{"key", "KEY"}, {"value", "VALUE"}, {"default", "DEFAULT"}, {"changed", "CHANGED"}}},
 
     {.name = "config reload",
+     .group = Group::settings,
      .about =
          "Applies the edits in this node's files to both nodes, and lists what has changed and "
          "what needs a restart. A file that was not edited changes nothing. If a file is wrong, or "
@@ -116,6 +124,7 @@ constexpr Command kConfigCommands[] = {
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "config diff",
+     .group = Group::settings,
      .about = "Shows how this node's files differ from the version in force, and what a reload "
               "would change. It shows no password hashes and no keys.",
      .effect = Effect::reveals,
@@ -124,6 +133,7 @@ constexpr Command kConfigCommands[] = {
      .columns = {{"item", "ITEM"}, {"state", "STATE"}, {"change", "CHANGE"}}},
 
     {.name = "config history",
+     .group = Group::settings,
      .about = "Lists the versions of users, access rules, certificates and shared settings, the "
               "newest last. The last 1,000 versions are kept, within 64 MB.",
      .effect = Effect::reveals,
@@ -136,6 +146,7 @@ constexpr Command kConfigCommands[] = {
                  {"change", "CHANGE"}}},
 
     {.name = "config rollback",
+     .group = Group::settings,
      .about = "Commits the content of an earlier version as a new one. Users that were deleted "
               "since then return. At a terminal it shows the changes first, and asks.",
      .effect = Effect::admits,
@@ -145,6 +156,7 @@ constexpr Command kConfigCommands[] = {
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "config export",
+     .group = Group::settings,
      .about =
          "Writes the shared files and settings to a directory, for git and for 'config apply'.",
      .effect = Effect::reveals,
@@ -155,6 +167,7 @@ constexpr Command kConfigCommands[] = {
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "config apply",
+     .group = Group::settings,
      .about = "Commits the files of a directory as a new version, or reports that nothing has "
               "changed. A file that the directory lacks stays as it is.",
      .effect = Effect::admits,
@@ -165,6 +178,7 @@ constexpr Command kConfigCommands[] = {
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "config pull",
+     .group = Group::settings,
      .about = "Replaces this node's files with the version in force. An edited file is saved as "
               "NAME.old first. Run it as root. The package does this by itself for files that were "
               "not edited.",
@@ -175,6 +189,7 @@ constexpr Command kConfigCommands[] = {
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "config items",
+     .group = Group::internal,
      .about = "Used by 'config export' and 'passwd' to read a version.",
      .effect = Effect::admits,
      .place = Place::node,
@@ -183,6 +198,7 @@ constexpr Command kConfigCommands[] = {
      .columns = {{"name", "ITEM"}, {"version", "VERSION"}}},
 
     {.name = "config outdated",
+     .group = Group::internal,
      .about = "Used by 'config pull' to get the files that it has to write.",
      .effect = Effect::admits,
      .place = Place::node,
@@ -191,6 +207,7 @@ constexpr Command kConfigCommands[] = {
      .columns = {{"name", "ITEM"}, {"version", "VERSION"}}},
 
     {.name = "config commit",
+     .group = Group::internal,
      .about = "Used by 'config apply', 'tls set', 'passwd generate' and the reload of a standby to "
               "send their changes.",
      .effect = Effect::admits,
@@ -200,6 +217,7 @@ constexpr Command kConfigCommands[] = {
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "tls list",
+     .group = Group::security,
      .about = "Lists the certificates of the TLS listeners with their expiry dates.",
      .effect = Effect::shows,
      .place = Place::node,
@@ -210,6 +228,7 @@ constexpr Command kConfigCommands[] = {
                  {"valid", "VALID"}}},
 
     {.name = "tls issue",
+     .group = Group::security,
      .about = "Issues the server certificate again from the CA of the pair, with more or other "
               "names. Devices that trust ca.crt need no change. The command keeps the key, leaves "
               "certificates of other CAs alone, and ends with 'config reload'. Run it as root.",
@@ -226,6 +245,7 @@ constexpr Command kConfigCommands[] = {
      .columns = {{"certificate", "CERTIFICATE"}, {"names", "NAMES"}}},
 
     {.name = "tls set",
+     .group = Group::security,
      .about = "Replaces the certificate of the listeners on both nodes, and that of the console if "
               "it uses the same file. It checks the key, the dates and the chain, and warns of "
               "names that the new certificate lacks. Open connections stay.",
@@ -239,6 +259,7 @@ constexpr Command kConfigCommands[] = {
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "tls reload",
+     .group = Group::security,
      .about = "The same as 'config reload'.",
      .effect = Effect::changes,
      .place = Place::node,
@@ -246,6 +267,7 @@ constexpr Command kConfigCommands[] = {
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "log level",
+     .group = Group::settings,
      .about = "Shows or sets the lowest severity that is logged, until the next start or reload.",
      .effect = Effect::changes,
      .place = Place::node,

@@ -10,6 +10,7 @@ constexpr std::string_view kRolesToWaitFor[] = {"primary", "standby",  "reconcil
 
 constexpr Command kNodeCommands[] = {
     {.name = "status",
+     .group = Group::monitoring,
      .about = "Shows the role of this node, its health, the other node and the problems. --all and "
               "--json show every value: why the node has its role, what it would do if the other "
               "node failed now, and its counters since the start.",
@@ -123,6 +124,7 @@ constexpr Command kNodeCommands[] = {
                  {"memory_bytes", "memory", Show::bytes}}},
 
     {.name = "problems",
+     .group = Group::diagnosis,
      .about =
          "Lists what is wrong with clients, addresses, topics and this node, and what to do, the "
          "worst first. Problems that are over stay in the list. Both nodes of a pair have it.",
@@ -141,6 +143,7 @@ constexpr Command kNodeCommands[] = {
                  {"text", "WHAT, AND WHAT TO DO"}}},
 
     {.name = "events",
+     .group = Group::monitoring,
      .about = "Lists the last changes of this node's role, with the reasons, the newest last; also "
               "those before a restart.",
      .effect = Effect::shows,
@@ -158,6 +161,7 @@ constexpr Command kNodeCommands[] = {
                  {"reason", "REASON"}}},
 
     {.name = "history",
+     .group = Group::monitoring,
      .about = "Lists connections, messages a second, queues, drops, commit times, memory and disk "
               "of the last hours. The broker measures every 10 s and keeps 24 hours; the standby "
               "has a copy. --rows=8640 --minutes=1440 shows every measurement.",
@@ -183,6 +187,7 @@ constexpr Command kNodeCommands[] = {
                  {"lag_records", "STANDBY LAG", Show::count, 5}}},
 
     {.name = "wait",
+     .group = Group::monitoring,
      .about = "Waits until the node has a role, or until the pair is in sync. It also waits for a "
               "broker that is still starting. The exit status is 0, or 1 after the timeout.",
      .effect = Effect::shows,
@@ -199,6 +204,7 @@ constexpr Command kNodeCommands[] = {
                  {"waited_ms", "waited", Show::duration}}},
 
     {.name = "health",
+     .group = Group::monitoring,
      .about = "Shows whether the node serves clients or could take over at once. For scripts and "
               "load balancers: the exit status is 0 for yes, 1 for no, 2 if no broker answers.",
      .effect = Effect::shows,
@@ -214,6 +220,7 @@ constexpr Command kNodeCommands[] = {
                  {"reason", "reason"}}},
 
     {.name = "doctor",
+     .group = Group::diagnosis,
      .about = "Checks the node, its machine, its configuration, keepalived and the other node. For "
               "each problem it says what to do. If no broker answers, it checks the file that "
               "--config names, or /etc/tandemq/tandemq.conf. Run it as root on both nodes. The "
@@ -231,6 +238,7 @@ constexpr Command kNodeCommands[] = {
      .columns = {{"state", "STATE"}, {"check", "CHECK"}, {"finding", "FINDING"}}},
 
     {.name = "findings",
+     .group = Group::diagnosis,
      .about = "Lists what 'doctor' has found last on both machines, the worst first, with what to "
               "do. The package runs 'doctor' every 10 minutes.",
      .effect = Effect::shows,
@@ -243,6 +251,7 @@ constexpr Command kNodeCommands[] = {
                  {"finding", "WHAT, AND WHAT TO DO"}}},
 
     {.name = "findings store",
+     .group = Group::internal,
      .about = "Used by 'doctor' to store its results for the web console, if root runs it.",
      .effect = Effect::changes,
      .place = Place::node,
@@ -250,6 +259,7 @@ constexpr Command kNodeCommands[] = {
      .columns = {{"node", "stored for"}}},
 
     {.name = "watch",
+     .group = Group::monitoring,
      .about = "Shows each second which node leads and how far the other one has followed, until it "
               "is interrupted.",
      .effect = Effect::shows,
@@ -264,6 +274,7 @@ constexpr Command kNodeCommands[] = {
                  {"failover.waiting_for", "WAITS FOR"}}},
 
     {.name = "verify",
+     .group = Group::failover,
      .about =
          "Compares the data of both nodes while they run: sessions, subscriptions and queues by "
          "their digests, everything else by its count. The exit status is 0 if they are equal, 1 "
@@ -279,6 +290,7 @@ constexpr Command kNodeCommands[] = {
                  {"peer_digest", "digest of the standby"}}},
 
     {.name = "console",
+     .group = Group::monitoring,
      .about = "Prints a link to the web console. It works once, within 5 minutes. The session "
               "lasts 12 hours, also after a failover, and has the same rights as tandemqctl.",
      .effect = Effect::admits,

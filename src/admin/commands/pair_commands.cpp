@@ -27,6 +27,7 @@ constexpr Columns kWitnessColumns = {
 
 constexpr Command kPairCommands[] = {
     {.name = "drill",
+     .group = Group::failover,
      .about = "Rehearses a failover: switches over to the standby and back, and connects every 10 "
               "ms meanwhile, as clients do. Run it on the primary. It shows log positions, "
               "sessions and digests before and after, lost records (RPO) and the time without "
@@ -45,6 +46,7 @@ constexpr Command kPairCommands[] = {
      .columns = {{"step", "STEP"}, {"item", "ITEM"}, {"value", "VALUE", Show::count}}},
 
     {.name = "pair create",
+     .group = Group::setup,
      .about = "Makes this machine the first node of a pair. It shows a code and waits 30 minutes "
               "for 'pair join' on the other machine. Then it checks both machines and configures "
               "them: virtual IP address, encrypted replication, listeners, a certificate, metrics. "
@@ -55,6 +57,7 @@ constexpr Command kPairCommands[] = {
      .columns = {{"done", "done"}}},
 
     {.name = "pair join",
+     .group = Group::setup,
      .about =
          "Adds this machine to a pair: as the second node after 'pair create', or as a follower at "
          "another site after 'pair add-follower'. It gets the data and the settings of the pair.",
@@ -69,6 +72,7 @@ constexpr Command kPairCommands[] = {
      .columns = {{"done", "done"}}},
 
     {.name = "pair replace",
+     .group = Group::setup,
      .about = "Adds a new machine as the second node after the old one was lost. Works like 'pair "
               "create'.",
      .effect = Effect::changes,
@@ -76,6 +80,7 @@ constexpr Command kPairCommands[] = {
      .columns = {{"done", "done"}}},
 
     {.name = "pair add-follower",
+     .group = Group::setup,
      .about = "Adds a third machine at another site, which gets everything that is committed and "
               "leads only after 'promote'. Run it on the primary. It shows a code and waits 30 "
               "minutes for 'pair join' on the third machine, then until that has all data. If "
@@ -85,6 +90,7 @@ constexpr Command kPairCommands[] = {
      .columns = {{"done", "done"}}},
 
     {.name = "pair follower-key",
+     .group = Group::setup,
      .about = "Prints the content of follower.key_file for a follower that is set up by hand. The "
               "key is derived from the secret of the pair, and does not reveal it.",
      .effect = Effect::reveals,
@@ -95,6 +101,7 @@ constexpr Command kPairCommands[] = {
      .columns = {{"done", "done"}}},
 
     {.name = "pair set address",
+     .group = Group::setup,
      .about = "Changes the address of a node in the settings of this machine, and restarts its "
               "broker as 'restart' does. Run it as root on the node that has the new address, then "
               "on the other one.",
@@ -106,6 +113,7 @@ constexpr Command kPairCommands[] = {
      .columns = {{"done", "done"}}},
 
     {.name = "pair set network",
+     .group = Group::setup,
      .about =
          "Moves replication to another network; the old one becomes the fallback and the second "
          "path. Run it as root on the standby, then on the primary: that costs one switchover.",
@@ -119,6 +127,7 @@ constexpr Command kPairCommands[] = {
      .columns = {{"done", "done"}}},
 
     {.name = "pair set gateway",
+     .group = Group::setup,
      .about = "Sets failover.gateway in the same way. Refused unless each address answers a ping.",
      .effect = Effect::changes,
      .place = Place::assisted,
@@ -127,6 +136,7 @@ constexpr Command kPairCommands[] = {
      .columns = {{"done", "done"}}},
 
     {.name = "pair leave",
+     .group = Group::setup,
      .about = "Removes this machine from its pair. The other node keeps the data if both are in "
               "sync. A follower at another site stops following.",
      .effect = Effect::changes,
@@ -134,6 +144,7 @@ constexpr Command kPairCommands[] = {
      .columns = {{"done", "done"}}},
 
     {.name = "pair plan",
+     .group = Group::setup,
      .about = "Prints the files that 'pair create' writes, without the secrets, for Ansible.",
      .effect = Effect::reveals,
      .place = Place::assisted,
@@ -144,6 +155,7 @@ constexpr Command kPairCommands[] = {
      .columns = {{"done", "done"}}},
 
     {.name = "site follow",
+     .group = Group::setup,
      .about = "Makes this node of a pair follow the site that was promoted after a disaster. Run "
               "it as root on both nodes. Their clients are disconnected; data that only they have "
               "are kept as diverged.",
@@ -154,6 +166,7 @@ constexpr Command kPairCommands[] = {
      .columns = {{"done", "done"}}},
 
     {.name = "site switchover",
+     .group = Group::setup,
      .about = "Moves the service from that site back to the pair, without losing a message. Run it "
               "as root on one node, which becomes the primary, then on the other one.",
      .effect = Effect::changes,
@@ -166,12 +179,14 @@ constexpr Command kPairCommands[] = {
      .columns = {{"done", "done"}}},
 
     {.name = "site handover",
+     .group = Group::internal,
      .about = "Used by 'site switchover' to take the lead from the promoted follower.",
      .effect = Effect::changes,
      .place = Place::node,
      .columns = kMoveColumns},
 
     {.name = "restart",
+     .group = Group::failover,
      .about = "Restarts the broker of this machine without an interruption for clients: a standby "
               "at once, a primary after the other node has taken over. If the other node is away, "
               "the broker is not restarted. Upgrades run this command. The exit status is 0 only "
@@ -183,6 +198,7 @@ constexpr Command kPairCommands[] = {
      .columns = {{"done", "done"}}},
 
     {.name = "vip list",
+     .group = Group::setup,
      .about = "Lists the virtual IP addresses of the primary, with the number of client "
               "connections and up to 10 machines that they come from.",
      .effect = Effect::shows,
@@ -192,6 +208,7 @@ constexpr Command kPairCommands[] = {
                  {"from", "FROM"}}},
 
     {.name = "vip add",
+     .group = Group::setup,
      .about =
          "Adds a virtual IP address on this machine, and restarts its broker as 'restart' does. "
          "Run it as root on the standby, then on the primary: that costs one switchover.",
@@ -203,6 +220,7 @@ constexpr Command kPairCommands[] = {
      .columns = {{"done", "done"}}},
 
     {.name = "vip remove",
+     .group = Group::setup,
      .about = "Removes a virtual IP address in the same way. It is refused while clients use the "
               "address.",
      .effect = Effect::changes,
@@ -212,6 +230,7 @@ constexpr Command kPairCommands[] = {
      .columns = {{"done", "done"}}},
 
     {.name = "keepalived-config",
+     .group = Group::setup,
      .about = "Prints a keepalived.conf for this node, with every line explained, from the "
               "settings vip.*, node.id and replication.*.",
      .effect = Effect::reveals,
@@ -231,6 +250,7 @@ constexpr Command kPairCommands[] = {
      .columns = {{"config", "keepalived.conf"}}},
 
     {.name = "promote",
+     .group = Group::failover,
      .about = "Makes this standby the primary and shows which data it has. It is refused while a "
               "primary is connected, or if acknowledged messages may be missing here; the refusal "
               "shows how far both logs go. The exit status is 0 only if this node leads.",
@@ -248,6 +268,7 @@ constexpr Command kPairCommands[] = {
                  {"next", "what to do"}}},
 
     {.name = "demote",
+     .group = Group::failover,
      .about = "Makes this primary a standby. If the standby is in sync, it takes over first, as "
               "with switchover. Otherwise no node leads until 'promote', and clients are "
               "disconnected. A node with restored data discards them and follows the other one.",
@@ -259,6 +280,7 @@ constexpr Command kPairCommands[] = {
                  {"lsn", "log position", Show::count}}},
 
     {.name = "switchover",
+     .group = Group::failover,
      .about = "Makes the standby the primary, without losing a message. Run it on either node. The "
               "clients reconnect. If no standby is in sync it is refused, with the reason. If it "
               "fails, the primary goes on.",
@@ -267,6 +289,7 @@ constexpr Command kPairCommands[] = {
      .columns = kMoveColumns},
 
     {.name = "fence",
+     .group = Group::failover,
      .about = "Switches the other node off with failover.fence_command, waits for the command, and "
               "shows its exit code and output. The exit status is 0 only if the command succeeded. "
               "It does not change a role; the standby takes over by its policy. While the other "
@@ -277,6 +300,7 @@ constexpr Command kPairCommands[] = {
      .columns = {{"succeeded", "succeeded"}, {"outcome", "outcome"}, {"output", "output"}}},
 
     {.name = "witness show",
+     .group = Group::setup,
      .about = "Shows what this node knows of the witness: its record has the primary and the nodes "
               "that may lead.",
      .effect = Effect::shows,
@@ -284,6 +308,7 @@ constexpr Command kPairCommands[] = {
      .columns = kWitnessColumns},
 
     {.name = "witness add",
+     .group = Group::setup,
      .about = "Tests an etcd, and makes it the witness. Run it as root on the standby, then on the "
               "primary: that costs one switchover. In between, no node takes over by itself.",
      .effect = Effect::changes,
@@ -298,6 +323,7 @@ constexpr Command kPairCommands[] = {
      .columns = {{"done", "done"}}},
 
     {.name = "witness remove",
+     .group = Group::setup,
      .about = "Removes the witness in the same way, also if it no longer answers.",
      .effect = Effect::changes,
      .place = Place::assisted,
@@ -305,6 +331,7 @@ constexpr Command kPairCommands[] = {
      .columns = {{"done", "done"}}},
 
     {.name = "witness suspend",
+     .group = Group::internal,
      .about = "Used by 'witness add' and 'witness remove' before the restart: suspends the witness "
               "until both nodes run with it.",
      .effect = Effect::changes,
@@ -312,6 +339,7 @@ constexpr Command kPairCommands[] = {
      .columns = {{"primary_uses_witness", "the primary uses it"}}},
 
     {.name = "witness init",
+     .group = Group::setup,
      .about = "Writes the first record of a new pair that was set up with witness.etcd. This node "
               "will lead. Refused if there is a record.",
      .effect = Effect::changes,
@@ -319,6 +347,7 @@ constexpr Command kPairCommands[] = {
      .columns = kWitnessColumns},
 
     {.name = "witness repair",
+     .group = Group::setup,
      .about = "Writes the record again after the witness has lost it, or after it was damaged. Run "
               "it on the node that leads. Refused if there is a record.",
      .effect = Effect::changes,
@@ -326,6 +355,7 @@ constexpr Command kPairCommands[] = {
      .columns = kWitnessColumns},
 
     {.name = "diverged list",
+     .group = Group::failover,
      .about = "Lists data that only this node had when another primary took over: the end of its "
               "log, or all its data before a full sync. They are kept until you delete them.",
      .effect = Effect::shows,
@@ -344,6 +374,7 @@ constexpr Command kPairCommands[] = {
                  {"damage", "DAMAGE"}}},
 
     {.name = "diverged show",
+     .group = Group::failover,
      .about = "Shows the messages of such data, and what else is in them; of a full copy only the "
               "retained messages.",
      .effect = Effect::reveals,
@@ -362,6 +393,7 @@ constexpr Command kPairCommands[] = {
                  {"payload", "PAYLOAD", Show::payload}}},
 
     {.name = "diverged replay",
+     .group = Group::failover,
      .about =
          "Publishes the messages of such data again, in order, on this primary. Expired messages "
          "are skipped. If the file is on the other node, copy it to data.dir/diverged here first.",
@@ -375,6 +407,7 @@ constexpr Command kPairCommands[] = {
                  {"reasons", "REASONS"}}},
 
     {.name = "diverged delete",
+     .group = Group::failover,
      .about = "Deletes such data.",
      .effect = Effect::changes,
      .place = Place::node,

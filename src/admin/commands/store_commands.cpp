@@ -31,6 +31,7 @@ constexpr Columns kImportColumns = {{"import", "import"},
 
 constexpr Command kStoreCommands[] = {
     {.name = "store info",
+     .group = Group::data,
      .about = "Shows the size of log and tables, the records in the log, and the free space on the "
               "disk.",
      .effect = Effect::shows,
@@ -60,6 +61,7 @@ constexpr Command kStoreCommands[] = {
                  {"archived", "archived up to record", Show::count}}},
 
     {.name = "store verify",
+     .group = Group::data,
      .about = "Checks the store in the data.dir of a broker that is not running: every checksum, "
               "every record and the resulting state. It changes no data. It lists damaged data; "
               "the exit status is then 1.",
@@ -84,6 +86,7 @@ constexpr Command kStoreCommands[] = {
                  {"damaged", "damaged parts", Show::count}}},
 
     {.name = "backup create",
+     .group = Group::data,
      .about = "Writes the store and /etc/tandemq to one verified tar file while the broker runs. "
               "The file holds keys and password hashes, so its mode is 0600.",
      .effect = Effect::reveals,
@@ -93,6 +96,7 @@ constexpr Command kStoreCommands[] = {
      .columns = kBackupColumns},
 
     {.name = "backup schedule",
+     .group = Group::data,
      .about =
          "Makes a backup of this machine now and every night. Old backups are deleted only after a "
          "success. 'problems' shows a night that failed or was missed. Run it on both nodes.",
@@ -109,6 +113,7 @@ constexpr Command kStoreCommands[] = {
      .columns = {{"directory", "nightly backups in"}, {"keep", "kept"}}},
 
     {.name = "backup restore",
+     .group = Group::data,
      .about = "Restores the messages and the configuration of this machine, and starts the broker. "
               "With --archive it rolls forward to any later moment. If something is wrong, nothing "
               "is changed. In a pair the node then waits: 'promote --force' takes both nodes back "
@@ -145,12 +150,14 @@ constexpr Command kStoreCommands[] = {
                  {"config_moved_to", "old configuration moved to"}}},
 
     {.name = "backup run",
+     .group = Group::internal,
      .about = "Used by tandemq-backup.timer to make the scheduled backup.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .columns = kBackupColumns},
 
     {.name = "backup stream",
+     .group = Group::internal,
      .about = "Used by 'backup create' to fetch a verified copy of this node's store.",
      .effect = Effect::admits,
      .place = Place::node,
@@ -158,6 +165,7 @@ constexpr Command kStoreCommands[] = {
      .columns = {{"progress", "PROGRESS"}, {"name", "FILE"}}},
 
     {.name = "export",
+     .group = Group::data,
      .about = "Writes sessions, subscriptions, queued and in-flight messages, retained messages "
               "and wills as lines of JSON. The broker keeps running. Messages that are delivered "
               "before their lines are written are not in the export.",
@@ -175,6 +183,7 @@ constexpr Command kStoreCommands[] = {
                  {"filter", "FILTER"}}},
 
     {.name = "import",
+     .group = Group::data,
      .about = "Imports the lines of an export into a running broker. Lines that cannot be imported "
               "are listed with the reason, and the exit status is 1. All lines of a client that is "
               "connected, or has a session already, are refused.",
@@ -185,6 +194,7 @@ constexpr Command kStoreCommands[] = {
      .columns = kImportColumns},
 
     {.name = "import mosquitto",
+     .group = Group::data,
      .about = "Moves from Mosquitto 2 to this broker: translates its configuration, lists options "
               "without an equivalent, and imports sessions, subscriptions, queues, retained "
               "messages and wills from its database. Stop Mosquitto before the import, and start "
@@ -209,6 +219,7 @@ constexpr Command kStoreCommands[] = {
      .columns = kImportColumns},
 
     {.name = "import lines",
+     .group = Group::internal,
      .about = "Used by 'import' to send a part of a file: 1,000 lines or 1 MB at a time.",
      .effect = Effect::changes,
      .arguments =

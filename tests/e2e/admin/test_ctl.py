@@ -93,6 +93,8 @@ def test_the_environment_names_the_socket(started):
 
 def test_help_needs_no_broker():
     done = subprocess.run([CTL, "--help"], capture_output=True, timeout=TIMEOUT_S)
+    assert done.returncode == 0 and b"  connections " in done.stdout
+    done = subprocess.run([CTL, "connections", "--help"], capture_output=True, timeout=TIMEOUT_S)
     assert done.returncode == 0 and b"clients kick " in done.stdout
 
 
