@@ -110,7 +110,7 @@ Result<void> ConsoleService::write_file(std::int64_t ended_ms) const {
 }
 
 LoginBrake::Rules ConsoleService::brake_rules() const {
-  return {config_.auth.max_failures, config_.auth.failure_pause_max};
+  return {config_.auth.max_failures, config_.auth.max_failure_delay};
 }
 
 // Counts back from now, because the wall clock may have been set since the start.

@@ -10,11 +10,9 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <chrono>
 #include <cstring>
 #include <filesystem>
 #include <set>
-#include <thread>
 #include <utility>
 
 #include <fcntl.h>
@@ -28,16 +26,13 @@ namespace {
 
 constexpr int kPullRoundsMax = 10;  // The version may change while files are written.
 constexpr Milliseconds kLockTimeout = 30s;
-constexpr std::chrono::milliseconds kLockPause{10};
 
 // Two pulls at a time could write an older version over a newer one.
 // Without the directory there is no socket either, and the command reports that.
 bool lock_for_pull(const Descriptor& directory) {
-  for (Milliseconds waited{}; waited < kLockTimeout; waited += kLockPause) {
-    if (!directory || ::flock(directory.number(), LOCK_EX | LOCK_NB) == 0) return true;
-    std::this_thread::sleep_for(kLockPause);
-  }
-  return false;
+  return !directory || poll_until(kLockTimeout, [&] {
+    return ::flock(directory.number(), LOCK_EX | LOCK_NB) == 0;
+  });
 }
 
 // After root's own symbolic links, such as /etc/tandemq/ssl -> /etc/ssl.

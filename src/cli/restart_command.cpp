@@ -112,16 +112,15 @@ Result<Json> await_status(const AdminClient& client, milliseconds timeout) {
 }
 
 Result<void> await_pair(const AdminClient& client, milliseconds timeout) {
-  const auto began = Clock::now();
-  while (true) {
+  const auto away_until = Clock::now() + kAwayTimeout;
+  RestartLack lack{};
+  poll_until(timeout, [&] {
     const auto status = client.ask("status");
-    const RestartLack lack = restart_lack(status ? &*status : nullptr);
-    if (lack == RestartLack::nothing) return {};
-    const bool is_away = lack == RestartLack::other_node;
-    if (Clock::now() - began >= (is_away ? std::min(kAwayTimeout, timeout) : timeout))
-      return failure(sentence_of(lack));
-    std::this_thread::sleep_for(kLookEvery);
-  }
+    lack = restart_lack(status ? &*status : nullptr);
+    return lack == RestartLack::nothing ||
+           (lack == RestartLack::other_node && Clock::now() >= away_until);
+  });
+  return lack == RestartLack::nothing ? Result<void>() : failure(sentence_of(lack));
 }
 
 Result<std::string> restart_node(const AdminClient& client, milliseconds timeout,

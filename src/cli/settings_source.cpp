@@ -35,4 +35,11 @@ Result<Config> valid_config(LoadedConfig loaded) {
   return std::move(loaded.config);
 }
 
+Result<Config> startable_config(LoadedConfig loaded) {
+  if (!any_error(loaded.findings)) loaded.findings = check_files(loaded.config);
+  auto config = valid_config(std::move(loaded));
+  return config ? config
+                : failure("The broker would not start with this change:" + config.error().text);
+}
+
 }  // namespace tandemq

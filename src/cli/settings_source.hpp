@@ -18,5 +18,7 @@ Result<LoadedConfig> ask_settings(const AdminClient& client);
 LoadedConfig read_settings(const std::string& path);
 // Returns the settings, or fails with all findings if one of them is an error.
 Result<Config> valid_config(LoadedConfig loaded);
+// Does the same for settings that are about to be written, and also checks the files they name.
+Result<Config> startable_config(LoadedConfig loaded);
 
 }  // namespace tandemq

@@ -20,7 +20,7 @@ struct AuthConfig {
   std::string jwt_user_claim = "sub";
   std::string jwt_roles_claim;     // Empty: tokens bring no roles.
   std::uint32_t max_failures = 5;  // Of an address, before it has to wait; 0: it never has.
-  Seconds failure_pause_max = 60s;
+  Seconds max_failure_delay = 60s;
   std::string http_url;  // Empty: no server is asked.
   std::string http_ca;   // PEM; empty: the authorities that this machine trusts.
   Milliseconds http_timeout = 2s;

@@ -34,7 +34,7 @@ struct LimitsConfig {
   std::uint32_t bridge_queued_messages = 1'000'000;   // The same of a bridge.
   std::uint64_t bridge_queued_bytes = 4'294'967'296;  // The same.
   QueueFull queue_full = QueueFull::drop_oldest;
-  Milliseconds block_max = 30s;        // A publisher held this long for a full queue is closed.
+  Milliseconds block_timeout = 30s;    // A publisher held this long for a full queue is closed.
   std::uint16_t max_topic_alias = 10;  // Both directions.
   std::uint16_t max_keepalive_s = 65'535;
   std::uint32_t max_session_expiry_s = 0xFFFFFFFF;  // 0xFFFFFFFF: no limit.

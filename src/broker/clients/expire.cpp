@@ -56,7 +56,7 @@ void check_login(Step& step, Connection& connection) {
 void check_blocked(Step& step, Connection& connection, const Due& due) {
   connection.block_timer = connection.blocked;
   if (!connection.blocked) return;
-  const Instant until = connection.waits_since + step.context.policy.config.limits.block_max;
+  const Instant until = connection.waits_since + step.context.policy.config.limits.block_timeout;
   if (until > step.now) return step.context.deadlines.timers.set(until, due);
   refuse(step, connection, ReasonCode::quota_exceeded,
          "the queue of a receiver has been full for longer than limits.block_timeout_ms");

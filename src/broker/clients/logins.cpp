@@ -84,7 +84,7 @@ constexpr std::string_view kLoginsBusy = "too many logins wait to be checked";
 
 LoginBrake::Rules brake_rules(const Step& step) {
   const AuthConfig& auth = step.context.policy.config.auth;
-  return {auth.max_failures, auth.failure_pause_max};
+  return {auth.max_failures, auth.max_failure_delay};
 }
 
 Login decide(const Step& step, const Connection& connection) {

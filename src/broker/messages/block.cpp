@@ -84,7 +84,7 @@ void block(Step& step, Connection& connection, mqtt::Packet packet) {
   ++step.context.telemetry.counters.publishers_blocked;
   if (connection.block_timer) return;
   connection.block_timer = true;
-  step.context.deadlines.timers.set(step.now + step.context.policy.config.limits.block_max,
+  step.context.deadlines.timers.set(step.now + step.context.policy.config.limits.block_timeout,
                                     {Due::Kind::blocked, number(connection.id), {}});
 }
 

@@ -156,14 +156,7 @@ Result<void> AddFollower::send_files(PairWire& wire, const JoiningMachine& follo
   if (!files) return tl::unexpected(files.error());
   auto settings = follower_settings(node, followed, config_);
   if (!settings) return tl::unexpected(settings.error());
-  const auto offer = make_offer(*settings, *files);
-  if (!offer) return tl::unexpected(offer.error());
-  if (auto sent = wire.send(*offer); !sent) return sent;
-  say(node + " has joined, and gets its configuration.");
-  const auto ready = wire.receive(kStepTimeout);
-  if (!ready) return tl::unexpected(ready.error());
-  if (!ready->value("ready", false)) return failure(node + ": " + text_of(*ready, "failed"));
-  return {};
+  return send_offer(wire, node, make_offer(*settings, *files));
 }
 
 // All data go over the line first, which may take hours.

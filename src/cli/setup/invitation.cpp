@@ -41,6 +41,16 @@ Result<JoiningMachine> receive_machine(PairWire& wire, const Invitation& invitat
 
 }  // namespace
 
+Result<void> send_offer(PairWire& wire, const std::string& node, const Result<Json>& offer) {
+  if (!offer) return tl::unexpected(offer.error());
+  if (auto sent = wire.send(*offer); !sent) return sent;
+  say(node + " has joined, and gets its configuration.");
+  const auto ready = wire.receive(kStepTimeout);
+  if (!ready) return tl::unexpected(ready.error());
+  if (!ready->value("ready", false)) return failure(node + ": " + text_of(*ready, "failed"));
+  return {};
+}
+
 // Wrong codes are not limited, because any limit lets a stranger end the command. A code has 75
 // bits: a million guesses a second for 30 minutes succeed with a probability below 10^-13.
 int invite(const Invitation& invitation) {

@@ -37,6 +37,9 @@ struct Invitation {
   std::function<void(const std::string&)> print = say;  // Prints a line for the operator.
 };
 
+// Sends its configuration to the machine `node`, and waits until its broker has restarted.
+Result<void> send_offer(PairWire& wire, const std::string& node, const Result<Json>& offer);
+
 // Waits at most 30 minutes, and returns the exit status. If `add` fails, a new code is shown.
 int invite(const Invitation& invitation);
 

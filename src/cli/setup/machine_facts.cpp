@@ -15,7 +15,6 @@
 #include <filesystem>
 #include <fstream>
 #include <sstream>
-#include <thread>
 
 #include <arpa/inet.h>
 #include <asio/io_context.hpp>
@@ -33,7 +32,6 @@ using std::chrono::milliseconds;
 
 constexpr std::uint16_t kDiscardPort = 9;  // RFC 863, discard: a datagram without an effect.
 constexpr milliseconds kNeighbourTimeout{500};
-constexpr milliseconds kNeighbourLook{50};
 
 // The routers of /proc/net/route, whose addresses are hexadecimal numbers in network order.
 std::vector<std::string> default_gateways() {
@@ -171,21 +169,18 @@ bool is_address_taken(const std::string& address) {
   ::ioctl(socket.number(), SIOCDARP, &known);
   static_cast<void>(
       ::sendto(socket.number(), "", 0, 0, reinterpret_cast<const sockaddr*>(&to), sizeof to));
-  for (milliseconds waited{0}; waited < kNeighbourTimeout; waited += kNeighbourLook) {
-    std::this_thread::sleep_for(kNeighbourLook);
+  return poll_until(kNeighbourTimeout, [&] {
     std::ifstream table("/proc/net/arp");
-    std::string line;
-    while (std::getline(table, line)) {
+    for (std::string line; std::getline(table, line);) {
       constexpr const char* kComplete = "0x2";
-      std::istringstream fields(line);
       std::string ip;
       std::string type;
       std::string flags;
-      fields >> ip >> type >> flags;
+      std::istringstream(line) >> ip >> type >> flags;
       if (ip == address && flags == kComplete) return true;
     }
-  }
-  return false;
+    return false;
+  });
 }
 
 }  // namespace tandemq

@@ -64,11 +64,9 @@ Result<void> check_settings(const NodeFiles& next, const NodeChange& change) {
   std::erase_if(list.settings, is_old);
   const std::vector<Setting> fresh = parse_config_text(next.pair_conf, kPairConf).settings;
   list.settings.insert(list.settings.begin() + at, fresh.begin(), fresh.end());
-  LoadedConfig loaded = make_config(list, {});
-  if (!any_error(loaded.findings)) loaded.findings = check_files(loaded.config);
-  if (any_error(loaded.findings))
-    return failure("The broker would not start with this change:\n" + report_of(loaded.findings));
-  if (const std::string key = first_other_key(loaded.config, change.settings); !key.empty())
+  const auto config = startable_config(make_config(list, {}));
+  if (!config) return tl::unexpected(config.error());
+  if (const std::string key = first_other_key(*config, change.settings); !key.empty())
     return failure("Another file than " + std::string(kPairConf) + " sets " + key +
                    ". Move that line there, and try again.");
   return {};

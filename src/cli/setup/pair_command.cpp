@@ -111,12 +111,7 @@ Result<std::string> Create::form(PairWire& wire, PairNode& node, const MachineFa
   const auto common = common_files(config_, names);
   if (!common) return tl::unexpected(common.error());
   const auto offer = make_offer(plan->second.settings, *common, *router_id);
-  if (!offer) return tl::unexpected(offer.error());
-  if (auto sent = wire.send(*offer); !sent) return tl::unexpected(sent.error());
-  say(second.node + " has joined, and gets its configuration.");
-  const auto ready = wire.receive(kStepTimeout);
-  if (!ready) return tl::unexpected(ready.error());
-  if (!ready->value("ready", false)) return failure(second.node + ": " + text_of(*ready, "failed"));
+  if (auto sent = send_offer(wire, second.node, offer); !sent) return tl::unexpected(sent.error());
 
   PairPlan::Node own = plan->first;
   if (const auto before = read_text_file(kPairConf))

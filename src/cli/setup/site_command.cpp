@@ -48,10 +48,7 @@ class DeferredSignals {
 Result<Config> config_with(const std::string& text) {
   LoadedConfig loaded = with_follow_conf(read_settings_file(kConfigFile), text);
   if (loaded.config.node_id.empty()) loaded.config.node_id = node_id_of_host();
-  if (!any_error(loaded.findings)) loaded.findings = check_files(loaded.config);
-  if (any_error(loaded.findings))
-    return failure("The broker would not start with this change:\n" + report_of(loaded.findings));
-  return std::move(loaded.config);
+  return startable_config(std::move(loaded));
 }
 
 Result<Config> config_in_pair() {

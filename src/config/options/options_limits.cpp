@@ -120,7 +120,7 @@ constexpr ConfigOption kLimitOptions[] = {
      "What happens to messages of some topics when a queue is full: 'POLICY topic FILTER', with a "
      "policy of limits.queue_full. Repeat the key for more; "
      "the first filter that matches counts. Example: 'block topic orders/#'."},
-    {"limits.block_timeout_ms", [](Config& c) -> ConfigField { return &c.limits.block_max; },
+    {"limits.block_timeout_ms", [](Config& c) -> ConfigField { return &c.limits.block_timeout; },
      number(1, 3'600'000), kLive,
      "Milliseconds after which a publisher that waits for a full queue is disconnected."},
     {"limits.outbox_bytes", [](Config& c) -> ConfigField { return &c.limits.outbox_bytes; },

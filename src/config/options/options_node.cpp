@@ -111,7 +111,7 @@ constexpr ConfigOption kNodeOptions[] = {
      "most this many are checked at the same time; others are refused (0x9F, MQTT 3: code 3). "
      "Clients with the right password are not delayed. The same wrong password again does not "
      "count. An address is forgotten an hour after its last wrong password. 0: off."},
-    {"auth.max_failure_delay_s", [](Config& c) -> ConfigField { return &c.auth.failure_pause_max; },
+    {"auth.max_failure_delay_s", [](Config& c) -> ConfigField { return &c.auth.max_failure_delay; },
      number(1, 3'600), kLive, "The longest delay after a wrong password, in seconds."},
     {"auth.http_url", [](Config& c) -> ConfigField { return &c.auth.http_url; }, any(),
      kAfterRestart,
