@@ -145,9 +145,8 @@ void AdminService::report_problem(ProblemKind kind, const std::string& network,
 std::string AdminService::metrics(NodeStats stats) {
   stats.resident_bytes = resident_bytes();
   stats.disk_free_bytes = free_disk_bytes(context_->data_dir);
-  if (auto core = ask_core(
-          parts_.io, [this] { return parts_.node.stats(); }, kMonitoringTimeout))
-    stats.core = std::move(*core);
+  const auto read = [this] { return parts_.node.stats(); };
+  if (auto core = ask_core(parts_.io, read, kMonitoringTimeout)) stats.core = std::move(*core);
   // The reports need the core thread too, and would wait for it longer than Prometheus does.
   if (stats.core) stats.bridges = bridge_reports(*context_).value_or(std::vector<BridgeReport>());
   if (audit_log_.active()) {
