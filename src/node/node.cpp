@@ -87,17 +87,17 @@ Node::Node(Configuration& configuration, AdminSocket& admin_socket, Data data,
   if (is_linked(config_)) make_pair();
   server_.emplace(MqttServer::Parts{io_, clock_, config_, certificates_, runner_,
                                     pair_ ? &pair_->clients() : nullptr, log_});
-  make_control(admin_socket);
+  make_admin(admin_socket);
 }
 
 Node::~Node() {
   io_.stop();  // Commands that wait for a node that did not start give up.
-  control_.reset();
+  admin_.reset();
   server_.reset();
 }
 
 Result<void> Node::start() {
-  if (auto opened = control_->open(); !opened) return opened;
+  if (auto opened = admin_->open(); !opened) return opened;
   for (const int signal : {SIGTERM, SIGINT, SIGHUP}) {
     asio::error_code error;
     signals_.add(signal, error);
@@ -106,7 +106,7 @@ Result<void> Node::start() {
   wait_for_signal();
   if (auto started = server_->start(); !started) return started;
   // Before clients come, and before systemd is notified: tandemqctl works from then on.
-  if (auto started = control_->start(); !started) return started;
+  if (auto started = admin_->start(); !started) return started;
   disk_guard_.start();
   run_periodic_checks();
   config_service_.start();
@@ -117,7 +117,7 @@ bool Node::run() {
   data_.store->damage().set_listener(
       [log = log_](const std::string& text) { log->error("stored data are damaged: {}", text); });
   runner_.loop();
-  control_->stop_accepting();
+  admin_->stop_accepting();
   const bool restarts = after_run_ == AfterRun::restart;
   if (restarts) supervisor_.restarting();  // First, because the next steps wait for the disk.
   if (pair_) pair_->stop();
@@ -319,7 +319,7 @@ void Node::reload_and_log() {
 }
 
 void Node::reload(bool force, Reloaded reloaded) {
-  control_->audit().reopen();
+  admin_->audit().reopen();
   using Lines = Result<std::vector<std::string>>;
   const auto report = [this, reloaded = std::move(reloaded)](Lines lines) {
     if (lines) {
@@ -343,7 +343,7 @@ std::vector<std::string> Node::use_new_config(Primary* primary) {
   if (primary != nullptr)
     primary->broker().reload(with_clients_max(config_), settings_.access, clock_.now(),
                              primary->effects());
-  control_->set_certificate();
+  admin_->set_certificate();
   return server_->set_certificates();
 }
 

@@ -59,7 +59,7 @@ class Node {
   // `primary` is null if this node does not lead.
   std::vector<std::string> use_new_config(Primary* primary);
   [[nodiscard]] PairService* pair() const { return pair_.get(); }  // Null: no peer. Any thread.
-  [[nodiscard]] AdminStreams& streams() { return control_->streams(); }
+  [[nodiscard]] AdminStreams& streams() { return admin_->streams(); }
   // Returns true during a switchover, when the log must not grow. Only for a primary.
   [[nodiscard]] bool switches_over() const { return feed_->switchover().is_under_way(); }
 
@@ -69,7 +69,7 @@ class Node {
 
   // node_roles.cpp
   void make_pair();
-  void make_control(AdminSocket& admin_socket);
+  void make_admin(AdminSocket& admin_socket);
   Result<void> begin_role();
   void note_begin();
   Result<void> lead();
@@ -125,7 +125,7 @@ class Node {
   LoginMemory known_logins_;           // Until this node leads.
   std::unique_ptr<PairService> pair_;  // Null: there is no peer.
   std::optional<MqttServer> server_;
-  std::optional<AdminService> control_;
+  std::optional<AdminService> admin_;
   DiskGuard disk_guard_;
   MemoryGuard memory_guard_;
   Scrubber scrubber_;

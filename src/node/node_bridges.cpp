@@ -62,7 +62,7 @@ void Node::reload_bridges(std::vector<std::string> lines, Reloaded reloaded) {
       answer(lines);
     };
     if (changes.empty()) return finish();
-    control_->streams().when_committed(primary, finish);
+    admin_->streams().when_committed(primary, finish);
   });
 }
 

@@ -40,11 +40,11 @@ void Node::make_pair() {
   };
   callbacks.archived = archived();
   callbacks.status = [this] { return status(); };
-  callbacks.console = [this] { return control_->console().news(); };
-  callbacks.take_console = [this](const ConsoleNews& news) { control_->console().take(news); };
-  callbacks.findings = [this] { return control_->console().own_findings(); };
+  callbacks.console = [this] { return admin_->console().news(); };
+  callbacks.take_console = [this](const ConsoleNews& news) { admin_->console().take(news); };
+  callbacks.findings = [this] { return admin_->console().own_findings(); };
   callbacks.take_findings = [this](const DoctorFindings& theirs) {
-    control_->console().take(theirs);
+    admin_->console().take(theirs);
   };
   pair_ = std::make_unique<PairService>(
       NodeParts{io_, clock_, settings_, data_, file_, history_, role_counts_, runner_, disk_guard_,
@@ -52,7 +52,7 @@ void Node::make_pair() {
       std::move(callbacks));
 }
 
-void Node::make_control(AdminSocket& admin_socket) {
+void Node::make_admin(AdminSocket& admin_socket) {
   NodeMethods methods;
   methods.status = [this] { return status(); };
   methods.stats = [this] { return stats(); };
@@ -68,9 +68,9 @@ void Node::make_control(AdminSocket& admin_socket) {
     config_service_.run(std::move(command), std::move(arguments), std::move(done));
   };
   methods.start_bridges = [this] { start_bridges(); };
-  control_.emplace(AdminParts{io_, clock_, config_, certificates_, data_, archiver_.get(), history_,
-                              runner_, server_->bridges(), pair_.get(), log_, std::move(methods)},
-                   admin_socket);
+  admin_.emplace(AdminParts{io_, clock_, config_, certificates_, data_, archiver_.get(), history_,
+                            runner_, server_->bridges(), pair_.get(), log_, std::move(methods)},
+                 admin_socket);
 }
 
 Result<void> Node::begin_role() {
@@ -166,7 +166,7 @@ void Node::set_up_broker(BrokerContext& context) {
   context.logins.hashes.checks_max = server_->password_checks_max();
   context.logins.remote.checks_max = HttpLogins::kAtOnce;
   context.telemetry.sys.traffic = [this] { return server_->traffic(); };
-  AuditLog& audit = control_->audit();
+  AuditLog& audit = admin_->audit();
   context.telemetry.audit.listen(
       [this, &audit](AuditEvent&& event) {
         if (is_warning(event.what)) connection_log_.warn(event, event.at);
