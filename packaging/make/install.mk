@@ -1,0 +1,82 @@
+# Installs the programs, and builds the packages.
+
+.PHONY: install install-sink-postgresql deb rpm repo
+
+# The manual pages refer to the documents in DOCDIR.
+DOCDIR := $(PREFIX)/share/doc/tandemq
+GUIDES := AUDIT BRIDGES CONFIGURATION CONSOLE DURABILITY FAILURES INSTALL JWT LISTENERS METRICS MIGRATION MQTT OPERATIONS REPLICATION SECURITY SINKS
+PLACES := s|@PREFIX@|$(PREFIX)|g; s|@SYSCONFDIR@|$(SYSCONFDIR)|g; s|docs/\([A-Z]*\.md\)|$(DOCDIR)/\1|g
+# Installs the bill of materials and the licence notices of program $(1) for package $(2). They are
+# not under doc/, which minimal installations leave out.
+define install_components
+install -d $(DESTDIR)$(PREFIX)/share/$(2)
+umask 022; $(COMPONENTS) sbom $(1) > $(DESTDIR)$(PREFIX)/share/$(2)/sbom.cdx.json
+umask 022; $(COMPONENTS) notices $(1) > $(DESTDIR)$(PREFIX)/share/$(2)/third-party-notices.txt
+endef
+install: all
+	$(if $(STATIC),$(call install_components,daemon,tandemq))
+	$(INSTALL_PROGRAM) -Dm755 $(P)/tandemqd $(DESTDIR)$(PREFIX)/sbin/tandemqd
+	$(INSTALL_PROGRAM) -Dm755 $(P)/tandemqctl $(DESTDIR)$(PREFIX)/bin/tandemqctl
+	test -e $(DESTDIR)$(SYSCONFDIR)/tandemq/tandemq.conf || \
+	  install -Dm644 packaging/tandemq.conf -t $(DESTDIR)$(SYSCONFDIR)/tandemq
+	install -d $(addprefix $(DESTDIR),$(SYSCONFDIR)/tandemq/conf.d $(UNITDIR) \
+	  $(PREFIX)/share/man/man1 $(PREFIX)/share/man/man5 $(PREFIX)/share/man/man8)
+	install -Dm644 packaging/tandemq.sysusers $(DESTDIR)$(PREFIX)/lib/sysusers.d/tandemq.conf
+	install -Dm644 packaging/tandemq.tmpfiles $(DESTDIR)$(PREFIX)/lib/tmpfiles.d/tandemq.conf
+	install -Dm644 packaging/completion.bash \
+	  $(DESTDIR)$(PREFIX)/share/bash-completion/completions/tandemqctl
+	install -Dm644 packaging/completion.zsh $(DESTDIR)$(ZSHDIR)/_tandemqctl
+	install -Dm644 $(GUIDES:%=docs/%.md) -t $(DESTDIR)$(DOCDIR)
+	install -Dm644 docs/guides/*.md -t $(DESTDIR)$(DOCDIR)/guides
+	install -Dm644 etc/prometheus/* -t $(DESTDIR)$(PREFIX)/share/tandemq/prometheus
+	install -Dm644 etc/grafana/* -t $(DESTDIR)$(PREFIX)/share/tandemq/grafana
+	sed '$(PLACES)' etc/tandemq.conf > $(DESTDIR)$(DOCDIR)/tandemq.conf.example
+	for unit in $(filter-out %-sink-postgresql.service,$(wildcard systemd/*)); do \
+	  sed '$(PLACES)' $$unit > $(DESTDIR)$(UNITDIR)/$${unit##*/}; done
+	for page in $(filter-out %-sink-postgresql.8,$(wildcard docs/man/*.[158])); do \
+	  sed '$(PLACES)' $$page > $(DESTDIR)$(PREFIX)/share/man/man$${page##*.}/$${page##*/}; done
+
+# Installs the content of the package tandemq-sink-postgresql.
+install-sink-postgresql: $(SINK)
+	$(if $(STATIC),$(call install_components,sink,tandemq-sink-postgresql))
+	$(INSTALL_PROGRAM) -Dm755 $< $(DESTDIR)$(PREFIX)/sbin/tandemq-sink-postgresql
+	test -e $(DESTDIR)$(SYSCONFDIR)/tandemq/sink-postgresql.conf || \
+	  install -Dm644 packaging/sink-postgresql.conf -t $(DESTDIR)$(SYSCONFDIR)/tandemq
+	install -Dm644 packaging/tandemq-sink-postgresql.sysusers \
+	  $(DESTDIR)$(PREFIX)/lib/sysusers.d/tandemq-sink-postgresql.conf
+	install -d $(DESTDIR)$(UNITDIR) $(DESTDIR)$(PREFIX)/share/man/man8
+	sed '$(PLACES)' systemd/tandemq-sink-postgresql.service \
+	  > $(DESTDIR)$(UNITDIR)/tandemq-sink-postgresql.service
+	sed '$(PLACES)' docs/man/tandemq-sink-postgresql.8 \
+	  > $(DESTDIR)$(PREFIX)/share/man/man8/tandemq-sink-postgresql.8
+
+# The packages are linked with LINK=static, and are reproducible: one commit gives the same bytes.
+# MAKEFLAGS is unset, so that the packaging tools run their own `make install` on all processors.
+VERSION ?= $(shell sed -n 's/.*kVersion = "\(.*\)".*/\1/p' src/base/version.hpp)
+SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct 2> /dev/null || stat -c %Y CHANGELOG.md)
+packaged = $(Q)export SOURCE_DATE_EPOCH=$(SOURCE_DATE_EPOCH); unset MAKEFLAGS MAKELEVEL; \
+           { $(1); } > build/$@.log 2>&1 || { cat build/$@.log; exit 1; }
+
+# dpkg-buildpackage expects `debian` at the top level, so it is copied to a directory of its own.
+deb:
+	@$(MAKE) LINK=static all
+	$(call say,DEB,build/deb)
+	$(Q)rm -rf build/deb && mkdir -p build/deb/tandemq && cp -r packaging/debian build/deb/tandemq
+	$(Q)packaging/changelog $(VERSION) $(SOURCE_DATE_EPOCH) > build/deb/tandemq/debian/changelog
+	$(call packaged,cd build/deb/tandemq && dpkg-buildpackage --build=binary --no-sign \
+	  $(ARCH:%=--host-arch=%))
+rpm:
+	@$(MAKE) LINK=static all
+	$(call say,RPM,build/rpm)
+	$(Q)rm -rf build/rpm
+	$(call packaged,rpmbuild -bb --define '_topdir $(CURDIR)/build/rpm' --define '_rpmdir %{_topdir}' \
+	  --define 'version $(VERSION)' packaging/rpm/tandemq.spec)
+
+# Adds the packages to a repository for apt and dnf, and signs it with the gpg key KEY.
+REPO ?= build/repo
+repo:
+	@test -n '$(KEY)' || { echo 'make repo needs KEY=, the name of a key of gpg'; exit 1; }
+	@$(MAKE) deb
+	@$(MAKE) rpm
+	$(call say,REPO,$(REPO))
+	$(call packaged,packaging/repo '$(REPO)' '$(KEY)')

@@ -1,0 +1,37 @@
+# Formats and lints the code, and regenerates the files that are checked in.
+
+.PHONY: format lint clang-tidy docs console
+
+FORMATTED = $(shell find $(wildcard src replication failover tests packaging) -name '*.[ch]pp')
+format:
+	$(Q)clang-format -i $(FORMATTED)
+
+lint:
+	$(call say,LINT,clang-format)
+	$(Q)clang-format --dry-run -Werror $(FORMATTED)
+	$(call say,LINT,cppcheck)
+	$(Q)mkdir -p build/cppcheck
+	$(Q)cppcheck -q -j$$(nproc) --cppcheck-build-dir=build/cppcheck --std=c++20 --language=c++ \
+	  --enable=warning,performance,portability --inline-suppr --error-exitcode=1 \
+	  --suppressions-list=tests/cppcheck.txt -Isrc -I. \
+	  $(wildcard src replication failover)
+
+# This takes eight seconds per file, so it is not part of lint. FILES=... selects files.
+FILES = $(LIB_SOURCES) $(DAEMON_SOURCES) $(CTL_SOURCES) $(SINK_SOURCES)
+clang-tidy:
+	$(Q)printf '%s\n' $(FILES) | xargs -P$$(nproc) -I{} \
+	  clang-tidy --quiet {} -- -std=c++20 $(CPPFLAGS)
+
+# Regenerates the files that are derived from the code. Tests check that they are up to date.
+docs: $(P)/tandemqd $(UNIT_TESTS)
+	$(call say,DOCS,docs/MQTT.md)
+	$(Q)TANDEMQ_WRITE_DOCS=1 $(UNIT_TESTS) --test-suite=generated -m
+	$(call say,DOCS,etc/tandemq.conf docs/man/tandemq.conf.5)
+	$(Q)mkdir -p docs/man
+	$(Q)$(P)/tandemqd --print-config-sample > $(B)/tandemq.conf && mv $(B)/tandemq.conf etc/
+	$(Q)$(P)/tandemqd --print-config-man > $(B)/tandemq.conf.5 && mv $(B)/tandemq.conf.5 docs/man/
+
+# Builds the web console and the Grafana dashboard. The results are checked in.
+console: $(NODE_MODULES)
+	$(call say,BUILD,src/console/built etc/grafana)
+	$(Q)node src/console/build.mjs

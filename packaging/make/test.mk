@@ -1,0 +1,140 @@
+# Runs the tests. CONTRIBUTING.md says when to use which.
+
+.PHONY: test test-programs check unit-tests monitoring-test model asan tsan sim fuzz fuzzers \
+        fuzz-corpora e2e packages-test soak long bench
+
+# There are three tiers: `make test`, .ci/run and `make long`. The steps of a tier run one after
+# another, each on all processors.
+STEP := @.ci/step
+PYTEST := /usr/bin/python3 -m pytest
+test:
+	$(STEP) $(MAKE) dev-deps
+	$(STEP) $(MAKE) test-programs
+	$(STEP) $(MAKE) check ARGS=
+	$(STEP) $(MAKE) monitoring-test
+	$(STEP) $(MAKE) e2e
+test-programs: all $(UNIT_TESTS) $(BENCH)
+
+# These steps run in parallel, because ThreadSanitizer and spin use only one processor each.
+ANALYSES := $(addprefix step-,asan tsan model lint fuzz-corpora)
+analysis: $(ANALYSES)
+$(ANALYSES): step-%: analysis-programs $(TOOLS)
+	$(STEP) $(MAKE) $*
+analysis-programs: asan-programs tsan-programs
+asan-programs:
+	@$(MAKE) FLAVOUR=asan build/asan/unit_tests fuzzers
+tsan-programs:
+	@$(MAKE) FLAVOUR=tsan build/tsan/unit_tests
+.PHONY: analysis $(ANALYSES) analysis-programs asan-programs tsan-programs
+
+# The style rules (tests/tidy_test.cpp) are ordinary unit tests.
+check: unit-tests
+
+# ThreadSanitizer needs a fixed memory layout on kernels that randomise too many address bits.
+RUN_BY := $(if $(filter tsan,$(FLAVOUR)),$(shell setarch -R true 2>/dev/null && echo setarch -R)) \
+          $(if $(SYSROOT),qemu-aarch64-static -L $(SYSROOT))
+# The tests run in parallel shards. With ARGS, they run in one process that prints as it goes.
+# ThreadSanitizer also gets one process: it cannot see the guards of cpp-httplib's static variables,
+# and reports a race if the first requests of a process are concurrent.
+unit-tests: $(UNIT_TESTS) $(TOOLS)
+	$(call say,RUN,$<)
+	$(Q)$(WITH_TOOLS) ASAN_OPTIONS=detect_stack_use_after_return=1 UBSAN_OPTIONS=print_stacktrace=1 \
+	  TSAN_OPTIONS=halt_on_error=1:suppressions=tests/tsan.txt \
+	  $(if $(ARGS)$(filter tsan,$(FLAVOUR)),,tests/run_shards $(P)/shards) $(RUN_BY) $< $(ARGS)
+
+asan tsan:
+	@$(MAKE) FLAVOUR=$@ unit-tests
+
+# Checks the Prometheus scrape job and the alert rules, and runs the test case of each alert.
+PROMTOOL := build/tools/bin/promtool
+monitoring-test: $(TOOLS)
+	$(call say,RUN,promtool)
+	$(Q){ $(PROMTOOL) check config --syntax-only etc/prometheus/tandemq.scrape.yml && \
+	  $(PROMTOOL) check rules --lint=all --lint-fatal etc/prometheus/tandemq.rules.yml && \
+	  $(PROMTOOL) test rules tests/monitoring/alerts.yml; } > build/monitoring.log 2>&1 || \
+	  { cat build/monitoring.log; exit 1; }
+
+# Runs the simulator with RUNS seeds. SEED=n prints the trace of that one run.
+RUNS ?= 10000
+SEED ?= 0
+sim: $(UNIT_TESTS)
+	$(Q)TANDEMQ_SIM_SEED=$(SEED) TANDEMQ_SIM_SEEDS=$(RUNS) $< -tc='a pair keeps*,bridged sites keep*'
+
+# Verifies failover/model with spin, including the outcome of each wrong order of steps.
+model:
+	$(Q)failover/model/check build/model
+
+# Runs each fuzzer for T seconds, one per processor, from the seeds in tests/fuzz/corpus/NAME_fuzz
+# and the dictionary tests/fuzz/NAME_fuzz.dict. New inputs go to build/fuzz/corpus, and failing ones
+# to build/fuzz/artifacts. SEED=n fixes the random seed. Without -entropic=0, hub_fuzz would spend
+# most of its time in libFuzzer's bookkeeping.
+fuzz:
+	@$(MAKE) FLAVOUR=fuzz fuzzers
+	@$(MAKE) FLAVOUR=fuzz $(FUZZERS:%=run-%)
+fuzzers: $(FUZZERS:%=$(B)/%)
+.PHONY: $(FUZZERS:%=run-%) $(FUZZERS:%=replay-%)
+$(FUZZERS:%=run-%): run-%: $(B)/%
+	@mkdir -p build/fuzz/corpus/$* build/fuzz/artifacts
+	$(call say,FUZZ,$* for $(T) s)
+	$(Q)UBSAN_OPTIONS=print_stacktrace=1 \
+	  $< -max_total_time=$(T) -seed=$(SEED) -timeout=10 -rss_limit_mb=2048 -entropic=0 \
+	  -print_final_stats=1 -verbosity=0 -artifact_prefix=build/fuzz/artifacts/$*- \
+	  $(addprefix -dict=,$(wildcard tests/fuzz/$*.dict)) \
+	  build/fuzz/corpus/$* tests/fuzz/corpus/$* > build/fuzz/$*.log 2>&1 || \
+	  { tail -n 60 build/fuzz/$*.log; exit 1; }
+	@printf '%-5s %s: %s inputs, none failed\n' FUZZ $* \
+	  "$$(sed -n 's/^stat::number_of_executed_units: *//p' build/fuzz/$*.log)"
+
+# Runs each seed once. This needs no coverage, so it reuses the objects of `make asan`.
+fuzz-corpora:
+	@$(MAKE) FLAVOUR=asan $(FUZZERS:%=replay-%)
+$(FUZZERS:%=replay-%): replay-%: $(B)/%
+	$(Q)UBSAN_OPTIONS=print_stacktrace=1 $< -timeout=60 -artifact_prefix=$<- tests/fuzz/corpus/$*/* \
+	  > $<.log 2>&1 || { tail -n 60 $<.log; exit 1; }
+	@printf '%-5s %s: %s seeds, none failed\n' FUZZ $* "$$(grep -c '^Executed ' $<.log)"
+
+# The end-to-end tests start the daemons of build/release themselves, on free ports.
+e2e: all $(BENCH) $(TOOLS) $(NODE_MODULES)
+	$(call say,RUN,tests/e2e)
+	$(Q)$(PYTEST) tests/e2e $(ARGS)
+
+# Tests the packages on booted machines. The tests build the packages; the slow compile is here.
+packages-test: all $(TOOLS)-ci
+	@$(MAKE) LINK=static all
+	$(call say,RUN,tests/e2e/packages)
+	$(Q)$(PYTEST) tests/e2e/packages $(ARGS)
+
+# Runs failovers of every kind under load, and checks that nothing is lost and nothing leaks.
+MINUTES ?= 10
+soak: all
+	$(Q)/usr/bin/python3 tests/e2e/soak.py --minutes=$(MINUTES) $(ARGS)
+
+# Run this as root before a release. It has full durations with random seeds, more simulator seeds,
+# longer fuzzing, the soak test, hundreds of failovers (which get ARGS), and package upgrades.
+long:
+	$(STEP) $(MAKE) ci-deps
+	$(STEP) packaging/install_deps <(printf '%s\n' g++-aarch64-linux-gnu default-jre-headless)
+	$(STEP) packaging/unpack <(echo qemu-user-static qemu-aarch64-static) $(dir $(TOOLS))
+	$(STEP) $(MAKE) test-programs
+	$(STEP) $(MAKE) e2e ARGS='--full -m scaled'
+	$(STEP) $(MAKE) sim
+	$(STEP) env TANDEMQ_CONFIG_SEEDS=10000 $(B)/unit_tests -sf='*config_model_test*'
+	$(STEP) $(MAKE) fuzz T=120
+	$(STEP) $(MAKE) soak ARGS=
+	$(STEP) env $(WITH_TOOLS) /usr/bin/python3 tests/bench/failovers.py $(ARGS)
+	$(STEP) env $(WITH_TOOLS) /usr/bin/python3 tests/bench/stalled_disk.py
+	$(STEP) /usr/bin/python3 tests/bench/upgrades.py
+	$(STEP) /usr/bin/python3 tests/bench/stop.py
+	$(STEP) /usr/bin/python3 tests/bench/config_change.py
+	$(STEP) /usr/bin/python3 tests/bench/scrub.py
+	$(STEP) /usr/bin/python3 tests/bench/bookkeeping.py
+	$(STEP) /usr/bin/python3 tests/bench/console_strangers.py
+	$(STEP) /usr/bin/python3 tests/bench/sparkplug.py
+	$(STEP) /usr/bin/python3 tests/bench/slow_line.py
+	$(STEP) $(MAKE) bench ARGS=--hostile
+	$(STEP) $(MAKE) bench ARGS=--replicated
+	$(STEP) $(PYTEST) -n0 -s --full tests/e2e/long
+
+# Compares with Debian's Mosquitto, and can write docs/BENCHMARKS.md; see ARGS=--help.
+bench: all $(BENCH) $(TOOLS)
+	$(Q)$(WITH_TOOLS) tests/bench/run $(ARGS)
