@@ -1,11 +1,11 @@
 #include "os/local_peer.hpp"
 
+#include "base/c_ptr.hpp"
 #include "os/descriptor.hpp"
 
 #include <array>
 #include <cstdio>
 #include <cstring>
-#include <memory>
 
 #include <linux/inet_diag.h>
 #include <linux/netlink.h>
@@ -78,9 +78,7 @@ std::optional<std::uint32_t> local_peer_uid(int socket) {
 bool is_local_peer_of(int socket, std::string_view user) {
   const auto uid = local_peer_uid(socket);
   if (!uid) return false;
-  const auto close_file = [](std::FILE* open) { static_cast<void>(std::fclose(open)); };
-  const std::unique_ptr<std::FILE, decltype(close_file)> file(std::fopen("/etc/passwd", "re"),
-                                                              close_file);
+  const CPtr<std::FILE, ::fclose> file(std::fopen("/etc/passwd", "re"));
   std::array<char, 4'096> line{};
   passwd entry{};
   passwd* found = nullptr;

@@ -1,5 +1,6 @@
 #include "os/process_limits.hpp"
 
+#include "base/c_ptr.hpp"
 #include "base/file_shares.hpp"
 
 #include <algorithm>
@@ -20,10 +21,9 @@ constexpr std::uint64_t kClientBytes = 32 << 10;
 
 std::uint64_t resident_bytes() {
   unsigned long long pages = 0;
-  std::FILE* file = std::fopen("/proc/self/statm", "r");
+  const CPtr<std::FILE, ::fclose> file(std::fopen("/proc/self/statm", "r"));
   if (file == nullptr) return 0;
-  const int read = std::fscanf(file, "%*u %llu", &pages);
-  std::fclose(file);
+  const int read = std::fscanf(file.get(), "%*u %llu", &pages);
   return read == 1 ? pages * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE)) : 0;
 }
 

@@ -25,7 +25,7 @@ constexpr Milliseconds kStopPoll =
     50ms;                         // How often a blocked worker checks whether the server stops.
 constexpr int kUnreadReads = 16;  // Each read fills one buffer.
 constexpr std::size_t kReadSize = 4'096;
-constexpr char kHandshake = 0x16;  // The type of the first record (RFC 8446, section 5.1).
+constexpr char kTlsHandshakeRecord = 0x16;  // The type of the first record (RFC 8446, section 5.1).
 constexpr std::string_view kHeadEnd = "\r\n\r\n";
 
 // Bytes. A request is in the input buffer or in its parsed fields. TLS adds its state and a record
@@ -95,7 +95,7 @@ class HttpConnection::ResponseStream : public httplib::Stream {
   }
   void get_remote_ip_and_port(std::string&, int&) const override {}
   void get_local_ip_and_port(std::string&, int&) const override {}
-  socket_t socket() const override { return connection_.socket_; }
+  socket_t socket() const override { return connection_.socket(); }
 
  private:
   HttpConnection& connection_;
@@ -145,7 +145,7 @@ HttpConnection::Progress HttpConnection::detect_tls() {
   const ssize_t count = recv(socket_.number(), &first, 1, MSG_PEEK);
   if (count <= 0) return count == 0 ? Progress::closed : after_failure(POLLIN);
   has_begun_ = true;
-  if (first != kHandshake) return Progress::done;
+  if (first != kTlsHandshakeRecord) return Progress::done;
   tls_.reset(SSL_new(context_.get()));
   if (!tls_ || SSL_set_fd(tls_.get(), socket_.number()) != 1) return Progress::closed;
   SSL_set_accept_state(tls_.get());

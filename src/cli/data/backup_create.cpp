@@ -1,6 +1,7 @@
 #include "cli/data/backup_create.hpp"
 
 #include "base/base64.hpp"
+#include "base/c_ptr.hpp"
 #include "cli/data/backup_config.hpp"
 #include "cli/setup/pair_wire.hpp"
 #include "os/files.hpp"
@@ -25,13 +26,10 @@ namespace fs = std::filesystem;
 // A file under a temporary name, which is removed unless the file was renamed.
 class UnfinishedBackup {
  public:
-  UnfinishedBackup() = default;
   ~UnfinishedBackup() {
-    if (file_ != nullptr) std::fclose(file_);
+    file_.reset();
     if (!temporary_.empty()) ::unlink(temporary_.c_str());
   }
-  UnfinishedBackup(const UnfinishedBackup&) = delete;
-  UnfinishedBackup& operator=(const UnfinishedBackup&) = delete;
 
   Result<void> open(const std::string& path) {
     std::error_code ignored;  // Creating the file reports a directory that cannot be used.
@@ -41,7 +39,7 @@ class UnfinishedBackup {
     const int descriptor = ::mkostemp(name.data(), O_CLOEXEC);
     if (descriptor < 0) return failure(std::strerror(errno));
     temporary_ = name;
-    file_ = ::fdopen(descriptor, "w+b");
+    file_.reset(::fdopen(descriptor, "w+b"));
     if (file_ == nullptr) return failure(std::strerror(errno));
     return {};
   }
@@ -50,11 +48,11 @@ class UnfinishedBackup {
     return rename_file(temporary_, path);
   }
 
-  [[nodiscard]] std::FILE* file() const { return file_; }
+  [[nodiscard]] std::FILE* file() const { return file_.get(); }
 
  private:
   std::string temporary_;
-  std::FILE* file_ = nullptr;
+  CPtr<std::FILE, ::fclose> file_;
 };
 
 // Passes the rows of `backup stream` to the writer.

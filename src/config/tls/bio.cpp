@@ -22,10 +22,10 @@ std::string written_text(const Bio& writer) {
   return {text, static_cast<std::size_t>(size)};
 }
 
-BioMethod::BioMethod(int (*read)(BIO*, char*, int), int (*write)(BIO*, const char*, int))
+BioMethod::BioMethod(int (*on_read)(BIO*, char*, int), int (*on_write)(BIO*, const char*, int))
     : method_(BIO_meth_new(BIO_TYPE_SOURCE_SINK, "tandemq")) {
-  BIO_meth_set_read(method_.get(), read);
-  BIO_meth_set_write(method_.get(), write);
+  BIO_meth_set_read(method_.get(), on_read);
+  BIO_meth_set_write(method_.get(), on_write);
   BIO_meth_set_ctrl(method_.get(), [](BIO*, int command, long, void*) {
     return command == BIO_CTRL_FLUSH ? 1L : 0L;
   });

@@ -23,7 +23,7 @@ std::string written_text(const Bio& writer);
 // its connections.
 class BioMethod {
  public:
-  BioMethod(int (*read)(BIO*, char*, int), int (*write)(BIO*, const char*, int));
+  BioMethod(int (*on_read)(BIO*, char*, int), int (*on_write)(BIO*, const char*, int));
 
   // Gives the connection a BIO of this kind, for which BIO_get_data() returns `owner`.
   void attach(SSL* connection, void* owner) const;
