@@ -19,7 +19,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::seconds kInterval{2};
+constexpr std::chrono::seconds kProgressInterval{2};
 
 // Counts the lines of an export as they pass, by their type.
 class ExportCount {
@@ -77,7 +77,7 @@ int check_lines(std::istream& input) {
 
 void Progress::show(std::uint64_t count) {
   const auto now = std::chrono::steady_clock::now();
-  if (now - said_ < kInterval) return;
+  if (now - said_ < kProgressInterval) return;
   said_ = now;
   inform(std::to_string(count) + " " + what_);
 }

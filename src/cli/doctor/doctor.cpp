@@ -40,11 +40,11 @@ namespace fs = std::filesystem;
 
 constexpr std::int64_t kMsPerSecond = 1'000;
 
-template <class Value>
+template <class Stored, class Value = Stored>
 std::optional<Value> maybe(const Json& object, const char* name) {
   const auto found = object.find(name);
   if (found == object.end()) return std::nullopt;
-  return found->template get<Value>();
+  return Value(found->template get<Stored>());
 }
 
 doctor::FileFacts look_at(const std::string& path) {
@@ -170,7 +170,7 @@ void take_status(const Json& status, doctor::Facts& facts) {
   for (const Json& queue : part_of(status, "queues").value("fullest", Json::array()))
     facts.full_queues.push_back(text_of(queue, "finding"));
   const Json logins = part_of(status, "logins");
-  facts.login_wait = Milliseconds(maybe < std::int64_t), Milliseconds > (logins, "wait_ms");
+  facts.login_wait = maybe<std::int64_t, Milliseconds>(logins, "wait_ms");
   facts.cold_start = estimate_cold_start(part_of(logins, "cold_start"));
   const Json repeated = part_of(logins, "repeated_failure");
   facts.repeated_logins = repeated.value("count", std::uint64_t{0});
@@ -180,13 +180,13 @@ void take_status(const Json& status, doctor::Facts& facts) {
   for (const Json& one : status.value("followers", Json::array()))
     facts.followers.push_back({text_of(one, "node"), one.value("connected", false),
                                one.value("lag_records", std::uint64_t{0}),
-                               one.value("lag_ms", std::int64_t{0}),
+                               Milliseconds(one.value("lag_ms", std::int64_t{0})),
                                one.contains("promoted_in_term")});
   facts.other_site = text_of(part_of(status, "other_site"), "other_primary");
   facts.unreachable_sites = status.value("unreachable_sites", std::vector<std::string>());
   if (!facts.peer_connected) return;  // What it said before may be true no more.
   facts.peer_version = text_of(peer, "version");
-  facts.clock_offset = Milliseconds(maybe < std::int64_t), Milliseconds > (peer, "clock_offset_ms");
+  facts.clock_offset = maybe<std::int64_t, Milliseconds>(peer, "clock_offset_ms");
   facts.peer_vip_here = maybe<bool>(peer, "vip_assigned");
   facts.different_settings = peer.value("different_settings", std::vector<std::string>());
 }
