@@ -1,7 +1,8 @@
-#include "cli/drill_command.hpp"
-
+// Rehearses a failover on a pair that works: the leadership moves to the standby and back, while a
+// Prober asks like a client. What it sees is judged by cli/drill.
 #include "admin/commands/table.hpp"
 #include "cli/drill.hpp"
+#include "cli/handlers.hpp"
 #include "cli/output.hpp"
 #include "cli/prober.hpp"
 #include "cli/settings_source.hpp"

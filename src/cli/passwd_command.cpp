@@ -1,9 +1,11 @@
-#include "cli/passwd_command.hpp"
-
+// 'tandemqctl passwd set|generate|delete|list', which edit a password file. The file changes whole
+// or not at all. Unless --password-file names one, it is the file in force, and the broker and the
+// other node of a pair get the change.
 #include "access/lines.hpp"
 #include "access/password_edit.hpp"
 #include "access/password_file.hpp"
 #include "cli/config_pull.hpp"
+#include "cli/handlers.hpp"
 #include "cli/output.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/terminal.hpp"
@@ -291,6 +293,8 @@ Result<std::vector<Json>> edit_file(const Request& request, const EditedFile& fi
 
 }  // namespace
 
+// A password is read from the terminal or the standard input, never from an argument, which other
+// users could read.
 int run_passwd(const AdminClient& client, const Request& request) {
   const std::string named = text_of(request.arguments, "password_file");
   const auto file = named.empty() ? file_in_force(client) : EditedFile{named, {}};

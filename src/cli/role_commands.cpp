@@ -1,5 +1,5 @@
-#include "cli/role_commands.hpp"
-
+// The commands whose exit status is the answer: wait, health, verify, fence.
+#include "cli/handlers.hpp"
 #include "cli/output.hpp"
 #include "cli/wanted_state.hpp"
 

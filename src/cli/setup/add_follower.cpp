@@ -1,5 +1,6 @@
-#include "cli/setup/add_follower.hpp"
-
+// `tandemqctl pair add-follower`: a third machine, at another site, follows the pair from now on.
+// It joins as the second node does, with `pair join`.
+#include "cli/handlers.hpp"
 #include "cli/output.hpp"
 #include "cli/service.hpp"
 #include "cli/settings_source.hpp"

@@ -44,4 +44,13 @@ using ChangePlanner = Result<NodeChange> (*)(const AdminClient&, const Request&,
 // Reads the arguments dry_run and alone. Returns the exit status.
 int run_node_change(const AdminClient& client, const Request& request, ChangePlanner plan);
 
+// Each plans its command for run_node_change(). plan_vip() plans `vip add` and `vip remove`.
+Result<NodeChange> plan_set_address(const AdminClient&, const Request&, const NodeBefore&);
+Result<NodeChange> plan_set_network(const AdminClient&, const Request&, const NodeBefore&);
+Result<NodeChange> plan_set_gateway(const AdminClient&, const Request&, const NodeBefore&);
+Result<NodeChange> plan_witness_add(const AdminClient&, const Request&, const NodeBefore&);
+Result<NodeChange> plan_witness_remove(const AdminClient&, const Request&, const NodeBefore&);
+Result<NodeChange> plan_vip(const AdminClient& client, const Request& request,
+                            const NodeBefore& before);
+
 }  // namespace tandemq

@@ -1,5 +1,6 @@
-#include "cli/setup/pair_command.hpp"
-
+// Runs `tandemqctl pair ...`. `create` waits for the other machine and is the server that it joins,
+// so the broker needs no protocol for it.
+#include "cli/handlers.hpp"
 #include "cli/output.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/setup/invitation.hpp"

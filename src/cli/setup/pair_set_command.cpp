@@ -1,7 +1,7 @@
-#include "cli/setup/pair_set_command.hpp"
-
+// Runs `tandemqctl pair set address`, `network` and `gateway`, and `witness add` and `remove`.
 #include "base/version.hpp"
 #include "cli/setup/machine_facts.hpp"
+#include "cli/setup/node_change.hpp"
 #include "cli/setup/remote_probes.hpp"
 #include "config/host_port.hpp"
 #include "config/ip_network.hpp"

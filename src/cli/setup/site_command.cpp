@@ -1,6 +1,7 @@
-#include "cli/setup/site_command.hpp"
-
+// Runs `tandemqctl site follow` and `site switchover`. The file that root writes comes from the
+// command line; answers of the broker only decide whether and when.
 #include "cli/config_files.hpp"
+#include "cli/handlers.hpp"
 #include "cli/output.hpp"
 #include "cli/restart_command.hpp"
 #include "cli/service.hpp"

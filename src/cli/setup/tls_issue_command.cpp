@@ -1,6 +1,6 @@
-#include "cli/setup/tls_issue_command.hpp"
-
+// `tandemqctl tls issue` signs the server certificate again with the CA of the pair.
 #include "cli/config_pull.hpp"
+#include "cli/handlers.hpp"
 #include "cli/output.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/setup/pair_certificate.hpp"

@@ -1,6 +1,7 @@
-#include "cli/setup/vip_command.hpp"
-
+// `tandemqctl vip add` and `vip remove`, for this machine. A primary hands over first, so
+// keepalived and the broker change only on a standby.
 #include "cli/setup/machine_facts.hpp"
+#include "cli/setup/node_change.hpp"
 #include "cli/setup/pair_plan.hpp"
 #include "cli/setup/vip_change.hpp"
 #include "config/vip_addresses.hpp"

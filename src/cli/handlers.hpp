@@ -1,0 +1,26 @@
+// The commands that tandemqctl runs itself, and whose source file exports nothing else. The table
+// in dispatch.cpp maps names to handlers. Each runs in the main thread and returns the exit status.
+#pragma once
+
+#include "cli/client.hpp"
+#include "cli/command_line.hpp"
+
+namespace tandemq {
+
+int run_wait(const AdminClient& client, const Request& request);
+int run_health(const AdminClient& client, const Request& request);
+int run_verify(const AdminClient& client, const Request& request);
+int run_fence(const AdminClient& client, const Request& request);
+int run_drill(const AdminClient& client, const Request& request);
+int run_passwd(const AdminClient& client, const Request& request);
+int run_pair_create(const AdminClient& client, const Request& request);
+int run_pair_join(const AdminClient& client, const Request& request);
+int run_pair_leave(const AdminClient& client, const Request& request);
+int run_pair_plan(const AdminClient& client, const Request& request);
+int run_follower_key(const AdminClient& client, const Request& request);
+int run_add_follower(const AdminClient& client, const Request& request);
+int run_site_follow(const AdminClient& client, const Request& request);
+int run_site_switchover(const AdminClient& client, const Request& request);
+int run_tls_issue(const AdminClient& client, const Request& request);
+
+}  // namespace tandemq
