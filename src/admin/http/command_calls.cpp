@@ -12,14 +12,14 @@
 namespace tandemq {
 namespace {
 
-constexpr std::string_view kPrefix = "/v1/";
+constexpr std::string_view kCommandPath = "/v1/";
 constexpr const char* kJsonType = "application/json";
 constexpr const char* kLinesType = "application/x-ndjson";
 constexpr std::chrono::seconds kRightsEvery{3};
 
 // "/v1/clients/list" is the command "clients list".
 const Command* command_at(const std::string& path) {
-  std::string name = path.substr(std::min(kPrefix.size(), path.size()));
+  std::string name = path.substr(std::min(kCommandPath.size(), path.size()));
   std::replace(name.begin(), name.end(), '/', ' ');
   return find_command(name);
 }
