@@ -81,6 +81,21 @@ auto ask(Runner& runner, Question question) {
   return reply.wait(runner.io());
 }
 
+// Calls `list(context, cursor)` with a copy of the cursor, and returns its page. Moves `cursor` to
+// the next page unless the call fails.
+template <class Cursor, class List>
+auto ask_page(Runner& runner, Cursor& cursor, List list) {
+  const auto question = [list, start = cursor](Primary& primary, Instant) {
+    Cursor next = start;
+    auto items = list(std::as_const(primary.broker()).context(), next);
+    return std::pair(std::move(items), std::move(next));
+  };
+  return ask(runner, question).map([&cursor](auto page) {
+    cursor = std::move(page.second);
+    return std::move(page.first);
+  });
+}
+
 // Calls `edit(step)`, and returns when its effects are committed. Fails unless this node is the
 // primary.
 template <class Edit>

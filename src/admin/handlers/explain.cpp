@@ -192,18 +192,21 @@ std::string_view inner_filter(const std::string& filter) {
   return shared ? shared->filter : std::string_view(filter);
 }
 
+Result<std::vector<SubscriptionReport>> next_subscriptions(Runner& runner, const Question& question,
+                                                           SubscriptionCursor& cursor) {
+  return ask_page(runner, cursor,
+                  [client_id = question.client_id](const auto& context, auto& next) {
+                    return list_subscriptions_of(context, client_id, next);
+                  });
+}
+
 Result<FoundFilters> subscriptions_for(Runner& runner, const Question& question) {
   FoundFilters found;
   SubscriptionCursor cursor;
   while (!cursor.session.done) {
-    auto page = ask(runner, [client_id = question.client_id, cursor](Primary& primary, Instant) {
-      SubscriptionCursor next = cursor;
-      auto list = list_subscriptions_of(std::as_const(primary.broker()).context(), client_id, next);
-      return std::pair(std::move(list), next);
-    });
+    auto page = next_subscriptions(runner, question, cursor);
     if (!page) return tl::unexpected(page.error());
-    cursor = std::move(page->second);
-    for (SubscriptionReport& one : page->first) {
+    for (SubscriptionReport& one : *page) {
       const std::string_view filter = inner_filter(one.filter);
       const NearMiss miss = near_miss(filter, question.topic);
       if (miss != NearMiss::none) {
@@ -270,14 +273,11 @@ Result<TopicSubscriptions> subscriptions_of(Runner& runner, const std::string& t
   TopicSubscriptions found;
   SubscriptionCursor cursor;
   for (std::size_t pages = 0; pages < kPagesMax && !cursor.session.done; ++pages) {
-    auto page = ask(runner, [cursor](Primary& primary, Instant) {
-      SubscriptionCursor next = cursor;
-      auto list = list_subscriptions(std::as_const(primary.broker()).context(), next);
-      return std::pair(std::move(list), next);
+    const auto page = ask_page(runner, cursor, [](const auto& context, auto& next) {
+      return list_subscriptions(context, next);
     });
     if (!page) return tl::unexpected(page.error());
-    cursor = std::move(page->second);
-    for (const SubscriptionReport& one : page->first) {
+    for (const SubscriptionReport& one : *page) {
       const std::string_view filter = inner_filter(one.filter);
       const NearMiss miss = near_miss(filter, topic);
       if (miss != NearMiss::none)
@@ -408,15 +408,12 @@ Result<std::vector<std::string>> missed_topics(Runner& runner, const Question& q
                                                const Present& present,
                                                const std::vector<HistoryRow>& rows) {
   constexpr std::size_t kFew = 5;
-  const auto page = ask(runner, [client_id = question.client_id](Primary& primary, Instant) {
-    SubscriptionCursor cursor;
-    auto list = list_subscriptions_of(std::as_const(primary.broker()).context(), client_id, cursor);
-    return std::pair(std::move(list), cursor.session.done);
-  });
+  SubscriptionCursor cursor;
+  const auto page = next_subscriptions(runner, question, cursor);
   if (!page) return tl::unexpected(page.error());
   std::vector<std::string> sentences;
-  if (!page->second || page->first.size() > kFew) return sentences;
-  for (const SubscriptionReport& one : page->first) {
+  if (!cursor.session.done || page->size() > kFew) return sentences;
+  for (const SubscriptionReport& one : *page) {
     if (!is_valid_name(one.filter)) continue;  // It has a wildcard.
     const auto past = topic_events(runner, one.filter, question.rows_max);
     if (!past) return tl::unexpected(past.error());

@@ -19,13 +19,6 @@
 namespace tandemq {
 namespace {
 
-// A page of a list, and where the next one begins.
-template <class Item, class Cursor>
-struct Page {
-  std::vector<Item> items;
-  Cursor cursor;
-};
-
 template <class Cursor>
 bool is_done(const Cursor& cursor) {
   return cursor.done;
@@ -79,16 +72,9 @@ template <class Cursor, class List, class Keeps = KeepsAll>
 RowSource pages(Runner& runner, std::uint64_t limit, List list, Keeps keeps = {}) {
   return [&runner, left = limit, cursor = Cursor{}, list, keeps](std::vector<Json>& rows) mutable {
     if (left == 0) return false;
-    using Items = std::invoke_result_t<List, const BrokerContext&, Cursor&>;
-    using Item = typename Items::value_type;
-    auto page = ask(runner, [list, cursor](Primary& primary, Instant) {
-      Page<Item, Cursor> next{{}, cursor};
-      next.items = list(std::as_const(primary.broker()).context(), next.cursor);
-      return next;
-    });
+    const auto page = ask_page(runner, cursor, list);
     if (!page) return end_with_error(rows, page.error());
-    cursor = std::move(page->cursor);
-    for (const Item& item : page->items) {
+    for (const auto& item : *page) {
       if (left == 0) return false;
       if (!keeps(item)) continue;
       rows.push_back(row_of(item));

@@ -19,18 +19,15 @@ std::string similar_client(Runner& runner, const std::string& client_id) {
   if (!is_valid_name(client_id)) return {};  // With '+' or '#' it is not compared.
   SessionCursor cursor;
   for (std::size_t pages = 0; pages < kSearchedPagesMax && !cursor.done; ++pages) {
-    auto page = ask(runner, [cursor](Primary& primary, Instant) {
-      const BrokerContext& context = std::as_const(primary.broker()).context();
+    auto page = ask_page(runner, cursor, [](const BrokerContext& context, SessionCursor& next) {
       std::vector<std::string> ids;
-      if (cursor.next == 0) ids = context.telemetry.notes.visits.client_ids();
-      SessionCursor next = cursor;
+      if (next.next == 0) ids = context.telemetry.notes.visits.client_ids();
       for (SessionReport& one : list_sessions(context, next))
         ids.push_back(std::move(one.client_id));
-      return std::pair(std::move(ids), next);
+      return ids;
     });
     if (!page) return {};
-    cursor = page->second;
-    for (std::string& id : page->first)
+    for (std::string& id : *page)
       if (is_valid_name(id) && near_miss(client_id, id) != NearMiss::none) return std::move(id);
   }
   return {};

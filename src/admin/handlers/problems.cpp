@@ -116,14 +116,9 @@ std::vector<TrafficReport> topics_of(const BrokerContext& context) {
 Result<std::vector<TrafficReport>> look_at_clients(Runner& runner) {
   std::vector<TrafficReport> all;
   for (SessionCursor cursor; !cursor.done;) {
-    auto page = ask(runner, [cursor](Primary& primary, Instant) {
-      SessionCursor next = cursor;
-      auto reports = list_traffic(std::as_const(primary.broker()).context(), next);
-      return std::pair(std::move(reports), next);
-    });
+    auto page = ask_page(runner, cursor, list_traffic);
     if (!page) return tl::unexpected(page.error());
-    cursor = page->second;
-    std::move(page->first.begin(), page->first.end(), std::back_inserter(all));
+    std::move(page->begin(), page->end(), std::back_inserter(all));
   }
   return all;
 }
