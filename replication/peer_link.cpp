@@ -29,7 +29,7 @@ using Clock = std::chrono::steady_clock;
 constexpr std::size_t kReadBytes = 262'144;
 constexpr std::size_t kEncryptBytes = 262'144;  // For one write; they stay in the CPU's cache.
 constexpr std::size_t kTlsRecordBytes = 16'384;
-constexpr std::chrono::seconds kLastWords{1};  // For what was sent before the end.
+constexpr Seconds kLastWords = 1s;  // For what was sent before the end.
 // A peer that writes a snapshot may not read for a while, and whether that is too long is not
 // decided here: this only ends connections to a machine that is gone.
 constexpr int kUserTimeoutFactor = 10;
@@ -78,7 +78,7 @@ struct PeerLink::Wire : std::enable_shared_from_this<Wire> {
   void send(const Frame& frame);
 
   void secure();
-  void wait(std::chrono::milliseconds time, void (Wire::*then)());
+  void wait(Milliseconds time, void (Wire::*then)());
   void time_out();
 
   void read();
@@ -184,7 +184,7 @@ void PeerLink::Wire::secure() {
 }
 
 // `then` is called unless the timer is set again.
-void PeerLink::Wire::wait(std::chrono::milliseconds time, void (Wire::*then)()) {
+void PeerLink::Wire::wait(Milliseconds time, void (Wire::*then)()) {
   timer.expires_after(time);
   timer.async_wait([self = shared_from_this(), then](const asio::error_code& error) {
     // The timer may have been set again when this was already queued.

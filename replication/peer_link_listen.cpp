@@ -3,7 +3,6 @@
 #include "replication/peer_link.hpp"
 
 #include <cerrno>
-#include <chrono>
 #include <list>
 #include <utility>
 
@@ -18,8 +17,8 @@ namespace {
 
 using asio::ip::tcp;
 
-constexpr int kBacklog = 16;                             // There is one other node.
-constexpr std::chrono::milliseconds kNoFilesPause{100};  // Until a descriptor may be free again.
+constexpr int kBacklog = 16;                   // There is one other node.
+constexpr Milliseconds kNoFilesPause = 100ms;  // Until a descriptor may be free again.
 
 bool is_missing_family(const asio::error_code& error) {
   return error == asio::error::address_family_not_supported || error.value() == EADDRNOTAVAIL;

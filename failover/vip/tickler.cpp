@@ -18,17 +18,15 @@
 namespace tandemq::failover {
 namespace {
 
-using std::chrono::milliseconds;
-
-constexpr milliseconds kAddressEvery{20};
-constexpr std::chrono::seconds kAddressMax{30};  // Then no client is woken.
+constexpr Milliseconds kAddressEvery = 20ms;
+constexpr Seconds kAddressMax = 30s;  // Then no client is woken.
 // Neighbours need a moment to learn that the address has moved. Earlier replies go to the old
 // machine, and a client's kernel replies at most twice a second.
-constexpr milliseconds kSettle{40};
-constexpr milliseconds kRounds[] = {milliseconds(600), milliseconds(2'000)};  // And again.
+constexpr Milliseconds kSettle = 40ms;
+constexpr Milliseconds kRounds[] = {600ms, 2'000ms};  // And again.
 // 100,000 a second: a burst that a network card and our own core thread do not feel.
 constexpr std::size_t kBurst = 500;
-constexpr milliseconds kBurstEvery{5};
+constexpr Milliseconds kBurstEvery = 5ms;
 constexpr std::uint32_t kOtherSequence = 0x5A5A5A5B;
 
 std::string bytes_of(const std::string& address) {
@@ -131,7 +129,7 @@ void Tickler::stop() {
   sockets_.clear();
 }
 
-void Tickler::later(milliseconds pause, void (Tickler::*step)()) {
+void Tickler::later(Milliseconds pause, void (Tickler::*step)()) {
   timer_.expires_after(pause);
   timer_.async_wait([this, step](const asio::error_code& error) {
     if (!error && !clients_.empty()) (this->*step)();

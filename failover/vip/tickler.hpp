@@ -6,6 +6,7 @@
 
 #include "base/four_tuple.hpp"
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "os/descriptor.hpp"
 
 #include <array>
@@ -39,7 +40,7 @@ class Tickler {
  private:
   using Address = std::array<std::uint8_t, 16>;
 
-  void later(std::chrono::milliseconds pause, void (Tickler::*step)());
+  void later(Milliseconds pause, void (Tickler::*step)());
   void await_address();
   void send_some();
   // Bound to that address; -1: none can be had.

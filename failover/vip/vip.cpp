@@ -31,7 +31,7 @@ namespace fs = std::filesystem;
 constexpr mode_t kFileMode = 0644;
 constexpr std::string_view kYes = "1\n";
 constexpr std::string_view kNo = "0\n";
-constexpr std::chrono::milliseconds kLookEvery{5};
+constexpr Milliseconds kLookEvery = 5ms;
 constexpr std::string_view kVrrpSocket = ":0070";  // IP protocol 112, in hexadecimal.
 constexpr const char* kRoleKey = "vip.role_file";
 constexpr const char* kClaimKey = "vip.claim_file";

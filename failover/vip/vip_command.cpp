@@ -6,8 +6,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::milliseconds kTakePauseMin{250};
-constexpr std::chrono::milliseconds kTakePauseMax{8'000};
+constexpr Milliseconds kTakePauseMin = 250ms;
+constexpr Milliseconds kTakePauseMax = 8s;
 
 }  // namespace
 

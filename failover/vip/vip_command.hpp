@@ -9,7 +9,6 @@
 #include "base/time.hpp"
 #include "failover/outside_command.hpp"
 
-#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -47,7 +46,7 @@ class VipCommand {
   Milliseconds timeout_;
   std::optional<Deed> next_;
   asio::io_context& io_;
-  std::chrono::milliseconds pause_{0};
+  Milliseconds pause_{};
   std::shared_ptr<asio::steady_timer> retry_;  // Null: no `take` waits to be repeated.
   OutsideCommand command_;
 };

@@ -18,7 +18,7 @@ namespace tandemq {
 namespace {
 
 constexpr const char* kConsoleFile = "/console";
-constexpr std::chrono::seconds kNewsLifetime{25};  // The peer sends its news every ten seconds.
+constexpr Seconds kNewsLifetime = 25s;  // The peer sends its news every ten seconds.
 
 ConsoleRefusal refusal_of(ConsoleLogins::Refusal refusal) {
   using Why = ConsoleRefusal::Why;

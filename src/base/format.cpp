@@ -92,8 +92,8 @@ std::string format_time(Instant at) {
 }
 
 std::string format_rfc3339(Instant at) {
-  const std::chrono::sys_time<std::chrono::milliseconds> time{std::chrono::milliseconds(at.ms)};
-  const auto day = std::chrono::floor<std::chrono::days>(time);
+  const std::chrono::sys_time<Milliseconds> time{Milliseconds(at.ms)};
+  const auto day = std::chrono::floor<Days>(time);
   const std::chrono::year_month_day date(day);
   const std::chrono::hh_mm_ss clock(time - day);
   return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", static_cast<int>(date.year()),

@@ -39,8 +39,18 @@ struct Instant {
   constexpr Instant operator-(std::chrono::duration<std::int64_t, Unit> interval) const {
     return *this + -interval;
   }
+  template <typename Unit>
+  constexpr Instant& operator+=(std::chrono::duration<std::int64_t, Unit> interval) {
+    return *this = *this + interval;
+  }
   constexpr Milliseconds operator-(Instant earlier) const { return Milliseconds(ms - earlier.ms); }
 };
+
+// Converts a reading of a std::chrono clock. The result counts from the epoch of that clock.
+template <typename Source, typename Duration>
+constexpr Instant to_instant(std::chrono::time_point<Source, Duration> time) {
+  return Instant{time.time_since_epoch() / 1ms};
+}
 
 // Returns `duration` in seconds with their fraction, for rates and metrics.
 constexpr double to_seconds(std::chrono::duration<double> duration) {

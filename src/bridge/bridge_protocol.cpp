@@ -155,7 +155,7 @@ void BridgeProtocol::closed_there(std::string why) {
 }
 
 void BridgeProtocol::warn(std::string text) {
-  if (now_ - warned_at_ < 1'000ms) return;
+  if (now_ - warned_at_ < 1s) return;
   warned_at_ = now_;
   warnings_.push_back(std::move(text));
 }

@@ -46,12 +46,12 @@ struct OnEvent {
 
   void operator()(Received& event) {
     ++step.context.telemetry.counters.packets_received;
-    step.pause = Milliseconds(step.now - std::exchange(connection.received_at, step.now));
+    step.pause = step.now - std::exchange(connection.received_at, step.now);
     handle(step, connection, std::move(event.packet));
   }
   void operator()(ReceivedOnRoute& event) {
     ++step.context.telemetry.counters.packets_received;
-    step.pause = Milliseconds(step.now - std::exchange(connection.received_at, step.now));
+    step.pause = step.now - std::exchange(connection.received_at, step.now);
     publish(step, connection, std::move(event));
   }
   void operator()(Malformed& event) {

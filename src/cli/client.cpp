@@ -16,7 +16,7 @@ namespace {
 
 constexpr int kAnyPort = 1;           // A unix socket has none.
 constexpr uid_t kOverflowId = 65534;  // The user and group that own nothing.
-constexpr std::chrono::hours kLive{10 * 365 * 24};
+constexpr Seconds kLive = Days(3650);
 
 std::string path_of(std::string_view command) {
   std::string path = "/v1/" + std::string(command);

@@ -5,6 +5,7 @@
 
 #include "base/json.hpp"
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "os/path_owner.hpp"
 
 #include <chrono>
@@ -23,8 +24,7 @@ class AdminClient {
   using LineReader = std::function<bool(std::string_view line)>;
 
   // `timeout` limits the silence of the broker, which itself gives up on a command after 5 s.
-  explicit AdminClient(std::string socket_path,
-                       std::chrono::milliseconds timeout = std::chrono::seconds(30))
+  explicit AdminClient(std::string socket_path, Milliseconds timeout = 30s)
       : socket_path_(std::move(socket_path)), timeout_(timeout) {}
 
   // Runs a command and streams its response. With `live` there is no timeout.
@@ -42,15 +42,15 @@ class AdminClient {
 
  private:
   std::string socket_path_;
-  std::chrono::milliseconds timeout_;
+  Milliseconds timeout_;
 };
 
-inline constexpr std::chrono::milliseconds kAdminPollInterval{50};
+inline constexpr Milliseconds kAdminPollInterval = 50ms;
 
 // Calls `attempt` until its result converts to true or `timeout` has passed, and at least once.
 // Returns the last result.
 template <class Attempt>
-auto poll_until(std::chrono::milliseconds timeout, const Attempt& attempt) {
+auto poll_until(Milliseconds timeout, const Attempt& attempt) {
   const auto deadline = std::chrono::steady_clock::now() + timeout;
   while (true) {
     auto result = attempt();

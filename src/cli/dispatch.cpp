@@ -33,8 +33,7 @@ namespace {
 constexpr const char* kDefaultSocket = "/run/tandemq/admin.sock";
 
 Instant wall_time() {
-  const auto since = std::chrono::system_clock::now().time_since_epoch();
-  return Instant{std::chrono::duration_cast<std::chrono::milliseconds>(since).count()};
+  return to_instant(std::chrono::system_clock::now());
 }
 
 std::string socket_of(const Request& request) {
@@ -104,7 +103,7 @@ int run_bridge_apply(const AdminClient& client, const Request& request) {
 // Returns a function that prints the steps of a command once that command has run for a second.
 std::function<void(const std::string&)> late_progress() {
   return [begin = std::chrono::steady_clock::now()](const std::string& text) {
-    if (std::chrono::steady_clock::now() - begin >= std::chrono::seconds(1)) inform(text);
+    if (std::chrono::steady_clock::now() - begin >= 1s) inform(text);
   };
 }
 

@@ -18,22 +18,17 @@
 namespace tandemq {
 namespace {
 
-using std::chrono::milliseconds;
 using Steady = std::chrono::steady_clock;
 
-constexpr milliseconds kAnswerEvery{5};
-constexpr milliseconds kServedTimeout{10'000};  // Of clients after a move; before one, a fifth.
-constexpr milliseconds kSettling{1'000};        // What is served for a moment only is not served.
-constexpr milliseconds kDrillResponseTimeout{30'000};
+constexpr Milliseconds kAnswerEvery = 5ms;
+constexpr Milliseconds kServedTimeout = 10s;  // Of clients after a move; before one, a fifth.
+constexpr Milliseconds kSettling = 1s;        // What is served for a moment only is not served.
+constexpr Milliseconds kDrillResponseTimeout = 30s;
 constexpr const char* kUsualTimeout = "5m";
-
-Milliseconds whole_ms(Steady::duration passed) {
-  return std::chrono::duration_cast<Milliseconds>(passed);
-}
 
 class DrillRun {
  public:
-  DrillRun(const std::string& socket, const Request& request, milliseconds timeout)
+  DrillRun(const std::string& socket, const Request& request, Milliseconds timeout)
       : client_(socket, std::min(timeout, kDrillResponseTimeout)),
         request_(request),
         timeout_(timeout),
@@ -57,7 +52,7 @@ class DrillRun {
 
   const AdminClient client_;
   const Request& request_;
-  const milliseconds timeout_;
+  const Milliseconds timeout_;
   RowTable table_;
   std::vector<DrillTarget> targets_;
   Drill drill_;
@@ -172,7 +167,7 @@ Result<DrillLook> DrillRun::move(const WantedState& wanted, DrillMove& made) {
         end_probing(served, made);
     }
     if (!look && (look = observe(wanted, deadline)))
-      made.sync_time = whole_ms(Steady::now() - moved_at);
+      made.sync_time = std::chrono::floor<Milliseconds>(Steady::now() - moved_at);
     if (!look && Steady::now() >= deadline)
       return failure("the pair was not in sync again within " + std::to_string(timeout_.count()) +
                      " ms.");
@@ -183,15 +178,18 @@ Result<DrillLook> DrillRun::move(const WantedState& wanted, DrillMove& made) {
 
 void DrillRun::end_probing(bool served, DrillMove& made) {
   take_answers(began_);
-  if (served) made.gap = longest_gap(answer_times_, 0ms, whole_ms(Steady::now() - began_));
+  if (served)
+    made.gap =
+        longest_gap(answer_times_, 0ms, std::chrono::floor<Milliseconds>(Steady::now() - began_));
   made.probes = prober_->asked() - asked_before_;
   made.answered = answer_times_.size();
   prober_.reset();
 }
 
 AdminClient DrillRun::client_until(Steady::time_point deadline) const {
-  return AdminClient(client_.socket_path(),
-                     std::max(whole_ms(deadline - Steady::now()), kAdminPollInterval));
+  return AdminClient(
+      client_.socket_path(),
+      std::max(std::chrono::floor<Milliseconds>(deadline - Steady::now()), kAdminPollInterval));
 }
 
 std::optional<DrillLook> DrillRun::observe(const WantedState& wanted,
@@ -205,7 +203,7 @@ std::optional<DrillLook> DrillRun::observe(const WantedState& wanted,
 Result<bool> DrillRun::begin_probing() {
   prober_.emplace();
   if (auto started = prober_->start(targets_); !started) return tl::unexpected(started.error());
-  const milliseconds limit = std::min(kServedTimeout / 5, timeout_);
+  const Milliseconds limit = std::min(kServedTimeout / 5, timeout_);
   const Steady::time_point begin = Steady::now();
   Steady::time_point asked{};
   while (asked < begin && Steady::now() - begin < limit) {
@@ -220,7 +218,8 @@ Steady::time_point DrillRun::take_answers(Steady::time_point from) {
   Steady::time_point last{};
   for (const Prober::Answer& answer : prober_->take()) {
     last = std::max(last, answer.asked);
-    answer_times_.push_back(std::max(0ms, whole_ms(answer.answered - from)));
+    answer_times_.push_back(
+        std::max(0ms, std::chrono::floor<Milliseconds>(answer.answered - from)));
   }
   return last;
 }

@@ -15,8 +15,8 @@ namespace {
 
 using asio::ip::tcp;
 
-constexpr std::chrono::milliseconds kProbeEvery{10};
-constexpr std::chrono::seconds kProbeTimeout{1};
+constexpr Milliseconds kProbeEvery = 10ms;
+constexpr Seconds kProbeTimeout = 1s;
 constexpr std::uint32_t kConnackSize = 4;  // In MQTT 3.1.1.
 
 }  // namespace

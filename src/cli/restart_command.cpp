@@ -15,22 +15,21 @@ namespace tandemq {
 namespace {
 
 using Clock = std::chrono::steady_clock;
-using std::chrono::milliseconds;
 
-constexpr milliseconds kLookEvery{100};
-constexpr milliseconds kAwayTimeout{30'000};  // The other node may be restarting, too.
-constexpr int kRefusalsMax = 7;               // The pauses double, and add up to 13 s.
+constexpr Milliseconds kLookEvery = 100ms;
+constexpr Milliseconds kAwayTimeout = 30s;  // The other node may be restarting, too.
+constexpr int kRefusalsMax = 7;             // The pauses double, and add up to 13 s.
 constexpr int kMovesMax = 2;
 
 class RestartRun {
  public:
-  RestartRun(const AdminClient& client, milliseconds timeout, const BeforeRestart& before)
+  RestartRun(const AdminClient& client, Milliseconds timeout, const BeforeRestart& before)
       : client_(client), timeout_(timeout), before_(before) {}
 
   // What was done. The error: the node was not restarted, or is not back as it should be.
   Result<std::string> run() {
     while (true) {
-      const auto status = await_status(client_, before_ ? timeout_ - waited() : milliseconds(0));
+      const auto status = await_status(client_, before_ ? timeout_ - waited() : 0ms);
       if (!status && !before_) return restart_silent();
       if (!status) return failure("Not restarted: " + status.error().text);
       const RestartStep step = restart_step(*status);
@@ -50,11 +49,11 @@ class RestartRun {
   }
 
  private:
-  [[nodiscard]] milliseconds waited() const {
-    return std::chrono::duration_cast<milliseconds>(Clock::now() - began_);
+  [[nodiscard]] Milliseconds waited() const {
+    return std::chrono::duration_cast<Milliseconds>(Clock::now() - began_);
   }
 
-  [[nodiscard]] milliseconds away_timeout() const { return std::min(kAwayTimeout, timeout_); }
+  [[nodiscard]] Milliseconds away_timeout() const { return std::min(kAwayTimeout, timeout_); }
 
   // Each attempt makes clients wait, so there are few. A standby that has just started may decline
   // the first ones.
@@ -94,24 +93,24 @@ class RestartRun {
   }
 
   const AdminClient& client_;
-  const milliseconds timeout_;
+  const Milliseconds timeout_;
   const BeforeRestart& before_;
   const Clock::time_point began_ = Clock::now();
   bool checked_ = false;
   bool waits_ = false;
   int moves_ = 0;
   int refusals_ = 0;
-  milliseconds next_attempt_{0};  // The time of the next switchover, counted from began_.
+  Milliseconds next_attempt_{};  // The time of the next switchover, counted from began_.
 };
 
 }  // namespace
 
-Result<Json> await_status(const AdminClient& client, milliseconds timeout) {
+Result<Json> await_status(const AdminClient& client, Milliseconds timeout) {
   auto status = poll_until(timeout, [&] { return client.ask("status"); });
   return status ? status : failure(status.error().text);
 }
 
-Result<void> await_pair(const AdminClient& client, milliseconds timeout) {
+Result<void> await_pair(const AdminClient& client, Milliseconds timeout) {
   const auto away_until = Clock::now() + kAwayTimeout;
   RestartLack lack{};
   poll_until(timeout, [&] {
@@ -123,7 +122,7 @@ Result<void> await_pair(const AdminClient& client, milliseconds timeout) {
   return lack == RestartLack::nothing ? Result<void>() : failure(sentence_of(lack));
 }
 
-Result<std::string> restart_node(const AdminClient& client, milliseconds timeout,
+Result<std::string> restart_node(const AdminClient& client, Milliseconds timeout,
                                  const BeforeRestart& before) {
   return RestartRun(client, timeout, before).run();
 }

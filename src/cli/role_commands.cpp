@@ -11,10 +11,9 @@ namespace tandemq {
 namespace {
 
 using Clock = std::chrono::steady_clock;
-using std::chrono::milliseconds;
 
-constexpr milliseconds kFenceTimeout{40'000};  // The command has 30 s.
-constexpr milliseconds kHealthTimeout{3'000};  // A broker that is busy answers within 1 s.
+constexpr Milliseconds kFenceTimeout = 40s;  // The command has 30 s.
+constexpr Milliseconds kHealthTimeout = 3s;  // A broker that is busy answers within 1 s.
 
 // The last answer, shown after a timeout.
 std::string last_words(const Result<Json>& status) {
@@ -37,8 +36,8 @@ int run_wait(const AdminClient& client, const Request& request) {
                            arguments.value("in_sync", false)};
   const Clock::time_point began = Clock::now();
   while (true) {
-    const auto waited = std::chrono::duration_cast<milliseconds>(Clock::now() - began);
-    const milliseconds left = std::max(*timeout - waited, kAdminPollInterval);
+    const auto waited = std::chrono::duration_cast<Milliseconds>(Clock::now() - began);
+    const Milliseconds left = std::max(*timeout - waited, kAdminPollInterval);
     const auto status = AdminClient(client.socket_path(), left).ask("status");
     if (status && meets(*status, wanted)) {
       Json record = state_of(*status);

@@ -85,7 +85,7 @@ std::string takeover_of(const Json& status) {
   const Json::json_pointer takeover("/failover/last_takeover");
   if (!status.contains(takeover)) return {};
   const Json& last = status[takeover];
-  const Milliseconds unserved = Milliseconds(last.value("downtime_ms", std::int64_t{0}));
+  const Milliseconds unserved(last.value("downtime_ms", std::int64_t{0}));
   std::string hundredths = std::to_string(unserved % 1s / 10ms);
   if (hundredths.size() < 2) hundredths.insert(0, "0");
   return show_value(last, {"at", "", CommandColumn::Show::time}, Instant{}) +
@@ -122,7 +122,7 @@ std::string followers_of(const Json& status) {
   std::string text;
   for (const Json& one : status.value("followers", Json::array())) {
     std::string lag = format_count(one.value("lag_records", std::uint64_t{0})) + " records";
-    const Milliseconds lag_time = Milliseconds(one.value("lag_ms", std::int64_t{0}));
+    const Milliseconds lag_time(one.value("lag_ms", std::int64_t{0}));
     if (lag_time > 0ms) lag += " (" + format_duration(lag_time) + ")";
     add(text, harmless(one.value("node", "")) + (one.contains("promoted_in_term") ? " leads, too"
                                                  : one.value("connected", false)
@@ -215,11 +215,11 @@ std::string status_screen(const Json& status, const std::vector<Json>& problems,
     lines.add("what to do", text_at(status, "/failover/verdict/remedy"));
   lines.add("took over", takeover_of(status));
   lines.add("address", text_at(status, "/vip/address"));
-  lines.add("node", text_at(status, "/node") + ", version " + text_at(status, "/version") +
-                        (status.contains("uptime_ms")
-                             ? ", up for " + format_duration(std::chrono::milliseconds(
-                                                 status.value("uptime_ms", 0LL)))
-                             : ""));
+  lines.add("node",
+            text_at(status, "/node") + ", version " + text_at(status, "/version") +
+                (status.contains("uptime_ms")
+                     ? ", up for " + format_duration(Milliseconds(status.value("uptime_ms", 0LL)))
+                     : ""));
   lines.add("listens for", text_at(status, "/listeners"));
   add_counts(lines, status);
   lines.add("memory", format_bytes(number_at(status, "/memory_bytes")));

@@ -44,7 +44,7 @@ Json state_of(const Json& status) {
           {"in_sync", is_in_sync(status)}};
 }
 
-Result<std::chrono::milliseconds> parse_duration(std::string_view text) {
+Result<Milliseconds> parse_duration(std::string_view text) {
   std::int64_t number = 0;
   const char* const end = text.data() + text.size();
   const auto [stop, error] = std::from_chars(text.data(), end, number);

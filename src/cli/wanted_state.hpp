@@ -3,8 +3,8 @@
 
 #include "base/json.hpp"
 #include "base/result.hpp"
+#include "base/time.hpp"
 
-#include <chrono>
 #include <string>
 #include <string_view>
 
@@ -22,6 +22,6 @@ std::string name_of(const WantedState& wanted);
 Json state_of(const Json& status);
 
 // "500ms", "30s", "5m"; a bare number is in seconds. At most a day.
-Result<std::chrono::milliseconds> parse_duration(std::string_view text);
+Result<Milliseconds> parse_duration(std::string_view text);
 
 }  // namespace tandemq

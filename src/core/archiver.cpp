@@ -1,12 +1,11 @@
 #include "core/archiver.hpp"
 
-#include <chrono>
 #include <utility>
 
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::seconds kInterval{1};
+constexpr Seconds kInterval = 1s;
 constexpr int kLastSteps = 32;  // At the end; the rest is copied after the next start.
 
 }  // namespace

@@ -1,5 +1,7 @@
 #include "core/commit_timings.hpp"
 
+#include "base/time.hpp"
+
 #include <span>
 #include <vector>
 
@@ -29,8 +31,7 @@ CommitTimings::CommitTimings()
 
 std::uint64_t ns_since(std::chrono::steady_clock::time_point began) {
   const auto passed = std::chrono::steady_clock::now() - began;
-  return static_cast<std::uint64_t>(
-      std::chrono::duration_cast<std::chrono::nanoseconds>(passed).count());
+  return static_cast<std::uint64_t>(std::chrono::duration_cast<Nanoseconds>(passed).count());
 }
 
 void CommitTimer::held(Lsn lsn) {
@@ -41,8 +42,7 @@ void CommitTimer::released(Lsn first_held) {
   if (held_.empty() || held_.front().lsn >= first_held) return;
   const auto now = std::chrono::steady_clock::now();
   while (!held_.empty() && held_.front().lsn < first_held) {
-    const auto waited =
-        std::chrono::duration_cast<std::chrono::nanoseconds>(now - held_.front().since);
+    const auto waited = std::chrono::duration_cast<Nanoseconds>(now - held_.front().since);
     commit_ns_.observe(static_cast<std::uint64_t>(waited.count()));
     held_.pop_front();
   }

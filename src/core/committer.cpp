@@ -12,10 +12,10 @@
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::milliseconds kPairInterval{100};
-constexpr std::chrono::milliseconds kUnawaitedInterval{1'000};  // With store.sync = commit.
+constexpr Milliseconds kPairInterval = 100ms;
+constexpr Milliseconds kUnawaitedInterval = 1s;  // With store.sync = commit.
 
-std::optional<std::chrono::milliseconds> sync_interval_of(const Config& config) {
+std::optional<Milliseconds> sync_interval_of(const Config& config) {
   if (is_linked(config)) return kPairInterval;
   const auto policy = parse_sync_policy(config.store.sync);
   ENSURE(policy, "the settings were checked");

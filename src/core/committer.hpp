@@ -7,6 +7,7 @@
 #pragma once
 
 #include "base/mailbox.hpp"
+#include "base/time.hpp"
 #include "core/commit_timings.hpp"
 #include "core/table_writer.hpp"
 #include "journal/record.hpp"
@@ -77,7 +78,7 @@ class Committer {
   void sync(DiskOperation& operation);
 
   Store& store_;
-  const std::optional<std::chrono::milliseconds> sync_interval_;  // Unset: never.
+  const std::optional<Milliseconds> sync_interval_;  // Unset: never.
   const std::uint64_t log_keep_bytes_;
   const std::uint64_t log_bytes_followed_max_;
   Callbacks callbacks_;

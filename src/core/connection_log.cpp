@@ -48,7 +48,7 @@ void ConnectionLog::warn(const AuditEvent& event, Instant now) {
 }
 
 bool ConnectionLog::may_write(Instant now) {
-  if (now - second_ >= 1'000ms) {
+  if (now - second_ >= 1s) {
     second_ = now;
     count_ = 0;
     if (suppressed_ > 0) {

@@ -41,9 +41,8 @@ bool is_present(const std::string& path) {
 }
 
 std::string new_quarantine(const std::string& data_dir) {
-  const auto since = std::chrono::system_clock::now().time_since_epoch();
   return data_dir + "/quarantine/" +
-         std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(since).count());
+         std::to_string(to_instant(std::chrono::system_clock::now()).ms);
 }
 
 Result<void> move_directory(const std::string& from, const std::string& to) {
@@ -180,7 +179,7 @@ class Opener {
 
   void tell_outcome(const Recovery& recovery, const State& state,
                     std::chrono::steady_clock::duration took) {
-    const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(took).count();
+    const auto ms = std::chrono::duration_cast<Milliseconds>(took).count();
     log_.info(
         "recovered {} sessions, {} messages, {} retained topics at log position {} in {} ms: {} "
         "rows, {} records replayed",

@@ -18,7 +18,7 @@ namespace {
 constexpr std::size_t kOutputsMax = 16'384;  // Of a batch, about 2 MB.
 // Of its record. With the largest packet on top it still fits into a frame to the standby.
 constexpr std::size_t kRecordBytes = 16U << 20U;
-constexpr std::chrono::milliseconds kPauseMin{1};  // See Runner::pause_.
+constexpr Milliseconds kPauseMin = 1ms;  // See Runner::pause_.
 
 // The first record that an output waits for; UINT64_MAX: none does.
 Lsn first_held(const Gate& gate) {

@@ -17,7 +17,7 @@ namespace {
 
 constexpr std::uint64_t kScrubStepBytes = 256U << 10U;  // Read between two pauses.
 // After slow reads the scrub makes up for at most this much time.
-constexpr std::chrono::seconds kScrubLagMax{1};
+constexpr Seconds kScrubLagMax = 1s;
 
 }  // namespace
 
@@ -36,8 +36,7 @@ Scrubber::~Scrubber() {
 }
 
 void Scrubber::poll(Instant now) {
-  const bool has_ended =
-      pass_.valid() && pass_.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+  const bool has_ended = pass_.valid() && pass_.wait_for(0s) == std::future_status::ready;
   if (has_ended && pass_.get()) completed_at_ = now;
   if (!is_due(now)) return;
   began_at_ = now;
@@ -53,11 +52,11 @@ bool Scrubber::is_due(Instant now) const {
   return now - began_at_ >= time_for(kPassBytesMin);
 }
 
-std::chrono::microseconds Scrubber::time_for(std::uint64_t bytes) const {
+Microseconds Scrubber::time_for(std::uint64_t bytes) const {
   constexpr double kDaysMax = 365;  // Keeps the result in range at absurdly low rates.
-  const std::chrono::duration<double, std::chrono::days::period> days(
+  const std::chrono::duration<double, Days::period> days(
       std::min(static_cast<double>(bytes) / static_cast<double>(bytes_per_day_), kDaysMax));
-  return std::chrono::duration_cast<std::chrono::microseconds>(days);
+  return std::chrono::duration_cast<Microseconds>(days);
 }
 
 bool Scrubber::run_pass() {

@@ -39,7 +39,7 @@ class Scrubber {
  private:
   using Time = std::chrono::steady_clock::time_point;
 
-  [[nodiscard]] std::chrono::microseconds time_for(std::uint64_t bytes) const;
+  [[nodiscard]] Microseconds time_for(std::uint64_t bytes) const;
   [[nodiscard]] bool is_due(Instant now) const;
   // The thread of the pass calls these three.
   bool run_pass();

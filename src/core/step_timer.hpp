@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/histogram.hpp"
+#include "base/time.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -27,19 +28,19 @@ class StepTimer {
   }
 
   // Returns the CPU time that a thread has used; by default the calling one.
-  static std::chrono::nanoseconds cpu_time(clockid_t thread = CLOCK_THREAD_CPUTIME_ID) {
+  static Nanoseconds cpu_time(clockid_t thread = CLOCK_THREAD_CPUTIME_ID) {
     timespec used{};
     ::clock_gettime(thread, &used);
-    return std::chrono::seconds(used.tv_sec) + std::chrono::nanoseconds(used.tv_nsec);
+    return Seconds(used.tv_sec) + Nanoseconds(used.tv_nsec);
   }
 
  private:
-  static constexpr std::chrono::milliseconds kReadInterval{1};  // cpu_time() is a system call.
-  static constexpr std::chrono::milliseconds kLongStep{2};
+  static constexpr Milliseconds kReadInterval = 1ms;  // cpu_time() is a system call.
+  static constexpr Milliseconds kLongStep = 2ms;
 
   Histogram& long_step_ns_;
   std::chrono::steady_clock::time_point read_at_ = std::chrono::steady_clock::now();
-  std::chrono::nanoseconds used_ = cpu_time();
+  Nanoseconds used_ = cpu_time();
 };
 
 }  // namespace tandemq

@@ -8,23 +8,22 @@
 namespace tandemq {
 namespace {
 
-constexpr Milliseconds kImportIdleTimeout =
-    60s;  // Since the last page of an import without an end.
+constexpr Milliseconds kImportIdleTimeout = 60s;  // Since the last page of an unfinished import.
 
 void put_log_time(Line& line, Milliseconds ahead) {
   if (ahead == 0ms) return;
   if (auto* header = std::get_if<HeaderLine>(&line)) {
-    header->exported_at = header->exported_at + ahead;
+    header->exported_at += ahead;
   } else if (auto* session = std::get_if<SessionLine>(&line)) {
-    session->opened_at = session->opened_at + ahead;
-    session->suspended_at = session->suspended_at + ahead;
+    session->opened_at += ahead;
+    session->suspended_at += ahead;
   } else if (auto* message = std::get_if<MessageLine>(&line)) {
     const auto copy = std::make_shared<Message>(*message->message);
-    copy->published_at = copy->published_at + ahead;
-    copy->expires_at = copy->expires_at + ahead;
+    copy->published_at += ahead;
+    copy->expires_at += ahead;
     message->message = copy;
   } else if (auto* will = std::get_if<WillLine>(&line)) {
-    will->at = will->at + ahead;
+    will->at += ahead;
   }
 }
 

@@ -73,7 +73,7 @@ std::uint64_t Acceptor::connections_of(std::uint16_t listener) const {
 }
 
 void Acceptor::report_full(const std::string& why, Instant now) {
-  if (now - warned_at_ < 1'000ms) return;
+  if (now - warned_at_ < 1s) return;
   warned_at_ = now;
   warn_(why);
 }

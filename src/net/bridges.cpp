@@ -9,7 +9,6 @@
 #include "topic/name.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <future>
 #include <set>
 #include <utility>
@@ -17,9 +16,9 @@
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::seconds kAnswerMax{1};
-constexpr std::chrono::seconds kWatchInterval{1};
-constexpr std::chrono::seconds kScanInterval{60 / BridgeDemand::kScansKept};
+constexpr Seconds kAnswerMax = 1s;
+constexpr Seconds kWatchInterval = 1s;
+constexpr Seconds kScanInterval{60 / BridgeDemand::kScansKept};
 
 using CompareAnswer = std::function<void(std::set<std::string>)>;
 

@@ -19,10 +19,10 @@ namespace {
 using Phase = ClientSocket::Phase;
 using SetupClock = std::chrono::steady_clock;
 
-constexpr std::size_t kStepsMax = 4;               // Of one turn; others have theirs in between.
-constexpr std::chrono::seconds kHesitationMax{1};  // Of a client while others wait for its place.
-constexpr std::chrono::seconds kRefusalLogInterval{1};
-constexpr std::chrono::seconds kRefusalMax{1};  // For a client to read why it was refused.
+constexpr std::size_t kStepsMax = 4;    // Of one turn; others have theirs in between.
+constexpr Seconds kHesitationMax = 1s;  // Of a client while others wait for its place.
+constexpr Seconds kRefusalLogInterval = 1s;
+constexpr Seconds kRefusalMax = 1s;  // For a client to read why it was refused.
 
 }  // namespace
 

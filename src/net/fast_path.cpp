@@ -5,13 +5,12 @@
 #include "net/mount_point.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::milliseconds kReportInterval{100};
+constexpr Milliseconds kReportInterval = 100ms;
 constexpr unsigned kPlainPublish = 0x30;  // The first byte of QoS 0, without DUP and RETAIN.
 // A unit of work is a delivery, or this many bytes of a payload that waits for another hub.
 constexpr std::size_t kWorkBytes = 128;

@@ -9,8 +9,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::seconds kSweepInterval{1};
-constexpr std::chrono::seconds kNoProgressMax{30};  // Of a connection over its bound.
+constexpr Seconds kSweepInterval = 1s;
+constexpr Seconds kNoProgressMax = 30s;  // Of a connection over its bound.
 
 }  // namespace
 

@@ -232,7 +232,7 @@ void Hub::set_gate(ClientSocket& socket) {
 
 void Hub::throttle(ClientSocket& socket) {
   socket.throttled = true;
-  const Milliseconds pause = Milliseconds(throttle_.pause(socket.id, socket.gate->opens_at()));
+  const Milliseconds pause = throttle_.pause(socket.id, socket.gate->opens_at());
   add_event(Throttled{socket.id, pause, socket.gate->lacks_bytes()});
 }
 

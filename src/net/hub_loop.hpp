@@ -4,8 +4,9 @@
 // After the destructor, handlers do nothing. Owned by a Hub; see each method for its thread.
 #pragma once
 
+#include "base/time.hpp"
+
 #include <atomic>
-#include <chrono>
 #include <memory>
 #include <utility>
 
@@ -37,7 +38,7 @@ class HubLoop {
   }
   // The hub's thread. The timer cannot be cancelled.
   template <class Work>
-  void after(std::chrono::milliseconds delay, Work work) {
+  void after(Milliseconds delay, Work work) {
     const auto timer = std::make_shared<asio::steady_timer>(io(), delay);
     timer->async_wait([timer, then = handler(std::move(work))](
                           const asio::error_code& error) mutable { then(error); });

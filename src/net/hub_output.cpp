@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kShareBytes = 2'048;    // Payloads from here on are referred to, not copied.
 constexpr std::size_t kFlushBytes = 131'072;  // So much is sent without waiting for the turn's end.
-constexpr std::chrono::seconds kCloseMax{1};  // For a peer to take our last packet and to close.
+constexpr Seconds kCloseMax = 1s;             // For a peer to take our last packet and to close.
 
 }  // namespace
 

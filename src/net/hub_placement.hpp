@@ -3,19 +3,21 @@
 // broker. Only a busy core thread gains from help. Owned by MqttServer; core thread.
 #pragma once
 
+#include "base/time.hpp"
+
 #include <chrono>
 
 namespace tandemq {
 
 class HubPlacement {
  public:
-  static constexpr std::chrono::milliseconds kInterval{100};  // Between two samples.
+  static constexpr Milliseconds kInterval = 100ms;  // Between two samples.
 
   // Totals since any fixed moment.
   struct Sample {
     std::chrono::steady_clock::time_point time{};
-    std::chrono::nanoseconds core_cpu{};
-    std::chrono::nanoseconds net_cpu{};  // Of all net threads together.
+    Nanoseconds core_cpu{};
+    Nanoseconds net_cpu{};  // Of all net threads together.
   };
 
   explicit HubPlacement(const Sample& first) : last_(first) {}

@@ -7,8 +7,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::milliseconds kLastPacketMax{20};  // For a peer to read it, and to close.
-constexpr std::chrono::seconds kSilentMax{1};            // Of a connection without a CONNECT.
+constexpr Milliseconds kLastPacketMax = 20ms;  // For a peer to read it, and to close.
+constexpr Seconds kSilentMax = 1s;             // Of a connection without a CONNECT.
 
 }  // namespace
 

@@ -21,8 +21,7 @@ constexpr Milliseconds kNoFilesPause = 100ms;  // Until a file descriptor may be
 
 // Time only for the budget and its pauses.
 Instant now() {
-  const auto since = std::chrono::steady_clock::now().time_since_epoch();
-  return {std::chrono::duration_cast<std::chrono::milliseconds>(since).count()};
+  return to_instant(std::chrono::steady_clock::now());
 }
 
 std::string text_of(const tcp::endpoint& endpoint) {

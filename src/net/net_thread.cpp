@@ -49,7 +49,7 @@ void NetThread::set_limits(const ListenerLimits& limits) {
   work_.put({{}, 0, std::nullopt, std::make_shared<const ListenerLimits>(limits)});
 }
 
-std::chrono::nanoseconds NetThread::cpu_time() {
+Nanoseconds NetThread::cpu_time() {
   clockid_t clock{};
   if (::pthread_getcpuclockid(worker_.native_handle(), &clock) != 0) return {};
   return StepTimer::cpu_time(clock);

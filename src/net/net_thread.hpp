@@ -4,10 +4,10 @@
 #pragma once
 
 #include "base/mailbox.hpp"
+#include "base/time.hpp"
 #include "net/hub.hpp"
 #include "os/worker_thread.hpp"
 
-#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -34,7 +34,7 @@ class NetThread {
   void events_taken(std::size_t count);
   void set_limits(const ListenerLimits& limits);
 
-  [[nodiscard]] std::chrono::nanoseconds cpu_time();  // Since start().
+  [[nodiscard]] Nanoseconds cpu_time();  // Since start().
 
   void pass_on(ForwardBatch&& batch);  // From the thread of another hub.
 

@@ -15,8 +15,7 @@ PublishThrottle::PublishThrottle(HubLoop& loop, std::function<bool(ConnectionId)
     : resume_(std::move(resume)), loop_(loop) {}
 
 Instant PublishThrottle::now() {
-  const auto since = std::chrono::steady_clock::now().time_since_epoch();
-  return {std::chrono::duration_cast<std::chrono::milliseconds>(since).count()};
+  return to_instant(std::chrono::steady_clock::now());
 }
 
 Milliseconds PublishThrottle::pause(ConnectionId id, Instant opens_at) {

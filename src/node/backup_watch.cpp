@@ -3,7 +3,6 @@
 #include "base/format.hpp"
 #include "recovery/backup_status.hpp"
 
-#include <chrono>
 #include <memory>
 
 namespace tandemq {
@@ -25,7 +24,7 @@ std::string backup_problem(const std::string& data_dir, Instant wall_time) {
 
 void BackupWatch::poll(DiskGuard& disk, const std::string& data_dir, Instant wall_time) {
   if (reading_.valid()) {
-    if (reading_.wait_for(std::chrono::seconds(0)) != std::future_status::ready) return;
+    if (reading_.wait_for(0s) != std::future_status::ready) return;
     problem_ = reading_.get();
   }
   const auto result = std::make_shared<std::promise<std::string>>();

@@ -9,7 +9,6 @@
 #include "os/path_owner.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <filesystem>
 #include <tuple>
 #include <utility>
@@ -20,7 +19,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::milliseconds kVersionPoll{100};
+constexpr Milliseconds kVersionPoll = 100ms;
 constexpr Milliseconds kRebuildAfter = 5s;
 constexpr Milliseconds kFlushTimeout = 20s;  // Longer than the usual replication.timeout_ms.
 constexpr const char* kRoleChanged = "The role of this node is changing. Try again in a moment.";

@@ -18,12 +18,11 @@ namespace {
 constexpr Milliseconds kGoodbyeMax = 5s;            // For the clients to take their last packets.
 constexpr Milliseconds kAddressKept = 300ms;        // Of that, at the most.
 constexpr Milliseconds kWitnessReleaseMax = 300ms;  // The same.
-constexpr std::chrono::milliseconds kGoodbyePoll{20};
-constexpr std::chrono::milliseconds kProbePoll{2};
+constexpr Milliseconds kGoodbyePoll = 20ms;
+constexpr Milliseconds kProbePoll = 2ms;
 constexpr auto kPeriodicCheckInterval = 500ms;
 constexpr Milliseconds kClockSet = 1s;
-constexpr Milliseconds kFirstClientTimeout =
-    30s;  // Clients that were there before are back by then.
+constexpr Milliseconds kFirstClientTimeout = 30s;  // Earlier clients have reconnected by then.
 
 // Null: the log is not archived.
 std::unique_ptr<Archiver> make_archiver(const std::string& directory, const Data& data,

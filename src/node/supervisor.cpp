@@ -21,7 +21,7 @@ void tell(const std::string& state) {
 
 Supervisor::Supervisor(asio::io_context& io) : timer_(io) {
   std::uint64_t limit_us = 0;
-  if (::sd_watchdog_enabled(0, &limit_us) > 0) limit_ = std::chrono::microseconds(limit_us);
+  if (::sd_watchdog_enabled(0, &limit_us) > 0) limit_ = Microseconds(limit_us);
 }
 
 void Supervisor::tell_progress(const std::string& status) {

@@ -3,7 +3,8 @@
 // Owned by node; core thread.
 #pragma once
 
-#include <chrono>
+#include "base/time.hpp"
+
 #include <string>
 
 #include <asio/io_context.hpp>
@@ -28,7 +29,7 @@ class Supervisor {
   void feed_watchdog();
 
   asio::steady_timer timer_;
-  std::chrono::microseconds limit_{0};  // Of the watchdog; zero: there is none.
+  Microseconds limit_{};  // Of the watchdog; zero: there is none.
 };
 
 }  // namespace tandemq

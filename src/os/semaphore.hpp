@@ -2,6 +2,8 @@
 // before it sleeps, which costs several system calls for each wake-up. Any thread.
 #pragma once
 
+#include "base/time.hpp"
+
 #include <cerrno>
 #include <chrono>
 #include <ctime>
@@ -24,13 +26,13 @@ class Semaphore {
   // False: the deadline came first.
   bool try_acquire_until(std::chrono::steady_clock::time_point deadline) {
     const auto since = deadline.time_since_epoch();
-    const auto seconds = std::chrono::floor<std::chrono::seconds>(since);
-    const timespec until{seconds.count(), std::chrono::nanoseconds(since - seconds).count()};
+    const auto seconds = std::chrono::floor<Seconds>(since);
+    const timespec until{seconds.count(), Nanoseconds(since - seconds).count()};
     while (::sem_clockwait(&count_, CLOCK_MONOTONIC, &until) != 0)
       if (errno != EINTR) return false;
     return true;
   }
-  bool try_acquire_for(std::chrono::milliseconds time) {
+  bool try_acquire_for(Milliseconds time) {
     return try_acquire_until(std::chrono::steady_clock::now() + time);
   }
 

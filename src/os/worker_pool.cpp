@@ -1,13 +1,14 @@
 #include "os/worker_pool.hpp"
 
-#include <chrono>
+#include "base/time.hpp"
+
 #include <system_error>
 #include <utility>
 
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::seconds kWorkerIdleTimeout{1};
+constexpr Seconds kWorkerIdleTimeout = 1s;
 
 }  // namespace
 

@@ -23,8 +23,7 @@ namespace tandemq {
 
 struct ClientStream;
 
-inline constexpr Seconds kKeepaliveIdle =
-    5s;  // The silence after which TCP sends a keepalive probe.
+inline constexpr Seconds kKeepaliveIdle = 5s;  // The silence before a TCP keepalive probe.
 
 // Returns a new Sec-WebSocket-Key.
 std::string new_websocket_key();

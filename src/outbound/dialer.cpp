@@ -26,8 +26,8 @@ constexpr std::size_t kResponseHeadMax = 16'384;  // Bytes.
 void look_when_silent(asio::ip::tcp::socket& socket) {
   const int on = 1;
   ::setsockopt(socket.native_handle(), SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
-  constexpr int idle = kKeepaliveIdle / 1s;
-  constexpr int interval = kProbeInterval / 1s;
+  const int idle = static_cast<int>(kKeepaliveIdle.count());
+  const int interval = static_cast<int>(kProbeInterval.count());
   ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_KEEPIDLE, &idle, sizeof idle);
   ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_KEEPINTVL, &interval, sizeof interval);
 }

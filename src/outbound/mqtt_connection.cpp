@@ -2,7 +2,6 @@
 
 #include "mqtt/encode.hpp"
 
-#include <chrono>
 #include <utility>
 #include <variant>
 
@@ -12,7 +11,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::seconds kDialTimeout{10};
+constexpr Seconds kDialTimeout = 10s;
 
 }  // namespace
 
@@ -115,7 +114,7 @@ void MqttConnection::finish_io(Failure kind, const asio::error_code& error) {
 }
 
 void MqttConnection::schedule_tick() {
-  timer_.expires_after(std::chrono::seconds(1));
+  timer_.expires_after(1s);
   timer_.async_wait([self = shared_from_this()](const asio::error_code& error) {
     if (error || self->closed_) return;
     self->schedule_tick();

@@ -10,8 +10,8 @@ namespace tandemq {
 namespace {
 
 // Without a frame for the command. 'verify' takes up to 25 s, and tandemqctl waits for 30 s.
-constexpr std::chrono::seconds kForwardTimeout{28};
-constexpr std::chrono::milliseconds kForwardPoll{100};
+constexpr Seconds kForwardTimeout = 28s;
+constexpr Milliseconds kForwardPoll = 100ms;
 constexpr const char* kLinkLost = "The link to the primary was lost before the command ended.";
 
 tl::unexpected<Error> unknown_outcome(const std::string& cause) {

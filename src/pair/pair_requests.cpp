@@ -3,13 +3,11 @@
 #include "pair/node_witness.hpp"
 #include "pair/pair_service.hpp"
 
-#include <chrono>
-
 namespace tandemq {
 namespace {
 
 constexpr Milliseconds kPromotionTimeout = 4s;  // The command gives up after 5 s.
-constexpr std::chrono::milliseconds kPromotionEvery{20};
+constexpr Milliseconds kPromotionEvery = 20ms;
 
 std::string shown(const Position& end) {
   return std::to_string(end.lsn) + " of term " + std::to_string(end.term.counter);

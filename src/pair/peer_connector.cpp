@@ -5,15 +5,14 @@
 #include "replication/follower_key.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 namespace tandemq {
 namespace {
 
 constexpr std::size_t kWaitingMax = 8;
-constexpr std::chrono::milliseconds kDialEvery{250};
-constexpr std::chrono::milliseconds kDialSoon{5};
+constexpr Milliseconds kDialEvery = 250ms;
+constexpr Milliseconds kDialSoon = 5ms;
 constexpr Milliseconds kDialTimeout = 3s;      // Then the next address.
 constexpr std::uint64_t kPeersPerSecond = 50;  // It dials four times a second.
 constexpr std::uint64_t kUnlistedPerSecond = 2;

@@ -6,13 +6,13 @@
 #pragma once
 
 #include "base/rate_budget.hpp"
+#include "base/time.hpp"
 #include "config/config.hpp"
 #include "core/clock.hpp"
 #include "core/log.hpp"
 #include "os/entropy.hpp"
 #include "replication/peer_link.hpp"
 
-#include <chrono>
 #include <cstdint>
 #include <list>
 #include <map>
@@ -84,7 +84,7 @@ class PeerConnector {
   Link dialled_;               // The peer has not answered yet.
   std::string problem_;
   bool dialling_ = false;
-  std::chrono::milliseconds dial_after_{250};
+  Milliseconds dial_after_ = 250ms;
   std::map<std::string, Instant> reported_;  // Sentences, and when.
 };
 

@@ -4,13 +4,12 @@
 #include "pair/peer_connector.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::milliseconds kSiteTick{20};
+constexpr Milliseconds kSiteTick = 20ms;
 constexpr Milliseconds kSiteHandshakeTimeout = 10s;  // Over a long line.
 constexpr std::size_t kSiteCallersMax = 8;
 constexpr std::uint64_t kSiteCallersPerSecond = 5;  // Each costs a handshake of TLS.
@@ -263,7 +262,7 @@ FollowerStatus SiteLogSender::status_of(const Remote& remote) const {
   status.lsn = feed.received;
   status.lag_records = lag.records;
   status.lag_bytes = lag.bytes;
-  status.lag_time = Milliseconds(lag.age);
+  status.lag_time = lag.age;
   status.heard_ago = clock_.now() - feed.heard_at;
   status.newer_term = feed.newer_term;
   return status;

@@ -14,8 +14,7 @@ namespace {
 namespace fs = std::filesystem;
 
 std::string wall_time_text() {
-  const auto since = std::chrono::system_clock::now().time_since_epoch();
-  return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(since).count());
+  return std::to_string(to_instant(std::chrono::system_clock::now()).ms);
 }
 
 }  // namespace

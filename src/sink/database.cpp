@@ -1,5 +1,6 @@
 #include "sink/database.hpp"
 
+#include "base/time.hpp"
 #include "config/text_files.hpp"
 #include "sink/sink_errors.hpp"
 
@@ -137,7 +138,7 @@ StoredRows Database::write(std::span<SinkRow> rows) {
 // After an error the last count stays.
 void Database::count_refused() {
   if (!connection_) return;
-  count_due_ = std::chrono::steady_clock::now() + std::chrono::seconds(2);
+  count_due_ = std::chrono::steady_clock::now() + 2s;
   const auto found = exists(refused_table_);
   if (found && !*found) refused_count_ = 0;
   if (!found || !*found) return;

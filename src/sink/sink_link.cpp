@@ -12,15 +12,14 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kInputBytes = 262'144;
-constexpr std::chrono::milliseconds kRetryPause{500};
+constexpr Milliseconds kRetryPause = 500ms;
 // The broker makes addresses wait that send wrong passwords, and other programs share ours.
-constexpr std::chrono::milliseconds kRefusedPause{30'000};
+constexpr Milliseconds kRefusedPause = 30s;
 // The system's authorities are too slow to load for each try on a standby.
-constexpr std::chrono::seconds kTlsReloadInterval{30};
+constexpr Seconds kTlsReloadInterval = 30s;
 
 Instant wall_clock() {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return {std::chrono::duration_cast<std::chrono::milliseconds>(now).count()};
+  return to_instant(std::chrono::system_clock::now());
 }
 
 }  // namespace

@@ -13,12 +13,11 @@ namespace {
 constexpr std::size_t kHeldBytes = 64U << 20U;  // Then no more is read from the broker.
 constexpr Milliseconds kPauseMin = 500ms;
 constexpr Milliseconds kPauseMax = 10s;
-constexpr Milliseconds kDatabasePoll =
-    30s;                                   // Also on the standby: it finds a wrong password early.
-constexpr Milliseconds kRefusedPoll = 3s;  // So that the problem ends soon after a replay.
-constexpr Seconds kSlowWrite = 15s;        // Longer than the timeout of a connection.
+constexpr Milliseconds kDatabasePoll = 30s;  // Also on a standby: finds a wrong password early.
+constexpr Milliseconds kRefusedPoll = 3s;    // So that the problem ends soon after a replay.
+constexpr Seconds kSlowWrite = 15s;          // Longer than the timeout of a connection.
 // Each transaction syncs the disk of the database. Meanwhile the rows are safe in the broker.
-constexpr std::chrono::milliseconds kBatchInterval{100};
+constexpr Milliseconds kBatchInterval = 100ms;
 
 }  // namespace
 

@@ -46,7 +46,7 @@ TEST_CASE("the first wrong guesses cost nothing, each further one doubles the pa
   CHECK(fail(brake, "a", "4", kBegin) == 2'000ms);
   CHECK(fail(brake, "a", "5", kBegin) == 4'000ms);
   Instant at = kBegin;
-  for (int i = 6; i < 20; ++i) fail(brake, "a", std::to_string(i), at = at + 60s);
+  for (int i = 6; i < 20; ++i) fail(brake, "a", std::to_string(i), at += 60s);
   CHECK(fail(brake, "a", "last", at + 60s) == 60'000ms);
 }
 
@@ -65,7 +65,7 @@ TEST_CASE("one client that guesses on takes no places of its address") {
   LoginBrake brake;
   Instant at = kBegin;
   Milliseconds pause{};
-  for (int i = 0; i < 100; ++i) pause = fail(brake, "a", "bad", at = at + 60s);
+  for (int i = 0; i < 100; ++i) pause = fail(brake, "a", "bad", at += 60s);
   CHECK(pause == 60'000ms);
   for (int i = 0; i < 100; ++i) CHECK(brake.admit({"a", std::to_string(i)}, kRules, at));
 }

@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <chrono>
 #include <future>
 #include <memory>
 #include <string>
@@ -69,8 +68,7 @@ struct ForwardingPair {
                         std::move(arguments), std::move(caller));
   }
   std::string finish() {
-    REQUIRE(nodes.run_until(
-        [this] { return answer.wait_for(std::chrono::seconds(0)) == std::future_status::ready; }));
+    REQUIRE(nodes.run_until([this] { return answer.wait_for(0s) == std::future_status::ready; }));
     return answer.get();
   }
   std::string run(const char* command, Json arguments = Json::object(), AdminCall caller = {}) {

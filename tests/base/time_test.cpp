@@ -1,5 +1,6 @@
 #include "base/time.hpp"
 
+#include <chrono>
 #include <cstdint>
 
 #include <doctest/doctest.h>
@@ -16,6 +17,18 @@ TEST_CASE("an instant moves by milliseconds and by coarser units") {
   CHECK(kStart < kStart + 1ms);
   CHECK((kStart + 2s) - kStart == 2000ms);
   CHECK(kStart - (kStart + 2s) == -2000ms);
+}
+
+TEST_CASE("an instant advances in place") {
+  Instant at{1000};
+  CHECK((at += 2s) == Instant{3000});
+  CHECK((at += Seconds::max()).is_never());
+}
+
+TEST_CASE("a reading of a clock becomes an instant, and a duration becomes seconds") {
+  CHECK(to_instant(std::chrono::sys_time<Microseconds>(2'999us)) == Instant{2});
+  CHECK(to_seconds(1'500ms) == 1.5);
+  CHECK(to_seconds(-2min) == -120);
 }
 
 TEST_CASE("an instant that would overflow is never") {

@@ -158,7 +158,7 @@ TEST_CASE("a filter at whose denial the site closes the connection is left out f
   CHECK(site.round().size() == 2);
   CHECK(site.asked == Lines{"b"});
   site.denied.clear();
-  site.now = site.now + 300s;
+  site.now += 300s;
   site.round();
   CHECK(site.asked == Lines{"a", "b"});
 }

@@ -219,7 +219,7 @@ TEST_CASE("a site that says nothing, or acknowledges nothing, is given up") {
   }
   SUBCASE("later") {
     talk.begin();
-    talk.now = talk.now + 31s;
+    talk.now += 31s;
     talk.protocol.tick(talk.now);
     CHECK(talk.there<mqtt::Ping>().type == PacketType::pingreq);
     talk.answer(mqtt::Ping{PacketType::pingresp});
@@ -233,7 +233,7 @@ TEST_CASE("a site that says nothing, or acknowledges nothing, is given up") {
     talk.protocol.from_here(message("a"));
     for (int i = 0; i < 7; ++i) {
       CHECK_FALSE(talk.protocol.end());
-      talk.now = talk.now + 10s;
+      talk.now += 10s;
       talk.answer(mqtt::Ping{PacketType::pingresp});
       talk.protocol.tick(talk.now);
     }
@@ -255,7 +255,7 @@ TEST_CASE("a subscription that was denied is asked for again, and works once it 
   CHECK(talk.protocol.serves());
   CHECK(talk.protocol.denied_there().contains("cmd/#"));
   talk.begun();
-  talk.now = talk.now + 20s;
+  talk.now += 20s;
   talk.protocol.tick(talk.now);
   CHECK(talk.silent());
   talk.pass_time(300);

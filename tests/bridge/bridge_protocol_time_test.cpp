@@ -35,7 +35,7 @@ TEST_CASE("a backlog ahead of the SUBACK is forwarded, however long it takes") {
   talk.here<mqtt::Connect>();
   CHECK(talk.here<mqtt::Publish>().topic == "first");
   for (int i = 0; i < 200; ++i) {
-    talk.now = talk.now + 9s;
+    talk.now += 9s;
     talk.protocol.tick(talk.now);
     talk.protocol.note_traffic(talk.now);
   }
@@ -48,7 +48,7 @@ TEST_CASE("an acknowledgement is awaited while bytes move and no later PINGREQ i
   talk.begin();
   talk.protocol.from_here(message("large"));
   for (int i = 0; i < 100; ++i) {
-    talk.now = talk.now + 10s;
+    talk.now += 10s;
     talk.protocol.note_traffic(talk.now);
     talk.protocol.tick(talk.now);
   }
@@ -63,7 +63,7 @@ TEST_CASE("a site that owes a response stalls the bridge, and an idle one does n
   CHECK(talk.protocol.stall(talk.now + 20s).empty());
   talk.protocol.from_here(message("alarm"));
   CHECK(talk.protocol.stall(talk.now + (kStall - 1ms)).empty());
-  talk.now = talk.now + kStall;
+  talk.now += kStall;
   talk.protocol.tick(talk.now);
   CHECK(talk.protocol.stall(talk.now).ends_with("has stopped responding"));
   talk.answer(mqtt::Ping{PacketType::pingresp});
@@ -110,7 +110,7 @@ TEST_CASE("retained messages of `in` lines are fetched again, those of QoS 1 aft
     REQUIRE(again.entries.size() == 1);
     CHECK(again.entries[0].filter == filter);
     CHECK(again.entries[0].retain_handling == 0);
-    talk.now = talk.now + 1s;
+    talk.now += 1s;
   }
   talk.protocol.tick(talk.now);
   CHECK(talk.there_is_silent());

@@ -74,7 +74,7 @@ Outcome check_against(Site& site, BridgeDirection direction = BridgeDirection::b
       if (site.closes_at(packet)) check.on_lost("it closes the connection");
       if (check.is_connected()) std::visit([&site](const auto& one) { site.on(one); }, packet);
     }
-    if (site.responses.empty()) check.tick(now = now + 1s);
+    if (site.responses.empty()) check.tick(now += 1s);
     for (const mqtt::Packet& packet : std::exchange(site.responses, {}))
       check.on_packet(packet, now);
   }

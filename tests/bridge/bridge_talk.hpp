@@ -88,7 +88,7 @@ struct Talk {
   // The other site answers each PINGREQ.
   void pass_time(int seconds) {
     for (int i = 0; i < seconds; i += 10) {
-      now = now + 10s;
+      now += 10s;
       protocol.tick(now);
       answer(mqtt::Ping{mqtt::PacketType::pingresp});
       std::erase_if(packets().there,

@@ -75,7 +75,7 @@ TEST_CASE("wills that are due together are published in slices") {
   for (const char* name : {"1", "2", "3"})
     lab.join(with_will(v5(name, 100), will("t", name, 5))).lose();
   end_each_slice_at_once(lab);
-  lab.now = lab.now + 5s;
+  lab.now += 5s;
   CHECK(one_in_each_tick(lab, watch).size() == 3);
 }
 
@@ -101,7 +101,7 @@ TEST_CASE("$SYS topics are published in slices") {
   const std::size_t topics = watch.all().size();
   REQUIRE(topics > 1);
   end_each_slice_at_once(lab);
-  lab.now = lab.now + Config{}.mqtt.sys_interval;
+  lab.now += Config{}.mqtt.sys_interval;
   CHECK(one_in_each_tick(lab, watch).size() == topics);
 }
 

@@ -149,7 +149,7 @@ TEST_CASE("of much that expires together each tick takes a part") {
       publisher.send(with(retained("t/" + std::to_string(i), "x"),
                           mqtt::PropertyId::message_expiry_interval, 5U));
   });
-  lab.now = lab.now + 6s;
+  lab.now += 6s;
   lab.batch([&] { lab.primary().tick(lab.now); });
   CHECK(lab.state().retained_topics().size() < 15'000);
   CHECK(lab.state().retained_topics().size() > 14'000);

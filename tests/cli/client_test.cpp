@@ -1,14 +1,12 @@
 #include "cli/client.hpp"
 
-#include <chrono>
-
 #include <doctest/doctest.h>
 
 using namespace tandemq;
 
 TEST_CASE("poll_until repeats an attempt until it succeeds") {
   int attempts = 0;
-  CHECK(poll_until(std::chrono::hours(1), [&] { return ++attempts == 2; }));
+  CHECK(poll_until(1h, [&] { return ++attempts == 2; }));
   CHECK(attempts == 2);
 }
 

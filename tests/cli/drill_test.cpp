@@ -90,13 +90,13 @@ TEST_CASE("a look has what the status says, and what the leader has acknowledged
 }
 
 TEST_CASE("the gap is the longest time between two answers, from the beginning to the end") {
-  CHECK(longest_gap({}, 0, 0) == 0ms);
-  CHECK(longest_gap({}, 100, 700) == 600ms);
-  CHECK(longest_gap({10, 20, 110, 120}, 0, 125) == 90ms);
-  CHECK(longest_gap({120, 20, 110, 10}, 0, 125) == 90ms);
-  CHECK(longest_gap({300, 310}, 0, 320) == 300ms);
-  CHECK(longest_gap({300, 310}, 290, 315) == 10ms);
-  CHECK(longest_gap({10, 20}, 0, 500) == 480ms);
+  CHECK(longest_gap({}, 0ms, 0ms) == 0ms);
+  CHECK(longest_gap({}, 100ms, 700ms) == 600ms);
+  CHECK(longest_gap({10ms, 20ms, 110ms, 120ms}, 0ms, 125ms) == 90ms);
+  CHECK(longest_gap({120ms, 20ms, 110ms, 10ms}, 0ms, 125ms) == 90ms);
+  CHECK(longest_gap({300ms, 310ms}, 0ms, 320ms) == 300ms);
+  CHECK(longest_gap({300ms, 310ms}, 290ms, 315ms) == 10ms);
+  CHECK(longest_gap({10ms, 20ms}, 0ms, 500ms) == 480ms);
 }
 
 TEST_CASE("there and back without a loss is as before, with the longer gap as RTO") {

@@ -1,5 +1,7 @@
 #include "core/commit_timings.hpp"
 
+#include "base/time.hpp"
+
 #include <doctest/doctest.h>
 
 namespace tandemq {
@@ -25,7 +27,7 @@ TEST_CASE("the time that has passed since a moment never falls") {
   const auto began = std::chrono::steady_clock::now();
   const auto before = ns_since(began);
   CHECK(ns_since(began) >= before);
-  CHECK(ns_since(began - std::chrono::seconds(2)) >= 2'000'000'000);
+  CHECK(ns_since(began - 2s) >= 2'000'000'000);
 }
 
 TEST_CASE("the buckets reach from what memory takes to what nobody waits for") {

@@ -139,7 +139,7 @@ TEST_CASE("with store.sync = commit a record that nothing waits for is synced la
   const auto began = std::chrono::steady_clock::now();
   committer.append(record_of(1), false);
   told.await(1);
-  CHECK(std::chrono::steady_clock::now() - began >= std::chrono::seconds(1));
+  CHECK(std::chrono::steady_clock::now() - began >= 1s);
   CHECK(store.unsynced() == 0);
 }
 

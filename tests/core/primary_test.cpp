@@ -117,15 +117,15 @@ TEST_CASE("an acknowledgement of a receiver rides with a later record, 10 ms at 
   Bare bare;
   bare.send(1, message("t", "x", 1, 1));
   CHECK(bare.seal(false));
-  bare.now = bare.now + 3ms;
+  bare.now += 3ms;
   bare.send(0, ack(mqtt::PacketType::puback, 1));
   CHECK_FALSE(bare.seal(false));
   CHECK(bare.state.message_count() == 0);  // Memory changes at once.
   SUBCASE("it is sealed when it has waited for 10 ms, and not before") {
     CHECK(bare.primary->next_due() == bare.now + 10ms);
-    bare.now = bare.now + 9ms;
+    bare.now += 9ms;
     CHECK_FALSE(bare.seal(false));
-    bare.now = bare.now + 1ms;
+    bare.now += 1ms;
     CHECK(bare.seal(false));
   }
   SUBCASE("it is sealed with what somebody waits for") {
@@ -140,7 +140,7 @@ TEST_CASE("an acknowledgement of a receiver rides with a later record, 10 ms at 
   }
   SUBCASE("a later one does not prolong it") {
     bare.send(1, message("t", "y", 0));
-    bare.now = bare.now + 10ms;
+    bare.now += 10ms;
     CHECK(bare.seal(false));
   }
   CHECK_FALSE(bare.seal(true));
@@ -162,11 +162,11 @@ TEST_CASE("a round begins a second after the one before, behind all that was sea
   bare.send(1, message("t", "x", 1, 1));
   bare.seal();
   CHECK_FALSE(bare.take_round());
-  bare.now = bare.now + 999ms;
+  bare.now += 999ms;
   bare.seal();
   CHECK_FALSE(bare.take_round());
   CHECK(bare.primary->next_due() == bare.now + 1ms);
-  bare.now = bare.now + 1ms;
+  bare.now += 1ms;
   bare.send(0, ack(mqtt::PacketType::puback, 1));  // It may not ride: the round speaks of it.
   const auto record = bare.primary->seal(bare.now, false);
   REQUIRE(record.has_value());

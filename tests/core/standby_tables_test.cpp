@@ -12,7 +12,7 @@ TEST_CASE("the tables of a standby that differs are left as they are") {
   lab.write();
   lab.take(StateDigest{6, 0, 10, lab.log.state.digest(0, 10) + 1});
   REQUIRE(lab.standby->differs());
-  lab.now = lab.now + 5'000ms;
+  lab.now += 5'000ms;
   lab.standby->tick(lab.now);
   CHECK_FALSE(lab.standby->take_tables().has_value());
   CHECK(lab.standby->tables_at() == 2);
@@ -31,7 +31,7 @@ TEST_CASE("the tables hold what is settled, and never more") {
   CHECK(changes->at == lab.log.position(3));  // Where the State stood when the round began.
   CHECK(lab.standby->tables_at() == 3);
   lab.standby->tables_written();
-  lab.now = lab.now + 1'000ms;
+  lab.now += 1'000ms;
   lab.standby->tick(lab.now);
   CHECK_FALSE(lab.standby->take_tables().has_value());  // Record 6 is not committed.
   lab.take(Ping{6, false});
@@ -98,7 +98,7 @@ TEST_CASE("a standby whose tables are behind delays its answers, but not until i
     lab.standby->tables_written();
   }
   SUBCASE("they stay behind") {
-    lab.now = lab.now + lab.config.replication.timeout / 4;
+    lab.now += lab.config.replication.timeout / 4;
     lab.take(Ping{3, true, 3});
   }
   CHECK(lab.answers().size() == 1);

@@ -356,10 +356,10 @@ TEST_CASE("a primary that says nothing is given up after the time-out") {
   SUBCASE("while it is followed") {
     lab.follow();
   }
-  lab.now = lab.now + 1'999ms;
+  lab.now += 1'999ms;
   lab.standby->tick(lab.now);
   CHECK(lab.standby->phase() != Phase::absent);
-  lab.now = lab.now + 1ms;
+  lab.now += 1ms;
   CHECK(lab.standby->next_due() <= lab.now);
   lab.standby->tick(lab.now);
   CHECK_FALSE(lab.hang_up().alarm);
@@ -369,7 +369,7 @@ TEST_CASE("each frame of the primary puts the time-out off") {
   StandbyLab lab;
   lab.follow();
   for (int i = 0; i < 5; ++i) {
-    lab.now = lab.now + 1'500ms;
+    lab.now += 1'500ms;
     lab.standby->tick(lab.now);
     lab.take(Ping{4, false});
   }
@@ -383,7 +383,7 @@ TEST_CASE("each frame of the primary puts the time-out off") {
 TEST_CASE("a frame for another part of the node restarts the timeout, too") {
   StandbyLab lab;
   lab.follow();
-  lab.now = lab.now + 60'000ms;  // The process was stopped, and frames are still unread.
+  lab.now += 60'000ms;  // The process was stopped, and frames are still unread.
   lab.standby->note_traffic(lab.now);
   lab.standby->tick(lab.now);
   CHECK(lab.standby->phase() == Phase::following);

@@ -7,7 +7,7 @@ namespace tandemq {
 TEST_CASE("the CPU time of a long step is recorded") {
   Histogram steps({1});
   StepTimer timer(steps);
-  const auto until = StepTimer::cpu_time() + std::chrono::milliseconds(5);
+  const auto until = StepTimer::cpu_time() + 5ms;
   while (StepTimer::cpu_time() < until) continue;
   timer.end_step();
   CHECK(steps.snapshot().count == 1);

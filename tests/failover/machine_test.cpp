@@ -159,7 +159,7 @@ TEST_CASE("a leader whose process stood still listens anew before it goes on alo
   };
   CHECK_FALSE(may(kNow));
   Instant now = kNow;
-  for (; now < kNow + 1'980ms; now = now + 20ms) CHECK_FALSE(may(now));
+  for (; now < kNow + 1'980ms; now += 20ms) CHECK_FALSE(may(now));
   CHECK(may(kNow + 2'000ms));
   CHECK_FALSE(may(kNow + 2'250ms));
   facts.refused = true;  // That is no silence.

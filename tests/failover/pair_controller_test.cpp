@@ -43,7 +43,7 @@ class Node {
   // The process of the primary is dead.
   void lose_primary() {
     view.has_link = false;
-    view.now = view.now + 1ms;
+    view.now += 1ms;
     controller.unreachable(true);
   }
   [[nodiscard]] Role role() const { return controller.machine().role(); }
@@ -106,7 +106,7 @@ TEST_CASE("a standby takes over only when no input from the primary waits or arr
   node.view.now = node.view.input_at = node.view.now + Settings{}.silent_after;
   node.controller.look();
   CHECK(node.role() == Role::insync);
-  node.view.now = node.view.now + Settings{}.silent_after;
+  node.view.now += Settings{}.silent_after;
   node.controller.look();
   CHECK(node.role() == Role::promoting);
 }

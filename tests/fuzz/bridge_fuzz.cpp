@@ -191,7 +191,7 @@ class Script {
         publish_here(a, std::min<std::uint8_t>(b, 239));
         break;
       case 13:
-        now_ = now_ + Seconds(a);
+        now_ += Seconds(a);
         link_.tick();
         break;
       case 14:

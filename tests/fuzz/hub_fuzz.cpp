@@ -76,7 +76,7 @@ class Server {
         if (step.detail[1] < 0x80U) work_one();
         return work();
       case FuzzStep::Kind::time:
-        now_ = now_ + Seconds(step.detail[0]);
+        now_ += Seconds(step.detail[0]);
         primary_->tick(now_);
         return end_batch();
       case FuzzStep::Kind::reload:

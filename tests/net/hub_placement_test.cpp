@@ -9,9 +9,9 @@ TEST_CASE("hubs leave a busy core thread at once, and return after a quiet secon
   HubPlacement placement(sample);
   const auto run = [&](int samples, int core_ms, int net_ms) {
     for (int i = 0; i < samples; ++i) {
-      sample.time += std::chrono::milliseconds(100);
-      sample.core_cpu += std::chrono::milliseconds(core_ms);
-      sample.net_cpu += std::chrono::milliseconds(net_ms);
+      sample.time += 100ms;
+      sample.core_cpu += Milliseconds(core_ms);
+      sample.net_cpu += Milliseconds(net_ms);
       placement.add(sample);
     }
     return placement.shares_core_thread();

@@ -106,7 +106,7 @@ TEST_CASE("connections above the rate wait, and are accepted in the end") {
   for (int i = 0; i < 30; ++i) clients.push_back(listen_socket.connect());
   const auto begin = std::chrono::steady_clock::now();
   REQUIRE(listen_socket.loop.run_until([&] { return listen_socket.loop.count<Opened>() == 30; }));
-  CHECK(std::chrono::steady_clock::now() - begin >= std::chrono::milliseconds(40));
+  CHECK(std::chrono::steady_clock::now() - begin >= 40ms);
 }
 
 TEST_CASE("an address in use is an error that names it and says what to do") {

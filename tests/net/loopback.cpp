@@ -80,11 +80,11 @@ std::unique_ptr<Peer> Loopback::connect() {
 }
 
 bool Loopback::run_until(const std::function<bool()>& done) {
-  const auto limit = std::chrono::steady_clock::now() + std::chrono::seconds(20);
+  const auto limit = std::chrono::steady_clock::now() + 20s;
   while (!done()) {
     if (std::chrono::steady_clock::now() > limit) return false;
     io.restart();
-    io.run_one_for(std::chrono::milliseconds(1));
+    io.run_one_for(1ms);
   }
   return true;
 }

@@ -62,10 +62,10 @@ struct Echo {
   }
   template <class Condition>
   bool run_until(Condition done) {
-    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+    const auto deadline = std::chrono::steady_clock::now() + 30s;
     while (!done()) {
       if (std::chrono::steady_clock::now() > deadline) return false;
-      core.run_one_for(std::chrono::microseconds(200));
+      core.run_one_for(200us);
     }
     return true;
   }
@@ -115,7 +115,7 @@ TEST_CASE("a timer of a hub runs on the thread that has the hub when it expires"
   HubLoop& loop = echo.net.hub().loop();
   std::thread::id ran_on;
   loop.post([&] {
-    loop.after(std::chrono::milliseconds(0), [&] { ran_on = std::this_thread::get_id(); });
+    loop.after(0ms, [&] { ran_on = std::this_thread::get_id(); });
     loop.move_to(echo.core);
   });
   REQUIRE(echo.run_until([&] { return ran_on != std::thread::id(); }));

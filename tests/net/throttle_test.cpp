@@ -65,7 +65,7 @@ TEST_CASE("a publisher that is too fast is slowed down, and loses nothing") {
   fast->send(many(120, 130));
   REQUIRE(loop.run_until([&] { return loop.count<Received>() == 130; }));
   // 100 at once, the others ten milliseconds apart.
-  CHECK(std::chrono::steady_clock::now() - began >= std::chrono::milliseconds(290));
+  CHECK(std::chrono::steady_clock::now() - began >= 290ms);
   CHECK(are_all(loop, 130));
   CHECK(loop.count<Throttled>() > 0);
   CHECK_FALSE(loop.last<Throttled>().by_bytes);

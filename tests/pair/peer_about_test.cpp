@@ -86,7 +86,7 @@ TEST_CASE("an address that stays on both machines is logged once") {
   Lab lab;
   Instant now = kNow;
   const auto pass = [&](Milliseconds time) {
-    now = now + time;
+    now += time;
     lab.about.due(now);
   };
   lab.here = true;

@@ -28,7 +28,7 @@ struct Timelines {
     for (std::size_t i = 0; i < count; ++i) {
       RecordDraft draft;
       draft.add(SessionEnded{static_cast<SessionId>(1)});
-      now = now + 10ms;
+      now += 10ms;
       log.push_back(draft.seal(log.empty() ? Position{} : log.back().position, {1, 1}, now));
     }
     MemoryStore store;

@@ -31,7 +31,7 @@ struct QuorumLab {
       now = quorum.admission_at() - 1ms;
       acknowledge();
       REQUIRE(quorum.phase() == Phase::solo);
-      now = now + 1ms;
+      now += 1ms;
       acknowledge();
     }
     REQUIRE(quorum.confirm_change(now));
@@ -53,7 +53,7 @@ TEST_CASE("a standby is admitted later each time, until one has stayed for ten m
     lab.lose_and_go_alone();
     CHECK(lab.pair() == wait);
   }
-  lab.now = lab.now + 600s;
+  lab.now += 600s;
   lab.lose_and_go_alone();
   CHECK(lab.pair() == 0ms);
 }

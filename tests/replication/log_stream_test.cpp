@@ -249,10 +249,10 @@ TEST_CASE("the lag in time is the age of the oldest record that is not acknowled
   lab.acknowledge();
   CHECK(lag() == 0ms);
   lab.append();
-  lab.now = lab.now + 30ms;
+  lab.now += 30ms;
   const Lsn first = lab.log.end().lsn;
   lab.append();
-  lab.now = lab.now + 20ms;
+  lab.now += 20ms;
   CHECK(lag() == 50ms);
   lab.acknowledge(first, first - 1, first - 1);  // Received is not written.
   CHECK(lag() == 50ms);

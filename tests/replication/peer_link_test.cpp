@@ -67,7 +67,7 @@ TEST_CASE("a link is not silent while bytes of the peer are unread") {
   REQUIRE(nodes.run_until([&] { return nodes.acceptor.opened; }));
   const PeerLink& link = *nodes.acceptor.link;
   const auto becomes = [](const auto& condition) {
-    const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(20);
+    const auto until = std::chrono::steady_clock::now() + 20s;
     while (!condition() && std::chrono::steady_clock::now() < until) {
     }
     return condition();
@@ -191,7 +191,7 @@ TEST_CASE("the time for the proof is no limit for an open link") {
   nodes.acceptor.timeout = 500ms;
   nodes.open();
   bool passed = false;
-  asio::steady_timer timer(nodes.io, std::chrono::milliseconds(700));
+  asio::steady_timer timer(nodes.io, 700ms);
   timer.async_wait([&](const asio::error_code&) { passed = true; });
   REQUIRE(nodes.run_until([&] { return passed; }));
   CHECK_FALSE(nodes.acceptor.why.has_value());

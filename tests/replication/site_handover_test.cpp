@@ -74,7 +74,7 @@ TEST_CASE("a site keeps serving after each failure before the offer") {
   Site site;
   site.get(Say::asked, 18);
   SUBCASE("the follower is slow") {
-    site.view.now = site.view.now + SiteHandover::kDrainTimeout;
+    site.view.now += SiteHandover::kDrainTimeout;
   }
   SUBCASE("the link is lost") {
     site.handover.on_news("a", {{}, kEnd.lsn, false}, site.view.now);
@@ -104,11 +104,11 @@ TEST_CASE("a site serves again when the follower declines, also after a restart"
 TEST_CASE("a site steps down when its offer gets no response, and ignores a late one") {
   Site site;
   site.offer();
-  site.view.now = site.view.now + (SiteHandover::kOfferTimeout - 1ms);
+  site.view.now += SiteHandover::kOfferTimeout - 1ms;
   CHECK(site.poll().empty());
   CHECK(site.output.step_down.empty());
   SUBCASE("the time is over") {
-    site.view.now = site.view.now + 1ms;
+    site.view.now += 1ms;
   }
   SUBCASE("the link is lost") {
     site.handover.on_news("a", {{}, kEnd.lsn, false}, site.view.now);

@@ -82,11 +82,11 @@ tcp::socket TwoNodes::start_acceptor() {
 }
 
 bool TwoNodes::run_until(const std::function<bool()>& done) {
-  const auto limit = std::chrono::steady_clock::now() + std::chrono::seconds(60);
+  const auto limit = std::chrono::steady_clock::now() + 60s;
   while (!done()) {
     if (std::chrono::steady_clock::now() > limit) return false;
     io.restart();
-    io.run_one_for(std::chrono::milliseconds(1));
+    io.run_one_for(1ms);
   }
   return true;
 }
@@ -94,7 +94,7 @@ bool TwoNodes::run_until(const std::function<bool()>& done) {
 bool TwoNodes::run_out() {
   listener.close();
   io.restart();
-  io.run_for(std::chrono::seconds(60));
+  io.run_for(60s);
   return io.stopped();
 }
 

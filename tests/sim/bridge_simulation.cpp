@@ -79,7 +79,7 @@ BridgeOutcome BridgeSimulation::run() {
 // Until all that is at the sites has gone over, or for so many rounds.
 void BridgeSimulation::run_bridges(int rounds) {
   do {
-    now_ = now_ + 1ms;
+    now_ += 1ms;
     for (SimBridge& bridge : bridges_) bridge.act(now_, true);
     for (Site& site : sites_) site.run(now_, true);
   } while (--rounds > 0 && !are_bridges_quiet());
@@ -91,7 +91,7 @@ bool BridgeSimulation::are_bridges_quiet() const {
 
 void BridgeSimulation::step() {
   if (story_ != nullptr) *story_ << "-- step " << outcome_.step << '\n';
-  now_ = now_ + luck_.below(luck_.once_in(40) ? 20'000ms : 100ms);
+  now_ += luck_.below(luck_.once_in(40) ? 20'000ms : 100ms);
   if (luck_.once_in(25)) fail_over(luck_.below(2));
   if (luck_.once_in(50)) lose_session(luck_.below(2));
   for (Resident& one : clients_)
@@ -148,7 +148,7 @@ bool BridgeSimulation::is_quiet() const {
 void BridgeSimulation::settle() {
   for (int i = 0; i < kRoundsMax && ledger_.findings().empty(); ++i) {
     if (is_quiet()) return;
-    now_ = now_ + 10ms;
+    now_ += 10ms;
     for (Resident& one : clients_) one.client.act(now_, true);
     for (SimBridge& bridge : bridges_) bridge.act(now_, true);
     for (Site& site : sites_) site.run(now_, true);

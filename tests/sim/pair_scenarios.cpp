@@ -14,11 +14,11 @@ void replace(PairStage& stage, Milliseconds automatic) {
   if (!stage.is(Setting::manual)) {
     stage.leads_within(kB, automatic + fence_time);
   } else {
-    stage.nobody_leads_for(3'000ms);
+    stage.nobody_leads_for(3s);
     stage.promote(kB);
     stage.leads_within(kB, 200ms);
   }
-  stage.acknowledges_within(3'000ms);
+  stage.acknowledges_within(3s);
   stage.leads_in_the_end(kB);
 }
 
@@ -28,7 +28,7 @@ void row_1(PairStage& stage) {
   replace(stage, 700ms);
   stage.pass(stage.below(1'500ms));
   stage.start(kA);
-  stage.in_sync_within(6'000ms);
+  stage.in_sync_within(6s);
 }
 
 void row_2(PairStage& stage) {
@@ -37,10 +37,10 @@ void row_2(PairStage& stage) {
   // Nobody knows yet.
   if (!stage.is(Setting::manual))
     stage.nobody_leads_for(stage.is(Setting::witness) ? 600ms : 350ms);
-  replace(stage, 1'000ms);
+  replace(stage, 1s);
   stage.pass(stage.below(1'500ms));
   stage.start(kA);
-  stage.in_sync_within(6'000ms);
+  stage.in_sync_within(6s);
 }
 
 // Its process, or the host, from which nothing comes: then it is waited for.
@@ -54,7 +54,7 @@ void row_3(PairStage& stage) {
   stage.acknowledges_within(1'500ms);
   stage.keeps_leading(kA, 500ms + stage.below(2'000ms));
   stage.start(kB);
-  stage.in_sync_within(6'000ms);
+  stage.in_sync_within(6s);
   stage.keeps_leading(kA, 200ms);
 }
 
@@ -65,19 +65,19 @@ void row_4(PairStage& stage) {
   stage.check(stage.parts().world.insync.size() == 2, "nobody has noticed");
   stage.start(kB);
   stage.crash(kA);
-  stage.nobody_leads_for(4'000ms);
+  stage.nobody_leads_for(4s);
   if (stage.once_in(3)) {
     stage.promote(kB, true);
     stage.leads_within(kB, 500ms);
     return stage.leads_in_the_end(kB);
   }
   stage.start(kA);  // Then they know who has all, which may be both.
-  stage.one_leads_within(2'000ms);
+  stage.one_leads_within(2s);
 }
 
 // The primary writes what does not reach its standby any more.
 void cut_off_a_tail(PairStage& stage) {
-  stage.acknowledges_within(5'000ms);  // So somebody publishes.
+  stage.acknowledges_within(5s);  // So somebody publishes.
   stage.cut_both();
   stage.within(450ms, "the primary has what its standby has not", [&] {
     return stage.parts().nodes[kA].disk().flushed > stage.parts().nodes[kB].end().lsn;
@@ -100,9 +100,9 @@ void expect_awakening(PairStage& stage) {
   stage.may_overlap(stage.is(Setting::witness) ? 100ms : 500ms);
   stage.go_on(kA);
   if (stage.is(Setting::manual)) return stage.leads_within(kA, 500ms);
-  stage.within(1'000ms, "the old primary leads no more", [&] { return !stage.leads(kA); });
+  stage.within(1s, "the old primary leads no more", [&] { return !stage.leads(kA); });
   stage.never_leads(kA);
-  stage.in_sync_within(6'000ms);
+  stage.in_sync_within(6s);
 }
 
 // The standby answers after the pause, so its later death does not stop the primary.
@@ -112,14 +112,14 @@ void survive_short_pause(PairStage& stage) {
   stage.go_on(kA);
   stage.keeps_leading(kA, 300ms);
   stage.crash(kB);
-  stage.keeps_leading(kA, 3'000ms);
-  stage.acknowledges_within(3'000ms);
+  stage.keeps_leading(kA, 3s);
+  stage.acknowledges_within(3s);
 }
 
 void row_15(PairStage& stage) {
   if (stage.once_in(4)) return survive_short_pause(stage);
   stage.hang(kA);
-  expect_no_primary(stage, 5'000ms);
+  expect_no_primary(stage, 5s);
   expect_awakening(stage);
 }
 
@@ -127,7 +127,7 @@ void row_15(PairStage& stage) {
 void row_16(PairStage& stage) {
   cut_off_a_tail(stage);
   stage.hang(kA);
-  expect_no_primary(stage, 10'000ms);
+  expect_no_primary(stage, 10s);
   stage.heal();
   expect_awakening(stage);
 }
@@ -143,11 +143,11 @@ void row_17(PairStage& stage) {
   stage.pass(300ms + stage.below(3'000ms));
   stage.go_on(kA);
   stage.within(2'500ms, "the old primary stops serving", [&] { return !stage.leads(kA); });
-  stage.nobody_leads_for(3'000ms);
+  stage.nobody_leads_for(3s);
   if (!replaced && fate != 0 && stage.once_in(2)) {
     stage.promote(kA, true);
     stage.leads_within(kA, 500ms);
-    return stage.acknowledges_within(5'000ms);
+    return stage.acknowledges_within(5s);
   }
   fate == 0 ? stage.go_on(kB) : stage.start(kB);
   replaced ? stage.leads_within(kB, 3'000ms) : stage.one_leads_within(3'000ms);
@@ -158,7 +158,7 @@ void row_20(PairStage& stage) {
   stage.never_leads(kB);
   stage.slow_disk(node, node == kA ? 300ms : 20'000ms);
   stage.keeps_leading(kA, 2'600ms);
-  if (node == kB) stage.acknowledges_within(2'000ms);
+  if (node == kB) stage.acknowledges_within(2s);
   stage.keeps_leading(kA, stage.below(2'000ms));
 }
 
@@ -169,14 +169,14 @@ void row_54(PairStage& stage) {
   stage.leads_within(kB, 600ms);
   stage.never_leads(kA);
   stage.leads_in_the_end(kB);
-  stage.acknowledges_within(3'000ms);
+  stage.acknowledges_within(3s);
   stage.keeps_leading(kB, stage.below(3'000ms));
   if (stage.once_in(2)) {
     stage.crash(kA);
     stage.start(kA);
   }
   stage.thaw_disk(kA);
-  stage.in_sync_within(6'000ms);
+  stage.in_sync_within(6s);
   stage.check(stage.counts().cuts == 0, "the old primary has no record that the new one lacks");
 }
 
@@ -186,18 +186,18 @@ void row_21(PairStage& stage) {
   if (stage.once_in(3)) {
     stage.freeze_disk(kB);
     stage.keeps_leading(kA, 3'500ms);
-    return stage.acknowledges_within(3'000ms);
+    return stage.acknowledges_within(3s);
   }
   stage.freeze_disk(kA);
   stage.pass(stage.below(1'900ms));
   stage.freeze_disk(kB);
-  stage.pass(10'000ms);
+  stage.pass(10s);
   stage.check(stage.parts().world.insync.size() == 2, "the primary keeps its standby");
   const NodeIndex first = stage.below(2);
   stage.thaw_disk(first);
   stage.pass(stage.below(300ms));
   stage.thaw_disk(other(first));
-  stage.acknowledges_within(3'000ms);
+  stage.acknowledges_within(3s);
 }
 
 // B was left behind; A goes on alone, and then both are gone.
@@ -205,11 +205,11 @@ void row_24(PairStage& stage) {
   stage.never_leads(kB);
   stage.lose_power(kB);
   stage.within(4'500ms, "A goes on alone", [&] { return stage.parts().world.insync.size() == 1; });
-  stage.acknowledges_within(2'000ms);
+  stage.acknowledges_within(2s);
   stage.pass(stage.below(1'000ms));
   stage.lose_power(kA);
   stage.start(kB);
-  stage.nobody_leads_for(4'000ms);
+  stage.nobody_leads_for(4s);
   stage.start(kA);
   stage.leads_within(kA, 1'500ms);
 }
@@ -219,9 +219,8 @@ void row_25(PairStage& stage) {
   if (alone) {
     stage.never_leads(kB);
     stage.crash(kB);
-    stage.within(2'000ms, "A goes on alone",
-                 [&] { return stage.parts().world.insync.size() == 1; });
-    stage.acknowledges_within(2'000ms);
+    stage.within(2s, "A goes on alone", [&] { return stage.parts().world.insync.size() == 1; });
+    stage.acknowledges_within(2s);
   }
   stage.lose_power(kA);
   stage.lose_power(kB);
@@ -230,7 +229,7 @@ void row_25(PairStage& stage) {
   stage.start(first);
   stage.pass(stage.below(3'000ms));
   stage.start(other(first));
-  stage.one_leads_within(3'000ms);
+  stage.one_leads_within(3s);
 }
 
 // Both were in sync, and the one with the data is away.
@@ -240,11 +239,11 @@ void row_40(PairStage& stage) {
   stage.crash(kB);
   stage.parts().nodes[kB].lose_data();
   stage.start(kB);
-  stage.nobody_leads_for(4'000ms);
+  stage.nobody_leads_for(4s);
   stage.check(!stage.parts().nodes[kB].may_lead(), "without force it cannot be promoted");
   stage.start(kA);
-  stage.leads_within(kA, 2'000ms);
-  stage.in_sync_within(10'000ms);
+  stage.leads_within(kA, 2s);
+  stage.in_sync_within(10s);
 }
 
 // If the standby has more than the primary had written, that one waits for it, too.
@@ -252,13 +251,13 @@ void row_47(PairStage& stage) {
   stage.take_port(kB, true);
   stage.pass(stage.below(500ms));
   stage.crash(kA);
-  stage.nobody_leads_for(3'000ms + stage.below(2'000ms));
+  stage.nobody_leads_for(3s + stage.below(2'000ms));
   stage.check(!stage.parts().nodes[kB].may_lead(), "without force it cannot be promoted");
   stage.start(kA);
-  stage.pass(1'000ms);
+  stage.pass(1s);
   stage.check(!stage.leads(kB), "the standby does not lead");
   stage.take_port(kB, false);
-  stage.one_leads_within(2'000ms);
+  stage.one_leads_within(2s);
 }
 
 // Otherwise a tail may be gone with the power of both.
@@ -288,7 +287,7 @@ void trim_soon_and_send_slowly(PairPlan& pair) {
 void leave_behind(PairStage& stage) {
   stage.crash(kB);
   const Lsn end = stage.parts().nodes[kA].end().lsn;
-  stage.within(20'000ms, "the log is trimmed beyond what the standby has",
+  stage.within(20s, "the log is trimmed beyond what the standby has",
                [&] { return stage.parts().nodes[kA].store().first_lsn() > end + 1; });
 }
 
@@ -296,7 +295,7 @@ void row_28(PairStage& stage) {
   stage.never_leads(kB);
   leave_behind(stage);
   stage.start(kB);
-  stage.in_sync_within(20'000ms);
+  stage.in_sync_within(20s);
   stage.keeps_leading(kA, 100ms);
   stage.check(stage.parts().nodes[kB].snapshots() > 0, "the standby got a full sync");
 }
@@ -307,17 +306,17 @@ void row_29(PairStage& stage) {
   stage.start(kB);
   for (std::uint32_t times = 1 + stage.below(3); times > 0; --times) {
     if (stage.parts().nodes[kB].snapshots() > 0) break;
-    stage.within(10'000ms, "a full sync is under way",
+    stage.within(10s, "a full sync is under way",
                  [&] { return stage.parts().nodes[kB].takes_snapshot(); });
     stage.pass(stage.below(400ms));
     if (!stage.parts().nodes[kB].takes_snapshot()) break;  // It has all of it.
     const NodeIndex victim = stage.below(2);
     stage.once_in(2) ? stage.crash(victim) : stage.lose_power(victim);
-    if (victim == kA) stage.nobody_leads_for(1'000ms);
+    if (victim == kA) stage.nobody_leads_for(1s);
     stage.start(victim);
-    if (victim == kA) stage.leads_within(kA, 2'000ms);
+    if (victim == kA) stage.leads_within(kA, 2s);
   }
-  stage.in_sync_within(30'000ms);
+  stage.in_sync_within(30s);
 }
 
 void row_33(PairStage& stage) {
@@ -327,7 +326,7 @@ void row_33(PairStage& stage) {
   replace(stage, 1'700ms);
   stage.start(kA);
   stage.never_leads(kA);
-  stage.in_sync_within(6'000ms);
+  stage.in_sync_within(6s);
   stage.check(stage.counts().exports > 0, "what the old primary had alone is exported");
 }
 
@@ -355,8 +354,8 @@ void row_34(PairStage& stage) {
   stage.heal();
   for (const NodeIndex node : {kA, kB})
     if (stage.has_ended(node)) stage.start(node);
-  stage.one_leads_within(6'000ms);
-  stage.in_sync_within(10'000ms);
+  stage.one_leads_within(6s);
+  stage.in_sync_within(10s);
 }
 
 // Both are down, and the primary, which may have led alone, comes back damaged.
@@ -364,22 +363,21 @@ void damage_stopped_primary(PairStage& stage) {
   const bool alone = stage.once_in(2);
   stage.crash(kB);
   if (alone) {
-    stage.within(5'000ms, "A goes on alone",
-                 [&] { return stage.parts().world.insync.size() == 1; });
-    stage.acknowledges_within(3'000ms);
+    stage.within(5s, "A goes on alone", [&] { return stage.parts().world.insync.size() == 1; });
+    stage.acknowledges_within(3s);
   }
   stage.crash(kA);
   const bool log_too = stage.once_in(3);
   stage.parts().nodes[kA].damage_store(log_too);
   stage.start(kA);
-  stage.nobody_leads_for(2'000ms);
+  stage.nobody_leads_for(2s);
   stage.start(kB);
   if (alone && log_too) {
-    stage.nobody_leads_for(3'000ms);
+    stage.nobody_leads_for(3s);
     stage.promote(kB, true);
     stage.parts().judge.permit_loss("the only copy was damaged");
   }
-  stage.leads_within(kB, 5'000ms);
+  stage.leads_within(kB, 5s);
   stage.leads_in_the_end(kB);
 }
 
@@ -387,8 +385,8 @@ void row_27(PairStage& stage) {
   const bool at_start = !stage.once_in(3);
   const PairNode& damaged = stage.parts().nodes[at_start ? kA : kB];
   at_start ? damage_stopped_primary(stage) : stage.parts().nodes[kB].find_damage();
-  stage.within(20'000ms, "the damaged node is refilled", [&] { return damaged.is_sound(); });
-  stage.in_sync_within(10'000ms);
+  stage.within(20s, "the damaged node is refilled", [&] { return damaged.is_sound(); });
+  stage.in_sync_within(10s);
 }
 
 void keep_the_log(PairPlan& pair) {

@@ -10,28 +10,28 @@ void expect_primary_alone(PairStage& stage) {
   stage.never("a node was fenced", [&] { return stage.has_ended(kA) || stage.has_ended(kB); });
   stage.within(2'500ms, "the primary goes on alone",
                [&] { return stage.parts().world.insync.size() == 1; });
-  stage.acknowledges_within(3'000ms);
-  stage.keeps_leading(kA, 1'000ms + stage.below(3'000ms));
+  stage.acknowledges_within(3s);
+  stage.keeps_leading(kA, 1s + stage.below(3'000ms));
 }
 
 // Both live, and each is silent to the other one.
 void expect_partition(PairStage& stage) {
   if (stage.is(Setting::witness) || stage.is(Setting::manual)) return expect_primary_alone(stage);
   if (stage.is(Setting::fence)) {
-    stage.within(4'000ms, "one of them is ended",
+    stage.within(4s, "one of them is ended",
                  [&] { return stage.has_ended(kA) || stage.has_ended(kB); });
-    stage.one_leads_within(1'000ms);
+    stage.one_leads_within(1s);
     return stage.pass(stage.below(2'000ms));
   }
   stage.may_both_lead();
   stage.leads_within(kB, 900ms);
-  stage.keeps_leading(kB, 3'000ms);
+  stage.keeps_leading(kB, 3s);
   stage.check(stage.leads(kA), "both lead");
-  stage.acknowledges_within(3'000ms);
+  stage.acknowledges_within(3s);
   stage.heal();
   stage.leads_in_the_end(kB);
-  stage.within(3'000ms, "the newer term wins", [&] { return stage.leads(kB) && !stage.leads(kA); });
-  stage.in_sync_within(6'000ms);
+  stage.within(3s, "the newer term wins", [&] { return stage.leads(kB) && !stage.leads(kA); });
+  stage.in_sync_within(6s);
   stage.check(stage.counts().exports > 0, "what the other one acknowledged alone is exported");
 }
 
@@ -41,7 +41,7 @@ void row_5(PairStage& stage) {
   if (!stage.is(Setting::witness))
     stage.check(stage.parts().nodes[kB].file().outdated, "the standby knows that it is outdated");
   stage.heal();
-  stage.in_sync_within(6'000ms);
+  stage.in_sync_within(6s);
   stage.keeps_leading(kA, 100ms);
 }
 
@@ -58,8 +58,8 @@ void row_7(PairStage& stage) {
   const int terms = stage.counts().leads;
   stage.cut_witness(node);
   stage.never("the standby is lost", [&] { return !stage.are_in_sync(); });
-  stage.keeps_leading(kA, 3'000ms + stage.below(3'000ms));
-  stage.acknowledges_within(3'000ms);
+  stage.keeps_leading(kA, 3s + stage.below(3'000ms));
+  stage.acknowledges_within(3s);
   stage.check(stage.counts().leads == terms, "no term has begun");
   stage.heal();
   stage.keeps_leading(kA, 500ms);
@@ -69,21 +69,21 @@ void row_8(PairStage& stage) {
   stage.cut_off(kA);
   if (stage.is(Setting::manual)) {
     stage.never_leads(kB);
-    stage.keeps_leading(kA, 3'000ms);
-    return stage.acknowledges_within(3'000ms);
+    stage.keeps_leading(kA, 3s);
+    return stage.acknowledges_within(3s);
   }
   if (stage.is(Setting::heartbeat)) return expect_partition(stage);
   if (stage.is(Setting::gateway)) stage.may_overlap(150ms);
   if (!stage.is(Setting::fence))
     stage.within(900ms, "the primary stops", [&] { return !stage.leads(kA); });
   stage.leads_within(kB, stage.is(Setting::fence) ? 2'500ms : 1'500ms);
-  stage.acknowledges_within(3'000ms);
+  stage.acknowledges_within(3s);
   stage.leads_in_the_end(kB);
   stage.never_leads(kA);
   stage.keeps_leading(kB, stage.below(2'000ms));
   stage.heal();
   if (stage.has_ended(kA)) stage.start(kA);
-  stage.in_sync_within(6'000ms);
+  stage.in_sync_within(6s);
 }
 
 // Whoever still hears the other one does not take over.
@@ -101,19 +101,19 @@ void row_9(PairStage& stage) {
   stage.within(150ms, "the primary stops", [&] { return !stage.leads(kA); });
   stage.never_leads(kA);
   stage.keeps_leading(kB, stage.below(2'000ms));
-  stage.acknowledges_within(3'000ms);
+  stage.acknowledges_within(3s);
 }
 
 void row_10(PairStage& stage) {
   stage.stall_witness(true);
-  stage.keeps_leading(kA, 2'000ms + stage.below(2'000ms));
-  stage.acknowledges_within(3'000ms);
+  stage.keeps_leading(kA, 2s + stage.below(2'000ms));
+  stage.acknowledges_within(3s);
   const bool returns = stage.once_in(2);
   stage.crash(kA);
-  stage.nobody_leads_for(4'000ms);
+  stage.nobody_leads_for(4s);
   if (returns) {
     stage.start(kA);
-    stage.nobody_leads_for(3'000ms);
+    stage.nobody_leads_for(3s);
   }
   stage.stall_witness(false);
   stage.one_leads_within(2'500ms);
@@ -124,10 +124,10 @@ void row_11(PairStage& stage) {
   stage.pass(stage.below(2'000ms));
   stage.cut_both();
   stage.within(1'300ms, "the primary stops", [&] { return !stage.leads(kA); });
-  stage.nobody_leads_for(3'000ms);
+  stage.nobody_leads_for(3s);
   if (stage.once_in(2)) {
     stage.heal_paths();
-    stage.nobody_leads_for(2'000ms);
+    stage.nobody_leads_for(2s);
   }
   stage.stall_witness(false);
   stage.one_leads_within(2'500ms);
@@ -136,17 +136,17 @@ void row_11(PairStage& stage) {
 void row_12(PairStage& stage) {
   const int terms = stage.counts().leads;
   stage.parts().witness.lose_data();
-  stage.keeps_leading(kA, 3'000ms);
-  stage.acknowledges_within(3'000ms);
+  stage.keeps_leading(kA, 3s);
+  stage.acknowledges_within(3s);
   stage.repair_witness();
-  stage.within(2'000ms, "it has a record again", [&] {
+  stage.within(2s, "it has a record again", [&] {
     const auto& record = stage.parts().witness.entry().record;
     return record && record->primary == "a" && record->insync.size() == 2;
   });
   stage.check(stage.counts().leads == terms, "no term has begun");
   stage.never_leads(kA);
   stage.crash(kA);
-  stage.leads_within(kB, 1'000ms);
+  stage.leads_within(kB, 1s);
   stage.leads_in_the_end(kB);
 }
 
@@ -154,10 +154,10 @@ void row_13(PairStage& stage) {
   const int terms = stage.counts().leads;
   stage.never("the standby is lost", [&] { return !stage.are_in_sync(); });
   stage.stall_witness(true);
-  stage.keeps_leading(kA, 2'000ms);
-  stage.acknowledges_within(3'000ms);
+  stage.keeps_leading(kA, 2s);
+  stage.acknowledges_within(3s);
   stage.stall_witness(false);
-  stage.keeps_leading(kA, 2'000ms);
+  stage.keeps_leading(kA, 2s);
   stage.check(stage.counts().leads == terms, "no term has begun");
 }
 
@@ -172,7 +172,7 @@ void row_14(PairStage& stage) {
   stage.pass(500ms);  // One that leads still may stop.
   stage.one_leads_within(2'500ms);
   stage.keeps_leading(stage.leads(kA) ? kA : kB, 2'000ms);
-  stage.acknowledges_within(3'000ms);
+  stage.acknowledges_within(3s);
 }
 
 // A planned switchover: both nodes answer, so nothing has to be proven.
@@ -181,14 +181,14 @@ void row_44(PairStage& stage) {
   if (stage.once_in(3)) {  // Clients do not reach the standby either.
     stage.cut_clients(kB);
     stage.never_leads(kB);
-    stage.pass(3'000ms);
-    return stage.acknowledges_within(3'000ms);
+    stage.pass(3s);
+    return stage.acknowledges_within(3s);
   }
-  stage.leads_within(kB, 1'000ms);
+  stage.leads_within(kB, 1s);
   stage.leads_in_the_end(kB);
-  stage.acknowledges_within(3'000ms);
-  stage.in_sync_within(6'000ms);
-  stage.keeps_leading(kB, 1'000ms + stage.below(2'000ms));
+  stage.acknowledges_within(3s);
+  stage.in_sync_within(6s);
+  stage.keeps_leading(kB, 1s + stage.below(2'000ms));
 }
 
 // Yesterday's record lists whom the primary has left behind since, or not whom it has admitted, or
@@ -199,30 +199,30 @@ void row_45(PairStage& stage) {
   const NodeIndex lost = stage.below(2);
   const NodeIndex leader = other(lost);
   stage.crash(lost);
-  stage.leads_within(leader, 1'000ms);
-  stage.within(1'000ms, "it is listed alone",
+  stage.leads_within(leader, 1s);
+  stage.within(1s, "it is listed alone",
                [&] { return witness.entry().record->insync.size() == 1; });
-  stage.acknowledges_within(3'000ms);
+  stage.acknowledges_within(3s);
   const WitnessEntry alone = witness.entry();
   if (stage.once_in(2)) {
     stage.slow_disk(leader,
-                    1'000ms);  // For the judge: until it is mended, nothing is acknowledged.
+                    1s);  // For the judge: until it is mended, nothing is acknowledged.
     stage.pass(50ms);
     witness.restore(paired);
     stage.keeps_leading(leader, 750ms);
     stage.slow_disk(leader, 1ms);
-    stage.acknowledges_within(3'000ms);
+    stage.acknowledges_within(3s);
     stage.crash(leader);
     stage.start(lost);
-    stage.nobody_leads_for(3'000ms);
+    stage.nobody_leads_for(3s);
     stage.start(leader);
   } else {
     stage.start(lost);
-    stage.in_sync_within(6'000ms);
+    stage.in_sync_within(6s);
     witness.restore(alone);
     stage.keeps_leading(leader, 750ms);
     stage.crash(leader);
-    stage.leads_within(lost, 1'000ms);
+    stage.leads_within(lost, 1s);
     return stage.leads_in_the_end(lost);
   }
   stage.leads_within(leader, 2'500ms);
@@ -232,7 +232,7 @@ void row_45(PairStage& stage) {
 // It still deletes, which is enough for the loss of one node, and not for its return.
 void row_46(PairStage& stage) {
   stage.parts().witness.set_full(true);
-  stage.keeps_leading(kA, 1'000ms + stage.below(12'000ms));
+  stage.keeps_leading(kA, 1s + stage.below(12'000ms));
   const NodeIndex lost = stage.below(2);
   const NodeIndex left = other(lost);
   stage.leads_in_the_end(left);
@@ -241,8 +241,8 @@ void row_46(PairStage& stage) {
       stage.cut_both();
       stage.never_leads(kB);
       stage.leads_in_the_end(kA);
-      stage.keeps_leading(kA, 4'000ms);
-      stage.acknowledges_within(3'000ms);
+      stage.keeps_leading(kA, 4s);
+      stage.acknowledges_within(3s);
       return stage.parts().witness.set_full(false);
     case 1:
       stage.lose_power(lost);
@@ -251,9 +251,9 @@ void row_46(PairStage& stage) {
       stage.crash(lost);
   }
   stage.leads_within(left, 4'500ms);
-  stage.acknowledges_within(4'000ms);
+  stage.acknowledges_within(4s);
   stage.start(lost);
-  stage.keeps_leading(left, 4'000ms);
+  stage.keeps_leading(left, 4s);
   stage.check(!stage.are_in_sync(), "nobody is admitted");
   stage.parts().witness.set_full(false);
 }
@@ -266,7 +266,7 @@ void row_26(PairStage& stage) {
   stage.never_leads(kB);
   stage.parts().net.flip_next();
   stage.within(2'500ms, "the link ends", [&] { return !stage.are_in_sync(); });
-  stage.in_sync_within(15'000ms);
+  stage.in_sync_within(15s);
   stage.keeps_leading(kA, 100ms);
 }
 
@@ -276,14 +276,14 @@ void row_30(PairStage& stage) {
   for (std::uint32_t i = 0; i < 4; ++i) {
     stage.close_link(true);
     stage.end_connections();
-    stage.keeps_leading(kA, 1'000ms);
+    stage.keeps_leading(kA, 1s);
     stage.check(!stage.are_in_sync(), "a standby that cannot be reached is not in sync");
     stage.close_link(false);
     const Milliseconds held = i < 2 ? 1'000ms : 2'000ms * (1 << (i - 2U));
     stage.throughout(held - 10ms, "it is not admitted yet", [&] { return !stage.are_in_sync(); });
     if (i >= 2) stage.in_sync_within(1'500ms);
   }
-  stage.acknowledges_within(3'000ms);
+  stage.acknowledges_within(3s);
 }
 
 void lag(PairPlan& pair) {
@@ -300,7 +300,7 @@ void row_31(PairStage& stage) {
     stage.parts().net.stall(stage.below(2), stage.parts().world.now + (100ms + stage.below(150ms)));
     stage.keeps_leading(kA, 300ms + stage.below(300ms));
   }
-  stage.acknowledges_within(2'000ms);
+  stage.acknowledges_within(2s);
   stage.check(stage.are_in_sync(), "the standby has stayed");
   stage.check(stage.counts().leads == terms, "no term has begun");
 }
@@ -308,12 +308,12 @@ void row_31(PairStage& stage) {
 void row_35(PairStage& stage) {
   stage.never_leads(kB);
   stage.parts().net.set_longest(200);
-  stage.within(20'000ms, "the primary goes on alone",
+  stage.within(20s, "the primary goes on alone",
                [&] { return stage.parts().world.insync.size() == 1; });
-  stage.acknowledges_within(3'000ms);
-  stage.keeps_leading(kA, 2'000ms);
+  stage.acknowledges_within(3s);
+  stage.keeps_leading(kA, 2s);
   stage.heal();
-  stage.in_sync_within(20'000ms);
+  stage.in_sync_within(20s);
   stage.keeps_leading(kA, 100ms);
 }
 

@@ -16,8 +16,7 @@ bool both_report_sync(const PairStage& stage) {
 }
 
 void await_both_in_sync(PairStage& stage) {
-  stage.within(30'000ms, "both report that they are in sync",
-               [&] { return both_report_sync(stage); });
+  stage.within(30s, "both report that they are in sync", [&] { return both_report_sync(stage); });
 }
 
 // Does what `tandemqctl witness add`, `witness remove` and `pair set gateway` do: first on the
@@ -83,7 +82,7 @@ class RuleOperator {
   bool switch_over(NodeIndex primary) {
     const Instant now = stage_.parts().world.now;
     if (now < switches_at_) return false;
-    switches_at_ = now + 1'000ms;
+    switches_at_ = now + 1s;
     node_at(primary).switch_over();
     return true;
   }
@@ -134,21 +133,21 @@ void change_rules(PairStage& stage, const failover::Settings& rules) {
   interrupt_change(stage, admin);
   stage.pass(stage.below(6'000ms));
   stage.heal();
-  stage.pass(3'000ms);  // A fence that is due or under way ends its node.
+  stage.pass(3s);  // A fence that is due or under way ends its node.
   for (const NodeIndex node : {kA, kB})
     if (stage.has_ended(node)) admin.start(node);
-  stage.in_sync_within(30'000ms);
+  stage.in_sync_within(30s);
   admin.work(UINT32_MAX);
   await_both_in_sync(stage);
-  stage.pass(1'000ms);
+  stage.pass(1s);
   const NodeIndex primary = stage.leads(kA) ? kA : kB;
   stage.crash(primary);
   if (rules.policy == FailoverPolicy::manual) {
-    stage.nobody_leads_for(3'000ms);
+    stage.nobody_leads_for(3s);
     stage.promote(other(primary));
   }
-  stage.leads_within(other(primary), 4'000ms);
-  stage.acknowledges_within(3'000ms);
+  stage.leads_within(other(primary), 4s);
+  stage.acknowledges_within(3s);
   stage.leads_in_the_end(other(primary));
 }
 
@@ -181,13 +180,13 @@ void row_57(PairStage& stage) {
 
 void row_58(PairStage& stage) {
   stage.cut_gateways(kB);
-  stage.pass(4'000ms);  // Otherwise a hands over, because b has reported that a gateway answers.
+  stage.pass(4s);  // Otherwise a hands over, because b has reported that a gateway answers.
   stage.cut_gateways(kA);
-  stage.keeps_leading(kA, 5'000ms);
+  stage.keeps_leading(kA, 5s);
   stage.never_leads(kB);
   stage.once_in(2) ? stage.lose_power(kB) : stage.cut_both();
-  stage.keeps_leading(kA, 4'000ms);
-  stage.acknowledges_within(3'000ms);
+  stage.keeps_leading(kA, 4s);
+  stage.acknowledges_within(3s);
 }
 
 void flush_on_both(PairPlan& pair) {

@@ -92,9 +92,9 @@ void PairStage::set_out() {
   parts_.net.heal(parts_.world.now);  // No bit flips by itself.
   pass(50ms);
   if (!is(Setting::witness)) promote(kA);
-  leads_within(kA, 2'000ms);
-  in_sync_within(5'000ms);
-  acknowledges_within(3'000ms);
+  leads_within(kA, 2s);
+  in_sync_within(5s);
+  acknowledges_within(3s);
   pass(50ms + below(400ms));
 }
 

@@ -159,7 +159,7 @@ void Simulation::lose_power() {
     *story_ << "-- the power fails: " << survivors << " of " << unsynced
             << " writes survive, the log ends at " << store_.last_lsn() << ", committed was "
             << told_ << ", sealed " << records_.size() << '\n';
-  now_ = now_ + luck_.below(luck_.once_in(5) ? 10'000ms : 200ms);
+  now_ += luck_.below(luck_.once_in(5) ? 10'000ms : 200ms);
   start();
 }
 

@@ -166,7 +166,7 @@ TEST_CASE("a trimmed log gives its disk space back, file by file, unless a copy 
   }
   log->trim(101);
   CHECK(files_of(directory.path()).size() < before * 3 / 4);
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+  const auto deadline = std::chrono::steady_clock::now() + 30s;
   while (has_deleted_file_open(directory.path()))
     REQUIRE(std::chrono::steady_clock::now() < deadline);
   const auto again = opened(directory.path());

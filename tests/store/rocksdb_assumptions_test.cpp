@@ -3,7 +3,6 @@
 #include "tests/store/samples.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <condition_variable>
 #include <filesystem>
 #include <fstream>
@@ -95,7 +94,7 @@ class Compactions final : public rocksdb::EventListener {
   }
   bool wait_for(std::size_t count) {
     std::unique_lock lock(mutex_);
-    return changed_.wait_for(lock, std::chrono::seconds(10), [&] { return count_ >= count; });
+    return changed_.wait_for(lock, 10s, [&] { return count_ >= count; });
   }
   std::size_t rewritten() {
     const std::scoped_lock lock(mutex_);

@@ -3,7 +3,6 @@
 #include "base/format.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <cstdint>
 #include <cstring>
 
@@ -46,9 +45,9 @@ std::string show_number(const Json& value, Show show, Instant now) {
     case Show::age:
       return format_duration(now - Instant{number});
     case Show::duration:
-      return format_duration(std::chrono::milliseconds(number));
+      return format_duration(Milliseconds(number));
     case Show::seconds:
-      return positive == kNeverEnding_s ? "never" : format_duration(std::chrono::seconds(number));
+      return positive == kNeverEnding_s ? "never" : format_duration(Seconds(number));
     case Show::text:
     case Show::payload:
       break;

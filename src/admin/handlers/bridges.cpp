@@ -23,12 +23,11 @@
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::seconds kMeasured{1};
-constexpr std::chrono::seconds kStandbyMax{60};  // It may have to wait for several names.
+constexpr Seconds kMeasured = 1s;
+constexpr Seconds kStandbyMax = 60s;  // It may have to wait for several names.
 
 Instant steady_now() {
-  const auto since = std::chrono::steady_clock::now().time_since_epoch();
-  return Instant{std::chrono::duration_cast<std::chrono::milliseconds>(since).count()};
+  return to_instant(std::chrono::steady_clock::now());
 }
 
 Json to_json(const BridgeReport& report) {

@@ -17,7 +17,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::uint64_t kEventsShown = 20;
-constexpr std::chrono::seconds kWatchEvery{1};
+constexpr Seconds kWatchEvery = 1s;
 
 // "mqtt on port 1883, mqtts on port 8883"
 std::string listeners_of(const Config& config) {

@@ -11,8 +11,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::seconds kVerifyTimeout{25};  // tandemqctl has 30.
-constexpr std::chrono::milliseconds kVerifyPollInterval{10};
+constexpr Seconds kVerifyTimeout = 25s;  // tandemqctl has 30.
+constexpr Milliseconds kVerifyPollInterval = 10ms;
 constexpr Milliseconds kFenceReplyTimeout = 35s;     // The fence command may run for 30 s.
 constexpr Milliseconds kHandoverReplyTimeout = 25s;  // Longer than those of SiteHandover.
 

@@ -16,7 +16,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::milliseconds kMeasuredFor{1'000};
+constexpr Milliseconds kMeasuredFor = 1s;
 constexpr std::uint64_t kTopUsual = 10;
 constexpr std::uint64_t kProblemsMax = 10'000;
 constexpr std::uint64_t kBranchesUsual = 100;
@@ -178,7 +178,7 @@ Result<RowSource> show_top(const AdminContext& admin, const Json& arguments) {
     if (now - at < kMeasuredFor) return true;
     auto after = look();
     if (!after) return end_with_error(rows, after.error());
-    const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(now - at);
+    const auto took = std::chrono::duration_cast<Milliseconds>(now - at);
     const Instant measured_at = log_time(Clock().now());
     for (const TrafficRate& rate : rates_of(before, *after, took)) {
       if (rows.size() >= limit) break;

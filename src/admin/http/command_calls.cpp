@@ -15,7 +15,7 @@ namespace {
 constexpr std::string_view kCommandPath = "/v1/";
 constexpr const char* kJsonType = "application/json";
 constexpr const char* kLinesType = "application/x-ndjson";
-constexpr std::chrono::seconds kRightsEvery{3};
+constexpr Seconds kRightsEvery = 3s;
 
 // "/v1/clients/list" is the command "clients list".
 const Command* command_at(const std::string& path) {

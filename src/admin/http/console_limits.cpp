@@ -1,5 +1,7 @@
 #include "admin/http/console_limits.hpp"
 
+#include "base/time.hpp"
+
 #include <utility>
 
 namespace tandemq {
@@ -33,7 +35,7 @@ std::uint64_t ConsoleLimits::count_refused_login(std::chrono::steady_clock::time
   const std::lock_guard lock(mutex_);
   ++refusals_;
   if (now >= minute_ends_at_) {
-    minute_ends_at_ = now + std::chrono::minutes(1);
+    minute_ends_at_ = now + 1min;
     audit_lines_ = 0;
   }
   if (audit_lines_ == kAuditLinesPerMinute) return 0;

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::size_t kOperatorBodyMax = 16U << 20U;  // Bytes, as the next one.
 constexpr std::size_t kViewerBodyMax = 16U << 10U;
-constexpr std::chrono::seconds kStalledSessionTimeout{60};
+constexpr Seconds kStalledSessionTimeout = 60s;
 constexpr std::string_view kApi = "/v1/";
 constexpr const char* kPolicy =
     "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' "

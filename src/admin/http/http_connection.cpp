@@ -21,9 +21,8 @@
 namespace tandemq {
 namespace {
 
-constexpr Milliseconds kStopPoll =
-    50ms;                         // How often a blocked worker checks whether the server stops.
-constexpr int kUnreadReads = 16;  // Each read fills one buffer.
+constexpr Milliseconds kStopPoll = 50ms;  // A blocked worker notices a stop within this time.
+constexpr int kUnreadReads = 16;          // Each read fills one buffer.
 constexpr std::size_t kReadSize = 4'096;
 constexpr char kTlsHandshakeRecord = 0x16;  // The type of the first record (RFC 8446, section 5.1).
 constexpr std::string_view kHeadEnd = "\r\n\r\n";
@@ -231,7 +230,7 @@ bool HttpConnection::may_shake_hands() const {
   return tls_ ? SSL_is_init_finished(tls_.get()) != 1 : context_ && !has_begun_;
 }
 
-void HttpConnection::trust(std::chrono::milliseconds timeout) {
+void HttpConnection::trust(Milliseconds timeout) {
   timeout_ = timeout;
   if (on_trust_) on_trust_();
 }
@@ -250,7 +249,7 @@ bool HttpConnection::complete(Progress (HttpConnection::*step)()) {
     pollfd ready{socket_.number(), awaited_, 0};
     do {
       if (stopping_ || std::chrono::steady_clock::now() >= deadline) return false;
-    } while (poll(&ready, 1, kStopPoll.count()) <= 0);
+    } while (poll(&ready, 1, static_cast<int>(kStopPoll.count())) <= 0);
   }
   return progress == Progress::done;
 }

@@ -6,10 +6,10 @@
 
 #include "admin/http/incoming_request.hpp"
 #include "base/c_ptr.hpp"
+#include "base/time.hpp"
 #include "os/descriptor.hpp"
 
 #include <atomic>
-#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -48,7 +48,7 @@ class HttpConnection {
   // ---- For the worker.
   // Declares the client authenticated. Reads and writes now block, until the client has made no
   // progress for `timeout` or the server stops. Call it at most once.
-  void trust(std::chrono::milliseconds timeout);
+  void trust(Milliseconds timeout);
   // Completes the body of the request. Returns false if the client does not send it.
   [[nodiscard]] bool read_body();
   // Writes the response that `handler` fills in. An invalid request, or an exception in `handler`,
@@ -82,7 +82,7 @@ class HttpConnection {
   bool has_begun_ = false;   // The first byte has arrived.
   bool has_head_ = false;
   short awaited_;
-  std::chrono::milliseconds timeout_{0};
+  Milliseconds timeout_{};
   std::function<void()> on_trust_;
   std::string input_;  // The head so far, then the body so far.
   IncomingRequest request_;

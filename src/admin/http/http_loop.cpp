@@ -19,9 +19,9 @@ namespace {
 // connections of a flood are evicted before they cost one, and the listen queue stays short.
 constexpr int kAcceptsPerPoll = 64;
 constexpr std::size_t kHandshakesPerPoll = 2;
-constexpr std::chrono::milliseconds kAcceptPause{100};  // After accept() fails for lack of files.
-constexpr std::chrono::seconds kEvictionReportInterval{1};
-constexpr std::chrono::hours kLongestPoll{1};
+constexpr Milliseconds kAcceptPause = 100ms;  // After accept() fails for lack of files.
+constexpr Seconds kEvictionReportInterval = 1s;
+constexpr Seconds kLongestPoll = 1h;
 constexpr std::size_t kBrowserConnections = 8;  // An address with so many is not at a disadvantage.
 
 // The signals of the process are for the core thread. The workers inherit the mask.
@@ -90,7 +90,7 @@ void HttpLoop::poll_once() {
   }
   watched.push_back({wakeup_.number(), POLLIN, 0});
   watched.push_back({accepts_ && !is_paused ? settings_.listening : -1, POLLIN, 0});
-  const auto wait = std::chrono::ceil<std::chrono::milliseconds>(std::max(until, now) - now);
+  const auto wait = std::chrono::ceil<Milliseconds>(std::max(until, now) - now);
   poll(watched.data(), watched.size(), static_cast<int>(wait.count()));
   eventfd_t wakeups = 0;
   eventfd_read(wakeup_.number(), &wakeups);

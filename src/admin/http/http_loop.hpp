@@ -6,6 +6,7 @@
 #pragma once
 
 #include "admin/http/http_connection.hpp"
+#include "base/time.hpp"
 #include "os/descriptor.hpp"
 #include "os/worker_pool.hpp"
 
@@ -33,8 +34,8 @@ class HttpLoop {
 
   struct Settings {
     const char* thread_name;
-    int listening;                      // A non-blocking socket that outlives the loop.
-    std::chrono::milliseconds timeout;  // To send a request, and again to take the response.
+    int listening;         // A non-blocking socket that outlives the loop.
+    Milliseconds timeout;  // To send a request, and again to take the response.
     std::size_t workers_max;
   };
   struct Callbacks {

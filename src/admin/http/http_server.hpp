@@ -11,8 +11,8 @@
 #include "admin/http/console_callbacks.hpp"
 #include "base/json.hpp"
 #include "base/result.hpp"
+#include "base/time.hpp"
 
-#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -34,10 +34,10 @@ struct HealthReport {
 Json to_json(const HealthReport& health);
 
 struct HttpConfig {
-  std::string address;                        // HOST:PORT
-  std::chrono::milliseconds timeout{10'000};  // For a request, from the connect to its end.
-  std::string token{};                        // Empty: none is needed.
-  std::shared_ptr<SSL_CTX> tls{};             // Null: without TLS.
+  std::string address;             // HOST:PORT
+  Milliseconds timeout = 10s;      // For a request, from the connect to its end.
+  std::string token{};             // Empty: none is needed.
+  std::shared_ptr<SSL_CTX> tls{};  // Null: without TLS.
 };
 
 class HttpServer {

@@ -5,7 +5,6 @@
 #include "base/ensure.hpp"
 
 #include <cerrno>
-#include <chrono>
 #include <cstring>
 #include <utility>
 
@@ -19,8 +18,8 @@ namespace {
 constexpr std::size_t kThreads = 16;             // A stream holds one as long as it runs,
 constexpr int kStreamsMax = 12;                  // so that some are always left for the others.
 constexpr std::size_t kRequestMax = 64U << 20U;  // Bytes; a payload in base64 is the largest part.
-constexpr std::chrono::seconds kRequestTimeout{10};
-constexpr std::chrono::hours kReaderTimeout{24 * 365};  // The output may go to a pager.
+constexpr Seconds kRequestTimeout = 10s;
+constexpr Seconds kReaderTimeout = Days(365);  // The output may go to a pager.
 
 void fail(httplib::Response& response, int status, const std::string& why) {
   answer_json(response, status, Json{{"error", why}});

@@ -262,8 +262,7 @@ void begin_checks(Step& step) {
 // Returns how long the answer has to wait. `connection` is null if it was closed.
 Milliseconds count_wrong_guess(Step& step, const LoginBrake::Pass& pass,
                                const Connection* connection) {
-  const Milliseconds pause =
-      Milliseconds(step.context.logins.brake.wrong(pass, brake_rules(step), step.now));
+  const Milliseconds pause = step.context.logins.brake.wrong(pass, brake_rules(step), step.now);
   if (pause == 0ms) return 0ms;
   AuditEvent event;
   if (connection != nullptr)
@@ -343,7 +342,7 @@ void login_checked(Step& step, PasswordChecked&& checked) {
   if (!check) check = logins.remote.take(checked.connection);
   if (!check) return;
   Connection* connection = waiting_connection(step, checked.connection);
-  const Milliseconds pause = Milliseconds(settle(step, *check, checked.result, connection));
+  const Milliseconds pause = settle(step, *check, checked.result, connection);
   // After a reload the result may be wrong by now.
   if (connection != nullptr && check->access != step.context.policy.access) {
     log_in(step, *connection);
@@ -392,7 +391,7 @@ void scram_succeeded(Step& step, const LoginBrake::Pass& pass, std::string_view 
 
 void scram_failed(Step& step, Connection& connection, const std::optional<LoginBrake::Pass>& pass) {
   ++step.context.telemetry.counters.logins_failed;
-  refuse_in(step, connection, pass ? count_wrong_guess(step, *pass, &connection) : 0,
+  refuse_in(step, connection, pass ? count_wrong_guess(step, *pass, &connection) : 0ms,
             "authentication has failed");
 }
 

@@ -14,8 +14,7 @@ namespace {
 constexpr std::size_t kVisits = 10'000;   // Sessions that are looked at in one go.
 constexpr std::size_t kFillingLevel = 2;  // 80 %.
 constexpr unsigned kFallen = 5;           // Percent below a level, so that a queue does not flap.
-constexpr Milliseconds kQueueIdleTime =
-    10s;  // Without a new message, a queue may have stopped growing.
+constexpr Milliseconds kQueueIdleTime = 10s;  // Then a queue may have stopped growing.
 
 unsigned percent_of(std::uint64_t part, std::uint64_t whole) {
   return static_cast<unsigned>(std::min<std::uint64_t>(100, part * 100 / whole));

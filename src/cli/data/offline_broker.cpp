@@ -108,8 +108,7 @@ Result<void> OfflineBroker::recover_copy(Term term_seen) {
 }
 
 Instant OfflineBroker::now() const {
-  const auto since = std::chrono::system_clock::now().time_since_epoch();
-  return Instant{std::chrono::duration_cast<std::chrono::milliseconds>(since).count()} + ahead_;
+  return to_instant(std::chrono::system_clock::now()) + ahead_;
 }
 
 void OfflineBroker::commit() {

@@ -19,7 +19,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::seconds kProgressInterval{2};
+constexpr Seconds kProgressInterval = 2s;
 
 // Counts the lines of an export as they pass, by their type.
 class ExportCount {

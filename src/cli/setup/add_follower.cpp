@@ -23,8 +23,8 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr std::uint16_t kNextFollowerPort = 7403;  // The broker has follower.listen.
-constexpr std::chrono::seconds kSayEvery{10};
-constexpr std::chrono::milliseconds kFollowerLook{200};
+constexpr Seconds kSayEvery = 10s;
+constexpr Milliseconds kFollowerLook = 200ms;
 
 // FollowerPort: this node takes followers. Undone unless kept.
 class FollowerPort {
@@ -168,8 +168,7 @@ Result<void> AddFollower::await_sync(PairWire& wire, const std::string& node, Fo
   while (!is_interrupted()) {
     const auto status = client_.ask("status");
     if (auto good = wire.check_waiting(); !good) return good;
-    const auto elapsed =
-        std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - began);
+    const auto elapsed = std::chrono::duration_cast<Milliseconds>(Clock::now() - began);
     const auto in_sync = wait.poll(status.value_or(Json::object()), elapsed);
     if (!in_sync) return tl::unexpected(in_sync.error());
     if (*in_sync) return {};

@@ -5,8 +5,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::seconds kFollowerConnectTimeout{60};
-constexpr std::chrono::minutes kFollowerProgressTimeout{10};
+constexpr Seconds kFollowerConnectTimeout = 60s;
+constexpr Minutes kFollowerProgressTimeout = 10min;
 constexpr std::uint64_t kFollowerFullSyncsMax = 5;
 
 Json follower_row(const Json& status, const std::string& node) {
@@ -25,7 +25,7 @@ FollowerWait::FollowerWait(std::string node, const Json& status)
     : node_(std::move(node)),
       earlier_syncs_(follower_count(follower_row(status, node_), "full_syncs")) {}
 
-Result<bool> FollowerWait::poll(const Json& status, std::chrono::milliseconds elapsed) {
+Result<bool> FollowerWait::poll(const Json& status, Milliseconds elapsed) {
   const auto give_up = [this](const std::string& why) {
     return failure(node_ + why + ": 'journalctl -u tandemq' on " + node_ + " says why.");
   };

@@ -4,9 +4,9 @@
 
 #include "base/json.hpp"
 #include "base/result.hpp"
+#include "base/time.hpp"
 
 #include <array>
-#include <chrono>
 #include <cstdint>
 #include <string>
 
@@ -19,14 +19,14 @@ class FollowerWait {
 
   // Returns whether the follower is in sync, or the reason to give up. `elapsed` is the time since
   // the wait began.
-  Result<bool> poll(const Json& status, std::chrono::milliseconds elapsed);
+  Result<bool> poll(const Json& status, Milliseconds elapsed);
 
  private:
   const std::string node_;
   const std::uint64_t earlier_syncs_;  // The primary remembers a follower of the same name.
   std::array<std::uint64_t, 3> progress_{};
-  std::chrono::milliseconds progress_at_{0};
-  std::chrono::milliseconds connected_at_{0};
+  Milliseconds progress_at_{};
+  Milliseconds connected_at_{};
 };
 
 }  // namespace tandemq

@@ -13,7 +13,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::chrono::minutes kJoinTimeout{30};
+constexpr Minutes kJoinTimeout = 30min;
 constexpr std::size_t kStrangersShownMax = 10;
 
 Result<std::string> random_pair_code() {
@@ -70,7 +70,7 @@ int invite(const Invitation& invitation) {
       auto fresh = random_pair_code();
       if (!fresh) return tl::unexpected(fresh.error());
       code = std::move(*fresh);
-      const auto left = std::chrono::ceil<std::chrono::minutes>(deadline - Clock::now());
+      const auto left = std::chrono::ceil<Minutes>(deadline - Clock::now());
       invitation.print("On the other machine, within " + std::to_string(left.count()) +
                        " minutes:   tandemqctl pair join " + place + " " + code);
     }

@@ -4,11 +4,11 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "cli/output.hpp"
 #include "cli/setup/machine_facts.hpp"
 #include "cli/setup/pair_wire.hpp"
 
-#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -17,7 +17,7 @@
 namespace tandemq {
 
 // To write the files, restart and be in sync.
-inline constexpr std::chrono::seconds kStepTimeout{120};
+inline constexpr Seconds kStepTimeout = 2min;
 
 // The first message of the machine that joins.
 struct JoiningMachine {

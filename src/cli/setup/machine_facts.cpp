@@ -28,10 +28,9 @@ namespace {
 
 namespace fs = std::filesystem;
 using Clock = std::chrono::steady_clock;
-using std::chrono::milliseconds;
 
 constexpr std::uint16_t kDiscardPort = 9;  // RFC 863, discard: a datagram without an effect.
-constexpr milliseconds kNeighbourTimeout{500};
+constexpr Milliseconds kNeighbourTimeout = 500ms;
 
 // The routers of /proc/net/route, whose addresses are hexadecimal numbers in network order.
 std::vector<std::string> default_gateways() {
@@ -131,8 +130,7 @@ MachineFacts look_at_machine(const AdminClient& client, const std::string& node,
   MachineFacts facts;
   facts.node = node.empty() ? node_id_of_host() : node;
   facts.version = kVersion;
-  const auto since = std::chrono::system_clock::now().time_since_epoch();
-  facts.clock_ms = std::chrono::duration_cast<milliseconds>(since).count();
+  facts.clock_ms = to_instant(std::chrono::system_clock::now()).ms;
   if (auto here = network_addresses()) facts.addresses = std::move(*here);
   facts.gateways = default_gateways();
   std::erase_if(facts.gateways, [](const std::string& one) { return !answers_ping(one); });
@@ -145,12 +143,10 @@ MachineFacts look_at_machine(const AdminClient& client, const std::string& node,
 // The kernel asks the network for the machine that has an address before it sends there.
 bool answers_ping(const std::string& address) {
   asio::io_context io;
-  constexpr Milliseconds kInterval = 100ms;
-  const auto now = [] {
-    const auto since = Clock::now().time_since_epoch();
-    return Instant{std::chrono::duration_cast<milliseconds>(since).count()};
-  };
-  GatewayProbe probe(io, {{address}, kInterval, kInterval, 0}, {now, [](const std::string&) {}});
+  constexpr Milliseconds kPingInterval = 100ms;
+  const auto now = [] { return to_instant(Clock::now()); };
+  GatewayProbe probe(io, {{address}, kPingInterval, kPingInterval, 0},
+                     {now, [](const std::string&) {}});
   if (!probe.start()) return false;
   io.run_for(kNeighbourTimeout);
   probe.stop();

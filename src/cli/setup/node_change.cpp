@@ -9,13 +9,12 @@
 #include "config/text_files.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::minutes kChangeTimeout{5};
+constexpr Minutes kChangeTimeout = 5min;
 
 Result<NodeBefore> look_at_node(const AdminClient& client) {
   auto pair_conf = read_text_file(kPairConf);

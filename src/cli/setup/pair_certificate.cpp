@@ -26,8 +26,7 @@
 namespace tandemq {
 namespace {
 
-constexpr Seconds kValidity =
-    Days(20 * 365);  // As long as a plant; a device may have no other way.
+constexpr Seconds kValidity = Days(20 * 365);  // A device may never get another certificate.
 constexpr int kSerialBits = 127;
 constexpr std::size_t kCommonNameSizeMax = 64;
 constexpr std::size_t kHostNameSizeMax = 253;

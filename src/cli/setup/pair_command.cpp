@@ -18,16 +18,14 @@
 #include "replication/follower_key.hpp"
 
 #include <algorithm>
-#include <chrono>
 
 namespace tandemq {
 namespace {
 
-using std::chrono::seconds;
 using Readers = ConfigFile::Readers;
 
 constexpr std::uint16_t kReplacePort = 7401;  // The broker has kPairPort.
-constexpr seconds kSyncTimeout{60};
+constexpr Seconds kSyncTimeout = 60s;
 
 // ---------------------------------------------------------------- files
 
@@ -140,7 +138,7 @@ Result<std::string> await_end(PairWire& wire, PairNode& node) {
   while (end && end->contains("waits")) end = wire.receive(kStepTimeout);
   if (end && end->contains("done")) return text_of(*end, "done");
   if (end) return failure(text_of(*end, "failed"));
-  const auto synced = node.await_pair(seconds(1), [] { return Result<void>(); });
+  const auto synced = node.await_pair(1s, [] { return Result<void>(); });
   if (!synced) return tl::unexpected(end.error());
   return std::string("The nodes are in sync.");
 }

@@ -19,7 +19,7 @@ namespace {
 namespace fs = std::filesystem;
 using Clock = std::chrono::steady_clock;
 
-constexpr std::chrono::milliseconds kSyncEvery{100};
+constexpr Milliseconds kSyncEvery = 100ms;
 // The files that belong to one node and cluster. A node without replication.secret_file, such as
 // a follower, keeps its own keys in the last two.
 constexpr std::array kData = {"store", "node.state", "config.bases", "console", "decoy.key"};
@@ -82,7 +82,7 @@ void PairNode::put_data_back() {
   fs::remove(data_dir_ + kDataAside, ignored);
 }
 
-Result<void> PairNode::await_pair(std::chrono::milliseconds timeout,
+Result<void> PairNode::await_pair(Milliseconds timeout,
                                   const std::function<Result<void>()>& check) {
   const Clock::time_point end = Clock::now() + timeout;
   while (!is_interrupted()) {

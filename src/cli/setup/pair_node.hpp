@@ -4,10 +4,10 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "cli/client.hpp"
 #include "cli/config_files.hpp"
 
-#include <chrono>
 #include <functional>
 #include <string>
 #include <vector>
@@ -27,8 +27,7 @@ class PairNode {
   Result<void> restart(bool empty);
   // Until it is in sync, or leads a standby in sync and has the virtual address. An error of
   // `check`, which is called ten times a second, ends it.
-  Result<void> await_pair(std::chrono::milliseconds timeout,
-                          const std::function<Result<void>()>& check);
+  Result<void> await_pair(Milliseconds timeout, const std::function<Result<void>()>& check);
   void keep();
 
  private:

@@ -247,7 +247,7 @@ std::vector<std::string> joining_objections(const MachineFacts& first, const Mac
   if (first.version != second.version)
     all.push_back(first.node + " has tandemq " + first.version + ", " + second.node + " has " +
                   second.version + ": install the same version on both.");
-  const Milliseconds apart = Milliseconds(std::abs(first.clock_ms - second.clock_ms));
+  const Milliseconds apart(std::abs(first.clock_ms - second.clock_ms));
   if (apart > kClocksApartMax)
     all.push_back("The clocks of the two machines are " + std::to_string(apart / 1s) +
                   " s apart: set them with NTP, such as with 'apt install chrony'.");

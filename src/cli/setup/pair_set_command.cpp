@@ -17,7 +17,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::seconds kLeaveTimeout{10};
+constexpr Seconds kLeaveTimeout = 10s;
 // The options of `witness add`, and their settings.
 constexpr std::array<std::pair<const char*, const char*>, 5> kWitnessOptions = {
     {{"user", "witness.etcd_user"},

@@ -24,11 +24,10 @@
 namespace tandemq {
 namespace {
 
-using std::chrono::milliseconds;
 using Clock = std::chrono::steady_clock;
 
-constexpr milliseconds kHandshakeTimeout{10'000};
-constexpr milliseconds kLastWords{1'000};
+constexpr Milliseconds kHandshakeTimeout = 10s;
+constexpr Milliseconds kLastWords = 1s;
 constexpr std::size_t kMessageSizeMax = 64 * 1'024 * 1'024;  // Users, rules and certificates.
 constexpr std::size_t kHandshakesMax = 128;
 
@@ -39,12 +38,12 @@ std::string system_text() {
 }
 
 // False: the time is over, or a signal came.
-bool wait_for(int socket, short what, milliseconds timeout, bool interruptible = true) {
+bool wait_for(int socket, short what, Milliseconds timeout, bool interruptible = true) {
   const Clock::time_point end = Clock::now() + timeout;
   while (!interruptible || !is_interrupted()) {
-    const auto left = std::chrono::duration_cast<milliseconds>(end - Clock::now());
+    const auto left = std::chrono::duration_cast<Milliseconds>(end - Clock::now());
     pollfd one{socket, what, 0};
-    const int ready = ::poll(&one, 1, static_cast<int>(std::max(left, milliseconds{0}).count()));
+    const int ready = ::poll(&one, 1, static_cast<int>(std::max(left, 0ms).count()));
     if (ready > 0) return true;
     if (ready == 0) return false;
     if (errno != EINTR) return false;
@@ -55,7 +54,7 @@ bool wait_for(int socket, short what, milliseconds timeout, bool interruptible =
 // Does `step` of TLS again until it is done; the socket does not block. 0: time is over or the
 // connection has ended.
 template <class Step>
-int repeat(SSL* tls, int socket, milliseconds timeout, bool interruptible, Step step) {
+int repeat(SSL* tls, int socket, Milliseconds timeout, bool interruptible, Step step) {
   while (true) {
     ERR_clear_error();
     const int done = step();
@@ -172,7 +171,7 @@ Result<PairWire> PairWire::accept(const Descriptor& listener, const std::string&
   if (context == nullptr) return failure("OpenSSL has no memory.");
   std::vector<JoinHandshake> handshakes;  // The oldest is first.
   while (!is_interrupted()) {
-    const auto left = std::chrono::ceil<milliseconds>(deadline - Clock::now());
+    const auto left = std::chrono::ceil<Milliseconds>(deadline - Clock::now());
     if (left.count() <= 0) return failure("No machine has joined in time.");
     std::vector<pollfd> polled;
     for (const JoinHandshake& one : handshakes)
@@ -207,7 +206,7 @@ Result<void> PairWire::send(const Json& message) {
   return {};
 }
 
-Result<Json> PairWire::receive(milliseconds timeout) {
+Result<Json> PairWire::receive(Milliseconds timeout) {
   while (true) {
     if (const std::size_t end = input_.find('\n'); end != std::string::npos) {
       const std::string line = input_.substr(0, end);

@@ -5,6 +5,7 @@
 
 #include "base/json.hpp"
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "os/descriptor.hpp"
 
 #include <chrono>
@@ -34,7 +35,7 @@ class PairWire {
                                  const std::function<void(const std::string&)>& on_wrong_code);
 
   Result<void> send(const Json& message);
-  Result<Json> receive(std::chrono::milliseconds timeout);
+  Result<Json> receive(Milliseconds timeout);
   // While the other side should only wait: an error if it has given up. Does not wait.
   Result<void> check_waiting();
   // Sends "done" and waits for the decision of the joining side, also after a signal. Fails if that

@@ -6,7 +6,6 @@
 #include "replication/follower_key.hpp"
 #include "replication/peer_link.hpp"
 
-#include <chrono>
 #include <optional>
 #include <utility>
 
@@ -17,7 +16,7 @@ namespace tandemq {
 namespace {
 
 constexpr Milliseconds kRemoteProbeTimeout = 3s;
-constexpr std::chrono::seconds kSiteProbeTimeout{10};
+constexpr Seconds kSiteProbeTimeout = 10s;
 
 // A node refuses a caller that says it is a primary, and names its own term in the refusal.
 Result<Term> ask_term(asio::io_context& io, PeerLink& link) {

@@ -14,7 +14,6 @@
 #include "os/path_owner.hpp"
 #include "replication/peer_link.hpp"
 
-#include <chrono>
 #include <csignal>
 #include <utility>
 
@@ -23,8 +22,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::chrono::minutes kSiteSyncTimeout{5};
-constexpr std::chrono::seconds kSiteRoleTimeout{30};
+constexpr Minutes kSiteSyncTimeout = 5min;
+constexpr Seconds kSiteRoleTimeout = 30s;
 constexpr const char* kSiteDryRun = "Dry run: the change is possible, and nothing was changed.";
 
 // Defers Ctrl-C and a lost terminal until the end of the scope.

@@ -115,7 +115,7 @@ Result<ListenerContext> make_listener_context(const ListenerConfig& listener,
   made.certificate = listener.tls->cert;
   made.key = listener.tls->key;
   made.expires_at_s = expiry_s(certificate);
-  made.validity = Seconds(validity_of(certificate));
+  made.validity = validity_of(certificate);
   if (const std::string why = objection_to_dates(certificate); !why.empty())
     made.warning = option_of_tls(listener) + " = '" + listener.url + "': the certificate in " +
                    listener.tls->cert + " " + why;

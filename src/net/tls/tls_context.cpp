@@ -29,8 +29,7 @@ constexpr std::string_view kHttpProtocol = "\x08http/1.1";  // WebSocket begins 
 
 std::int64_t unix_time_s() {
   using std::chrono::system_clock;
-  return std::chrono::duration_cast<std::chrono::seconds>(system_clock::now().time_since_epoch())
-      .count();
+  return std::chrono::duration_cast<Seconds>(system_clock::now().time_since_epoch()).count();
 }
 
 // A client that offers protocols without ours wants something else (RFC 7301 section 3.2).

@@ -1,5 +1,7 @@
 #include "admin/http/console_limits.hpp"
 
+#include "base/time.hpp"
+
 #include <vector>
 
 #include <doctest/doctest.h>
@@ -30,9 +32,8 @@ TEST_CASE("sessions have a limit each, and viewers leave room for operators") {
 
 TEST_CASE("ten refused logins a minute are audited, and the next line counts the others") {
   ConsoleLimits limits;
-  const std::chrono::steady_clock::time_point now(std::chrono::hours(1));
+  const std::chrono::steady_clock::time_point now(1h);
   for (int i = 0; i < 10; ++i) CHECK(limits.count_refused_login(now) == 1);
-  for (int i = 0; i < 5; ++i)
-    CHECK(limits.count_refused_login(now + std::chrono::seconds(59)) == 0);
-  CHECK(limits.count_refused_login(now + std::chrono::seconds(60)) == 6);
+  for (int i = 0; i < 5; ++i) CHECK(limits.count_refused_login(now + 59s) == 0);
+  CHECK(limits.count_refused_login(now + 60s) == 6);
 }

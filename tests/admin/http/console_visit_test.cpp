@@ -6,7 +6,6 @@
 #include "admin/http/http_server.hpp"
 #include "cli/setup/pair_certificate.hpp"
 
-#include <chrono>
 #include <future>
 #include <latch>
 #include <memory>
@@ -84,7 +83,7 @@ class ConsoleServed {
   explicit ConsoleServed(CommandHandlers handlers = console_echoes(),
                          const std::string& host = "127.0.0.1",
                          std::shared_ptr<SSL_CTX> tls = nullptr)
-      : server({host + ":0", std::chrono::seconds(60), "", std::move(tls)}) {
+      : server({host + ":0", 60s, "", std::move(tls)}) {
     REQUIRE(server.open().has_value());
     HttpServer::Callbacks callbacks{[] { return std::string("tandemq_term 7\n"); },
                                     [] { return Json::object(); },
@@ -102,7 +101,7 @@ class ConsoleServed {
   ~ConsoleServed() { server.stop(); }  // Before `calls_` goes, to which its threads write.
   [[nodiscard]] httplib::Client client() const {
     httplib::Client one("127.0.0.1", server.port());
-    one.set_read_timeout(std::chrono::seconds(60));
+    one.set_read_timeout(60s);
     return one;
   }
   [[nodiscard]] httplib::Response get(const char* path, const httplib::Headers& headers) const {
@@ -265,7 +264,7 @@ TEST_CASE("a stream lasts until its reader goes, and then its source is destroye
   reader.send(request);
   CHECK(bytes >= 1'000);
   reader.stop();
-  CHECK(destroyed.get_future().wait_for(std::chrono::seconds(30)) == std::future_status::ready);
+  CHECK(destroyed.get_future().wait_for(30s) == std::future_status::ready);
 }
 
 TEST_CASE("a valid login is refused unread if it is too long, or claims to be encoded") {
@@ -338,7 +337,7 @@ TEST_CASE("machines do not wait while all workers of the console check logins") 
   server.start(std::move(callbacks));
   const auto client = [&] {
     httplib::Client one("127.0.0.1", server.port());
-    one.set_read_timeout(std::chrono::seconds(60));
+    one.set_read_timeout(60s);
     return one;
   };
   std::vector<std::thread> browsers;

@@ -23,7 +23,7 @@ using namespace tandemq;
 
 namespace {
 
-constexpr std::chrono::milliseconds kLong{60'000};
+constexpr Milliseconds kLong = 60s;
 constexpr const char* kAnyPort = "127.0.0.1:0";
 
 HttpServer::Callbacks callbacks_saying(const HealthReport& health) {
@@ -35,7 +35,7 @@ HttpServer::Callbacks callbacks_saying(const HealthReport& health) {
 // A server that answers what it was told, as a node does that serves.
 class Served {
  public:
-  explicit Served(std::chrono::milliseconds timeout = kLong,
+  explicit Served(Milliseconds timeout = kLong,
                   HttpServer::Callbacks callbacks = callbacks_saying({true, true, true, "primary",
                                                                       "It is."}))
       : server({kAnyPort, timeout}) {
@@ -44,7 +44,7 @@ class Served {
   }
   [[nodiscard]] httplib::Client client() const {
     httplib::Client one("127.0.0.1", server.port());
-    one.set_read_timeout(std::chrono::seconds(30));
+    one.set_read_timeout(30s);
     return one;
   }
   [[nodiscard]] httplib::Response get(const char* path) const {
@@ -248,7 +248,7 @@ TEST_CASE("a long body is not waited for") {
 }
 
 TEST_CASE("a client that says nothing is disconnected after the timeout") {
-  HttpServer server({kAnyPort, std::chrono::milliseconds(50)});
+  HttpServer server({kAnyPort, 50ms});
   REQUIRE(server.open().has_value());
   const RawClient silent(server);
   const RawClient half(server);
@@ -260,7 +260,7 @@ TEST_CASE("a client that says nothing is disconnected after the timeout") {
 }
 
 TEST_CASE("a byte now and then does not win more time") {
-  const Served served(std::chrono::milliseconds(100));
+  const Served served(100ms);
   const RawClient client(served.server);
   CHECK(client.say("GET / HTTP/1.1\r\n"));
   int bytes = 0;  // If each byte restarted the timeout, all of them would be taken.
@@ -274,7 +274,7 @@ TEST_CASE("a flood of unfinished requests displaces its own oldest ones, and is 
   callbacks.report_evicted = [&, first = true](const std::string& network, std::uint64_t) mutable {
     if (std::exchange(first, false)) reported.set_value(network);
   };
-  const Served served(std::chrono::hours(1), callbacks);
+  const Served served(1h, callbacks);
   const RawClient early(served.server);
   CHECK(early.say("GET /health/live HTTP/1.1\r\n"));
   std::vector<std::unique_ptr<RawClient>> flood;
@@ -295,7 +295,7 @@ TEST_CASE("clients that do not read hold no thread, and a late reader gets the w
   constexpr std::size_t kSize = 5U << 20U;  // More than a socket holds.
   auto callbacks = callbacks_saying({true, true, true, "primary", "It is."});
   callbacks.metrics = [] { return std::string(kSize, 'x'); };
-  const Served served(std::chrono::hours(1), callbacks);
+  const Served served(1h, callbacks);
   const RawClient late(served.server);
   CHECK(late.say("GET /metrics HTTP/1.1\r\n\r\n"));
   CHECK(served.get("/health/live").status == 200);

@@ -199,11 +199,11 @@ TEST_CASE("a command waits for the next server, and is not run if its sender has
   const Directory directory;
   AdminSocket socket(directory.socket());
   REQUIRE(AdminServer(socket, echoes()).start().has_value());
-  const AdminClient impatient(directory.socket(), std::chrono::milliseconds(10));
+  const AdminClient impatient(directory.socket(), 10ms);
   CHECK_FALSE(impatient.ask("clients kick", {{"client", "a"}}).has_value());
   auto waiting =
       std::async(std::launch::async, [&] { return run(directory, "status", Json::object()); });
-  CHECK(waiting.wait_for(std::chrono::milliseconds(50)) == std::future_status::timeout);
+  CHECK(waiting.wait_for(50ms) == std::future_status::timeout);
 
   std::atomic<int> calls = 0;
   AdminServer next(socket, echoes(), [&](AdminCall&&) { ++calls; });
@@ -239,7 +239,7 @@ TEST_CASE("a stream ends when its client goes, and its source is destroyed") {
   AdminServer server(socket, std::move(handlers));
   REQUIRE(server.start().has_value());
   CHECK(run(directory, "subscribe", {{"filter", {"#"}}}, 3).lines.size() == 3);
-  CHECK(gone.wait_for(std::chrono::seconds(30)) == std::future_status::ready);
+  CHECK(gone.wait_for(30s) == std::future_status::ready);
 }
 
 TEST_CASE("stopping the server ends streams that have no end") {

@@ -19,7 +19,7 @@ TEST_CASE("one message that goes round is found, and ends") {
   int rounds = 0;
   while (rounds < 1'000 && !loops.comes_back(7, kEdge, now, ring)) {
     loops.leaves(7, kEdge, kNext, now);
-    now = now + 300ms;
+    now += 300ms;
     ++rounds;
   }
   CHECK(rounds == 199);
@@ -30,7 +30,7 @@ TEST_CASE("one message that goes round is found, and ends") {
   loops.leaves(9, kEdge, kNext, now);
   CHECK(loops.comes_back(9, kEdge, now + 100ms, ring));
   // Somebody has taken a bridge out of the ring.
-  now = now + 700s;
+  now += 700s;
   loops.leaves(8, kHere, kNext, now);
   CHECK_FALSE(loops.comes_back(8, kEdge, now, ring));
 }
@@ -43,7 +43,7 @@ TEST_CASE("a device that repeats its value for hours is no ring") {
     REQUIRE_FALSE(loops.comes_back(7, kEdge, now, ring));
     loops.leaves(7, kEdge, kNext, now);
     if (i % 3 == 0) loops.leaves(8, kHere, kNext, now);
-    now = now + 1ms;
+    now += 1ms;
   }
 }
 
@@ -51,7 +51,7 @@ TEST_CASE("devices at several sites that repeat one value are no ring") {
   SiteLoops loops;
   RingEvidence ring;
   Instant now{1'000'000};
-  for (int i = 0; i < 2'000; ++i, now = now + 30ms) {
+  for (int i = 0; i < 2'000; ++i, now += 30ms) {
     if (i >= 1'000) loops.leaves(8, kHere, SessionId::none, now);
     for (const SessionId from : {kEdge, kNext}) {
       REQUIRE_FALSE(loops.comes_back(6, from, now, ring));  // It never leaves.
@@ -69,7 +69,7 @@ TEST_CASE("a device that looks like a ring loses messages for ten seconds, and o
   Instant now{1'000'000};
   loops.leaves(7, kHere, kNext, now);
   int dropped = 0;
-  for (int i = 0; i < 10'000; ++i, now = now + 1s) {
+  for (int i = 0; i < 10'000; ++i, now += 1s) {
     if (loops.comes_back(7, kEdge, now, ring)) {
       ++dropped;
     } else {

@@ -68,7 +68,7 @@ TEST_CASE("clients that wait for the end of one session get it in their order") 
 TEST_CASE("a session with a long queue expires in pages") {
   Crowded crowded(5);
   Lab& lab = crowded.lab;
-  lab.now = lab.now + 6s;
+  lab.now += 6s;
   lab.batch([&lab] { lab.primary().tick(lab.now); });
   REQUIRE(lab.state().find_session("c") != nullptr);
   CHECK(lab.state().find_session("c")->filters.empty());
@@ -100,7 +100,7 @@ TEST_CASE("a session with many subscriptions ends in pages") {
       owner.send(mqtt::Subscribe{1, {}, {entry("t/" + std::to_string(i))}});
   });
   owner.disconnect();
-  lab.now = lab.now + 6s;
+  lab.now += 6s;
   lab.batch([&lab] { lab.primary().tick(lab.now); });
   CHECK(lab.state().subscriptions().size() > kMany / 2);
   lab.advance(0ms);

@@ -31,7 +31,7 @@ struct Plant {
     return send(slot, message(topic, "x", qos, ++packet_id));
   }
   std::size_t pass(Milliseconds time) {
-    now = now + time;
+    now += time;
     if (primary->seal(now, false)) ++records;
     primary->committed(primary->position().lsn);
     std::size_t count = 0;

@@ -5,8 +5,6 @@
 namespace tandemq {
 namespace {
 
-using std::chrono::minutes;
-
 Json status_with(int full_syncs, int rows, int lsn = 0, bool in_sync = false) {
   const Json far{{"node", "far"}, {"connected", true},        {"in_sync", in_sync},
                  {"lsn", lsn},    {"full_syncs", full_syncs}, {"full_sync_rows", rows}};
@@ -15,7 +13,7 @@ Json status_with(int full_syncs, int rows, int lsn = 0, bool in_sync = false) {
 }
 
 std::string outcome(FollowerWait& wait, const Json& status, int minute) {
-  const Result<bool> done = wait.poll(status, minutes(minute));
+  const Result<bool> done = wait.poll(status, Minutes(minute));
   if (!done) return done.error().text.substr(0, done.error().text.find(':'));
   return *done ? "in sync" : "waits";
 }

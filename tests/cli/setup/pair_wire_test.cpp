@@ -16,7 +16,7 @@ namespace tandemq {
 namespace {
 
 constexpr const char* kRightCode = "K7QF2-MXP94-TAH3Z";
-constexpr std::chrono::minutes kWireTimeout{2};
+constexpr Minutes kWireTimeout = 2min;
 
 std::uint16_t port_of(const Descriptor& listener) {
   sockaddr_in6 address{};

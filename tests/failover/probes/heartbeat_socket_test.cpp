@@ -16,7 +16,7 @@ using namespace tandemq;
 namespace {
 
 // What takes longer does not happen.
-constexpr std::chrono::seconds kTimeout{10};
+constexpr Seconds kTimeout = 10s;
 
 struct Side {
   Side(asio::io_context& io, std::uint64_t node, std::uint16_t listen, std::uint16_t peer,
@@ -40,8 +40,7 @@ struct Side {
 template <class Condition>
 void run_until(asio::io_context& io, Condition condition) {
   const auto deadline = std::chrono::steady_clock::now() + kTimeout;
-  while (!condition() && std::chrono::steady_clock::now() < deadline)
-    io.run_one_for(std::chrono::milliseconds(100));
+  while (!condition() && std::chrono::steady_clock::now() < deadline) io.run_one_for(100ms);
   REQUIRE(condition());
 }
 

@@ -20,7 +20,7 @@
 namespace tandemq::tests {
 namespace {
 
-constexpr std::chrono::seconds kStart{20};  // On a machine that is busy.
+constexpr Seconds kStart = 20s;  // On a machine that is busy.
 constexpr int kLook_ms = 10;
 constexpr int kNotInstalled = 127;
 constexpr const char* kHost = "127.0.0.1";

@@ -26,7 +26,7 @@ using tests::TempDirectory;
 using Clock = std::chrono::steady_clock;
 using Urls = std::vector<std::string>;
 
-constexpr std::chrono::seconds kTimeout{20};
+constexpr Seconds kTimeout = 20s;
 
 WitnessRecord record_of(const std::string& node, std::uint64_t counter) {
   return first_record({node, 1, "boot"}, {counter, 1}, ReplicationMode::written);
@@ -187,7 +187,7 @@ TEST_CASE("while etcd is stopped all is unknown in time, and known again when it
     ++unsent;
   };
   for (int i = 0; i < 10; ++i) in_haste->swap(created.revision, record_of("a", 2), count);
-  asio::steady_timer(lab.io, std::chrono::milliseconds(300)).wait();
+  asio::steady_timer(lab.io, 300ms).wait();
   lab.run_until([&] { return unsent == 10; });
   etcd.go_on();
 
