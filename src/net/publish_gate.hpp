@@ -16,6 +16,10 @@ class PublishGate {
   explicit PublishGate(const LimitsConfig& limits)
       : messages_(limits.message_rate), bytes_(limits.byte_rate) {}
 
+  static bool is_needed(const LimitsConfig& limits) {
+    return limits.message_rate > 0 || limits.byte_rate > 0;
+  }
+
   void open(Instant now);
   // False: this one has to wait, and so has whatever follows it.
   bool pass(std::size_t packet_bytes);

@@ -40,6 +40,12 @@ std::string payloads_of(std::vector<Event>& events) {
 
 }  // namespace
 
+TEST_CASE("a gate is needed where one of the rates is") {
+  CHECK_FALSE(PublishGate::is_needed({}));
+  CHECK(PublishGate::is_needed(gate_limits(1, 0)));
+  CHECK(PublishGate::is_needed(gate_limits(0, 1)));
+}
+
 TEST_CASE("a gate lets a second's worth of messages pass, then one after the other") {
   PublishGate gate(gate_limits(2, 0));
   gate.open({0});
