@@ -1,11 +1,9 @@
 #include "failover/role_event.hpp"
 
 #include "base/checksum.hpp"
+#include "base/text.hpp"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
-#include <cstdio>
 #include <optional>
 
 namespace tandemq::failover {
@@ -22,42 +20,26 @@ std::string plain(std::string_view text) {
   return out;
 }
 
-std::string sum_of(std::string_view fields) {
-  std::array<char, kSumDigits + 1> digits{};
-  std::snprintf(digits.data(), digits.size(), "%016llx",
-                static_cast<unsigned long long>(checksum(fields)));
-  return {digits.data(), kSumDigits};
-}
-
-template <class Number>
-bool take_number(std::string_view text, Number& number) {
-  const char* const end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, number);
-  return error == std::errc() && stop == end;
-}
-
 std::optional<RoleEvent> event_of(std::string_view line) {
   if (line.size() <= kSumDigits || line[kSumDigits] != '\t') return std::nullopt;
-  std::string_view rest = line.substr(kSumDigits + 1);
-  if (line.substr(0, kSumDigits) != sum_of(rest)) return std::nullopt;
-  std::vector<std::string_view> fields;
-  for (std::size_t end = 0; end != std::string_view::npos;
-       rest.remove_prefix(end == std::string_view::npos ? rest.size() : end + 1)) {
-    end = rest.find('\t');
-    fields.push_back(rest.substr(0, end));
-  }
+  const std::string_view rest = line.substr(kSumDigits + 1);
+  if (line.substr(0, kSumDigits) != format_hex(checksum(rest))) return std::nullopt;
+  const std::vector<std::string_view> fields = split(rest, '\t');
   if (fields.size() != kFields && fields.size() != kFields + 1) return std::nullopt;
+  const auto at_ms = parse_number<std::int64_t>(fields[0]);
+  const auto term = parse_number<std::uint64_t>(fields[1]);
+  if (!at_ms || !term) return std::nullopt;
   RoleEvent event;
-  if (!take_number(fields[0], event.at.ms) || !take_number(fields[1], event.term))
-    return std::nullopt;
+  event.at.ms = *at_ms;
+  event.term = *term;
   event.from = fields[2];
   event.event = fields[3];
   event.to = fields[4];
   event.why = fields[5];
   if (fields.size() == kFields) return event;
-  Milliseconds::rep unserved = 0;
-  if (!take_number(fields[kFields], unserved)) return std::nullopt;
-  event.unserved_for = Milliseconds(unserved);
+  const auto unserved_ms = parse_number<std::int64_t>(fields[kFields]);
+  if (!unserved_ms) return std::nullopt;
+  event.unserved_for = Milliseconds(*unserved_ms);
   return event;
 }
 
@@ -68,7 +50,7 @@ std::string line_of(const RoleEvent& event) {
   for (const std::string* text : {&event.from, &event.event, &event.to, &event.why})
     fields += "\t" + plain(*text);
   if (event.unserved_for) fields += "\t" + std::to_string(event.unserved_for->count());
-  return sum_of(fields) + "\t" + fields + "\n";
+  return format_hex(checksum(fields)) + "\t" + fields + "\n";
 }
 
 RoleEventsRead read_role_events(std::string_view text) {

@@ -1,3 +1,4 @@
+#include "base/text.hpp"
 #include "config/host_port.hpp"
 #include "replication/peer_address.hpp"
 #include "replication/peer_link.hpp"
@@ -127,8 +128,7 @@ void PeerDialler::Call::limit(std::chrono::steady_clock::duration time, const st
 
 void PeerDialler::Call::go_on(const std::string& what, const asio::error_code& error) {
   refused = error == asio::error::connection_refused && (refused || failures.empty());
-  failures +=
-      (failures.empty() ? "" : "; ") + (what == address ? "" : what + ": ") + error.message();
+  append_item(failures, (what == address ? "" : what + ": ") + error.message(), "; ");
   connect();
 }
 

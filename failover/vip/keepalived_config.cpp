@@ -1,5 +1,6 @@
 #include "failover/vip/keepalived_config.hpp"
 
+#include "base/text.hpp"
 #include "config/vip_addresses.hpp"
 
 #include <string_view>
@@ -116,7 +117,7 @@ bool is_v6(const std::string& address) {
 std::string vips_of(const KeepalivedConfig& config, bool v6) {
   std::string text;
   for (const std::string& address : vip_addresses(config.vip))
-    if (is_v6(address) == v6) text.append(text.empty() ? "" : kNextAddress).append(address);
+    if (is_v6(address) == v6) append_item(text, address, kNextAddress);
   return text;
 }
 
@@ -190,12 +191,8 @@ Result<std::string> keepalived_config(const KeepalivedConfig& config) {
   std::string text;
   std::string_view rest = kText;
   while (!rest.empty()) {
-    const std::size_t begin = rest.find('%');
-    text += rest.substr(0, begin);
-    if (begin == std::string_view::npos) break;
-    const std::size_t end = rest.find('%', begin + 1);
-    text += value_of(rest.substr(begin + 1, end - begin - 1), config);
-    rest.remove_prefix(end + 1);
+    text += take_until(rest, '%');
+    if (!rest.empty()) text += value_of(take_until(rest, '%'), config);
   }
   return text;
 }

@@ -1,7 +1,8 @@
 #include "failover/vip/keepalived_file.hpp"
 
+#include "base/text.hpp"
+
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <utility>
 
@@ -82,8 +83,7 @@ std::optional<TrackWeight> weight_in(const std::vector<std::string>& words) {
   for (std::size_t i = 0; i + 1 < words.size(); ++i) {
     if (words[i] != "weight") continue;
     TrackWeight weight;
-    const std::string& number = words[i + 1];
-    std::from_chars(number.data(), number.data() + number.size(), weight.weight);
+    weight.weight = leading_number<int>(words[i + 1]).value_or(weight.weight);
     weight.reverse = i + 2 < words.size() && words[i + 2] == "reverse";
     return weight;
   }

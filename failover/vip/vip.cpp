@@ -1,6 +1,7 @@
 #include "failover/vip/vip.hpp"
 
 #include "base/c_ptr.hpp"
+#include "base/text.hpp"
 #include "config/config.hpp"
 #include "config/vip_addresses.hpp"
 #include "failover/vip/vip_bid.hpp"
@@ -12,7 +13,6 @@
 #include <chrono>
 #include <filesystem>
 #include <fstream>
-#include <sstream>
 #include <string_view>
 #include <system_error>
 #include <thread>
@@ -107,9 +107,8 @@ std::string vrrp_sockets() {
   for (const char* path : {"/proc/self/net/raw", "/proc/self/net/raw6"}) {
     std::ifstream sockets(path);
     for (std::string line; std::getline(sockets, line);) {
-      std::istringstream words(line);
-      std::array<std::string, kColumnsUpToInode> columns;
-      for (std::string& column : columns) words >> column;
+      std::vector<std::string> columns = split_words(line);
+      columns.resize(kColumnsUpToInode);
       if (columns[kLocalColumn].ends_with(kVrrpSocket)) inodes += columns.back() + " ";
     }
   }

@@ -2,9 +2,9 @@
 
 #include "base/base64.hpp"
 #include "base/json.hpp"
+#include "base/text.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 namespace tandemq {
@@ -35,11 +35,7 @@ std::string string_in(const Json& object, const char* name) {
 
 // 0 means no revision.
 std::uint64_t revision_in(const Json& object, const char* name) {
-  const std::string text = string_in(object, name);
-  std::uint64_t revision = 0;
-  const char* end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data(), end, revision);
-  return parsed.ec == std::errc() && parsed.ptr == end ? revision : 0;
+  return parse_number<std::uint64_t>(string_in(object, name)).value_or(0);
 }
 
 // What the server says is wrong, fit for a log.

@@ -1,5 +1,6 @@
 #include "failover/witness/etcd_witness.hpp"
 
+#include "base/text.hpp"
 #include "config/config.hpp"
 #include "config/text_files.hpp"
 #include "failover/witness/etcd_gateway.hpp"
@@ -173,8 +174,7 @@ void Lane::refuse(const EtcdRefusal& refusal) {
     token_.clear();
     if (!std::exchange(job.token_renewed, true)) return try_endpoint();
   }
-  job.failures +=
-      (job.failures.empty() ? "" : "; ") + endpoints_[current_].url().text + ": " + refusal.why;
+  append_item(job.failures, endpoints_[current_].url().text + ": " + refusal.why, "; ");
   ++job.tried;
   job.repeated = false;
   current_ = (current_ + 1) % endpoints_.size();

@@ -2,11 +2,11 @@
 
 #include "base/ensure.hpp"
 #include "base/json.hpp"
+#include "base/text.hpp"
 #include "replication/node_state.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <optional>
 #include <utility>
 
@@ -18,14 +18,6 @@ constexpr std::size_t kMembersMax = 2;
 constexpr std::array<std::string_view, 4> kModes = {"async", "received", "written", "flushed"};
 
 // ---------------------------------------------------------------- text
-
-std::optional<std::uint64_t> number_of(std::string_view text) {
-  std::uint64_t number = 0;
-  const char* end = text.data() + text.size();
-  const auto parsed = std::from_chars(text.data(), end, number);
-  if (parsed.ec != std::errc() || parsed.ptr != end) return std::nullopt;
-  return number;
-}
 
 // Reads the fields of objects and notes the first that is not as it should be.
 class Fields {
@@ -42,7 +34,7 @@ class Fields {
     return field.is_string() ? field.get<std::string>() : std::string();
   }
   std::uint64_t number(const Json& object, const char* name) {
-    const auto value = number_of(text(object, name));
+    const auto value = parse_number<std::uint64_t>(text(object, name));
     if (!value) damage(name);
     return value.value_or(0);
   }

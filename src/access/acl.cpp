@@ -1,6 +1,7 @@
 #include "access/acl.hpp"
 
 #include "access/lines.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "topic/name.hpp"
 
@@ -25,14 +26,6 @@ constexpr std::array<KindName, 5> kKindNames = {{
     {"subscribe", RuleKind::subscribe},
     {"deny", RuleKind::deny},
 }};
-
-// Cuts off and returns the first word of a trimmed text; what follows is trimmed again.
-std::string_view take_word(std::string_view& rest) {
-  const std::size_t size = std::min(rest.find_first_of(" \t"), rest.size());
-  const std::string_view word = rest.substr(0, size);
-  rest = trimmed(rest.substr(size));
-  return word;
-}
 
 struct RuleView {
   RuleKind kind = RuleKind::read_write;

@@ -1,8 +1,8 @@
 #include "access/argon2.hpp"
 
 #include "access/lines.hpp"
+#include "base/text.hpp"
 
-#include <charconv>
 #include <memory>
 #include <new>
 
@@ -14,12 +14,12 @@ namespace {
 constexpr std::uint32_t kBlocksOfLane = 8;  // KiB; less is not allowed (RFC 9106 section 3.1).
 
 // "m=123" at the front; the comma behind it is taken too.
-bool take_number(std::string_view& text, char name, std::uint32_t most, std::uint32_t& out) {
+bool take_cost(std::string_view& text, char name, std::uint32_t most, std::uint32_t& out) {
   if (text.size() < 3 || text[0] != name || text[1] != '=' || text[2] == '0') return false;
-  const char* const end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data() + 2, end, out);
-  if (error != std::errc{} || out > most) return false;
-  text.remove_prefix(static_cast<std::size_t>(stop - text.data()));
+  text.remove_prefix(2);
+  const auto value = take_number<std::uint32_t>(text);
+  if (!value || *value > most) return false;
+  out = *value;
   if (text.empty()) return true;
   const bool divided = text.front() == ',';
   text.remove_prefix(1);
@@ -54,9 +54,9 @@ std::uint8_t* as_input(std::string_view text) {  // The library only reads them.
 Result<Argon2Cost> parse_argon2_cost(std::string_view text) {
   Argon2Cost cost;
   std::string_view rest = text;
-  if (take_number(rest, 'm', kArgon2Max.memory_kib, cost.memory_kib) &&
-      take_number(rest, 't', kArgon2Max.passes, cost.passes) &&
-      take_number(rest, 'p', kArgon2Max.lanes, cost.lanes) && rest.empty() &&
+  if (take_cost(rest, 'm', kArgon2Max.memory_kib, cost.memory_kib) &&
+      take_cost(rest, 't', kArgon2Max.passes, cost.passes) &&
+      take_cost(rest, 'p', kArgon2Max.lanes, cost.lanes) && rest.empty() &&
       cost.memory_kib >= kBlocksOfLane * cost.lanes)
     return cost;
   return failure("the cost of Argon2id is " + in_quotes(text) + ", allowed is m=8*p to " +

@@ -1,8 +1,8 @@
 #include "access/jwks.hpp"
 
-#include "access/lines.hpp"
 #include "access/strict_json.hpp"
 #include "base/base64.hpp"
+#include "base/text.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -125,7 +125,7 @@ Result<JwtKeys> parse_secret(std::string_view line) {
 }  // namespace
 
 Result<JwtKeys> parse_jwt_keys(std::string_view text) {
-  const std::string_view content = trimmed(text);
+  const std::string_view content = trim(text);
   auto keys = content.starts_with('{') ? parse_jwks(content)
               : content.find("-----BEGIN ") != std::string_view::npos
                   ? without_id(VerifyKey::from_pem(content))

@@ -3,6 +3,7 @@
 #include "access/role_list.hpp"
 #include "access/strict_json.hpp"
 #include "base/base64.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 
 #include <algorithm>
@@ -120,9 +121,7 @@ Result<std::string> user_of(const StrictJson& claims, const std::string& claim) 
 }  // namespace
 
 bool looks_like_jwt(std::string_view password) {
-  constexpr std::string_view kLetters =
-      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.";
-  if (password.find_first_not_of(kLetters) != std::string_view::npos) return false;
+  if (!is_alphanumeric_or("-_.", password)) return false;
   const auto token = split_token(password);
   if (!token || token->header.size() < 4) return false;
   const auto start = decode_base64url(token->header.substr(0, 4));

@@ -25,9 +25,6 @@ class LinesView {
   std::uint32_t number_ = 0;
 };
 
-// The text without white space at both ends.
-std::string_view trimmed(std::string_view text);
-
 // Returns the position of the first password hash in the text, or npos.
 std::size_t find_password_hash(std::string_view text);
 

@@ -2,8 +2,8 @@
 
 #include "access/lines.hpp"
 #include "access/password_file.hpp"
+#include "base/text.hpp"
 
-#include <algorithm>
 #include <utility>
 
 namespace tandemq {
@@ -11,25 +11,16 @@ namespace {
 
 // Of a line that PasswordFile takes; empty for one that says nothing.
 std::string_view user_of_line(std::string_view line) {
-  const std::string_view text = trimmed(line);
+  const std::string_view text = trim(line);
   if (text.empty() || text.front() == '#') return {};
   return text.substr(0, text.find(':'));
-}
-
-// The first line, cut off.
-std::string_view take_line(std::string_view& rest) {
-  const std::size_t size = std::min(rest.find('\n'), rest.size());
-  const std::string_view line = rest.substr(0, size);
-  rest.remove_prefix(std::min(size + 1, rest.size()));
-  return line;
 }
 
 // Puts each of `lines` in the place of its user's line, and removes it from `lines`. An empty line
 // deletes the user.
 std::string replace_lines(std::string_view file, UserLines& lines) {
   std::string out;
-  for (std::string_view rest = file; !rest.empty();) {
-    const std::string_view each = take_line(rest);
+  for (const std::string_view each : split_lines(file)) {
     const std::string_view user = user_of_line(each);
     const auto found = user.empty() ? lines.end() : lines.find(user);
     if (found == lines.end()) {
@@ -52,8 +43,8 @@ Result<void> check_file(std::string_view file) {
 Result<std::vector<PasswordUser>> password_users(std::string_view file) {
   if (auto good = check_file(file); !good) return tl::unexpected(good.error());
   std::vector<PasswordUser> users;
-  for (std::string_view rest = file; !rest.empty();) {
-    const std::string_view line = trimmed(take_line(rest));
+  for (const std::string_view each : split_lines(file)) {
+    const std::string_view line = trim(each);
     const std::string_view user = user_of_line(line);
     if (user.empty()) continue;
     const std::string_view hash = line.substr(user.size() + 2);  // Behind ":$".

@@ -4,11 +4,11 @@
 #include "access/lines.hpp"
 #include "base/base64.hpp"
 #include "base/ensure.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "base/wire.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -24,26 +24,12 @@ constexpr std::size_t kArgon2HashMax = 64;
 constexpr std::size_t kArgon2HashSize = 32;  // Of new ones.
 constexpr std::size_t kUsualSaltSize = 16;
 
-// "$a$b$c" is a, b, c; nothing without the first '$'.
-std::vector<std::string_view> split_fields(std::string_view text) {
-  std::vector<std::string_view> fields;
-  while (!text.empty() && text.front() == '$') {
-    text.remove_prefix(1);
-    const std::size_t size = std::min(text.find('$'), text.size());
-    fields.push_back(text.substr(0, size));
-    text.remove_prefix(size);
-  }
-  return fields;
-}
-
 Result<std::uint32_t> parse_iterations(std::string_view text, std::uint32_t least) {
-  std::uint32_t value = 0;
-  const char* end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, value);
-  if (error != std::errc{} || stop != end || value < least || value > kPasswordIterationsMax)
+  const auto value = parse_number<std::uint32_t>(text);
+  if (!value || *value < least || *value > kPasswordIterationsMax)
     return failure("the iterations are " + in_quotes(text) + ", allowed are " +
                    std::to_string(least) + " to " + std::to_string(kPasswordIterationsMax));
-  return value;
+  return *value;
 }
 
 Result<std::string> parse_bytes(std::string_view text, std::string_view name, std::size_t size_min,
@@ -97,7 +83,8 @@ std::optional<Head> head_of(std::string_view mark) {
 }
 
 Result<PasswordEntry> parse_hash(std::string_view user, std::string_view text) {
-  const auto fields = split_fields(text);
+  std::vector<std::string_view> fields;
+  if (text.starts_with('$')) fields = split(text.substr(1), '$');
   if (!fields.empty() && fields.front() == kArgon2Mark) return parse_argon2id(user, fields);
   const auto head = fields.empty() ? std::nullopt : head_of(fields.front());
   if (!head) return failure("no hash that begins with $6$, $7$, $argon2id$ or $scram-sha-256$");
@@ -138,7 +125,7 @@ Result<PasswordEntry> parse_line(std::string_view line) {
 
 bool can_stand_in_line(std::string_view user) {
   return !user.empty() && is_mqtt_utf8(user) && user.front() != '#' &&
-         user.find(':') == std::string_view::npos && trimmed(user) == user &&
+         user.find(':') == std::string_view::npos && trim(user) == user &&
          std::none_of(user.begin(), user.end(),
                       [](char byte) { return static_cast<unsigned char>(byte) < 0x20; });
 }

@@ -3,6 +3,7 @@
 #include "access/digest.hpp"
 #include "base/base64.hpp"
 #include "base/ensure.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 
 #include <algorithm>
@@ -29,14 +30,6 @@ bool is_nonce(std::string_view text) {
   return !text.empty() && std::all_of(text.begin(), text.end(), [](char byte) {
     return byte > 0x20 && byte < 0x7F && byte != ',';
   });
-}
-
-// Cuts off and returns what stands before the next ','; the ',' goes too.
-std::string_view take_field(std::string_view& rest) {
-  const std::size_t size = std::min(rest.find(','), rest.size());
-  const std::string_view field = rest.substr(0, size);
-  rest.remove_prefix(std::min(size + 1, rest.size()));
-  return field;
 }
 
 // The value of an attribute like "r=VALUE"; nothing if it is another one.
@@ -89,18 +82,18 @@ Reply ScramServer::step(const PasswordFile& passwords, std::string_view client_d
 // client-first-message: flag "," [ "a=" authzid ] "," "n=" user ",r=" nonce [ "," extensions ]
 Reply ScramServer::first(const PasswordFile& passwords, std::string_view message) {
   std::string_view rest = message;
-  const std::string_view flag = take_field(rest);
+  const std::string_view flag = take_until(rest, ',');
   if (flag.substr(0, 2) == "p=") return failed("server-does-not-support-channel-binding");
-  const std::string_view authorization = take_field(rest);
+  const std::string_view authorization = take_until(rest, ',');
   if (flag != "n" && flag != "y") return failed("other-error");
 
   const std::string_view bare = rest;
-  const std::string_view name_field = take_field(rest);
+  const std::string_view name_field = take_until(rest, ',');
   if (value_of(name_field, 'm')) return failed("extensions-not-supported");
   const auto name_text = value_of(name_field, 'n');
   const auto name = name_text ? decode_name(*name_text) : std::nullopt;
   if (!name) return failed("invalid-username-encoding");
-  const auto client_nonce = value_of(take_field(rest), 'r');
+  const auto client_nonce = value_of(take_until(rest, ','), 'r');
   if (!client_nonce || !is_nonce(*client_nonce)) return failed("other-error");
   if (!authorization.empty()) {
     const auto identity_text = value_of(authorization, 'a');
@@ -128,10 +121,10 @@ Reply ScramServer::final(std::string_view message) {
   if (!proof || proof->size() != kSha256Size) return failed("invalid-encoding");
 
   std::string_view rest = without_proof;
-  const auto binding = value_of(take_field(rest), 'c');
+  const auto binding = value_of(take_until(rest, ','), 'c');
   if (!binding || decode_base64(*binding) != gs2_header_)
     return failed("channel-bindings-dont-match");
-  if (value_of(take_field(rest), 'r') != nonce_) return failed("other-error");
+  if (value_of(take_until(rest, ','), 'r') != nonce_) return failed("other-error");
 
   auth_message_.append(",").append(without_proof);
   const std::string client_signature = hmac_sha256(entry_.hash, auth_message_);

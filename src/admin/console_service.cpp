@@ -2,13 +2,13 @@
 
 #include "admin/handlers/ask.hpp"
 #include "base/base64.hpp"
+#include "base/text.hpp"
 #include "config/admin_address.hpp"
 #include "config/files.hpp"
 #include "config/vip_addresses.hpp"
 #include "os/files.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 #include <system_error>
 #include <utility>
@@ -81,10 +81,9 @@ Result<void> ConsoleService::open(std::uint16_t port) {
   if (std::filesystem::exists(path, error)) {
     const auto text = read_text_file(path);
     if (!text) return failure(text.error().text);
-    const std::size_t space = std::min(text->find(' '), text->size());
-    own_secret_ = text->substr(0, space);
-    const char* const end = text->data() + text->size();
-    if (space < text->size()) std::from_chars(text->data() + space + 1, end, ended_ms);
+    std::string_view rest = *text;
+    own_secret_ = take_until(rest, ' ');
+    ended_ms = leading_number<std::int64_t>(rest).value_or(ended_ms);
   }
   std::vector<std::string> keys;
   if (config_.replication.secret_file.empty()) {

@@ -1,8 +1,9 @@
 #include "base/format.hpp"
 
+#include "base/text.hpp"
+
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -13,22 +14,14 @@
 namespace tandemq {
 namespace {
 
-bool are_digits(std::string_view text) {
-  return !text.empty() &&
-         std::all_of(text.begin(), text.end(), [](char c) { return c >= '0' && c <= '9'; });
-}
-
 std::optional<std::int64_t> number(std::string_view digits) {
-  std::int64_t value = 0;
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), value);
-  if (!are_digits(digits) || error != std::errc()) return std::nullopt;
-  return value;
+  return is_digits(digits) ? parse_number<std::int64_t>(digits) : std::nullopt;
 }
 
 // ".5" is 500.
 std::optional<std::int64_t> fraction_ms(std::string_view text) {
   if (text.empty()) return 0;
-  if (text.front() != '.' || !are_digits(text.substr(1))) return std::nullopt;
+  if (text.front() != '.' || !is_digits(text.substr(1))) return std::nullopt;
   std::string digits(text.substr(1, 3));
   digits.resize(3, '0');
   return number(digits);
@@ -39,7 +32,7 @@ std::optional<Instant> parse_date(std::string_view text) {
   constexpr std::string_view kForm = "dddd-dd-ddTdd:dd:dd";
   if (text.size() <= kForm.size() || text.back() != 'Z') return std::nullopt;
   for (std::size_t i = 0; i < kForm.size(); ++i) {
-    const bool fits = kForm[i] == 'd' ? are_digits(text.substr(i, 1))
+    const bool fits = kForm[i] == 'd' ? is_digits(text.substr(i, 1))
                                       : text[i] == kForm[i] || (kForm[i] == 'T' && text[i] == ' ');
     if (!fits) return std::nullopt;
   }
@@ -83,6 +76,14 @@ std::string format_duration(Milliseconds duration) {
   if (hours > 0) return fmt::format("{} h {} min", hours, minutes % 60);
   if (minutes > 0) return fmt::format("{} min {} s", minutes, seconds % 60);
   return fmt::format("{} s", seconds);
+}
+
+std::string format_duration_roughly(Milliseconds duration, int count_min) {
+  const auto seconds = static_cast<std::uint64_t>(duration / 1s);
+  if (duration >= count_min * 24h) return plural(seconds / 86'400, "day");
+  if (duration >= count_min * 1h) return plural(seconds / 3'600, "hour");
+  if (duration >= count_min * 1min) return plural(seconds / 60, "minute");
+  return duration >= 1s ? plural(seconds, "second") : "less than a second";
 }
 
 std::string format_time(Instant at) {

@@ -17,6 +17,8 @@ std::string format_count(std::uint64_t count);
 std::string format_bytes(std::uint64_t bytes);
 // Uses the two largest units, and rounds down to seconds: "3 h 12 min". Negative is "0 s".
 std::string format_duration(Milliseconds duration);
+// Uses the largest unit of which there are `count_min` or more, and rounds down: "12 days".
+std::string format_duration_roughly(Milliseconds duration, int count_min = 1);
 // Returns "2026-11-21 10:00:00Z".
 std::string format_time(Instant at);
 // Returns "2026-11-21T10:00:00.000Z".

@@ -1,5 +1,7 @@
 #include "base/shell_word.hpp"
 
+#include "base/text.hpp"
+
 #include <algorithm>
 
 namespace tandemq {
@@ -13,14 +15,13 @@ bool may_be_control(char c) {
 
 // $'a\x0ab' of bash and zsh. It has no quote within, so any other shell reads it as text, too.
 std::string with_escapes(std::string_view text) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
   std::string word = "$'";
   for (const char c : text) {
     const auto byte = static_cast<unsigned char>(c);
     if (byte >= 0x20U && byte < 0x7FU && c != '\'' && c != '\\') {
       word += c;
     } else {
-      word += {'\\', 'x', kDigits[byte >> 4U], kDigits[byte & 15U]};
+      word += "\\x" + format_hex(byte, 2);
     }
   }
   return word + "'";
@@ -29,9 +30,7 @@ std::string with_escapes(std::string_view text) {
 }  // namespace
 
 std::string shell_word(std::string_view text) {
-  constexpr std::string_view kPlain =
-      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.,:/@+";
-  if (!text.empty() && text.find_first_not_of(kPlain) == text.npos) return std::string(text);
+  if (!text.empty() && is_alphanumeric_or("_-.,:/@+", text)) return std::string(text);
   if (std::any_of(text.begin(), text.end(), may_be_control)) return with_escapes(text);
   std::string word = "'";
   for (const char c : text) word += c == '\'' ? std::string("'\\''") : std::string(1, c);

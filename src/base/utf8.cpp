@@ -1,5 +1,7 @@
 #include "base/utf8.hpp"
 
+#include "base/text.hpp"
+
 #include <algorithm>
 #include <cstdint>
 #include <cstring>
@@ -67,9 +69,7 @@ std::string escape_controls(ByteView text, ByteView kept, bool short_form) {
       continue;
     }
     const bool is_short = short_form && point <= 0xFF;
-    out.append(is_short ? "\\x" : "\\u");
-    for (int shift = is_short ? 4 : 12; shift >= 0; shift -= 4)
-      out.push_back("0123456789abcdef"[(point >> shift) & 0x0FU]);
+    out.append(is_short ? "\\x" : "\\u").append(format_hex(point, is_short ? 2 : 4));
   }
 }
 

@@ -1,5 +1,6 @@
 #include "bridge/bridge_settings.hpp"
 
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "config/host_port.hpp"
 #include "config/listeners/listener_parameters.hpp"
@@ -8,48 +9,34 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 
 namespace tandemq {
 namespace {
 
-constexpr std::string_view kBlanks = " \t\r";
 constexpr std::size_t kNameMax = 64;
 // A text in a packet has at most 65,535 bytes, also a filter with "$bridge/NAME/there/" before it.
 constexpr std::size_t kLineBytesMax = 60'000;
 
-std::string_view trimmed(std::string_view text) {
-  const std::size_t begin = std::min(text.find_first_not_of(kBlanks), text.size());
-  const std::size_t end = text.find_last_not_of(kBlanks);
-  return text.substr(begin, end == std::string_view::npos ? 0 : end + 1 - begin);
-}
-
-std::string in_quotes(std::string_view text) {
-  return "'" + std::string(text) + "'";
-}
-
 template <class Number>
-Result<void> take_number(Number& number, std::string_view value, Number min, Number max) {
-  Number read{};
-  const char* const end = value.data() + value.size();
-  const auto [last, error] = std::from_chars(value.data(), end, read);
-  if (error != std::errc() || last != end || read < min || read > max)
-    return failure(in_quotes(value) + ": expected a number from " + std::to_string(min) + " to " +
+Result<void> set_number(Number& number, std::string_view value, Number min, Number max) {
+  const auto read = parse_number<Number>(value);
+  if (!read || *read < min || *read > max)
+    return failure(quote(value) + ": expected a number from " + std::to_string(min) + " to " +
                    std::to_string(max));
-  number = read;
+  number = *read;
   return {};
 }
 
 Result<void> take_size(std::uint64_t& bytes, std::string_view value) {
-  bytes = parse_number(value, true).value_or(0);
+  bytes = parse_size(value).value_or(0);
   if (bytes >= 1U << 10U && bytes <= std::uint64_t{1} << 40U) return {};
-  return failure(in_quotes(value) + ": expected a size from 1K to 1T, such as 500M");
+  return failure(quote(value) + ": expected a size from 1K to 1T, such as 500M");
 }
 
 Result<void> take_flag(bool& flag, std::string_view value) {
   if (value != "true" && value != "false")
-    return failure(in_quotes(value) + ": expected true or false");
+    return failure(quote(value) + ": expected true or false");
   flag = value == "true";
   return {};
 }
@@ -61,9 +48,9 @@ Result<void> take_text(std::string& text, std::string_view value) {
 }
 
 Result<void> take_packet_size(std::uint32_t& bytes, std::string_view value) {
-  const std::uint64_t size = parse_number(value, true).value_or(0);
+  const std::uint64_t size = parse_size(value).value_or(0);
   if (size < 128 || size > 256U << 20U)
-    return failure(in_quotes(value) + ": expected a size from 128 to 256M, such as 128K");
+    return failure(quote(value) + ": expected a size from 128 to 256M, such as 128K");
   bytes = static_cast<std::uint32_t>(size);
   return {};
 }
@@ -74,12 +61,12 @@ Result<void> take_protocol(std::optional<mqtt::Version>& version, std::string_vi
   if (value == "3.1.1") version = mqtt::Version::v311;
   if (value == "3.1") version = mqtt::Version::v31;
   if (version || value == "auto") return {};
-  return failure(in_quotes(value) + ": expected auto, 5, 3.1.1 or 3.1");
+  return failure(quote(value) + ": expected auto, 5, 3.1.1 or 3.1");
 }
 
 Result<void> take_state_topic(std::string& topic, std::string_view value) {
   if (!is_mqtt_utf8(value) || !is_valid_name(value) || is_reserved(value))
-    return failure(in_quotes(value) +
+    return failure(quote(value) +
                    ": expected a topic without wildcards to which clients may publish");
   topic = value;
   return {};
@@ -102,8 +89,7 @@ Result<void> parse_proxy(BridgeAddress& address, std::string_view url) {
 Result<void> take_parameters(BridgeAddress& address, std::string_view query) {
   std::string proxy;
   while (!query.empty()) {
-    const std::string_view one = query.substr(0, query.find('&'));
-    query.remove_prefix(std::min(one.size() + 1, query.size()));
+    const std::string_view one = take_until(query, '&');
     const std::size_t equals = std::min(one.find('='), one.size());
     const std::string_view key = one.substr(0, equals);
     std::string* const to = key == "proxy"                 ? &proxy
@@ -116,12 +102,12 @@ Result<void> take_parameters(BridgeAddress& address, std::string_view query) {
                             : key == "alpn"                ? &address.alpn
                                                            : nullptr;
     if (to == nullptr)
-      return failure("the parameter " + in_quotes(key) +
+      return failure("the parameter " + quote(key) +
                      " is not known: expected proxy, proxy_user or proxy_password_file, or with "
                      "mqtts:// and wss:// also ca, cert, key or alpn");
     auto value = decoded_url_value(one.substr(std::min(equals + 1, one.size())));
     if (!value) return tl::unexpected(std::move(value.error()));
-    if (value->empty()) return failure("the parameter " + in_quotes(key) + " is empty");
+    if (value->empty()) return failure("the parameter " + quote(key) + " is empty");
     *to = std::move(*value);
     if (to != &proxy) continue;
     if (auto parsed = parse_proxy(address, proxy); !parsed) return parsed;
@@ -155,7 +141,7 @@ Result<BridgeAddress> parse_address(std::string_view text) {
   const auto scheme = std::ranges::find_if(
       kSchemes, [&](const Scheme& one) { return text.starts_with(one.prefix); });
   if (scheme == kSchemes.end())
-    return failure(in_quotes(address.text) + ": expected mqtt://HOST:PORT, mqtts://HOST:PORT, " +
+    return failure(quote(address.text) + ": expected mqtt://HOST:PORT, mqtts://HOST:PORT, " +
                    "ws://HOST:PORT/PATH or wss://HOST:PORT/PATH");
   address.tls = scheme->tls;
   std::string place = address.text.substr(scheme->prefix.size());
@@ -163,16 +149,15 @@ Result<BridgeAddress> parse_address(std::string_view text) {
     const std::size_t slash = std::min(place.find('/'), place.size());
     address.websocket_path = slash < place.size() ? place.substr(slash) : "/mqtt";
     place.resize(slash);
-    if (!std::ranges::all_of(address.websocket_path,
-                             [](char c) { return is_alphanumeric_or("/-._~%!$&'()*+,;=:@", c); }))
-      return failure(in_quotes(address.text) + ": write special characters of the path as %XX");
+    if (!is_alphanumeric_or("/-._~%!$&'()*+,;=:@", address.websocket_path))
+      return failure(quote(address.text) + ": write special characters of the path as %XX");
   }
   if (place.find(':') == std::string::npos || place.ends_with(']'))
     place += ":" + std::to_string(scheme->port);
   const auto parsed = parse_host_port(place);
   if (!parsed) return tl::unexpected(parsed.error());
   if (parsed->host.empty() || parsed->port == 0)
-    return failure(in_quotes(address.text) + ": expected a host and a port from 1 to 65535");
+    return failure(quote(address.text) + ": expected a host and a port from 1 to 65535");
   address.host = parsed->host;
   address.port = parsed->port;
   if (auto taken = take_parameters(address, text.substr(std::min(query + 1, text.size()))); !taken)
@@ -183,10 +168,10 @@ Result<BridgeAddress> parse_address(std::string_view text) {
 // Blanks divide; a word may stand in quotation marks, so that it can be empty.
 std::vector<std::string> words_of(std::string_view text) {
   std::vector<std::string> words;
-  while (!(text = trimmed(text)).empty()) {
+  while (!(text = trim(text, kBlanksAndCr)).empty()) {
     const bool marks = text.front() == '"';
     if (marks) text.remove_prefix(1);
-    const std::size_t end = std::min(text.find_first_of(marks ? "\"" : kBlanks), text.size());
+    const std::size_t end = std::min(text.find_first_of(marks ? "\"" : kBlanksAndCr), text.size());
     words.emplace_back(text.substr(0, end));
     text.remove_prefix(std::min(end + 1, text.size()));
   }
@@ -207,22 +192,21 @@ Result<BridgeTopic> parse_topic(std::string_view text) {
   if (demand) words.pop_back();
   if (words.size() < 3 || words.size() > 5) return failure(std::string(kForm));
   const auto direction = std::find(kDirections.begin(), kDirections.end(), words[1]);
-  if (direction == kDirections.end())
-    return failure(in_quotes(words[1]) + ": " + std::string(kForm));
+  if (direction == kDirections.end()) return failure(quote(words[1]) + ": " + std::string(kForm));
   BridgeTopic topic;
   topic.filter = words[0];
   topic.direction = static_cast<BridgeDirection>(direction - kDirections.begin());
   topic.demand = demand;
   if (demand && topic.direction != BridgeDirection::in)
-    return failure("'demand' needs the direction 'in', not " + in_quotes(words[1]));
-  if (auto taken = take_number<std::uint8_t>(topic.qos, words[2], 0, 2); !taken)
+    return failure("'demand' needs the direction 'in', not " + quote(words[1]));
+  if (auto taken = set_number<std::uint8_t>(topic.qos, words[2], 0, 2); !taken)
     return tl::unexpected(std::move(taken.error()));
   if (words.size() > 3) topic.here = words[3];
   if (words.size() > 4) topic.there = words[4];
   for (const std::string& prefix : {topic.here, topic.there}) {
     const std::string whole = prefix + topic.filter;
     if (!is_prefix(prefix) || !is_valid_filter(whole) || is_shared(whole))
-      return failure(in_quotes(whole) + " is not a topic filter that a bridge can have");
+      return failure(quote(whole) + " is not a topic filter that a bridge can have");
   }
   return topic;
 }
@@ -244,20 +228,20 @@ Result<void> take_key(BridgeSettings& bridge, std::string_view key, std::string_
   if (key == "resume") return take_flag(bridge.resume, value);
   if (key == "user") return take_text(bridge.user, value);
   if (key == "password_file") return take_text(bridge.password_file, value);
-  if (key == "max_inflight") return take_number<std::uint16_t>(bridge.window, value, 1, 10'000);
+  if (key == "max_inflight") return set_number<std::uint16_t>(bridge.window, value, 1, 10'000);
   if (key == "keep_alive_s")
-    return take_number<std::uint16_t>(bridge.keep_alive_s, value, 5, UINT16_MAX);
+    return set_number<std::uint16_t>(bridge.keep_alive_s, value, 5, UINT16_MAX);
   if (key == "session_expiry_s")
-    return take_number<std::uint32_t>(bridge.session_expiry_s, value, 60, UINT32_MAX);
+    return set_number<std::uint32_t>(bridge.session_expiry_s, value, 60, UINT32_MAX);
   if (key == "queue.messages")
-    return take_number<std::uint64_t>(bridge.queue_messages, value, 1, UINT32_MAX);
+    return set_number<std::uint64_t>(bridge.queue_messages, value, 1, UINT32_MAX);
   if (key == "queue.bytes") return take_size(bridge.queue_bytes, value);
   if (key == "queue.qos0") return take_flag(bridge.queue_qos0, value);
   if (key == "protocol") return take_protocol(bridge.protocol, value);
   if (key == "try_private") return take_flag(bridge.try_private, value);
   if (key == "clean_session") return take_flag(bridge.clean_session, value);
   if (key == "retain") return take_flag(bridge.retain, value);
-  if (key == "max_qos") return take_number<std::uint8_t>(bridge.max_qos, value, 0, 2);
+  if (key == "max_qos") return set_number<std::uint8_t>(bridge.max_qos, value, 0, 2);
   if (key == "max_packet_size") return take_packet_size(bridge.max_packet_size, value);
   if (key == "state_topic") return take_state_topic(bridge.state_topic, value);
   return failure(
@@ -268,10 +252,7 @@ Result<void> take_key(BridgeSettings& bridge, std::string_view key, std::string_
 }
 
 bool is_name(std::string_view name) {
-  constexpr std::string_view kAllowed =
-      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.";
-  return !name.empty() && name.size() <= kNameMax &&
-         name.find_first_not_of(kAllowed) == std::string_view::npos;
+  return !name.empty() && name.size() <= kNameMax && is_alphanumeric_or("_-.", name);
 }
 
 std::string missing_part(const BridgeSettings& bridge) {
@@ -297,9 +278,7 @@ Result<std::vector<BridgeSettings>> parse_bridges(std::string_view text, const s
   while (!text.empty()) {
     ++number;
     const std::string place = path + ":" + std::to_string(number) + ": ";
-    const std::string_view raw = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(raw.size() + 1, text.size()));
-    const std::string_view line = trimmed(raw);
+    const std::string_view line = trim(take_until(text, '\n'), kBlanksAndCr);
     if (line.empty() || line.front() == '#') continue;  // A filter may hold one elsewhere.
     if (line.size() > kLineBytesMax) return failure(place + "the line has more than 60,000 bytes");
     if (line.front() == '[') {
@@ -307,7 +286,7 @@ Result<std::vector<BridgeSettings>> parse_bridges(std::string_view text, const s
       const bool known = std::any_of(bridges.begin(), bridges.end(),
                                      [&](const BridgeSettings& one) { return one.name == name; });
       if (!line.ends_with(']') || !is_name(name) || known)
-        return failure(place + in_quotes(line) + ": expected [NAME], another one each time, of " +
+        return failure(place + quote(line) + ": expected [NAME], another one each time, of " +
                        "letters, digits, '_', '-' and '.'");
       bridges.emplace_back().name = name;
       bridges.back().client_id = cluster + "." + std::string(name);
@@ -316,22 +295,21 @@ Result<std::vector<BridgeSettings>> parse_bridges(std::string_view text, const s
     }
     const std::size_t equals = line.find('=');
     if (equals == std::string_view::npos || bridges.empty())
-      return failure(place + in_quotes(line) + ": expected [NAME], then lines with KEY = VALUE");
-    const std::string_view key = trimmed(line.substr(0, equals));
-    const std::string_view value = trimmed(line.substr(equals + 1));
+      return failure(place + quote(line) + ": expected [NAME], then lines with KEY = VALUE");
+    const std::string_view key = trim(line.substr(0, equals), kBlanksAndCr);
+    const std::string_view value = trim(line.substr(equals + 1), kBlanksAndCr);
     if (auto taken = take_key(bridges.back(), key, value); !taken)
       return failure(place + std::string(key) + ": " + taken.error().text);
     bridges.back().text.append(key).append(" = ").append(value).append("\n");
   }
   for (const BridgeSettings& bridge : bridges)
     if (const std::string missing = missing_part(bridge); !missing.empty())
-      return failure(path + ": the bridge " + in_quotes(bridge.name) + " has no line with " +
-                     missing);
+      return failure(path + ": the bridge " + quote(bridge.name) + " has no line with " + missing);
   for (std::size_t i = 0; i < bridges.size(); ++i)
     for (std::size_t k = 0; k < i; ++k)
       if (share_session(bridges[k], bridges[i]))
-        return failure(path + ": the bridges " + in_quotes(bridges[k].name) + " and " +
-                       in_quotes(bridges[i].name) + " have the same address and client_id");
+        return failure(path + ": the bridges " + quote(bridges[k].name) + " and " +
+                       quote(bridges[i].name) + " have the same address and client_id");
   return bridges;
 }
 

@@ -1,11 +1,12 @@
 #include "cli/command_line.hpp"
 
 #include "base/edit_distance.hpp"
+#include "base/text.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <utility>
 
@@ -66,12 +67,6 @@ Result<Sorted> sort_words(const std::vector<std::string>& words) {
   return sorted;
 }
 
-std::string joined(const std::vector<std::string>& words) {
-  std::string text;
-  for (const std::string& word : words) text += (text.empty() ? "" : " ") + word;
-  return text;
-}
-
 // Few slips for the size of the word: three in a word of five letters make another one.
 bool is_near(std::string_view wrong, std::string_view right, std::size_t& least) {
   const std::size_t slips = edit_distance(wrong, right);
@@ -100,7 +95,8 @@ std::string nearest_command(const std::vector<std::string>& plain) {
 const Command* take_name(std::vector<std::string>& plain) {
   constexpr std::ptrdiff_t kNameWordsMax = 3;
   for (auto count = std::min(std::ssize(plain), kNameWordsMax); count > 0; --count) {
-    const Command* command = find_command(joined({plain.begin(), plain.begin() + count}));
+    const Command* command =
+        find_command(join(std::span(plain.begin(), plain.begin() + count), " "));
     if (command == nullptr) continue;
     plain.erase(plain.begin(), plain.begin() + count);
     return command;
@@ -111,16 +107,15 @@ const Command* take_name(std::vector<std::string>& plain) {
 std::string commands_beginning(const std::string& words) {
   std::string names;
   for (const Command& command : public_commands())
-    if (command.name.starts_with(words + " "))
-      names.append(names.empty() ? "" : ", ").append(command.name);
+    if (command.name.starts_with(words + " ")) append_item(names, command.name);
   return names;
 }
 
 Result<const Command*> take_command(std::vector<std::string>& plain) {
   if (plain.empty()) return failure("No command is given. Run 'tandemqctl --help' for a list.");
   if (const Command* command = take_name(plain)) return command;
-  if (const std::string longer = commands_beginning(joined(plain)); !longer.empty())
-    return failure("'" + joined(plain) + "' needs one more word: " + longer + ".");
+  if (const std::string longer = commands_beginning(join(plain, " ")); !longer.empty())
+    return failure("'" + join(plain, " ") + "' needs one more word: " + longer + ".");
   const std::string choices = commands_beginning(plain.front());
   const std::string nearest = nearest_command(plain);
   const std::string guess = nearest.empty() ? "" : " Did you mean '" + nearest + "'?";
@@ -134,10 +129,8 @@ Result<const Command*> take_command(std::vector<std::string>& plain) {
 // A number as a number, what is none as text: check_arguments() then says what is allowed.
 Json value_of(const CommandArgument& argument, const std::string& text) {
   if (argument.type != Type::number) return text;
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size()) return text;
-  return number;
+  const auto number = parse_number<std::uint64_t>(text);
+  return number ? Json(*number) : Json(text);
 }
 
 std::string nearest_option(const Command& command, std::string_view wrong) {
@@ -243,7 +236,7 @@ Result<Request> parse_words(const std::vector<std::string>& words) {
     request.action = Request::Action::help;
     const Command* command = take_name(plain);
     if (plain.size() > 2) plain.resize(2);
-    request.topic = command != nullptr ? std::string(command->name) : joined(plain);
+    request.topic = command != nullptr ? std::string(command->name) : join(plain, " ");
     return request;
   }
   const Result<const Command*> command = take_command(plain);

@@ -1,5 +1,6 @@
 #include "cli/config_command.hpp"
 
+#include "base/text.hpp"
 #include "cli/config_pull.hpp"
 #include "cli/output.hpp"
 #include "cli/settings_source.hpp"
@@ -16,7 +17,6 @@
 #include <filesystem>
 #include <iostream>
 #include <set>
-#include <sstream>
 #include <system_error>
 #include <utility>
 
@@ -53,8 +53,8 @@ std::string setting_lines(const std::string& key, const std::string& values) {
   if (values == default_of(*find_option(key))) return {};
   if (values.empty()) return key + " =\n";
   std::string text;
-  std::istringstream lines(values);
-  for (std::string line; std::getline(lines, line);) text += key + " = " + line + "\n";
+  for (const std::string_view line : split_lines(values))
+    text += key + " = " + std::string(line) + "\n";
   return text;
 }
 

@@ -1,5 +1,6 @@
 #include "cli/drill.hpp"
 
+#include "base/text.hpp"
 #include "cli/setup/network.hpp"
 #include "config/config.hpp"
 #include "config/host_port.hpp"
@@ -32,12 +33,10 @@ int rank(const ListenerConfig& listener) {
 
 Result<std::vector<DrillTarget>> named_targets(const std::string& named) {
   std::vector<DrillTarget> targets;
-  for (std::size_t begin = 0; begin <= named.size();) {
-    const std::size_t end = std::min(named.find(',', begin), named.size());
-    auto one = parse_host_port(named.substr(begin, end - begin));
+  for (const std::string_view address : split(named, ',')) {
+    auto one = parse_host_port(address);
     if (!one) return failure("--probe: " + one.error().text);
     targets.push_back({one->host, one->port, true});
-    begin = end + 1;
   }
   return targets;
 }

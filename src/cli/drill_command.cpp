@@ -1,6 +1,7 @@
 // Rehearses a failover on a pair that works: the leadership moves to the standby and back, while a
 // Prober asks like a client. What it sees is judged by cli/drill.
 #include "admin/commands/table.hpp"
+#include "base/text.hpp"
 #include "cli/drill.hpp"
 #include "cli/handlers.hpp"
 #include "cli/output.hpp"
@@ -103,7 +104,7 @@ Result<void> DrillRun::prepare() {
   if (!*served) {
     std::string where;
     for (const DrillTarget& one : targets_)
-      where += (where.empty() ? "" : " or ") + one.host + ":" + std::to_string(one.port);
+      append_item(where, one.host + ":" + std::to_string(one.port), " or ");
     return failure(
         "no client is served at " + where +
         " as seen from here. --probe=HOST:PORT,HOST:PORT names what clients connect to.");

@@ -4,6 +4,7 @@
 #include "access/lines.hpp"
 #include "access/password_edit.hpp"
 #include "access/password_file.hpp"
+#include "base/text.hpp"
 #include "cli/config_pull.hpp"
 #include "cli/handlers.hpp"
 #include "cli/output.hpp"
@@ -22,7 +23,6 @@
 #include <span>
 #include <string>
 
-#include <fmt/format.h>
 #include <openssl/rand.h>
 #include <termios.h>
 #include <unistd.h>
@@ -101,16 +101,14 @@ Result<GeneratedUsers> generate_users(const Request& request) {
   auto users = request.arguments.value("user", std::vector<std::string>());
   if (users.empty() && ::isatty(STDIN_FILENO) != 1)
     for (std::string line; std::getline(std::cin, line);)
-      if (!trimmed(line).empty()) users.emplace_back(trimmed(line));
+      if (!trim(line).empty()) users.emplace_back(trim(line));
   if (users.empty())
     return failure("No user is named. Give the names as arguments, or on the standard input.");
   GeneratedUsers generated;
   for (const std::string& user : users) {
     const auto random = secret_bytes(kGeneratedBytes + kNewSaltSize);
     if (!random) return tl::unexpected(random.error());
-    std::string password;
-    for (const char byte : random->substr(0, kGeneratedBytes))
-      password += fmt::format("{:02x}", static_cast<unsigned char>(byte));
+    const std::string password = encode_hex(random->substr(0, kGeneratedBytes));
     auto line = make_sha512_entry(user, password, random->substr(kGeneratedBytes));
     if (!line) return tl::unexpected(std::move(line.error()));
     if (!generated.lines.emplace(user, std::move(*line)).second)
@@ -211,9 +209,7 @@ Result<EditedFile> file_in_force(const AdminClient& client) {
   if (files.empty())
     return failure(std::string("auth.password_file is not set. Set it in ") + kConfigFile +
                    ", or name a file with --password-file.");
-  std::string all;
-  for (const std::string& file : files) all += (all.empty() ? "" : ", ") + file;
-  return failure("The listeners have different password files: " + all +
+  return failure("The listeners have different password files: " + join(files) +
                  ". Name one with --password-file, and run 'tandemqctl config reload' afterwards.");
 }
 

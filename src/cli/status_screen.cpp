@@ -2,11 +2,14 @@
 
 #include "admin/commands/table.hpp"
 #include "base/format.hpp"
+#include "base/text.hpp"
 
 #include <algorithm>
 #include <cstdint>
 #include <string_view>
 #include <utility>
+
+#include <fmt/core.h>
 
 namespace tandemq {
 namespace {
@@ -25,7 +28,7 @@ std::string text_at(const Json& status, const char* pointer) {
 }
 
 void add(std::string& list, const std::string& text) {
-  if (!text.empty()) list += (list.empty() ? "" : ", ") + text;
+  if (!text.empty()) append_item(list, text);
 }
 
 // "3 subscriptions"; nothing for none.
@@ -86,11 +89,9 @@ std::string takeover_of(const Json& status) {
   if (!status.contains(takeover)) return {};
   const Json& last = status[takeover];
   const Milliseconds unserved(last.value("downtime_ms", std::int64_t{0}));
-  std::string hundredths = std::to_string(unserved % 1s / 10ms);
-  if (hundredths.size() < 2) hundredths.insert(0, "0");
   return show_value(last, {"at", "", CommandColumn::Show::time}, Instant{}) +
          ", clients had no broker for " +
-         (unserved < 10s ? std::to_string(unserved / 1s) + "." + hundredths + " s"
+         (unserved < 10s ? fmt::format("{}.{:02} s", unserved / 1s, unserved % 1s / 10ms)
                          : format_duration(unserved));
 }
 

@@ -1,8 +1,8 @@
 #include "cli/wanted_state.hpp"
 
+#include "base/text.hpp"
 #include "base/time.hpp"
 
-#include <charconv>
 #include <cstdint>
 
 namespace tandemq {
@@ -45,12 +45,10 @@ Json state_of(const Json& status) {
 }
 
 Result<Milliseconds> parse_duration(std::string_view text) {
-  std::int64_t number = 0;
-  const char* const end = text.data() + text.size();
-  const auto [stop, error] = std::from_chars(text.data(), end, number);
-  const std::string_view unit(stop, static_cast<std::size_t>(end - stop));
+  std::string_view unit = text;
+  const std::int64_t number = take_number<std::int64_t>(unit).value_or(-1);
   for (const Unit& one : kUnits) {
-    if (error != std::errc() || one.name != unit || number < 0) continue;
+    if (one.name != unit || number < 0) continue;
     if (number <= kDurationMax / one.length) return number * one.length;
   }
   return failure("'" + std::string(text) +

@@ -1,5 +1,6 @@
 #include "config/check.hpp"
 
+#include "base/text.hpp"
 #include "config/admin_address.hpp"
 #include "config/listeners/listener_auth.hpp"
 #include "config/listeners/listener_url.hpp"
@@ -9,7 +10,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -60,10 +60,7 @@ class Checker {
   void check_names() {
     if (config_.data_dir.empty()) error("data.dir is empty: set a directory");
     const std::string& id = config_.node_id;
-    const bool sound =
-        id.size() <= kNodeIdSizeMax && std::all_of(id.begin(), id.end(), [](char c) {
-          return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '_';
-        });
+    const bool sound = id.size() <= kNodeIdSizeMax && is_alphanumeric_or("-_", id);
     if (!sound) error("node.id = '" + id + "': expected 1 to 32 letters, digits, '-' or '_'");
     const std::string& cluster = config_.cluster_id;
     if (cluster.empty() || cluster.size() > kClusterIdSizeMax)

@@ -1,6 +1,7 @@
 #include "config/command_words.hpp"
 
-#include <algorithm>
+#include "base/text.hpp"
+
 #include <cerrno>
 #include <cstring>
 #include <string_view>
@@ -10,7 +11,6 @@
 namespace tandemq {
 namespace {
 
-constexpr std::string_view kBlanks = " \t";
 constexpr std::string_view kWordsOfAShell = "'\"`$|&;<>()*?\\~#";
 
 }  // namespace
@@ -20,13 +20,7 @@ Result<std::vector<std::string>> parse_command(const std::string& text) {
     return failure("'" + text +
                    "': expected a program and its arguments, separated by blanks, without quotes, "
                    "variables or wildcards; write what needs a shell into a script and name that");
-  std::vector<std::string> words;
-  std::size_t begin = text.find_first_not_of(kBlanks);
-  while (begin != std::string::npos) {
-    const std::size_t end = std::min(text.find_first_of(kBlanks, begin), text.size());
-    words.push_back(text.substr(begin, end - begin));
-    begin = text.find_first_not_of(kBlanks, end);
-  }
+  std::vector<std::string> words = split_words(text, kBlanks);
   if (words.empty() || !words[0].starts_with('/'))
     return failure("'" + text + "': expected the whole path of a program, then its arguments");
   if (::access(words[0].c_str(), X_OK) != 0)

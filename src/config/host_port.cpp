@@ -1,9 +1,9 @@
 #include "config/host_port.hpp"
 
+#include "base/text.hpp"
+
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
-#include <system_error>
 
 namespace tandemq {
 namespace {
@@ -27,20 +27,12 @@ HostParts parts_of(std::string_view text) {
   return {text.substr(0, colon), text.substr(colon), false};
 }
 
-bool parse_port(std::string_view text, std::uint16_t& port) {
-  if (!text.starts_with(':')) return false;
-  text.remove_prefix(1);
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), port);
-  return error == std::errc() && end == text.data() + text.size();
-}
-
 // Empty: there is nothing wrong with the host.
 std::string_view objection_to_host(const HostParts& parts) {
   // A zone such as fe80::1%eth0 is written with its percent sign, unlike in RFC 6874.
   const std::string_view punctuation = parts.bracketed ? ":.%-_" : ".-_";
   const bool is_host = !parts.host.empty() && parts.host.size() <= kHostSizeMax &&
-                       std::all_of(parts.host.begin(), parts.host.end(),
-                                   [&](char c) { return is_alphanumeric_or(punctuation, c); });
+                       is_alphanumeric_or(punctuation, parts.host);
   if (!is_host) return "HOST is neither a name nor an IPv4 address nor an IPv6 address in brackets";
   if (parts.bracketed && parts.host.find(':') == std::string_view::npos)
     return "only an IPv6 address stands in brackets";
@@ -49,16 +41,14 @@ std::string_view objection_to_host(const HostParts& parts) {
 
 }  // namespace
 
-bool is_alphanumeric_or(std::string_view punctuation, char c) {
-  const bool letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-  return letter || (c >= '0' && c <= '9') || punctuation.find(c) != std::string_view::npos;
-}
-
 std::string_view take_host_port(std::string_view text, HostPort& address) {
   const HostParts parts = parts_of(text);
   if (const auto why = objection_to_host(parts); !why.empty()) return why;
   address.host = parts.host;
-  if (!parts.port.empty() && !parse_port(parts.port, address.port)) return kWrongPort;
+  if (parts.port.empty()) return {};
+  const auto port = parse_number<std::uint16_t>(parts.port.substr(1));
+  if (!parts.port.starts_with(':') || !port) return kWrongPort;
+  address.port = *port;
   return {};
 }
 

@@ -25,7 +25,4 @@ std::string_view take_host_port(std::string_view text, HostPort& address);
 // Can only this machine reach a listener on this host?
 bool is_loopback(std::string_view host);
 
-// A letter or a digit of ASCII, or one of these characters.
-bool is_alphanumeric_or(std::string_view punctuation, char c);
-
 }  // namespace tandemq

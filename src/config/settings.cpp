@@ -1,5 +1,6 @@
 #include "config/settings.hpp"
 
+#include "base/text.hpp"
 #include "config/options/options.hpp"
 
 #include <algorithm>
@@ -45,12 +46,6 @@ std::string unknown_key(const std::string& key) {
   return text;
 }
 
-std::string trimmed(std::string_view line) {
-  const std::size_t first = line.find_first_not_of(" \t\r");
-  if (first == std::string_view::npos) return {};
-  return std::string(line.substr(first, line.find_last_not_of(" \t\r") - first + 1));
-}
-
 // Without the comment: a '#' at the beginning or behind a blank begins one, any other is part of a
 // value, such as telemetry/#.
 std::string_view without_comment(std::string_view line) {
@@ -69,12 +64,12 @@ class LineParser {
 
   void parse(std::string_view line) {
     ++line_index_;
-    const std::string text = trimmed(without_comment(line));
+    const std::string text(trim(without_comment(line), kBlanksAndCr));
     if (text.empty()) return;
     if (text.front() == '[' && text.back() == ']')
       section_ = text;
     else if (text.starts_with(kInclude) && text.find('=') == std::string::npos)
-      include(trimmed(text.substr(kInclude.size())));
+      include(std::string(trim(text.substr(kInclude.size()), kBlanksAndCr)));
     else
       parse_pair(text);
   }
@@ -92,7 +87,7 @@ class LineParser {
   // For Boost every '#' begins a comment, so it is not shown the value.
   void parse_pair(const std::string& text) {
     const std::size_t equals = std::min(text.find('='), text.size());
-    const std::string value = trimmed(text.substr(std::min(equals + 1, text.size())));
+    const std::string value(trim(text.substr(std::min(equals + 1, text.size())), kBlanksAndCr));
     std::istringstream stream(section_ + '\n' + text.substr(0, equals + 1) + '\n');
     try {
       const auto parsed = po::parse_config_file(stream, po::options_description(), true);
@@ -136,8 +131,8 @@ std::string advice_for_word(std::string_view word) {
   return {};
 }
 
-void take_word(const po::option& option, const std::vector<CommandSwitch>& switches,
-               SettingList& list) {
+void take_option(const po::option& option, const std::vector<CommandSwitch>& switches,
+                 SettingList& list) {
   const std::string value = option.value.empty() ? std::string() : option.value.front();
   const bool is_switch =
       std::any_of(switches.begin(), switches.end(),
@@ -189,11 +184,7 @@ SettingList parse_config_text(std::string_view text, std::string_view source,
                               const ReadIncluded& read_included) {
   SettingList list;
   LineParser parser(source, read_included, list);
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    parser.parse(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
+  while (!text.empty()) parser.parse(take_until(text, '\n'));
   return list;
 }
 
@@ -214,7 +205,7 @@ SettingList parse_command_line(const std::vector<std::string>& words,
                             })
                             .allow_unregistered()
                             .run();
-    for (const po::option& option : parsed.options) take_word(option, switches, list);
+    for (const po::option& option : parsed.options) take_option(option, switches, list);
   } catch (const po::error& error) {
     list.findings.push_back(error_at(kCommandLine, error.what()));
   }

@@ -2,9 +2,9 @@
 
 #include "base/base64.hpp"
 #include "base/shell_word.hpp"
+#include "base/text.hpp"
 #include "os/files.hpp"
 
-#include <algorithm>
 #include <cerrno>
 #include <cstddef>
 #include <string_view>
@@ -21,9 +21,7 @@ constexpr std::size_t kSecretSizeMin = 16;
 constexpr std::size_t kFollowerKeySize = 32;
 
 std::string take_line(std::string_view& text) {
-  const std::size_t size = std::min(text.find('\n'), text.size());
-  std::string line(text.substr(0, size));
-  text.remove_prefix(std::min(size + 1, text.size()));
+  std::string line(take_until(text, '\n'));
   if (line.ends_with('\r')) line.pop_back();
   return line;
 }

@@ -1,17 +1,14 @@
 #include "config/vip_addresses.hpp"
 
+#include "base/text.hpp"
 #include "config/ip_network.hpp"
 
 #include <algorithm>
-#include <sstream>
 
 namespace tandemq {
 
 std::vector<std::string> vip_addresses(const std::string& text) {
-  std::istringstream words(text);
-  std::vector<std::string> addresses;
-  for (std::string word; words >> word;) addresses.push_back(word);
-  return addresses;
+  return split_words(text);
 }
 
 std::string without_prefix(const std::string& address) {

@@ -1,5 +1,6 @@
 #include "core/disk_guard.hpp"
 
+#include "base/format.hpp"
 #include "config/config.hpp"
 
 #include <algorithm>
@@ -26,10 +27,6 @@ constexpr Milliseconds kStallMin = 1s;
 constexpr std::int64_t kTablesFactor = 30;
 constexpr std::uint64_t kReserveMax = 64U << 20U;
 
-std::string size_text(std::uint64_t bytes) {
-  return std::to_string(bytes >> 20U) + " MB";
-}
-
 }  // namespace
 
 std::uint64_t free_disk_bytes(const std::string& directory) {
@@ -41,8 +38,8 @@ std::uint64_t free_disk_bytes(const std::string& directory) {
 Result<void> check_disk_floor(const Config& config) {
   const std::uint64_t free_bytes = free_disk_bytes(config.data_dir);
   if (free_bytes >= config.store.min_free_bytes) return {};
-  return failure("the disk of data.dir = " + config.data_dir + " has " + size_text(free_bytes) +
-                 " free, store.min_free_bytes is " + size_text(config.store.min_free_bytes) +
+  return failure("the disk of data.dir = " + config.data_dir + " has " + format_bytes(free_bytes) +
+                 " free, store.min_free_bytes is " + format_bytes(config.store.min_free_bytes) +
                  ": make room (data.dir/quarantine, old backups), or move data.dir");
 }
 

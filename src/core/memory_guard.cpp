@@ -1,11 +1,10 @@
 #include "core/memory_guard.hpp"
 
+#include "base/text.hpp"
 #include "os/files.hpp"
 #include "os/process_limits.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <sstream>
 #include <string>
 
 #include <unistd.h>
@@ -21,10 +20,7 @@ constexpr const char* kCgroups = "/sys/fs/cgroup";
 
 // 0: "max", or no number.
 std::uint64_t bytes_in(const std::string& path) {
-  const std::string text = read_file(path).value_or("");
-  std::uint64_t bytes = 0;
-  std::from_chars(text.data(), text.data() + text.size(), bytes);
-  return bytes;
+  return leading_number<std::uint64_t>(read_file(path).value_or("")).value_or(0);
 }
 
 // jemalloc keeps free pages for ten seconds, in each thread's arena. Under a small limit they would
@@ -47,9 +43,8 @@ void set_allocator_decay(std::uint64_t max_bytes) {
 
 std::uint64_t cgroup_memory_max(const std::string& directory, const std::string& membership) {
   constexpr std::string_view kVersion2 = "0::";
-  std::istringstream lines(membership);
   std::string path;
-  for (std::string line; std::getline(lines, line);)
+  for (const std::string_view line : split_lines(membership))
     if (line.starts_with(kVersion2)) path = line.substr(kVersion2.size());
   std::uint64_t least = 0;
   for (;;) {

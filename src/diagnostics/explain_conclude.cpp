@@ -2,6 +2,7 @@
 #include "diagnostics/explain.hpp"
 
 #include "base/shell_word.hpp"
+#include "base/text.hpp"
 
 #include <algorithm>
 #include <array>
@@ -13,10 +14,6 @@ namespace {
 constexpr const char* kKeepSession =
     "To keep its messages, switch Clean Session off in the client (MQTT 5: set a Session Expiry "
     "Interval), and subscribe with QoS 1.";
-
-std::string count_of(std::uint64_t count, std::string_view what) {
-  return std::to_string(count) + " " + std::string(what) + (count == 1 ? "" : "s");
-}
 
 std::string are(std::uint64_t count) {
   return count == 1 ? " is" : " are";
@@ -133,11 +130,11 @@ std::string why_it_waits(const Present& present, ShowTime show) {
     const std::string limit = present.receive_maximum <= present.inflight_max
                                   ? "its Receive Maximum is "
                                   : "limits.max_inflight is ";
-    return count_of(present.outstanding, "message") + are(present.outstanding) + " in flight and " +
+    return plural(present.outstanding, "message") + are(present.outstanding) + " in flight and " +
            limit + std::to_string(window);
   }
   if (present.oldest_fills_outbox)
-    return count_of(present.outstanding, "message") +
+    return plural(present.outstanding, "message") +
            " are in flight, and more would exceed limits.outbox_bytes";
   if (present.oldest_on_disk) return "it is on disk, being read";
   return "it is about to be sent";
@@ -151,7 +148,7 @@ std::string queue_sentence(const Present& present, const std::vector<HistoryRow>
     return row.what == HistoryKind::queued && row.message == oldest.id &&
            row.message != MessageId::none;
   });
-  std::string text = count_of(count, "message") + (count == 1 ? " waits" : " wait");
+  std::string text = plural(count, "message") + (count == 1 ? " waits" : " wait");
   if (oldest.message) {
     text += ", the oldest since " + show(oldest.message->published_at.ms);
   } else if (queued != rows.rend()) {
@@ -213,13 +210,13 @@ void add_losses(const std::vector<HistoryRow>& rows, ShowTime show,
     if (drops[i] == 0) continue;
     const auto reason = static_cast<DropReason>(i);
     // Only the last events are remembered.
-    sentences.push_back("At least " + count_of(drops[i], "message") +
+    sentences.push_back("At least " + plural(drops[i], "message") +
                         (drops[i] == 1 ? " was" : " were") + " dropped (" +
                         std::string(name(reason)) + "), the last at " + show(last[i].ms) + ": " +
                         std::string(meaning(reason)) + ".");
   }
   if (passed_over > 0)
-    sentences.push_back(count_of(passed_over, "message") +
+    sentences.push_back(plural(passed_over, "message") +
                         " of QoS 0 came while it was not "
                         "connected and " +
                         (passed_over == 1 ? "was" : "were") +
@@ -233,7 +230,7 @@ std::string sentence_of(const StoppedTopic& stopped) {
   const std::size_t others = stopped.clients.size() - 1;
   return "Publishers of '" + stopped.topic + "' are blocked, because the queue of '" +
          stopped.clients.front() + "' is full" +
-         (others == 0 ? "" : ", as is that of " + count_of(others, "other client")) +
+         (others == 0 ? "" : ", as is that of " + plural(others, "other client")) +
          ". Until it has room, no client gets a new message of QoS 1 or 2. See what to do: "
          "tandemqctl explain " +
          shell_argument(stopped.clients.front());
@@ -246,7 +243,7 @@ std::vector<std::string> conclude(const Present& present, const std::vector<Hist
     if (problem.kind == ProblemKind::publisher_blocked && !problem.over) continue;  // See held_by.
     sentences.push_back((problem.over ? "Problem until " : "Problem since ") +
                         show(problem.over ? problem.last.ms : problem.since.ms) + ", " +
-                        count_of(problem.count, "time") + ": " + finding_of(problem) +
+                        plural(problem.count, "time") + ": " + finding_of(problem) +
                         (problem.over ? "" : " " + remedy_of(problem)));
   }
   if (!present.held_by.empty())
@@ -272,7 +269,7 @@ std::vector<std::string> conclude(const Present& present, const std::vector<Hist
         ", and each message goes to one of them. If it "
         "should get all, give it a subscription of its own.");
   if (session.inflight_count > 0) {
-    sentences.push_back(count_of(session.inflight_count, "message") + are(session.inflight_count) +
+    sentences.push_back(plural(session.inflight_count, "message") + are(session.inflight_count) +
                         " in flight.");
     for (const DeliveryReport& delivery : present.inflight)
       sentences.push_back(inflight_sentence(delivery, rows, !present.client, show));

@@ -1,6 +1,7 @@
 #include "diagnostics/problem_watch.hpp"
 
 #include "base/excerpt.hpp"
+#include "base/format.hpp"
 #include "broker/messages/deliver.hpp"
 #include "broker/sparkplug/sparkplug.hpp"
 #include "config/options/options.hpp"
@@ -21,19 +22,6 @@ constexpr std::size_t kBlockedMax = 50;  // Publishers, of a look.
 constexpr std::size_t kSessionsMax = 1'000;
 constexpr std::size_t kFrontsMax = 1'000;
 constexpr std::size_t kSightingCost = 20 * SearchBudget::kItem;  // One Problems::see().
-
-// "12 days": the largest unit.
-std::string age_of(Milliseconds age) {
-  struct Unit {
-    Seconds length;
-    const char* name;
-  };
-  constexpr Unit kUnits[] = {{24h, " day"}, {1h, " hour"}, {1min, " minute"}, {1s, " second"}};
-  for (const Unit& unit : kUnits)
-    if (const std::int64_t count = age / unit.length; count > 0)
-      return std::to_string(count) + unit.name + (count == 1 ? "" : "s");
-  return "less than a second";
-}
 
 std::string_view loss_of(const QueueReport& report) {
   if (report.has_rules && !report.bridge && report.topic.empty()) return "";
@@ -280,8 +268,9 @@ std::size_t ProblemWatch::look_at_queues(BrokerContext& context, HeldUp& held_up
   for (const SessionId id : context.telemetry.queue_levels.filling()) {
     if (++count > kQueuesMax) break;
     const QueueReport report = inspect_queue(context, *context.state.session(id), now);
-    std::string text = report.away_since.is_never() ? "connected, but too slow"
-                                                    : "away for " + age_of(now - report.away_since);
+    std::string text = report.away_since.is_never()
+                           ? "connected, but too slow"
+                           : "away for " + format_duration_roughly(now - report.away_since);
     text += ", " + std::to_string(report.messages) + " messages wait";
     if (report.percent < QueueReport::kFullPercent)
       text += " (" + std::to_string(report.percent) + " %)";
@@ -362,7 +351,7 @@ void ProblemWatch::look_at_sessions(BrokerContext& context, Instant now) {
     // A stalled sink waits on purpose, and a restart would not help.
     if (context.telemetry.notes.problems.goes_on(ProblemKind::sink_stalled, session->client_id))
       continue;
-    const std::string since = age_of(age);
+    const std::string since = format_duration_roughly(age);
     const std::string count = std::to_string(session->outgoing.size());
     context.telemetry.notes.problems.see(
         {ProblemKind::unacknowledged, session->client_id, {}, since, count, 0}, now);

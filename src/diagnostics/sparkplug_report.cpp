@@ -1,5 +1,6 @@
 #include "diagnostics/sparkplug_report.hpp"
 
+#include "base/text.hpp"
 #include "broker/sparkplug/sparkplug.hpp"
 #include "topic/name.hpp"
 
@@ -42,8 +43,7 @@ std::string_view state_of(const SparkplugDevice& device, std::string_view node_s
 std::string online_hosts(const SparkplugView& view) {
   std::string names;
   for (const auto& [topic, host] : view.hosts)
-    if (host.says_online)
-      names.append(names.empty() ? "" : ", ").append(parse_sparkplug(topic).node);
+    if (host.says_online) append_item(names, parse_sparkplug(topic).node);
   return names;
 }
 

@@ -1,6 +1,7 @@
 #include "migrate/import_desk.hpp"
 
-#include <algorithm>
+#include "base/text.hpp"
+
 #include <memory>
 #include <string_view>
 #include <utility>
@@ -42,9 +43,7 @@ Result<ImportPage> read_import_page(const Json& arguments, Milliseconds ahead) {
   std::string_view text = arguments.find("lines")->get_ref<const std::string&>();
   for (std::size_t place = 0; !text.empty(); ++place) {
     if (place == kImportPageLines) return failure("These are more than 1,000 lines.");
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    auto line = parse_line(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
+    auto line = parse_line(take_until(text, '\n'));
     if (line) {
       put_log_time(*line, ahead);
       page.lines.push_back(std::move(*line));

@@ -1,11 +1,11 @@
 #include "migrate/line_fields.hpp"
 
 #include "base/base64.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 namespace tandemq {
@@ -231,8 +231,7 @@ std::string LineFields::filter(std::string_view key) {
 std::uint64_t LineFields::decimal(std::string_view key) {
   const std::string* text = find_text(key, true);
   if (text == nullptr) return 0;
-  std::uint64_t number = 0;
-  std::from_chars(text->data(), text->data() + text->size(), number);
+  const std::uint64_t number = leading_number<std::uint64_t>(*text).value_or(0);
   if (number == 0 || std::to_string(number) != *text)
     fail(key, "a number from 1 to 18446744073709551615, as text");
   return number;

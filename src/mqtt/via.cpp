@@ -1,48 +1,26 @@
 #include "mqtt/via.hpp"
 
-#include <algorithm>
-#include <charconv>
+#include "base/text.hpp"
 
 namespace tandemq::mqtt {
-namespace {
-
-// Up to the next blank; `rest` begins behind it.
-std::string_view take_word(std::string_view& rest) {
-  const std::string_view word = rest.substr(0, rest.find(' '));
-  rest.remove_prefix(std::min(word.size() + 1, rest.size()));
-  return word;
-}
-
-bool is_number(std::string_view word) {
-  return !word.empty() && word.find_first_not_of("0123456789") == std::string_view::npos;
-}
-
-// 0 if it is too large.
-template <class Number>
-Number number_of(std::string_view digits) {
-  Number value = 0;
-  std::from_chars(digits.data(), digits.data() + digits.size(), value);
-  return value;
-}
-
-}  // namespace
 
 std::optional<Via> read_via(std::string_view text) {
   if (text.size() > kViaSizeMax) return std::nullopt;
   std::string_view rest = text;
-  const std::string_view time = take_word(rest);
-  const std::string_view id = take_word(rest);
+  const std::string_view time = take_until(rest, ' ');
+  const std::string_view id = take_until(rest, ' ');
   const std::string_view sites = rest;
-  const std::string_view first = take_word(rest);
-  if (!is_number(time) || !is_number(id) || first.empty()) return std::nullopt;
+  const std::string_view first = take_until(rest, ' ');
+  if (!is_digits(time) || !is_digits(id) || first.empty()) return std::nullopt;
   return Via{text.substr(0, text.size() - sites.size() + first.size()), sites,
-             number_of<std::int64_t>(time), number_of<std::uint64_t>(id), first};
+             parse_number<std::int64_t>(time).value_or(0),
+             parse_number<std::uint64_t>(id).value_or(0), first};
 }
 
 bool has_been_at(const Via& via, std::string_view site) {
   std::string_view rest = via.sites;
   for (std::size_t i = 0; !rest.empty(); ++i)
-    if (i == kSitesMax || take_word(rest) == site) return true;
+    if (i == kSitesMax || take_until(rest, ' ') == site) return true;
   return false;
 }
 
@@ -57,7 +35,7 @@ std::string renewed_via(std::int64_t now_ms, std::uint64_t id, std::string_view 
   if (earlier.sites.size() > kSitesMax * kNameSize) return text;
   // A site that renews an identity is listed again when it sends the message. Once is enough.
   Via later = earlier;
-  take_word(later.sites);
+  take_until(later.sites, ' ');
   return text.append(" ").append(has_been_at(later, earlier.origin) ? later.sites : earlier.sites);
 }
 

@@ -1,11 +1,11 @@
 #include "net/proxy_header.hpp"
 
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "config/ip_network.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdint>
 
 #include <arpa/inet.h>
@@ -37,19 +37,9 @@ void take_client(ProxyHeader& header, const IpAddress& address, std::uint16_t po
 
 // ---------------------------------------------------------------- version 1
 
-std::string_view take_word(std::string_view& line) {
-  const std::string_view word = line.substr(0, line.find(' '));
-  line.remove_prefix(std::min(word.size() + 1, line.size()));
-  return word;
-}
-
 std::optional<std::uint16_t> port_of(std::string_view word) {
-  std::uint16_t port = 0;
-  const char* const end = word.data() + word.size();
-  const auto [read, error] = std::from_chars(word.data(), end, port);
   const bool padded = word.size() > 1 && word.starts_with('0');
-  if (error != std::errc() || read != end || padded) return std::nullopt;
-  return port;
+  return padded ? std::nullopt : parse_number<std::uint16_t>(word);
 }
 
 // Without its end.
@@ -57,10 +47,10 @@ Parsed parse_line(std::string_view line, ProxyHeader header) {
   line.remove_prefix(kTextStart.size());
   if (line == "UNKNOWN" || line.starts_with("UNKNOWN ")) return header;  // The rest means nothing.
   const auto words = std::count(line.begin(), line.end(), ' ');
-  const std::string_view family = take_word(line);
-  const auto source = parse_ip_address(std::string(take_word(line)));
-  const auto target = parse_ip_address(std::string(take_word(line)));
-  const auto source_port = port_of(take_word(line));
+  const std::string_view family = take_until(line, ' ');
+  const auto source = parse_ip_address(std::string(take_until(line, ' ')));
+  const auto target = parse_ip_address(std::string(take_until(line, ' ')));
+  const auto source_port = port_of(take_until(line, ' '));
   const auto target_port = port_of(line);
   const bool is_v6 = family == "TCP6";
   if ((!is_v6 && family != "TCP4") || words != 4 || !source || !target || !source_port ||

@@ -1,5 +1,6 @@
 #include "node/built_config.hpp"
 
+#include "base/text.hpp"
 #include "config/admin_address.hpp"
 #include "config/check.hpp"
 #include "config/shared_settings.hpp"
@@ -32,7 +33,7 @@ std::string describe_edits(const ConfigHistory& history, ConfigProposal& proposa
   std::size_t count = 0;
   for (const ItemEdit& edit : proposal.edits) {
     ItemDiff diff = diff_of(edit.name, history.content(edit.name), edit.content);
-    if (++count <= kSummaryLinesMax) summary += (summary.empty() ? "" : "; ") + diff.summary;
+    if (++count <= kSummaryLinesMax) append_item(summary, diff.summary, "; ");
     auto& lines =
         is_setting(kind_of_item(edit.name)) ? proposal.setting_lines : proposal.file_lines;
     lines.push_back(std::move(diff.summary));

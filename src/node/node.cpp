@@ -1,5 +1,6 @@
 #include "node/node.hpp"
 
+#include "base/format.hpp"
 #include "config/files.hpp"
 #include "failover/vip/vip.hpp"
 #include "net/bridge_session.hpp"
@@ -232,9 +233,8 @@ void Node::check_as_standby() {
 }
 
 void Node::log_memory_pressure(Pressure pressure, std::uint64_t resident_bytes) const {
-  const std::string has = std::to_string(resident_bytes >> 20U) + " MB of " +
-                          std::to_string(memory_guard_.max_bytes() >> 20U) +
-                          " MB (memory.max_bytes)";
+  const std::string has = format_bytes(resident_bytes) + " of " +
+                          format_bytes(memory_guard_.max_bytes()) + " (memory.max_bytes)";
   switch (pressure) {
     case Pressure::none:
       return log_->info("memory use is {}: the broker reads from all publishers again", has);

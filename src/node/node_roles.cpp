@@ -1,5 +1,6 @@
 // The roles of a node: it leads at once without a peer, otherwise when its pair decides it.
 #include "base/shell_word.hpp"
+#include "base/text.hpp"
 #include "config/sync_policy.hpp"
 #include "node/node.hpp"
 #include "os/entropy.hpp"
@@ -14,10 +15,7 @@ constexpr std::string_view kStarted = "started";
 
 // Empty: the nodes have the same settings.
 std::string differences_line(const NodeStatus& status) {
-  std::string keys;
-  if (status.pair)
-    for (const std::string& key : status.pair->peer.different_settings)
-      keys += (keys.empty() ? "" : ", ") + key;
+  std::string keys = status.pair ? join(status.pair->peer.different_settings) : "";
   if (keys.empty()) return keys;
   return "the other node has other values of " + keys +
          ": make them the same in the files of both nodes";

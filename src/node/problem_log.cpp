@@ -1,6 +1,7 @@
 #include "node/problem_log.hpp"
 
 #include "base/format.hpp"
+#include "base/text.hpp"
 #include "node/queue_log.hpp"
 
 #include <algorithm>
@@ -179,8 +180,7 @@ void ProblemLog::look_at_commits(BrokerContext& context, const CommitTimings& ti
 void ProblemLog::report(const std::vector<Problems::News>& news) {
   for (std::size_t i = 0; i < std::min(news.size(), kNewsMax); ++i) {
     const Problem& problem = news[i].problem;
-    const std::string count =
-        std::to_string(problem.count) + (problem.count == 1 ? " time" : " times");
+    const std::string count = plural(problem.count, "time");
     switch (news[i].change) {
       case Problems::Change::began:
         warn_("problem: " + line_of(problem));

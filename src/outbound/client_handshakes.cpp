@@ -1,6 +1,7 @@
 #include "outbound/client_handshakes.hpp"
 
 #include "base/base64.hpp"
+#include "base/text.hpp"
 #include "outbound/http_message.hpp"
 #include "outbound/websocket_wire.hpp"
 
@@ -63,10 +64,10 @@ Result<void> check_websocket_response(std::string_view head, std::string_view ke
   const auto field = [&](std::string_view wanted) {
     std::string values;  // A repeated field is a list, and so matches nothing below.
     for (const auto& [name, value] : response->fields)
-      if (same_http_word(name, wanted)) values.append(values.empty() ? "" : ",").append(value);
+      if (equals_ignoring_case(name, wanted)) append_item(values, value, ",");
     return values;
   };
-  if (!same_http_word(field("Upgrade"), "websocket") ||
+  if (!equals_ignoring_case(field("Upgrade"), "websocket") ||
       field("Sec-WebSocket-Accept") != websocket_accept(key))
     return failure(
         "the response has a wrong Upgrade or Sec-WebSocket-Accept: this is not a WebSocket");

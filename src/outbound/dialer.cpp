@@ -1,5 +1,6 @@
 #include "outbound/dialer.hpp"
 
+#include "base/text.hpp"
 #include "outbound/client_handshakes.hpp"
 #include "outbound/client_tls.hpp"
 #include "outbound/http_message.hpp"
@@ -74,17 +75,17 @@ void Dialer::resolve() {
     pass(first_hop_.host + " is an address");
     return connect({tcp::endpoint(address, first_hop_.port)});
   }
-  resolver_.async_resolve(
-      first_hop_.host, std::to_string(first_hop_.port), tcp::resolver::numeric_service,
-      step([](Dialer& self, const asio::error_code& failed,
-              const tcp::resolver::results_type& found) {
-        if (failed) return self.fail("no such name: " + failed.message());
-        std::string addresses;
-        for (const auto& one : found)
-          addresses += (addresses.empty() ? "" : ", ") + one.endpoint().address().to_string();
-        self.pass(addresses);
-        self.connect({found.begin(), found.end()});
-      }));
+  resolver_.async_resolve(first_hop_.host, std::to_string(first_hop_.port),
+                          tcp::resolver::numeric_service,
+                          step([](Dialer& self, const asio::error_code& failed,
+                                  const tcp::resolver::results_type& found) {
+                            if (failed) return self.fail("no such name: " + failed.message());
+                            std::string addresses;
+                            for (const auto& one : found)
+                              append_item(addresses, one.endpoint().address().to_string());
+                            self.pass(addresses);
+                            self.connect({found.begin(), found.end()});
+                          }));
 }
 
 void Dialer::connect(const std::vector<tcp::endpoint>& endpoints) {

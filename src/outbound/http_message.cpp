@@ -1,8 +1,8 @@
 #include "outbound/http_message.hpp"
 
+#include "base/text.hpp"
+
 #include <algorithm>
-#include <cctype>
-#include <charconv>
 #include <utility>
 
 namespace tandemq {
@@ -20,33 +20,8 @@ struct Head {
 
 using Parsed = Result<std::optional<HttpAnswer>>;
 
-std::string lower(std::string_view text) {
-  std::string low(text);
-  std::transform(low.begin(), low.end(), low.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return low;
-}
-
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view kBlank = " \t";
-  const std::size_t begin = text.find_first_not_of(kBlank);
-  if (begin == std::string_view::npos) return {};
-  return text.substr(begin, text.find_last_not_of(kBlank) - begin + 1);
-}
-
 bool is_http_token(std::string_view text) {
-  return !text.empty() && std::all_of(text.begin(), text.end(), [](unsigned char c) {
-    return std::isalnum(c) != 0 ||
-           std::string_view("!#$%&'*+-.^_`|~").find(static_cast<char>(c)) != std::string_view::npos;
-  });
-}
-
-std::optional<std::size_t> number_of(std::string_view digits, int base) {
-  std::size_t number = 0;
-  const char* end = digits.data() + digits.size();
-  const auto parsed = std::from_chars(digits.data(), end, number, base);
-  if (parsed.ec != std::errc() || parsed.ptr != end) return std::nullopt;
-  return number;
+  return !text.empty() && is_alphanumeric_or("!#$%&'*+-.^_`|~", text);
 }
 
 // "HTTP/1.1 200 OK"; the words at the end may be missing.
@@ -57,7 +32,7 @@ std::optional<int> status_of(std::string_view line) {
   if (!line.starts_with(kBegin) || line.size() < at + kDigits || line[at - 1] != ' ')
     return std::nullopt;
   if (line.size() > at + kDigits && line[at + kDigits] != ' ') return std::nullopt;
-  const auto status = number_of(line.substr(at, kDigits), 10);
+  const auto status = parse_number<std::size_t>(line.substr(at, kDigits));
   if (!status) return std::nullopt;
   return static_cast<int>(*status);
 }
@@ -65,10 +40,10 @@ std::optional<int> status_of(std::string_view line) {
 Result<void> take_field(std::string_view line, Head& head) {
   const std::size_t colon = line.find(':');
   if (colon == 0 || colon == std::string_view::npos) return failure("a header that is not valid");
-  const std::string name = lower(line.substr(0, colon));
-  const std::string value = lower(trimmed(line.substr(colon + 1)));
+  const std::string name = to_lower(line.substr(0, colon));
+  const std::string value = to_lower(trim(line.substr(colon + 1), kBlanks));
   if (name == "content-length") {
-    const auto size = number_of(value, 10);
+    const auto size = parse_number<std::size_t>(value);
     if (!size || (head.body_size && head.body_size != size))
       return failure("a Content-Length that is not valid");
     head.body_size = size;
@@ -115,7 +90,7 @@ Parsed parse_chunks(const Head& head, std::string_view rest, bool ended) {
     const std::size_t line_end = rest.find(kLineEnd);
     if (line_end == std::string_view::npos) return more_unless(ended);
     const std::string_view line = rest.substr(0, line_end);
-    const auto size = number_of(trimmed(line.substr(0, line.find(';'))), 16);
+    const auto size = parse_number<std::size_t>(trim(line.substr(0, line.find(';')), kBlanks), 16);
     if (!size || *size > kHttpAnswerMax) return failure("a chunk whose size is not valid");
     if (*size == 0) break;
     rest.remove_prefix(line_end + kLineEnd.size());
@@ -151,7 +126,7 @@ std::string_view split_head(std::string_view text, HttpFields& fields) {
     if (colon == kNone || !is_http_token(line.substr(0, colon)) ||
         line.find_first_of(kLineEnd) != kNone)
       return {};
-    fields.emplace_back(line.substr(0, colon), trimmed(line.substr(colon + 1)));
+    fields.emplace_back(line.substr(0, colon), trim(line.substr(colon + 1), kBlanks));
   }
   return first;
 }
@@ -214,12 +189,6 @@ bool is_http_text(std::string_view bytes) {
   return std::all_of(bytes.begin(), bytes.end(), [](unsigned char c) {
     return (c >= ' ' && c != 0x7F) || c == '\r' || c == '\n' || c == '\t';
   });
-}
-
-bool same_http_word(std::string_view one, std::string_view other) {
-  return std::equal(
-      one.begin(), one.end(), other.begin(), other.end(),
-      [](unsigned char a, unsigned char b) { return std::tolower(a) == std::tolower(b); });
 }
 
 }  // namespace tandemq

@@ -61,6 +61,5 @@ std::optional<HttpRequestHead> split_request_head(std::string_view text);
 std::optional<HttpResponseHead> split_response_head(std::string_view text);  // The same.
 // Returns whether a head may contain all these bytes.
 bool is_http_text(std::string_view bytes);
-bool same_http_word(std::string_view one, std::string_view other);  // Ignores ASCII case.
 
 }  // namespace tandemq

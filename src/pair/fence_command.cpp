@@ -1,9 +1,9 @@
 #include "pair/fence_command.hpp"
 
+#include "base/text.hpp"
 #include "config/command_words.hpp"
 #include "pair/pair_service.hpp"
 
-#include <sstream>
 #include <utility>
 
 namespace tandemq {
@@ -11,14 +11,6 @@ namespace {
 
 // A machine that is switched off by its power strip takes a while.
 constexpr Milliseconds kFenceTimeout = 30s;
-
-// A line each, for a table has no room for their ends.
-Json lines_of(const std::string& text) {
-  Json lines = Json::array();
-  std::istringstream in(text);
-  for (std::string line; std::getline(in, line);) lines.push_back(line);
-  return lines;
-}
 
 }  // namespace
 
@@ -52,8 +44,9 @@ void FenceCommand::end(const CommandEnd& done) {
   if (const Answered answered = std::exchange(answered_, nullptr)) {
     const std::string role(name_of(controller_.machine().role()));
     pair_.note_role(role, failover::kFenced, role, "the operator ordered it: " + done.what);
-    answered(Json{
-        {"succeeded", done.succeeded}, {"outcome", done.what}, {"output", lines_of(done.output)}});
+    answered(Json{{"succeeded", done.succeeded},
+                  {"outcome", done.what},
+                  {"output", split_lines(done.output)}});
   }
   controller_.fence_ended(done.succeeded, done.what);
   pair_.act_later();

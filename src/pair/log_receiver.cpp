@@ -1,5 +1,6 @@
 #include "pair/log_receiver.hpp"
 
+#include "base/format.hpp"
 #include "core/disk_guard.hpp"
 #include "core/memory_guard.hpp"
 #include "pair/pair_service.hpp"
@@ -346,11 +347,9 @@ bool LogReceiver::has_room(const SnapshotBegin& snapshot) {
   }
   sync_again_at_ = clock_.now() + kSyncAgain;
   const bool is_new = trouble_.empty();
-  trouble_ =
-      "it waits for room for a full sync beside its own data: " + std::to_string(wanted >> 20U) +
-      " MB have to be free on the disk of data.dir, and " + std::to_string(free >> 20U) +
-      " MB are: make room ('tandemqctl diverged list', "
-      "data.dir/quarantine, old backups)";
+  trouble_ = "it waits for room for a full sync beside its own data: " + format_bytes(wanted) +
+             " have to be free on the disk of data.dir, and " + format_bytes(free) +
+             " are: make room ('tandemqctl diverged list', data.dir/quarantine, old backups)";
   if (is_new) log_->error("replication: this node does not follow yet: {}", trouble_);
   drop_link("there is no room for a full sync");
   return false;

@@ -1,5 +1,6 @@
 #include "pair/other_sites.hpp"
 
+#include "base/text.hpp"
 #include "pair/pair_service.hpp"
 
 #include <utility>
@@ -141,8 +142,7 @@ std::string OtherSites::other_leader(bool follows_peer) const {
 
 void OtherSites::add_to(PairStatus& status, bool follows_peer) const {
   const FollowerConfig& follower = node_.config().follower;
-  for (const std::string& address : follower.of)
-    status.peer.address += (status.peer.address.empty() ? "" : ", ") + address;
+  for (const std::string& address : follower.of) append_item(status.peer.address, address);
   status.is_follower = node_.is_follower();
   status.followers_at = follower.listen;
   status.followers = followers_;

@@ -1,5 +1,6 @@
 #include "pair/peer_about.hpp"
 
+#include "base/text.hpp"
 #include "base/version.hpp"
 #include "config/vip_addresses.hpp"
 #include "core/clock.hpp"
@@ -70,8 +71,7 @@ void PeerAbout::take_readiness(const Readiness& readiness, const std::string& no
   readiness_ = readiness;
   callbacks_.take_rules(readiness);
   callbacks_.follow_time(Instant{static_cast<std::int64_t>(readiness.log_ms)} - now);
-  std::string keys;
-  for (const std::string& key : differences()) keys += (keys.empty() ? "" : ", ") + key;
+  const std::string keys = join(differences());
   if (std::exchange(logged_differences_, keys) == keys || keys.empty()) return;
   callbacks_.complain("these settings, or the files that they name, differ from those of " + node +
                       ", and a failover would change them for all clients: " + keys +

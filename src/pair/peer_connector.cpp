@@ -1,5 +1,6 @@
 #include "pair/peer_connector.hpp"
 
+#include "base/text.hpp"
 #include "config/files.hpp"
 #include "pair/pair_links.hpp"
 #include "replication/follower_key.hpp"
@@ -180,7 +181,7 @@ void PeerConnector::dial() {
 // them have refused the connection.
 void PeerConnector::take_failure(const std::string& why) {
   all_refused_ = dialler_.was_refused() && (next_address_ == 0 || all_refused_);
-  failures_ += (failures_.empty() ? "" : "; ") + why;
+  append_item(failures_, why, "; ");
   next_address_ = (next_address_ + 1) % addresses_.size();
   if (next_address_ == 0) {
     problem_ = std::exchange(failures_, {});

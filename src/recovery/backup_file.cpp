@@ -1,7 +1,7 @@
 #include "recovery/backup_file.hpp"
 
 #include "base/ensure.hpp"
-#include "config/host_port.hpp"
+#include "base/text.hpp"
 #include "os/files.hpp"
 
 #include <algorithm>
@@ -9,7 +9,6 @@
 #include <cerrno>
 #include <cstring>
 #include <set>
-#include <sstream>
 #include <utility>
 
 #include <openssl/evp.h>
@@ -92,9 +91,8 @@ class BackupReader {
     const auto mismatch = [](const std::string& line) {
       return failure("the checksum of '" + line.substr(line.find("  ") + 2) + "' does not match");
     };
-    std::istringstream lines(sums);
-    for (std::string line; std::getline(lines, line);)
-      if (sums_.erase(line) == 0) return mismatch(line);
+    for (const std::string_view each : split_lines(sums))
+      if (const std::string line(each); sums_.erase(line) == 0) return mismatch(line);
     if (!sums_.empty()) return mismatch(*sums_.begin());
     auto backup = parse_backup(manifest_, std::string(kManifestName));
     if (!backup) return tl::unexpected(backup.error());
@@ -116,8 +114,7 @@ class BackupReader {
 bool is_data_name(std::string_view name) {
   if (!name.starts_with(kStorePrefix)) return name == kManifestName;
   name.remove_prefix(kStorePrefix.size());
-  return !name.empty() && !name.starts_with('.') &&
-         std::all_of(name.begin(), name.end(), [](char c) { return is_alphanumeric_or("._-", c); });
+  return !name.empty() && !name.starts_with('.') && is_alphanumeric_or("._-", name);
 }
 
 bool is_config_name(std::string_view name) {
@@ -141,10 +138,7 @@ std::string FileDigest::finish(const std::string& name) {
   std::array<unsigned char, 32> digest{};
   EVP_DigestFinal_ex(context_.get(), digest.data(), nullptr);
   *this = FileDigest();
-  constexpr std::string_view kHexDigits = "0123456789abcdef";
-  std::string line;
-  for (const unsigned char byte : digest) line += {kHexDigits[byte >> 4U], kHexDigits[byte & 0xFU]};
-  return line + "  " + name;
+  return encode_hex(digest) + "  " + name;
 }
 
 Result<void> BackupWriter::begin(const TarEntry& entry) {

@@ -1,12 +1,12 @@
 #include "recovery/diverged.hpp"
 
+#include "base/text.hpp"
 #include "os/files.hpp"
 #include "recovery/backup.hpp"
 #include "recovery/recover.hpp"
 #include "recovery/segment.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 #include <string_view>
 #include <system_error>
@@ -35,14 +35,11 @@ bool is_data(std::string_view name) {
 std::optional<std::pair<std::uint64_t, Lsn>> parse_name(std::string_view name) {
   const std::string_view prefix = is_data(name) ? kDataPrefix : kDivergedPrefix;
   if (!name.starts_with(prefix)) return std::nullopt;
-  std::uint64_t term = 0;
-  Lsn first = 0;
-  const char* const end = name.data() + name.size();
-  const auto behind_term = std::from_chars(name.data() + prefix.size(), end, term);
-  if (behind_term.ec != std::errc() || behind_term.ptr == end) return std::nullopt;
-  const auto behind_first = std::from_chars(behind_term.ptr + 1, end, first);
-  if (behind_first.ec != std::errc() || name_of(term, first, prefix) != name) return std::nullopt;
-  return std::pair(term, first);
+  std::string_view rest = name.substr(prefix.size());
+  const auto term = parse_number<std::uint64_t>(take_until(rest, '-'));
+  const auto first = parse_number<Lsn>(rest);
+  if (!term || !first || name_of(*term, *first, prefix) != name) return std::nullopt;
+  return std::pair(*term, *first);
 }
 
 void count(const OpenedRecord& record, DivergedTail& tail) {

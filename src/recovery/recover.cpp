@@ -1,5 +1,6 @@
 #include "recovery/recover.hpp"
 
+#include "base/text.hpp"
 #include "store/bodies.hpp"
 
 #include <algorithm>
@@ -14,16 +15,8 @@ constexpr std::size_t kReportedMax = 10;
 
 // A key as the operator may find it in the quarantine file: text if it is that, else digits.
 std::string shown(ByteView key) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
   const bool text = std::all_of(key.begin(), key.end(), [](char c) { return c > ' ' && c < 127; });
-  if (text) return "'" + std::string(key) + "'";
-  std::string out;
-  for (const char c : key) {
-    const auto byte = static_cast<unsigned char>(c);
-    out.push_back(kDigits[byte >> 4U]);
-    out.push_back(kDigits[byte & 0x0FU]);
-  }
-  return out;
+  return text ? quote(key) : encode_hex(key);
 }
 
 class Recoverer {

@@ -1,22 +1,10 @@
 #include "recovery/reports.hpp"
 
-#include <array>
-#include <charconv>
+#include "base/text.hpp"
+
 #include <string>
 
 namespace tandemq {
-namespace {
-
-// As a text: many readers of JSON know no numbers of 64 bits.
-std::string hexadecimal(std::uint64_t number) {
-  constexpr std::size_t kDigits = 16;
-  std::array<char, kDigits> digits{};
-  const auto end = std::to_chars(digits.begin(), digits.end(), number, 16).ptr;
-  const std::string text(digits.begin(), end);
-  return std::string(kDigits - text.size(), '0') + text;
-}
-
-}  // namespace
 
 Json to_json(const StoreInfo& info, Lsn tables_at) {
   Json tables = Json::object();
@@ -46,16 +34,16 @@ Json to_json(const Verification& verification) {
           {"rows", std::move(rows)},
           {"sessions", verification.sessions},
           {"messages", verification.messages},
-          {"digest", hexadecimal(verification.digest)},
+          {"digest", format_hex(verification.digest)},
           {"damaged", damage.size()},
           {"damage", std::move(damage)}};
 }
 
 Json to_json(const Backup& backup) {
-  return {{"created_at", backup.created_at.ms},  {"node", backup.node},
-          {"version", backup.version},           {"position", backup.position.lsn},
-          {"sessions", backup.sessions},         {"messages", backup.messages},
-          {"digest", hexadecimal(backup.digest)}};
+  return {{"created_at", backup.created_at.ms}, {"node", backup.node},
+          {"version", backup.version},          {"position", backup.position.lsn},
+          {"sessions", backup.sessions},        {"messages", backup.messages},
+          {"digest", format_hex(backup.digest)}};
 }
 
 Json to_json(const Restored& restored) {
@@ -66,7 +54,7 @@ Json to_json(const Restored& restored) {
   if (restored.timeline != 0) json["timeline"] = restored.timeline;
   json["sessions"] = restored.sessions;
   json["messages"] = restored.messages;
-  json["digest"] = hexadecimal(restored.digest);
+  json["digest"] = format_hex(restored.digest);
   if (!restored.moved_to.empty()) json["moved_to"] = restored.moved_to;
   return json;
 }

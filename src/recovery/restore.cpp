@@ -1,5 +1,6 @@
 #include "recovery/restore.hpp"
 
+#include "base/format.hpp"
 #include "os/files.hpp"
 #include "os/path_owner.hpp"
 #include "recovery/timeline.hpp"
@@ -112,13 +113,12 @@ class Restorer {
     const std::string source = backup_store_.for_owner();
     if (auto plain = check_no_links(source); !plain) return plain;
     std::uint64_t reported = 0;
-    return copy_directory(source, fresh_, target_.owner(),
-                          [&](std::uint64_t done, std::uint64_t total) {
-                            if (done < reported + kTellEveryBytes) return;
-                            reported = done;
-                            progress_("copying the backup: " + std::to_string(done >> 20U) +
-                                      " of " + std::to_string(total >> 20U) + " MB");
-                          });
+    return copy_directory(
+        source, fresh_, target_.owner(), [&](std::uint64_t done, std::uint64_t total) {
+          if (done < reported + kTellEveryBytes) return;
+          reported = done;
+          progress_("copying the backup: " + format_bytes(done) + " of " + format_bytes(total));
+        });
   }
 
   // Appends what was archived behind the backup.

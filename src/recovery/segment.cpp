@@ -1,14 +1,16 @@
 #include "recovery/segment.hpp"
 
+#include "base/text.hpp"
 #include "base/wire.hpp"
 #include "os/files.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 #include <optional>
 #include <string_view>
 #include <utility>
+
+#include <fmt/core.h>
 
 namespace tandemq {
 namespace {
@@ -23,10 +25,10 @@ std::optional<Segment> segment_at(const std::filesystem::path& path) {
   const std::string name = path.filename();
   if (name.size() < kPrefix.size() + kDigits + kSuffix.size()) return std::nullopt;
   Segment segment{path.string(), 0, 1};
-  const char* const digits = name.data() + kPrefix.size();
-  std::from_chars(digits, digits + kDigits, segment.first);
-  if (digits[kDigits] == '-')
-    std::from_chars(digits + kDigits + 1, name.data() + name.size(), segment.timeline);
+  std::string_view rest = std::string_view(name).substr(kPrefix.size());
+  segment.first = take_number<Lsn>(rest).value_or(0);
+  if (rest.starts_with('-'))
+    segment.timeline = leading_number<std::uint32_t>(rest.substr(1)).value_or(0);
   const bool is_valid =
       segment.timeline > 0 && segment_path("", segment.first, segment.timeline) == "/" + name;
   return is_valid ? std::optional(segment) : std::nullopt;
@@ -35,9 +37,8 @@ std::optional<Segment> segment_at(const std::filesystem::path& path) {
 }  // namespace
 
 std::string segment_path(const std::string& directory, Lsn first, std::uint32_t timeline) {
-  const std::string digits = std::to_string(first);
-  return directory + "/" + std::string(kPrefix) + std::string(kDigits - digits.size(), '0') +
-         digits + (timeline == 1 ? "" : "-" + std::to_string(timeline)) + std::string(kSuffix);
+  const std::string branch = timeline == 1 ? "" : "-" + std::to_string(timeline);
+  return fmt::format("{}/{}{:0{}}{}{}", directory, kPrefix, first, kDigits, branch, kSuffix);
 }
 
 Result<std::vector<Segment>> list_segments(const std::string& directory) {

@@ -1,8 +1,10 @@
 #include "recovery/tar.hpp"
 
-#include <array>
-#include <charconv>
+#include "base/text.hpp"
+
 #include <optional>
+
+#include <fmt/core.h>
 
 namespace tandemq {
 namespace {
@@ -33,11 +35,8 @@ bool put_tar_text(std::string& block, TarField field, std::string_view text) {
 }
 
 bool put_tar_number(std::string& block, TarField field, std::uint64_t number) {
-  std::array<char, 22> digits{};
-  const std::string text(digits.begin(),
-                         std::to_chars(digits.begin(), digits.end(), number, 8).ptr);
-  return text.size() < field.size &&
-         put_tar_text(block, field, std::string(field.size - 1 - text.size(), '0') + text);
+  const std::string text = fmt::format("{:0{}o}", number, field.size - 1);
+  return text.size() < field.size && put_tar_text(block, field, text);
 }
 
 std::string tar_text(std::string_view block, TarField field) {
@@ -46,11 +45,7 @@ std::string tar_text(std::string_view block, TarField field) {
 }
 
 std::optional<std::uint64_t> tar_number(std::string_view block, TarField field) {
-  const std::string text = tar_text(block, field);
-  std::uint64_t number = 0;
-  if (std::from_chars(text.data(), text.data() + text.size(), number, 8).ec != std::errc())
-    return std::nullopt;
-  return number;
+  return leading_number<std::uint64_t>(tar_text(block, field), 8);
 }
 
 // Sums the bytes, with spaces in place of the checksum.

@@ -1,24 +1,13 @@
 #include "recovery/timeline.hpp"
 
+#include "base/format.hpp"
+
 #include <algorithm>
-#include <array>
-#include <ctime>
 #include <map>
 #include <utility>
 
 namespace tandemq {
 namespace {
-
-// As --until accepts it: 2026-11-21T10:00:00.250Z
-std::string until_option(Instant at) {
-  const std::time_t seconds = at.ms / 1'000;
-  std::tm utc{};
-  std::array<char, 32> text{};
-  ::gmtime_r(&seconds, &utc);
-  const std::size_t size = std::strftime(text.data(), text.size(), "%FT%T.", &utc);
-  return "--until=" + std::string(text.data(), size) +
-         std::to_string(1'000 + at.ms % 1'000).substr(1) + "Z";
-}
 
 // Returns nothing if the segment is empty, and an error if its first record is unreadable.
 Result<std::optional<OpenedRecord>> first_record_of(const Segment& segment) {
@@ -183,7 +172,7 @@ class HistoryFinder {
              std::to_string(best.history.last.lsn) + ", and later changes may be missing from it";
     const bool is_one = timelines_.size() == 1;
     if (best.at)
-      text += ". To restore as far as possible, use " + until_option(*best.at) +
+      text += ". To restore as far as possible, use --until=" + format_rfc3339(*best.at) +
               (is_one ? "" : " --timeline=" + timeline);
     if (!is_one && !best.at)
       text += ". Use a later backup, or an earlier --until, or another --timeline than " + timeline;

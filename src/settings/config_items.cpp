@@ -2,6 +2,7 @@
 
 #include "access/digest.hpp"
 #include "access/lines.hpp"
+#include "base/text.hpp"
 #include "config/shared_settings.hpp"
 
 #include <algorithm>
@@ -57,11 +58,8 @@ bool is_listener_name(std::string_view text) {
 Result<void> set_values(Config& config, const ConfigOption& option, std::string_view lines) {
   clear_value(config, option);
   if (!is_repeatable(option)) return set_value(config, option, lines);
-  while (!lines.empty()) {
-    const std::string_view line = lines.substr(0, lines.find('\n'));
-    lines.remove_prefix(std::min(line.size() + 1, lines.size()));
+  for (const std::string_view line : split_lines(lines))
     if (auto done = set_value(config, option, line); !done) return done;
-  }
   return {};
 }
 
@@ -132,8 +130,7 @@ ItemContents item_settings(const Config& config) {
   for (const ConfigOption& option : config_options()) {
     if (!is_setting(kind_of_item(option.key)) || !takes_part(config, option.key)) continue;
     std::string lines;
-    for (const std::string& value : values_of(config, option))
-      lines += (lines.empty() ? "" : "\n") + value;
+    for (const std::string& value : values_of(config, option)) append_item(lines, value, "\n");
     items.emplace(option.key, make_content(std::move(lines)));
   }
   return items;

@@ -1,15 +1,14 @@
 #include "settings/item_diff.hpp"
 
-#include "access/lines.hpp"
+#include "base/text.hpp"
 #include "config/tls/tls_chain.hpp"
 
 #include <algorithm>
 #include <cstdint>
 #include <map>
-#include <span>
 #include <utility>
 
-#include <fmt/format.h>
+#include <fmt/core.h>
 
 namespace tandemq {
 namespace {
@@ -21,28 +20,20 @@ constexpr std::size_t kCellsMax = 4'000'000;  // Of the table of common lines.
 using TextLines = std::vector<std::string_view>;
 
 TextLines lines_of_item(const ItemContent& content) {
-  TextLines lines;
-  for (std::string_view rest = content ? *content : std::string_view(); !rest.empty();) {
-    lines.push_back(rest.substr(0, rest.find('\n')));
-    rest.remove_prefix(std::min(lines.back().size() + 1, rest.size()));
-  }
-  return lines;
+  return content ? split_lines(*content) : TextLines();
 }
 
 // "added anna, bob, carl and 7 more"
 void add_names(std::string& summary, const char* verb, const TextLines& names) {
   if (names.empty()) return;
-  const auto shown = std::span(names).first(std::min(names.size(), kNamesInSummary));
-  summary += fmt::format("{}{} {}", summary.empty() ? "" : "; ", verb, fmt::join(shown, ", "));
-  if (shown.size() < names.size())
-    summary += fmt::format(" and {} more", names.size() - shown.size());
+  append_item(summary, fmt::format("{} {}", verb, join(names, ", ", kNamesInSummary)), "; ");
 }
 
 ItemDiff diff_of_users(const ItemContent& before, const ItemContent& after) {
   const auto users_of = [](const ItemContent& content) {
     std::map<std::string_view, std::string_view> users;
     for (const std::string_view each : lines_of_item(content))
-      if (const std::string_view line = trimmed(each); !line.empty() && line.front() != '#')
+      if (const std::string_view line = trim(each); !line.empty() && line.front() != '#')
         // A line without a colon may be a password that was typed in the wrong place.
         if (const std::size_t colon = line.find(':'); colon != std::string_view::npos)
           users.emplace(line.substr(0, colon), line);
@@ -103,22 +94,19 @@ ItemDiff diff_of_lines(const ItemContent& before, const ItemContent& after) {
     }
   }
   const std::size_t added = diff.lines.size() - removed;
-  diff.summary =
-      fmt::format("{} {} added, {} removed", added, added == 1 ? "line" : "lines", removed);
+  diff.summary = fmt::format("{} added, {} removed", plural(added, "line"), removed);
   return diff;
 }
 
 ItemDiff diff_of_whole(ItemKind kind, const ItemContent& before, const ItemContent& after) {
   ItemDiff diff;
   diff.summary = before ? "replaced, SHA-256 " : "set, SHA-256 ";
-  for (const char byte : hash_of(after).substr(0, 4))
-    diff.summary += fmt::format("{:02x}", static_cast<unsigned char>(byte));
+  diff.summary += encode_hex(hash_of(after).substr(0, 4));
   if (kind != ItemKind::certificate || !before) return diff;
   const std::vector<std::string> names = certificate_names(*after);
   std::vector<std::string> lost = certificate_names(*before);
   std::erase_if(lost, [&](const std::string& one) { return std::ranges::count(names, one) > 0; });
-  if (!lost.empty())
-    diff.summary += fmt::format("; warning: no longer valid for {}", fmt::join(lost, ", "));
+  if (!lost.empty()) diff.summary += "; warning: no longer valid for " + join(lost);
   return diff;
 }
 

@@ -1,6 +1,7 @@
 #include "settings/local_copies.hpp"
 
 #include "base/base64.hpp"
+#include "base/text.hpp"
 #include "settings/item_diff.hpp"
 
 #include <algorithm>
@@ -86,14 +87,14 @@ bool needs_pull(const LocalCopy& reviewed, const ConfigHistory& history) {
 }
 
 LocalCopies::LocalCopies(std::string_view text) {
-  std::istringstream lines{std::string(text)};
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string_view line : split_lines(text)) {
     std::string name;
     std::string hash;
     std::string offered;
     std::uint64_t first = 0;
     std::uint64_t last = 0;
-    if (!(std::istringstream(line) >> name >> first >> last >> hash >> offered)) continue;
+    if (!(std::istringstream(std::string(line)) >> name >> first >> last >> hash >> offered))
+      continue;
     const auto decoded = decode_base64(hash.substr(1));
     if (decoded)
       bases_[name] = {*decoded, first, last, decode_base64(offered.substr(1)).value_or("")};

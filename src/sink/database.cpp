@@ -1,11 +1,11 @@
 #include "sink/database.hpp"
 
+#include "base/text.hpp"
 #include "base/time.hpp"
 #include "config/text_files.hpp"
 #include "sink/sink_errors.hpp"
 
 #include <array>
-#include <cstdlib>
 #include <utility>
 #include <vector>
 
@@ -146,7 +146,7 @@ void Database::count_refused() {
                             " LIMIT " + std::to_string(kCountMax) + ") AS first_rows";
   const Answer counted(PQexec(connection_.get(), query.c_str()));
   if (PQresultStatus(counted.get()) == PGRES_TUPLES_OK)
-    refused_count_ = std::strtoull(PQgetvalue(counted.get(), 0, 0), nullptr, 10);
+    refused_count_ = parse_number<std::uint64_t>(PQgetvalue(counted.get(), 0, 0)).value_or(0);
   close_if_lost();
 }
 
@@ -198,7 +198,9 @@ Insertion Database::execute(const std::string& statement, const ColumnArrays& co
                                    static_cast<int>(columns.size()), nullptr, values.data(),
                                    sizes.data(), formats.data(), 0));
   if (PQresultStatus(answer.get()) == PGRES_COMMAND_OK)
-    return {Insertion::Kind::done, {}, std::strtoull(PQcmdTuples(answer.get()), nullptr, 10)};
+    return {Insertion::Kind::done,
+            {},
+            parse_number<std::uint64_t>(PQcmdTuples(answer.get())).value_or(0)};
   Insertion result = judge(answer, connection_.get());
   close_if_lost();
   return result;

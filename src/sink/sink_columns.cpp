@@ -43,7 +43,7 @@ std::string array_of(std::uint32_t type, const Rows& rows, Write write) {
   return array;
 }
 
-std::string in_quotes(std::string_view name) {
+std::string quote_identifier(std::string_view name) {
   std::string text = "\"";
   for (const char letter : name) text += letter == '"' ? "\"\"" : std::string(1, letter);
   return text + "\"";
@@ -102,8 +102,8 @@ ColumnArrays make_columns(const RefusedRows& refused) {
 
 std::string quoted_table(std::string_view table) {
   const std::size_t dot = table.find('.');
-  if (dot == std::string_view::npos) return in_quotes(table);
-  return in_quotes(table.substr(0, dot)) + "." + in_quotes(table.substr(dot + 1));
+  if (dot == std::string_view::npos) return quote_identifier(table);
+  return quote_identifier(table.substr(0, dot)) + "." + quote_identifier(table.substr(dot + 1));
 }
 
 std::string insert_statement(std::string_view table) {

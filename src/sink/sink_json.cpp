@@ -1,10 +1,10 @@
 #include "sink/sink_json.hpp"
 
 #include "base/json.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <optional>
 
@@ -18,10 +18,7 @@ constexpr std::size_t kEscapeSize = 6;
 // Returns the UTF-16 code unit of a \uNNNN at the start of the text.
 std::optional<std::uint32_t> escaped_unit(std::string_view text) {
   if (text.size() < kEscapeSize || !text.starts_with("\\u")) return std::nullopt;
-  std::uint32_t unit = 0;
-  const char* const end = text.data() + kEscapeSize;
-  if (std::from_chars(text.data() + 2, end, unit, 16).ptr != end) return std::nullopt;
-  return unit;
+  return parse_number<std::uint32_t>(text.substr(2, kEscapeSize - 2), 16);
 }
 
 // The copy_ functions append the first token of `text` to `json`, and return its size in `text`.

@@ -1,25 +1,16 @@
 #include "sink/sink_row.hpp"
 
 #include "base/json.hpp"
+#include "base/text.hpp"
 #include "mqtt/identity.hpp"
 #include "sink/sink_json.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <utility>
 
 namespace tandemq {
 namespace {
-
-template <class Number>
-bool take_number(std::string_view& text, Number& number) {
-  const char* const end = text.data() + text.size();
-  const auto [last, error] = std::from_chars(text.data(), end, number);
-  if (error != std::errc() || last == end || *last != ' ') return false;
-  text.remove_prefix(static_cast<std::size_t>(last - text.data()) + 1);
-  return true;
-}
 
 void read_payload(SinkRow& row) {
   row.json = storable_json(row.payload);
@@ -38,16 +29,18 @@ std::optional<SinkRow> make_row(mqtt::Publish&& message) {
     return one.id == mqtt::PropertyId::user_property && one.text == mqtt::kIdentityProperty;
   });
   if (found == list.rend()) return std::nullopt;
-  SinkRow row;
   std::string_view identity = found->value;
-  if (!take_number(identity, row.time_ms) || !take_number(identity, row.id)) return std::nullopt;
-  row.cluster = identity;
+  const auto arrived_ms = parse_number<std::int64_t>(take_until(identity, ' '));
+  const auto id = take_number<std::int64_t>(identity);
+  if (!arrived_ms || !id || !identity.starts_with(' ')) return std::nullopt;
+  SinkRow row;
+  row.time_ms = *arrived_ms;
+  row.id = *id;
+  row.cluster = identity.substr(1);
   // Only the broker can put a property after the identity.
-  for (auto later = found.base(); later != list.end(); ++later) {
-    const std::string& time = later->value;
+  for (auto later = found.base(); later != list.end(); ++later)
     if (later->text == mqtt::kPublishedProperty)
-      std::from_chars(time.data(), time.data() + time.size(), row.time_ms);
-  }
+      row.time_ms = leading_number<std::int64_t>(later->value).value_or(row.time_ms);
   row.packet_id = message.packet_id;
   row.topic = std::move(message.topic);
   row.payload = std::move(message.payload);

@@ -1,34 +1,23 @@
 #include "sink/sink_settings.hpp"
 
 #include "base/edit_distance.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "config/host_port.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 
 namespace tandemq {
 namespace {
 
-constexpr std::string_view kBlanks = " \t\r";
 constexpr std::uint32_t kBatchMax = 1'000;  // The broker sends no more before the first answer.
-
-std::string_view without_blanks(std::string_view text) {
-  const std::size_t begin = std::min(text.find_first_not_of(kBlanks), text.size());
-  const std::size_t end = text.find_last_not_of(kBlanks);
-  return text.substr(begin, end == std::string_view::npos ? 0 : end + 1 - begin);
-}
-
-std::string in_marks(std::string_view text) {
-  return "'" + std::string(text) + "'";
-}
 
 Result<void> take_topic(SinkSettings& settings, std::string_view value) {
   if (!is_valid_filter(value) || is_shared(value))
-    return failure(in_marks(value) + " is not a topic filter, such as hall/# or +/temperature");
+    return failure(quote(value) + " is not a topic filter, such as hall/# or +/temperature");
   settings.topics.emplace_back(value);
   return {};
 }
@@ -37,7 +26,7 @@ Result<void> take_broker(SinkSettings& settings, std::string_view value) {
   const bool tls = value.starts_with("mqtts://");
   const std::string_view scheme = tls ? "mqtts://" : "mqtt://";
   const auto refused = [&] {
-    return failure(in_marks(value) +
+    return failure(quote(value) +
                    ": expected mqtt://HOST:PORT or mqtts://HOST:PORT, a listener of the broker");
   };
   if (!value.starts_with(scheme)) return refused();
@@ -57,21 +46,19 @@ Result<void> take_table(SinkSettings& settings, std::string_view value) {
   const std::size_t dot = value.find('.');
   const bool is_name = !value.empty() && dot != 0 && dot != value.size() - 1 &&
                        dot == value.rfind('.') && is_mqtt_utf8(value);
-  if (!is_name) return failure(in_marks(value) + ": expected NAME or SCHEMA.NAME");
+  if (!is_name) return failure(quote(value) + ": expected NAME or SCHEMA.NAME");
   constexpr std::size_t kNameMax = 55;  // PostgreSQL cuts names to 63 bytes.
   if (value.substr(dot + 1).size() > kNameMax)
-    return failure(in_marks(value) +
+    return failure(quote(value) +
                    ": use a name of at most 55 bytes, so that '_refused' can be appended");
   settings.table = value;
   return {};
 }
 
 Result<void> take_batch(SinkSettings& settings, std::string_view value) {
-  std::uint32_t number = 0;
-  const char* const end = value.data() + value.size();
-  const auto [last, error] = std::from_chars(value.data(), end, number);
-  if (error != std::errc() || last != end || number == 0 || number > kBatchMax)
-    return failure(in_marks(value) + ": expected a number from 1 to " + std::to_string(kBatchMax));
+  const std::uint32_t number = parse_number<std::uint32_t>(value).value_or(0);
+  if (number == 0 || number > kBatchMax)
+    return failure(quote(value) + ": expected a number from 1 to " + std::to_string(kBatchMax));
   settings.batch = number;
   return {};
 }
@@ -112,18 +99,18 @@ std::string unknown(std::string_view name) {
   }
   constexpr std::size_t kSimilar = 3;
   if (edit_distance(name, nearest->name) > kSimilar) return text;
-  return "the key is not known; did you mean " + in_marks(nearest->name) + "?";
+  return "the key is not known; did you mean " + quote(nearest->name) + "?";
 }
 
 Result<void> take_line(SinkSettings& settings, std::string_view line) {
   const std::size_t equals = line.find('=');
-  if (equals == std::string_view::npos) return failure(in_marks(line) + ": expected KEY = VALUE");
-  const std::string_view name = without_blanks(line.substr(0, equals));
+  if (equals == std::string_view::npos) return failure(quote(line) + ": expected KEY = VALUE");
+  const std::string_view name = trim(line.substr(0, equals), kBlanksAndCr);
   const auto key =
       std::find_if(kKeys.begin(), kKeys.end(), [&](const Key& one) { return one.name == name; });
   const std::string place = std::string(name) + ": ";
   if (key == kKeys.end()) return failure(place + unknown(name));
-  const auto taken = key->take(settings, without_blanks(line.substr(equals + 1)));
+  const auto taken = key->take(settings, trim(line.substr(equals + 1), kBlanksAndCr));
   return taken ? Result<void>() : failure(place + taken.error().text);
 }
 
@@ -133,9 +120,7 @@ Result<SinkSettings> parse_sink_settings(std::string_view text, const std::strin
   SinkSettings settings;
   std::string errors;
   for (std::size_t number = 1; !text.empty(); ++number) {
-    const std::string_view raw = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(raw.size() + 1, text.size()));
-    const std::string_view line = without_blanks(raw);
+    const std::string_view line = trim(take_until(text, '\n'), kBlanksAndCr);
     if (line.empty() || line.front() == '#') continue;
     if (const auto taken = take_line(settings, line); !taken)
       errors += path + ":" + std::to_string(number) + ": " + taken.error().text + "\n";

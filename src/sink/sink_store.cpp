@@ -5,20 +5,21 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
 using Outcome = Insertion::Kind;
 
 std::string percent_encoded(std::string_view topic) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
   std::string text;
   for (const char letter : topic) {
     const auto byte = static_cast<unsigned char>(letter);
     if (byte < 0x80 && letter != '%') {
       text += letter;
     } else {
-      text += {'%', kDigits[byte >> 4U], kDigits[byte & 0x0FU]};
+      text += fmt::format("%{:02X}", byte);
     }
   }
   return text;

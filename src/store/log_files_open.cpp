@@ -2,11 +2,11 @@
 // No file is changed until everything has been checked.
 #include "store/log_files.hpp"
 
+#include "base/text.hpp"
 #include "os/files.hpp"
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cstring>
 #include <filesystem>
 #include <string_view>
@@ -15,6 +15,7 @@
 #include <utility>
 
 #include <fcntl.h>
+#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {
@@ -28,11 +29,8 @@ constexpr std::uint64_t kLostSalt = 2;
 std::optional<Lsn> first_lsn_of(std::string_view name) {
   if (!name.starts_with(kFilePrefix) || name.size() != kFilePrefix.size() + kFileDigits)
     return std::nullopt;
-  Lsn first = 0;
-  const char* const end = name.data() + name.size();
-  const auto parsed = std::from_chars(name.data() + kFilePrefix.size(), end, first);
-  const bool valid = parsed.ec == std::errc() && parsed.ptr == end && first > 0;
-  return valid ? std::optional(first) : std::nullopt;
+  const Lsn first = parse_number<Lsn>(name.substr(kFilePrefix.size())).value_or(0);
+  return first > 0 ? std::optional(first) : std::nullopt;
 }
 
 }  // namespace
@@ -83,9 +81,7 @@ bool LogFiles::is_file_of_log(const std::string& path) {
 }
 
 std::string LogFiles::path_of(Lsn first) const {
-  const std::string digits = std::to_string(first);
-  return options_.directory + "/" + std::string(kFilePrefix) +
-         std::string(kFileDigits - digits.size(), '0') + digits;
+  return fmt::format("{}/{}{:0{}}", options_.directory, kFilePrefix, first, kFileDigits);
 }
 
 // The numbers in the names have a fixed width, so the order of the names is that of the records.

@@ -3,6 +3,7 @@
 #include "store/rocks_store.hpp"
 
 #include "base/ensure.hpp"
+#include "base/text.hpp"
 #include "store/read_failure.hpp"
 #include "store/rocks_store_options.hpp"
 
@@ -18,16 +19,6 @@ namespace {
 
 // Bytes after the common beginning of two keys that the search distinguishes.
 constexpr std::size_t kSearchBytes = 24;
-
-std::string shown(ByteView key) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (const char byte : key) {
-    text += kDigits[static_cast<std::uint8_t>(byte) >> 4U];
-    text += kDigits[static_cast<std::uint8_t>(byte) & 0xFU];
-  }
-  return text;
-}
 
 using Rows = std::unique_ptr<rocksdb::Iterator>;
 using NewRows = std::function<Rows()>;
@@ -93,7 +84,7 @@ tl::unexpected<Error> table_failure(DamageReport& damage, const std::string& sen
 }
 
 std::string unreadable(const std::string& family, ByteView from, const rocksdb::Status& status) {
-  return family + " cannot be read behind key " + shown(from) + ": " + status.ToString();
+  return family + " cannot be read behind key " + encode_hex(from) + ": " + status.ToString();
 }
 
 // Bytes of the rows for each byte that their compressed files have.
@@ -184,7 +175,7 @@ Result<void> RocksStore::read_table(
     if (!last.empty()) from = last + '\0';
     const std::optional<std::string> next = next_readable(new_rows, from);
     options_.skipped("rows of table " + std::string(name(of)) + " cannot be read, from key " +
-                     shown(from) + (next ? " to " + shown(*next) : " to the end") + " (" +
+                     encode_hex(from) + (next ? " to " + encode_hex(*next) : " to the end") + " (" +
                      status.ToString() + ")");
     if (!next) return {};
     from = *next;

@@ -1,5 +1,6 @@
 #include "topic/near_miss.hpp"
 
+#include "base/text.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -19,20 +20,9 @@ Levels levels_of(std::string_view text) {
   return levels;
 }
 
-std::string in_lower_case(std::string_view text) {
-  std::string lower(text);
-  for (char& one : lower)
-    if (one >= 'A' && one <= 'Z') one = static_cast<char>(one - 'A' + 'a');
-  return lower;
-}
-
 std::string without_blanks(std::string_view text) {
   std::string out;
-  for (std::string_view level : levels_of(text)) {
-    while (level.starts_with(' ')) level.remove_prefix(1);
-    while (level.ends_with(' ')) level.remove_suffix(1);
-    out.append(level).push_back('/');
-  }
+  for (const std::string_view level : levels_of(text)) out.append(trim(level, " ")).push_back('/');
   out.pop_back();
   return out;
 }
@@ -105,8 +95,8 @@ bool may_be_misspelled(std::string_view filter, std::string_view topic) {
 
 NearMiss misspelling(std::string_view filter, std::string_view topic) {
   if (filter.empty() || topic.empty() || matches(filter, topic)) return NearMiss::none;
-  std::string wanted = in_lower_case(filter);
-  std::string named = in_lower_case(topic);
+  std::string wanted = to_lower(filter);
+  std::string named = to_lower(topic);
   if (matches(wanted, named)) return NearMiss::letter;
   wanted = without_blanks(wanted);
   named = without_blanks(named);

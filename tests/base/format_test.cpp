@@ -26,6 +26,14 @@ TEST_CASE("times are read in the two largest units, and never negative") {
   CHECK(format_time(Instant{1'709'210'096'789}) == "2024-02-29 12:34:56Z");
 }
 
+TEST_CASE("a rough duration has one unit") {
+  CHECK(format_duration_roughly(-5s) == "less than a second");
+  CHECK(format_duration_roughly(1s) == "1 second");
+  CHECK(format_duration_roughly(90min) == "1 hour");
+  CHECK(format_duration_roughly(90min, 2) == "90 minutes");
+  CHECK(format_duration_roughly(50h, 2) == "2 days");
+}
+
 TEST_CASE("a time is a date in UTC, or milliseconds") {
   CHECK(parse_time("1970-01-01T00:00:00Z") == Instant{0});
   CHECK(parse_time("2026-11-21T10:00:00Z") == Instant{1'795'255'200'000});

@@ -1,5 +1,7 @@
 #include "admin/commands/command.hpp"
 
+#include "base/text.hpp"
+
 #include <algorithm>
 
 namespace tandemq {
@@ -8,33 +10,20 @@ namespace {
 using Kind = CommandArgument::Kind;
 using Type = CommandArgument::Type;
 
-std::string in_quotes(std::string_view name) {
-  return "'" + std::string(name) + "'";
-}
-
-std::string words_of(std::span<const std::string_view> allowed) {
-  std::string text;
-  for (const std::string_view word : allowed) {
-    if (!text.empty()) text += ", ";
-    text += word;
-  }
-  return text;
-}
-
 Result<void> check_text(const CommandArgument& argument, const Json& value) {
-  if (!value.is_string()) return failure(in_quotes(argument.name) + " must be a text.");
+  if (!value.is_string()) return failure(quote(argument.name) + " must be a text.");
   const auto& text = value.get_ref<const std::string&>();
   if (argument.allowed.empty()) return {};
   if (std::find(argument.allowed.begin(), argument.allowed.end(), text) != argument.allowed.end())
     return {};
-  return failure(in_quotes(argument.name) + " is '" + text + "' and must be one of " +
-                 words_of(argument.allowed) + ".");
+  return failure(quote(argument.name) + " is '" + text + "' and must be one of " +
+                 join(argument.allowed) + ".");
 }
 
 Result<void> check_value(const CommandArgument& argument, const Json& value) {
   if (argument.kind == Kind::words) {
     if (!value.is_array() || value.empty())
-      return failure(in_quotes(argument.name) + " must be a list that is not empty.");
+      return failure(quote(argument.name) + " must be a list that is not empty.");
     for (const Json& item : value)
       if (auto checked = check_text(argument, item); !checked) return checked;
     return {};
@@ -44,30 +33,23 @@ Result<void> check_value(const CommandArgument& argument, const Json& value) {
     case Type::path:
       return check_text(argument, value);
     case Type::yes:
-      if (!value.is_boolean()) return failure(in_quotes(argument.name) + " must be true or false.");
+      if (!value.is_boolean()) return failure(quote(argument.name) + " must be true or false.");
       return {};
     case Type::number:
       break;
   }
   const bool fits = value.is_number_unsigned() && value.get<std::uint64_t>() <= argument.max;
   if (!fits)
-    return failure(in_quotes(argument.name) + " must be a number from 0 to " +
+    return failure(quote(argument.name) + " must be a number from 0 to " +
                    std::to_string(argument.max) + ".");
   return {};
-}
-
-std::string upper(std::string_view name) {
-  std::string text(name);
-  std::transform(text.begin(), text.end(), text.begin(),
-                 [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c; });
-  return text;
 }
 
 std::string usage_of(const CommandArgument& argument) {
   std::string text = name_of(argument);
   if (argument.kind == Kind::words) text += "...";
   if (argument.kind == Kind::option)
-    text += argument.type == Type::number ? "=NUMBER" : "=" + upper(argument.name);
+    text += argument.type == Type::number ? "=NUMBER" : "=" + to_upper(argument.name);
   return argument.required ? text : "[" + text + "]";
 }
 
@@ -99,13 +81,12 @@ Result<void> check_arguments(const Command& command, const Json& arguments) {
   for (const auto& [name, value] : arguments.items()) {
     const CommandArgument* argument = find_argument(command, name);
     if (argument == nullptr || argument->local)
-      return failure("'" + std::string(command.name) + "' has no argument " + in_quotes(name) +
-                     ".");
+      return failure("'" + std::string(command.name) + "' has no argument " + quote(name) + ".");
     if (auto checked = check_value(*argument, value); !checked) return checked;
   }
   for (const CommandArgument& argument : command.arguments)
     if (argument.required && !arguments.contains(std::string(argument.name)))
-      return failure("'" + std::string(command.name) + "' needs " + upper(argument.name) + ".");
+      return failure("'" + std::string(command.name) + "' needs " + to_upper(argument.name) + ".");
   return {};
 }
 
@@ -116,7 +97,7 @@ std::string usage_of(const Command& command) {
 }
 
 std::string name_of(const CommandArgument& argument) {
-  return argument.is_positional() ? upper(argument.name) : option_of(argument.name);
+  return argument.is_positional() ? to_upper(argument.name) : option_of(argument.name);
 }
 
 std::string option_of(std::string_view name) {

@@ -2,32 +2,16 @@
 #include "access/access.hpp"
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
+#include "base/text.hpp"
 #include "broker/clients/denied_subscriptions.hpp"
 #include "topic/name.hpp"
 
-#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
 namespace tandemq {
 namespace {
-
-std::vector<std::string> split_roles(const std::string& text) {
-  std::vector<std::string> roles;
-  for (std::size_t begin = 0; begin < text.size();) {
-    const std::size_t end = std::min(text.find(',', begin), text.size());
-    if (end > begin) roles.push_back(text.substr(begin, end - begin));
-    begin = end + 1;
-  }
-  return roles;
-}
-
-std::string joined_roles(const std::vector<std::string>& roles) {
-  std::string text;
-  for (const std::string& role : roles) text += (text.empty() ? "" : ",") + role;
-  return text;
-}
 
 struct AclQuestion {
   Action action{};
@@ -73,7 +57,7 @@ Result<Json> ask_rules(const BrokerContext& context, AclQuestion question) {
   const Verdict verdict = context.policy.access->check(client, question.action, question.topic);
   Json json{{"allowed", verdict.allowed}};
   if (!question.user.empty()) json["user"] = question.user;
-  if (!question.roles.empty()) json["roles"] = joined_roles(question.roles);
+  if (!question.roles.empty()) json["roles"] = join(question.roles, ",");
   if (context.policy.access->rules_differ() && client.listener > 0) {
     const std::string& url = listeners[client.listener - 1U].url;
     json["listener"] = url.substr(0, url.find('?'));
@@ -112,7 +96,7 @@ Result<Json> test_acl(const AdminContext& admin, const Json& arguments) {
     return failure("'" + question.topic + "' is not a topic" + (is_filter ? " filter." : "."));
   question.client_id = text_of(arguments, "client");
   question.user = text_of(arguments, "user");
-  question.roles = split_roles(text_of(arguments, "roles"));
+  question.roles = split_words(text_of(arguments, "roles"), ",");
   question.listener = text_of(arguments, "listener");
   question.takes_connection = !arguments.contains("user") && !arguments.contains("roles");
   return ask(admin.runner, [question](Primary& primary, Instant) {

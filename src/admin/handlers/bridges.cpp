@@ -3,6 +3,7 @@
 #include "admin/handlers/handlers.hpp"
 #include "base/excerpt.hpp"
 #include "base/shell_word.hpp"
+#include "base/text.hpp"
 #include "bridge/bridge_topics.hpp"
 #include "bridge/bridge_trial.hpp"
 #include "broker/bridging/refused_messages.hpp"
@@ -16,7 +17,6 @@
 #include <chrono>
 #include <future>
 #include <optional>
-#include <sstream>
 #include <thread>
 #include <utility>
 
@@ -219,10 +219,9 @@ Result<RowSource> show_bridge_settings(const AdminContext& admin, const Json&) {
   const auto bridges = bridge_settings(admin);
   if (!bridges) return tl::unexpected(bridges.error());
   if (bridges->empty()) return sentence_rows({"# There are no bridges."});
-  std::vector<std::string> lines;
-  std::istringstream text(file_text_of(*bridges));
-  for (std::string line; std::getline(text, line);) lines.push_back(line);
-  return sentence_rows(lines);
+  const std::string text = file_text_of(*bridges);
+  const auto lines = split_lines(text);
+  return sentence_rows(std::vector<std::string>(lines.begin(), lines.end()));
 }
 
 template <bool kPaused>
@@ -384,9 +383,7 @@ Result<Json> show_bridge(const AdminContext& admin, const Json& arguments) {
     for (const Json& one : replication->value("unreachable_sites", Json::array()))
       if (one.get<std::string>().find("bridge '" + name + "'") != std::string::npos)
         json["standby"] = one;
-  std::string denied;
-  for (const std::string& filter : status.denied) denied += (denied.empty() ? "" : ", ") + filter;
-  if (!denied.empty()) json["denied"] = denied;
+  if (!status.denied.empty()) json["denied"] = join(status.denied);
   if (!status.last_error.empty()) {
     json["last_error"] = status.last_error;
     json["last_error_at"] = status.last_error_at.ms;

@@ -6,6 +6,7 @@
 #include "admin/handlers/meant_client.hpp"
 #include "base/excerpt.hpp"
 #include "base/format.hpp"
+#include "base/text.hpp"
 #include "broker/telemetry/problem_notes.hpp"
 #include "config/ip_network.hpp"
 #include "core/clock.hpp"
@@ -294,11 +295,7 @@ Result<TopicSubscriptions> subscriptions_of(Runner& runner, const std::string& t
 
 std::string listed(const std::vector<std::string>& names) {
   constexpr std::size_t kNamed = 10;
-  std::string text;
-  for (std::size_t i = 0; i < std::min(names.size(), kNamed); ++i)
-    text += (i == 0 ? "" : ", ") + names[i];
-  return names.size() > kNamed ? text + " and " + std::to_string(names.size() - kNamed) + " more"
-                               : text;
+  return join(names, ", ", kNamed);
 }
 
 Json row_json(const HistoryRow& row);

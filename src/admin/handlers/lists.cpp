@@ -4,12 +4,12 @@
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/reports.hpp"
 #include "base/format.hpp"
+#include "base/text.hpp"
 #include "diagnostics/inspect.hpp"
 #include "diagnostics/sparkplug_report.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -228,10 +228,7 @@ Result<RowSource> show_sparkplug(const AdminContext& admin, const Json& argument
 }
 
 bool has_text(std::string_view name, const std::string& text) {
-  const auto same = [](unsigned char a, unsigned char b) {
-    return std::tolower(a) == std::tolower(b);
-  };
-  return std::search(name.begin(), name.end(), text.begin(), text.end(), same) != name.end();
+  return !name.empty() && to_lower(name).find(to_lower(text)) != std::string::npos;
 }
 
 // Returns a row for each name that contains `text` and is not in the State. The names are searched

@@ -2,6 +2,7 @@
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/reports.hpp"
+#include "base/text.hpp"
 #include "base/version.hpp"
 #include "core/disk_guard.hpp"
 #include "diagnostics/inspect.hpp"
@@ -23,8 +24,9 @@ constexpr Seconds kWatchEvery = 1s;
 std::string listeners_of(const Config& config) {
   std::string text;
   for (const ListenerConfig& one : config.listeners)
-    text += (text.empty() ? "" : ", ") + one.scheme + " on " +
-            (one.unix_path.empty() ? "port " + std::to_string(one.port) : one.unix_path);
+    append_item(text,
+                one.scheme + " on " +
+                    (one.unix_path.empty() ? "port " + std::to_string(one.port) : one.unix_path));
   return text;
 }
 

@@ -1,11 +1,10 @@
 // Handlers that compare the nodes of a pair, move the primary role, and manage the witness.
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
+#include "base/text.hpp"
 #include "replication/comparison.hpp"
 
-#include <array>
 #include <chrono>
-#include <cstdio>
 #include <thread>
 
 namespace tandemq {
@@ -16,12 +15,6 @@ constexpr Milliseconds kVerifyPollInterval = 10ms;
 constexpr Milliseconds kFenceReplyTimeout = 35s;     // The fence command may run for 30 s.
 constexpr Milliseconds kHandoverReplyTimeout = 25s;  // Longer than those of SiteHandover.
 
-std::string hexadecimal(std::uint64_t number) {
-  std::array<char, 17> digits{};
-  std::snprintf(digits.data(), digits.size(), "%016llx", static_cast<unsigned long long>(number));
-  return digits.data();
-}
-
 Json to_json(const Comparison& seen) {
   const bool equal = seen.phase() == Comparison::Phase::equal;
   return {{"verdict", equal ? "equal" : "different"},
@@ -29,8 +22,8 @@ Json to_json(const Comparison& seen) {
           {"last_lsn", seen.last_lsn()},
           {"parts", seen.parts()},
           {"sessions", seen.next_session()},
-          {"local_digest", hexadecimal(seen.ours())},
-          {"peer_digest", hexadecimal(seen.theirs())},
+          {"local_digest", format_hex(seen.ours())},
+          {"peer_digest", format_hex(seen.theirs())},
           {"reason", seen.why()}};
 }
 

@@ -1,6 +1,7 @@
 // `vip list`: which virtual address the clients use. The kernel knows that, so the core thread is
 // not asked.
 #include "admin/handlers/handlers.hpp"
+#include "base/text.hpp"
 #include "config/ip_network.hpp"
 #include "config/vip_addresses.hpp"
 
@@ -10,7 +11,6 @@
 #include <cstring>
 #include <fstream>
 #include <set>
-#include <sstream>
 
 #include <arpa/inet.h>
 
@@ -58,8 +58,8 @@ Result<Json> describe_vip(const std::string& vip, const Config& config) {
   if (!tables[0]) return failure("/proc/net/tcp cannot be read.");
   for (std::ifstream& table : tables) {
     for (std::string line; std::getline(table, line);) {
-      std::array<std::string, 4> fields;  // Number, our end, the other end, state.
-      std::istringstream(line) >> fields[0] >> fields[1] >> fields[2] >> fields[3];
+      std::vector<std::string> fields = split_words(line);
+      fields.resize(4);  // Number, our end, the other end, state.
       const KernelEnd ours = parse_kernel_end(fields[1]);
       if (fields[3] != kEstablished || ours.address != address ||
           std::ranges::find(config.listeners, ours.port, &ListenerConfig::port) ==
@@ -69,9 +69,7 @@ Result<Json> describe_vip(const std::string& vip, const Config& config) {
       if (hosts.size() < kHostsShown) hosts.insert(host_text(parse_kernel_end(fields[2]).address));
     }
   }
-  std::string from;
-  for (const std::string& host : hosts) from += (from.empty() ? "" : " ") + host;
-  return Json{{"address", vip}, {"connections", count}, {"from", from}};
+  return Json{{"address", vip}, {"connections", count}, {"from", join(hosts, " ")}};
 }
 
 Result<RowSource> list_vips(const AdminContext& admin, const Json&) {

@@ -1,9 +1,8 @@
 #include "admin/http/incoming_request.hpp"
 
+#include "base/text.hpp"
 #include "outbound/http_message.hpp"
 
-#include <charconv>
-#include <system_error>
 #include <utility>
 
 namespace tandemq {
@@ -16,18 +15,18 @@ void set_error(IncomingRequest& request, int status, std::string text) {
 
 void parse_request_field(std::string_view name, std::string_view value, IncomingRequest& request) {
   constexpr std::string_view kBearer = "Bearer ";
-  const auto is = [name](std::string_view wanted) { return same_http_word(name, wanted); };
+  const auto is = [name](std::string_view wanted) { return equals_ignoring_case(name, wanted); };
   const auto has = [value](std::string_view part) { return value.find(part) != value.npos; };
   if (is("Host")) request.host = value;
   if (is("If-None-Match")) request.if_none_match = value;
   if (is("Accept") && has("text/html")) request.accepts_html = true;
   if (is("Accept-Encoding") && has("gzip")) request.accepts_gzip = true;
-  if (is("Expect")) request.expects_continue = same_http_word(value, "100-continue");
-  if (is("Authorization") && same_http_word(value.substr(0, kBearer.size()), kBearer))
+  if (is("Expect")) request.expects_continue = equals_ignoring_case(value, "100-continue");
+  if (is("Authorization") && equals_ignoring_case(value.substr(0, kBearer.size()), kBearer))
     request.bearer = value.substr(kBearer.size());
   if (is("Transfer-Encoding"))
     set_error(request, 411, "Send the body with a Content-Length, not with a Transfer-Encoding.");
-  if (is("Content-Encoding") && !same_http_word(value, "identity"))
+  if (is("Content-Encoding") && !equals_ignoring_case(value, "identity"))
     set_error(request, 415, "Send the body uncompressed, without a Content-Encoding.");
 }
 
@@ -47,10 +46,10 @@ IncomingRequest parse_request_head(std::string_view text) {
   bool has_length = false;
   for (const auto& [name, value] : head->fields) {
     parse_request_field(name, value, request);
-    if (!same_http_word(name, "Content-Length")) continue;
-    const char* const end = value.data() + value.size();
-    const auto parsed = std::from_chars(value.data(), end, request.content_length);
-    if (std::exchange(has_length, true) || parsed.ec != std::errc() || parsed.ptr != end)
+    if (!equals_ignoring_case(name, "Content-Length")) continue;
+    const auto length = parse_number<std::uint64_t>(value);
+    if (length) request.content_length = *length;
+    if (std::exchange(has_length, true) || !length)
       set_error(request, 400, "Send one Content-Length, as a decimal number of bytes.");
   }
   return request;

@@ -1,11 +1,11 @@
 #include "admin/monitoring/audit_line.hpp"
 
 #include "base/format.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "core/clock.hpp"
 #include "mqtt/reason.hpp"
 
-#include <cctype>
 #include <utility>
 
 namespace tandemq {
@@ -103,9 +103,7 @@ std::vector<std::string> audit_journal(const Json& fields) {
                                  std::string("PRIORITY=") + (refusal ? "5" : "6"),
                                  "SYSLOG_IDENTIFIER=tandemqd"};
   for (const auto& [name, value] : fields.items()) {
-    std::string line = "TANDEMQ_";
-    for (const char c : name)
-      line.push_back(static_cast<char>(std::toupper(static_cast<unsigned char>(c))));
+    std::string line = "TANDEMQ_" + to_upper(name);
     line += "=" + (value.is_string() ? value.get<std::string>() : json_text(value));
     lines.push_back(std::move(line));
   }

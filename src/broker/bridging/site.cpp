@@ -2,6 +2,7 @@
 
 #include "access/digest.hpp"
 #include "base/checksum.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "broker/step.hpp"
 #include "broker/telemetry/problem_notes.hpp"
@@ -90,13 +91,6 @@ std::uint64_t id_of(BrokerContext& context, const MessageRef& message) {
   return sites.last_number;
 }
 
-std::string site_name_text(std::uint64_t name) {
-  std::string text(kSiteNameDigits, '0');
-  for (auto digit = text.rbegin(); name != 0; ++digit, name >>= 4U)
-    *digit = "0123456789abcdef"[name & 0x0FU];
-  return text;
-}
-
 std::uint64_t random_site_name(const std::array<std::uint8_t, 16>& entropy) {
   std::uint64_t name = 0;
   for (std::size_t i = 0; i < sizeof name; ++i) name = name << 8U | entropy[i];
@@ -117,8 +111,9 @@ std::string via_of(BrokerContext& context, const MessageRef& message) {
   const std::uint64_t id = id_of(context, message);
   const std::optional<SiteNamed>& site = context.state.site();
   const bool is_older = site && id < number(site->renamed_at);
-  return mqtt::first_via(message->published_at.ms, id,
-                         is_older ? site_name_text(site->former) + " " + sites.own : sites.own);
+  return mqtt::first_via(
+      message->published_at.ms, id,
+      is_older ? format_hex(site->former, kSiteNameDigits) + " " + sites.own : sites.own);
 }
 
 }  // namespace
@@ -138,7 +133,7 @@ void release_old_packet_ids(Step& step, const Connection& connection, const mqtt
 // In the log, so that both nodes have the same one.
 void name_site(Step& step, const std::array<std::uint8_t, 16>& entropy) {
   if (!step.state.site()) step.apply(SiteNamed{random_site_name(entropy)});
-  step.context.sites.own = site_name_text(step.state.site()->name);
+  step.context.sites.own = format_hex(step.state.site()->name, kSiteNameDigits);
 }
 
 void rename_site(Step& step, const std::array<std::uint8_t, 16>& entropy, bool keeps_older) {

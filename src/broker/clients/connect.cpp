@@ -1,5 +1,6 @@
 #include "broker/clients/connect.hpp"
 
+#include "base/text.hpp"
 #include "broker/bridging/site.hpp"
 #include "broker/clients/admission.hpp"
 #include "broker/clients/authenticate.hpp"
@@ -37,12 +38,10 @@ using mqtt::Version;
 
 // 32 hexadecimal digits in the usual groups, after a prefix that marks it as chosen by the broker.
 std::string assigned_client_id(const Origin& origin) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
   std::string id = "auto-";
   for (std::size_t i = 0; i < origin.entropy.size(); ++i) {
     if (i == 4 || i == 6 || i == 8 || i == 10) id.push_back('-');
-    id.push_back(kDigits[origin.entropy[i] >> 4U]);
-    id.push_back(kDigits[origin.entropy[i] & 0x0FU]);
+    id += format_hex(origin.entropy[i], 2);
   }
   return id;
 }

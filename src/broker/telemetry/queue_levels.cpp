@@ -1,6 +1,7 @@
 #include "broker/telemetry/queue_levels.hpp"
 
 #include "base/excerpt.hpp"
+#include "base/format.hpp"
 #include "broker/context.hpp"
 #include "config/queue_full_rule.hpp"
 
@@ -36,18 +37,6 @@ std::size_t level_of(unsigned percent) {
   const auto& levels = QueueLevels::kPercent;
   return static_cast<std::size_t>(std::upper_bound(levels.begin(), levels.end(), percent) -
                                   levels.begin());
-}
-
-// "40 seconds", "3 hours": the unit of which there are two or more.
-std::string about(Milliseconds time) {
-  struct Unit {
-    Seconds length;
-    const char* name;
-  };
-  constexpr Unit kUnits[] = {{24h, " days"}, {1h, " hours"}, {1min, " minutes"}};
-  for (const Unit& unit : kUnits)
-    if (time >= 2 * unit.length) return std::to_string(time / unit.length) + unit.name;
-  return std::to_string(time / 1s) + " seconds";
 }
 
 std::string_view what_follows(QueueFull policy) {
@@ -175,7 +164,9 @@ std::string sentence_of(const QueueReport& report, std::string (*show)(std::int6
   } else if (report.per_hour > 0) {
     text += "; it grows by " + std::to_string(report.per_hour) + " messages an hour";
   }
-  if (report.full_in > 0ms) text += " and is full in about " + about(report.full_in);
+  if (report.full_in > 0ms)
+    text += " and is full in about " +
+            format_duration_roughly(std::max<Milliseconds>(report.full_in, 1s), 2);
   if (report.bridge) return text.append("; ").append(what_follows(report.policy));
   if (report.topic_policy != report.policy)
     return text.append("; ").append(what_follows(report.topic_policy)) +

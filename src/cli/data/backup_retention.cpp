@@ -1,9 +1,9 @@
 #include "cli/data/backup_retention.hpp"
 
 #include "base/format.hpp"
+#include "base/text.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <functional>
 #include <optional>
 #include <set>
@@ -34,12 +34,8 @@ bool add_period(std::set<Period>& periods, const Period& period, std::size_t cou
 
 Result<Retention> parse_retention(std::string_view text) {
   Retention retention;
-  for (std::size_t begin = 0; begin <= text.size();) {
-    const std::string_view part = text.substr(begin, text.find(',', begin) - begin);
-    begin += part.size() + 1;
-    std::size_t count = 0;
-    const char* const end = part.data() + part.size();
-    const std::string_view unit(std::from_chars(part.data(), end, count).ptr, end);
+  for (std::string_view unit : split(text, ',')) {
+    const std::size_t count = take_number<std::size_t>(unit).value_or(0);
     std::size_t* const field = unit == "d"   ? &retention.days
                                : unit == "w" ? &retention.weeks
                                : unit == "m" ? &retention.months

@@ -1,5 +1,6 @@
 #include "cli/data/mosquitto_conf_files.hpp"
 
+#include "base/text.hpp"
 #include "cli/config_files.hpp"
 #include "cli/service.hpp"
 #include "cli/settings_source.hpp"
@@ -25,10 +26,9 @@ namespace fs = std::filesystem;
 // "9d66eef0.0": the names by which OpenSSL finds the certificates of a directory.
 bool is_hashed_name(const std::string& name) {
   constexpr std::size_t kHashSize = 8;
-  constexpr std::string_view kDigits = "0123456789abcdef";
   return name.size() > kHashSize + 1 && name[kHashSize] == '.' &&
-         name.find_first_not_of(kDigits) == kHashSize &&
-         name.find_first_not_of("0123456789", kHashSize + 1) == std::string::npos;
+         name.find_first_not_of("0123456789abcdef") == kHashSize &&
+         is_digits(name.substr(kHashSize + 1));
 }
 
 Result<std::string> read_certificates(const std::string& directory) {

@@ -1,4 +1,5 @@
 // import mosquitto: its configuration becomes text; cli/data/mosquitto_import takes its database.
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "cli/data/mosquitto_conf_files.hpp"
 #include "cli/data/mosquitto_import.hpp"
@@ -10,7 +11,6 @@
 #include "os/files.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
@@ -76,7 +76,7 @@ std::size_t queue_max_of(const MosquittoConf& conf) {
   std::size_t count = MosquittoFile().queue_max;
   for (const std::string& line : conf.lines)
     if (line.starts_with(kKey))
-      std::from_chars(line.data() + kKey.size(), line.data() + line.size(), count);
+      count = leading_number<std::size_t>(line.substr(kKey.size())).value_or(count);
   return count;
 }
 

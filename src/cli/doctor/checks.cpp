@@ -1,6 +1,8 @@
 #include "cli/doctor/checks.hpp"
 
 #include "base/file_shares.hpp"
+#include "base/format.hpp"
+#include "base/text.hpp"
 #include "config/listeners/listener_url.hpp"
 #include "failover/machine.hpp"
 
@@ -16,10 +18,6 @@ constexpr std::uint64_t kFullPercent = 85;  // Of the connections that are possi
 constexpr Milliseconds kClocksApart = 1s;
 constexpr Milliseconds kClocksFarApart = 60s;
 constexpr std::string_view kNoPrimaryPhase = "no primary";  // As status has it.
-
-std::string megabytes(std::uint64_t bytes) {
-  return std::to_string(bytes >> 20U) + " MB";
-}
 
 bool runs(const Facts& facts) {
   return facts.no_answer.empty();
@@ -61,18 +59,18 @@ void check_data(const Facts& facts, Report& report) {
     return report.error("data.dir = " + directory +
                         " does not exist or cannot be read: create it for the user of tandemqd, or "
                         "run doctor as root");
-  const std::string room =
-      "the disk of data.dir = " + directory + " has " + megabytes(facts.disk_free_bytes) + " free";
+  const std::string room = "the disk of data.dir = " + directory + " has " +
+                           format_bytes(facts.disk_free_bytes) + " free";
   if (facts.disk_free_bytes < store.min_free_bytes)
     return report.error(
-        room + ", store.min_free_bytes is " + megabytes(store.min_free_bytes) +
+        room + ", store.min_free_bytes is " + format_bytes(store.min_free_bytes) +
         ": tandemqd does not start; free some space (data.dir/quarantine, old backups)");
   if (facts.disk_free_bytes < store.low_bytes)
     return report.error(
-        room + ", store.low_bytes is " + megabytes(store.low_bytes) +
+        room + ", store.low_bytes is " + format_bytes(store.low_bytes) +
         ": new messages are refused; free some space (data.dir/quarantine, old backups)");
   if (facts.disk_free_bytes < 2 * store.low_bytes)
-    return report.warning(room + ", and below " + megabytes(store.low_bytes) +
+    return report.warning(room + ", and below " + format_bytes(store.low_bytes) +
                           " (store.low_bytes) new messages are refused: free some space");
   report.ok(room);
 }
@@ -131,7 +129,7 @@ void check_connections(const Facts& facts, Report& report) {
 
 void check_memory(const Facts& facts, Report& report) {
   if (facts.memory_pressure.empty()) return;
-  const std::string most = megabytes(facts.memory_max_bytes) + " (memory.max_bytes)";
+  const std::string most = format_bytes(facts.memory_max_bytes) + " (memory.max_bytes)";
   constexpr const char* kMore =
       ": find the clients that publish most ('tandemqctl clients top'), give the process more "
       "memory, or "
@@ -318,8 +316,7 @@ void check_wake(const Facts& facts, Report& report) {
 
 void check_alike(const Facts& facts, Report& report) {
   if (!facts.peer_connected) return;
-  std::string keys;
-  for (const std::string& key : facts.different_settings) keys += (keys.empty() ? "" : ", ") + key;
+  const std::string keys = join(facts.different_settings);
   if (keys.empty())
     return report.ok("both nodes have the same users, listeners and failover settings");
   report.warning("these settings, or the files that they name, are different on the other node: " +

@@ -1,5 +1,6 @@
 #include "cli/setup/invitation.hpp"
 
+#include "base/text.hpp"
 #include "cli/setup/pair_code.hpp"
 #include "cli/setup/pair_plan.hpp"
 
@@ -34,9 +35,7 @@ Result<JoiningMachine> receive_machine(PairWire& wire, const Invitation& invitat
   const std::vector<std::string> blockers = invitation.check(machine);
   if (blockers.empty()) return machine;
   static_cast<void>(wire.send({{"objections", blockers}}));
-  std::string text;
-  for (const std::string& one : blockers) text += (text.empty() ? "" : "\n") + one;
-  return failure(text);
+  return failure(join(blockers, "\n"));
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "cli/setup/keepalived_choice.hpp"
 
+#include "base/text.hpp"
 #include "config/config.hpp"
 #include "config/host_port.hpp"
 #include "config/ip_network.hpp"
@@ -7,7 +8,6 @@
 #include "failover/vip/keepalived_file.hpp"
 
 #include <algorithm>
-#include <cstdlib>
 
 namespace tandemq {
 namespace {
@@ -70,7 +70,7 @@ std::uint32_t router_id_in(std::string_view keepalived_conf, const std::string& 
     for (const auto& instance : file.instances)
       for (const auto& tracked : instance.tracked)
         if (track_file.file == role_file && tracked.name == track_file.name)
-          return static_cast<std::uint32_t>(std::strtoul(instance.router_id.c_str(), nullptr, 10));
+          return leading_number<std::uint32_t>(instance.router_id).value_or(0);
   return 0;
 }
 

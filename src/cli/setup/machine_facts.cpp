@@ -1,5 +1,6 @@
 #include "cli/setup/machine_facts.hpp"
 
+#include "base/text.hpp"
 #include "base/version.hpp"
 #include "cli/settings_source.hpp"
 #include "config/admin_address.hpp"
@@ -169,11 +170,8 @@ bool is_address_taken(const std::string& address) {
     std::ifstream table("/proc/net/arp");
     for (std::string line; std::getline(table, line);) {
       constexpr const char* kComplete = "0x2";
-      std::string ip;
-      std::string type;
-      std::string flags;
-      std::istringstream(line) >> ip >> type >> flags;
-      if (ip == address && flags == kComplete) return true;
+      const auto fields = split_words(line);  // Address, type, flags and more.
+      if (fields.size() > 2 && fields[0] == address && fields[2] == kComplete) return true;
     }
     return false;
   });

@@ -1,13 +1,13 @@
 #include "cli/setup/pair_certificate.hpp"
 
 #include "base/c_ptr.hpp"
+#include "base/text.hpp"
 #include "base/time.hpp"
 #include "config/ip_network.hpp"
 #include "config/tls/bio.hpp"
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <cstdint>
 #include <string_view>
 #include <utility>
@@ -86,13 +86,10 @@ Result<CertificatePair> with_key(std::string certificate, EVP_PKEY* key) {
 bool is_host_name(std::string_view name) {
   if (name.size() > kHostNameSizeMax) return false;
   if (name.starts_with("*.")) name.remove_prefix(2);
-  const auto is_allowed = [](unsigned char c) {
-    return std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.';
-  };
   const bool is_broken_address = name.find('.') != std::string_view::npos &&
                                  name.find_first_not_of("0123456789.") == std::string_view::npos;
   return !name.empty() && name.front() != '.' && name.back() != '.' && !is_broken_address &&
-         name.find("..") == std::string_view::npos && std::ranges::all_of(name, is_allowed);
+         name.find("..") == std::string_view::npos && is_alphanumeric_or("-_.", name);
 }
 
 // mbedTLS 2.28 compares only DNS names, so each address is listed as a DNS name, too.
@@ -213,7 +210,7 @@ std::vector<std::string> canonical_names(const std::vector<std::string>& names) 
   for (std::string name : names) {
     if (const auto address = parse_ip_address(name))
       name = address_text(address->is_v6, address->bytes.data());
-    for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    name = to_lower(name);
     if (std::ranges::find(all, name) == all.end()) all.push_back(std::move(name));
   }
   return all;

@@ -1,5 +1,6 @@
 #include "cli/setup/pair_change.hpp"
 
+#include "base/text.hpp"
 #include "cli/setup/pair_plan.hpp"
 #include "cli/setup/vip_change.hpp"
 #include "config/host_port.hpp"
@@ -8,7 +9,6 @@
 #include "config/vip_addresses.hpp"
 
 #include <algorithm>
-#include <sstream>
 #include <string_view>
 #include <utility>
 
@@ -32,9 +32,8 @@ bool is_among(const std::vector<NetworkAddress>& here, const std::string& host) 
 }
 
 std::string key_of_line(const std::string& line) {
-  std::string key;
-  std::istringstream(line.substr(0, line.find('='))) >> key;
-  return key;
+  const auto words = split_words(line.substr(0, line.find('=')));
+  return words.empty() ? "" : words.front();
 }
 
 // Replaces the first word after `keyword` if that is an address in the network of `address`.
@@ -103,8 +102,8 @@ std::string with_settings(const std::string& text, const SettingValues& values) 
     for (const std::string& value : std::exchange(unwritten.at(key), {}))
       next += key + " = " + value + "\n";
   };
-  std::istringstream lines(text);
-  for (std::string line; std::getline(lines, line);) {
+  for (const std::string_view each : split_lines(text)) {
+    const std::string line(each);
     if (const std::string key = key_of_line(line); values.contains(key)) {
       write(key);
     } else {
@@ -193,8 +192,9 @@ bool is_third_machine(const std::string& address, const Config& config,
   for (const NetworkAddress& own : here) taken.push_back(own.address);
   for (const char* key : {"replication.peer", "replication.fallback_peer", "heartbeat.peer"})
     for (const std::string& value : values_in(config, key)) taken.push_back(host_in(value));
-  std::istringstream words(keepalived_conf);  // It has the virtual addresses and unicast_peer.
-  for (std::string word; words >> word;) taken.push_back(word.substr(0, word.find('/')));
+  // The file has the virtual addresses and unicast_peer.
+  for (const std::string& word : split_words(keepalived_conf))
+    taken.push_back(without_prefix(word));
   return std::ranges::none_of(taken, [&](const auto& one) { return same_address(one, address); });
 }
 

@@ -1,5 +1,6 @@
 // Runs `tandemqctl pair ...`. `create` waits for the other machine and is the server that it joins,
 // so the broker needs no protocol for it.
+#include "base/text.hpp"
 #include "cli/handlers.hpp"
 #include "cli/output.hpp"
 #include "cli/settings_source.hpp"
@@ -170,7 +171,7 @@ Result<MachineFacts> described(const Json& arguments, const char* name) {
   const std::string interface = text_of(arguments, "interface");
   facts.addresses.push_back({interface.empty() ? "eth0" : interface,
                              text.substr(equals + 1, slash - equals - 1),
-                             static_cast<unsigned>(std::atoi(&text[slash + 1]))});
+                             leading_number<unsigned>(text.substr(slash + 1)).value_or(0)});
   return facts;
 }
 

@@ -1,5 +1,6 @@
 #include "cli/setup/pair_files.hpp"
 
+#include "base/text.hpp"
 #include "cli/setup/pair_certificate.hpp"
 #include "cli/setup/pair_plan.hpp"
 #include "config/config.hpp"
@@ -28,13 +29,7 @@ Result<std::string> random_hex() {
   std::string bytes(kSize, '\0');
   if (RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()), kSize) != 1)
     return failure("OpenSSL has no random bytes.");
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (const char one : bytes) {
-    text += kDigits[static_cast<unsigned char>(one) >> 4U];
-    text += kDigits[static_cast<unsigned char>(one) & 0xFU];
-  }
-  return text + "\n";
+  return encode_hex(bytes) + "\n";
 }
 
 bool has_path(const std::vector<std::string>& paths, const std::string& path) {

@@ -1,5 +1,6 @@
 #include "cli/setup/pair_plan.hpp"
 
+#include "base/text.hpp"
 #include "cli/setup/keepalived_choice.hpp"
 #include "cli/setup/vip_change.hpp"
 #include "config/ip_network.hpp"
@@ -26,8 +27,9 @@ constexpr Milliseconds kClocksApartMax = 1s;
 constexpr const char* kDirectory = "/etc/tandemq/";
 
 unsigned prefix_of(const std::string& vip) {
-  const std::size_t slash = vip.find('/');
-  return slash == std::string::npos ? 0 : static_cast<unsigned>(std::atoi(&vip[slash + 1]));
+  std::string_view rest = vip;
+  take_until(rest, '/');
+  return leading_number<unsigned>(rest).value_or(0);
 }
 
 // That of the machine in the network of the virtual one; null: it has none.
@@ -45,8 +47,7 @@ std::string addresses_of(const MachineFacts& machine) {
   std::string text;
   for (const NetworkAddress& one : machine.addresses)
     if (!is_loopback(one.address))
-      text += (text.empty() ? "" : ", ") + one.address + "/" + std::to_string(one.prefix) + " on " +
-              one.interface;
+      append_item(text, one.address + "/" + std::to_string(one.prefix) + " on " + one.interface);
   return text.empty() ? "none" : text;
 }
 
@@ -236,8 +237,7 @@ std::vector<std::string> joining_objections(const MachineFacts& first, const Mac
                                             bool discard) {
   std::vector<std::string> all;
   if (second.node.empty() || second.node.size() > kNodeIdSizeMax ||
-      !std::all_of(second.node.begin(), second.node.end(),
-                   [](char c) { return is_alphanumeric_or("-_", c); }))
+      !is_alphanumeric_or("-_", second.node))
     all.emplace_back(
         "The name of the joining machine must have 1 to 32 letters, digits, '-' or '_': set it "
         "with 'pair join --node=NAME'.");

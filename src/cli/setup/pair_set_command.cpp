@@ -1,4 +1,5 @@
 // Runs `tandemqctl pair set address`, `network` and `gateway`, and `witness add` and `remove`.
+#include "base/text.hpp"
 #include "base/version.hpp"
 #include "cli/setup/machine_facts.hpp"
 #include "cli/setup/node_change.hpp"
@@ -156,12 +157,10 @@ Result<NodeChange> plan_set_gateway(const AdminClient&, const Request& request,
   auto gateways = words_at(request.arguments, "address");
   if (!gateways) return tl::unexpected(gateways.error());
   if (*gateways == std::vector<std::string>{"none"}) gateways->clear();
-  std::string names;
-  for (const std::string& one : *gateways) {
+  for (const std::string& one : *gateways)
     if (!is_third_machine(one, before.config, before.files.keepalived_conf, before.addresses))
       return failure(one + " cannot be a gateway: name a third machine, such as the router.");
-    names += (names.empty() ? "" : ", ") + one;
-  }
+  const std::string names = join(*gateways);
   NodeChange change{names.empty() ? "this node has no gateway" : "this node pings " + names,
                     {{"failover.gateway", *gateways}}};
   change.check = [all = *gateways]() -> Result<void> {

@@ -1,4 +1,5 @@
 // `tandemqctl tls issue` signs the server certificate again with the CA of the pair.
+#include "base/text.hpp"
 #include "cli/config_pull.hpp"
 #include "cli/handlers.hpp"
 #include "cli/output.hpp"
@@ -9,7 +10,6 @@
 #include "os/path_owner.hpp"
 
 #include <set>
-#include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -35,11 +35,10 @@ Result<CertificatePair> read_pair_ca(const std::string& directory) {
 }
 
 std::vector<std::string> requested_names(const Json& arguments) {
-  std::vector<std::string> names;
-  if (!arguments.contains("name")) return names;
-  std::istringstream list(text_of(arguments, "name") + ",");
-  for (std::string name; std::getline(list, name, ',');) names.push_back(name);
-  return names;
+  if (!arguments.contains("name")) return {};
+  const std::string list = text_of(arguments, "name");
+  const auto names = split(list, ',');
+  return std::vector<std::string>(names.begin(), names.end());
 }
 
 // Returns the new content of each certificate file of a listener that the CA has signed.

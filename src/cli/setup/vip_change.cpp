@@ -1,5 +1,6 @@
 #include "cli/setup/vip_change.hpp"
 
+#include "base/text.hpp"
 #include "config/ip_network.hpp"
 #include "config/vip_addresses.hpp"
 #include "failover/vip/keepalived_file.hpp"
@@ -107,7 +108,7 @@ Result<NodeFiles> without_vip(const NodeFiles& files, const std::string& address
         " is the last virtual address of its family. Add the new one first: 'tandemqctl vip add'.");
   std::string rest;
   for (const std::string& one : vip_addresses(before))
-    if (!lists_vip(one, address)) rest += (rest.empty() ? "" : " ") + one;
+    if (!lists_vip(one, address)) append_item(rest, one, " ");
   NodeFiles next = files;
   next.pair_conf.replace(value->begin, value->size, rest);
   if (const auto line = vip_line_in(files.keepalived_conf, address))

@@ -1,5 +1,6 @@
 #include "config/listeners/listener_parameters.hpp"
 
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "config/ack_rule.hpp"
 #include "config/listeners/listener_config.hpp"
@@ -8,12 +9,13 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <iterator>
 #include <optional>
 #include <span>
 #include <utility>
 #include <vector>
+
+#include <fmt/core.h>
 
 namespace tandemq {
 namespace {
@@ -35,12 +37,10 @@ Result<void> take_text(std::string& text, std::string value) {
 
 // Divided by commas.
 Result<void> take_networks(std::vector<IpNetwork>& networks, const std::string& value) {
-  for (std::size_t begin = 0; begin <= value.size();) {
-    const std::size_t end = std::min(value.find(',', begin), value.size());
-    const auto network = parse_ip_network(value.substr(begin, end - begin));
+  for (const std::string_view one : split(value, ',')) {
+    const auto network = parse_ip_network(std::string(one));
     if (!network) return failure(network.error().text);
     networks.push_back(*network);
-    begin = end + 1;
   }
   return {};
 }
@@ -56,9 +56,7 @@ Result<void> take_choice(Choice& choice, std::string_view value,
 
 // "https://example.org,http://localhost:8080", each as a browser writes it.
 Result<void> take_origins(std::vector<std::string>& origins, std::string_view value) {
-  for (std::size_t begin = 0; begin <= value.size();) {
-    const std::size_t end = std::min(value.find(',', begin), value.size());
-    const std::string_view one = value.substr(begin, end - begin);
+  for (const std::string_view one : split(value, ',')) {
     const std::size_t host = one.find("://") + 3;
     const bool has_host = one.find("://") != std::string_view::npos && host < one.size();
     if (one != "null" && (!has_host || one.find('/', host) != std::string_view::npos))
@@ -66,7 +64,6 @@ Result<void> take_origins(std::vector<std::string>& origins, std::string_view va
                      "', expected SCHEME://HOST or SCHEME://HOST:PORT without a path, several "
                      "divided by ','");
     origins.emplace_back(one);
-    begin = end + 1;
   }
   return {};
 }
@@ -80,9 +77,9 @@ constexpr std::array<std::string_view, 2> kProxyUsers = {"none", "cn"};
 Result<void> take_mode(std::uint32_t& mode, std::string_view value) {
   constexpr std::uint32_t kModeMax = 0777;
   constexpr int kOctal = 8;
-  const char* const end = value.data() + value.size();
-  const auto [read, error] = std::from_chars(value.data(), end, mode, kOctal);
-  if (error == std::errc() && read == end && mode <= kModeMax) return {};
+  const auto parsed = parse_number<std::uint32_t>(value, kOctal);
+  mode = parsed.value_or(0);
+  if (parsed && mode <= kModeMax) return {};
   return failure("'" + std::string(value) + "', expected octal digits up to 0777, such as 0660");
 }
 
@@ -107,8 +104,7 @@ Result<void> take_auth(std::optional<std::string>& own, const char* key, std::st
 Result<void> take_versions(MqttVersions& versions, std::string_view value) {
   versions = {false, false, false};
   while (!value.empty()) {
-    const std::string_view one = value.substr(0, value.find(','));
-    value.remove_prefix(std::min(one.size() + 1, value.size()));
+    const std::string_view one = take_until(value, ',');
     if (one != "3.1" && one != "3.1.1" && one != "5")
       return failure("'" + std::string(one) +
                      "', expected 3.1, 3.1.1 or 5, several divided by ','");
@@ -274,7 +270,7 @@ Result<void> take_parameter(std::string_view pair, ListenerConfig& listener,
   if (known == std::end(kParameters)) {
     std::string names;
     for (const Parameter& one : kParameters)
-      if (fits(one, listener)) names += (names.empty() ? "" : ", ") + std::string(one.name);
+      if (fits(one, listener)) append_item(names, one.name);
     return refused("is not a parameter, expected " + names);
   }
   if (known->of_tls && !listener.tls) return refused("is a parameter of mqtts:// and wss://");
@@ -353,27 +349,23 @@ Result<std::string> decoded_url_value(std::string_view value) {
       text.push_back(value[i]);
       continue;
     }
-    unsigned code = 0;
-    const char* const digits = value.data() + i + 1;
-    const char* const end = value.data() + std::min(value.size(), i + 3);
-    if (std::from_chars(digits, end, code, 16).ptr != digits + 2 || code == 0)
+    const std::string byte = decode_hex(value.substr(i + 1, 2)).value_or("");
+    if (byte.empty() || byte[0] == '\0')
       return failure("two hexadecimal digits follow a %, and %25 is one itself");
-    text.push_back(static_cast<char>(code));
+    text += byte;
     i += 2;
   }
   return text;
 }
 
 std::string url_value(std::string_view value) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
   std::string text;
   for (const char c : value) {
     if (std::string_view("%& #,").find(c) == std::string_view::npos) {
       text += c;
-      continue;
+    } else {
+      text += fmt::format("%{:02X}", static_cast<unsigned char>(c));
     }
-    const auto code = static_cast<unsigned char>(c);
-    text += {'%', kDigits[code >> 4U], kDigits[code & 0xFU]};
   }
   return text;
 }

@@ -1,5 +1,6 @@
 #include "config/listeners/listener_url.hpp"
 
+#include "base/text.hpp"
 #include "config/listeners/listener_parameters.hpp"
 
 #include <algorithm>
@@ -25,9 +26,7 @@ bool take_path(std::string_view& authority, std::string& path) {
   if (slash == std::string_view::npos) return true;
   path = authority.substr(slash);
   authority = authority.substr(0, slash);
-  return path.size() <= kPathSizeMax && std::all_of(path.begin(), path.end(), [](char c) {
-           return is_alphanumeric_or("-._~%!$&'()*+,;=:@/", c);
-         });
+  return path.size() <= kPathSizeMax && is_alphanumeric_or("-._~%!$&'()*+,;=:@/", path);
 }
 
 // Empty: there is nothing wrong with it.

@@ -1,6 +1,7 @@
 #include "config/options/options.hpp"
 
 #include "base/edit_distance.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "config/ack_rule.hpp"
 #include "config/listeners/listener_url.hpp"
@@ -10,7 +11,6 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
 #include <numeric>
 #include <optional>
@@ -36,15 +36,6 @@ std::string number_text(std::uint64_t number, bool is_size) {
   return std::to_string(number);
 }
 
-std::string joined(std::span<const std::string_view> words) {
-  std::string text;
-  for (const std::string_view word : words) {
-    if (!text.empty()) text += ", ";
-    text += word;
-  }
-  return text;
-}
-
 template <class Enum>
 concept Words = std::is_enum_v<Enum>;  // A field whose value is written as a word.
 
@@ -61,7 +52,7 @@ struct Setter {
   }
   template <class Number>
   Result<void> operator()(Number* field) const {
-    const auto number = parse_number(text, option.range.is_size);
+    const auto number = option.range.is_size ? parse_size(text) : parse_number<std::uint64_t>(text);
     if (!number || *number < option.range.min || *number > option.range.max) return refused();
     *field = static_cast<Number>(*number);
     return {};
@@ -165,11 +156,11 @@ struct Allowed {
     return "a number " + bounds;
   }
   std::string operator()(std::string*) const {
-    return range.words.empty() ? "text in UTF-8" : "one of " + joined(range.words);
+    return range.words.empty() ? "text in UTF-8" : "one of " + join(range.words);
   }
   template <Words Enum>
   std::string operator()(Enum*) const {
-    return "one of " + joined(range.words);
+    return "one of " + join(range.words);
   }
   std::string operator()(std::vector<ListenerConfig>*) const {
     return "a URL mqtt://HOST:PORT, mqtts://HOST:PORT, ws://HOST:PORT/PATH, "
@@ -198,16 +189,14 @@ std::string_view last_part(std::string_view key) {
 
 }  // namespace
 
-std::optional<std::uint64_t> parse_number(std::string_view text, bool is_size) {
+std::optional<std::uint64_t> parse_size(std::string_view text) {
   unsigned shift = 0;
   for (const Suffix& suffix : kSuffixes)
-    if (is_size && text.ends_with(suffix.letter)) shift = suffix.shift;
+    if (text.ends_with(suffix.letter)) shift = suffix.shift;
   if (shift != 0) text.remove_suffix(1);
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  if (number > UINT64_MAX >> shift) return std::nullopt;
-  return number << shift;
+  const auto number = parse_number<std::uint64_t>(text);
+  if (!number || *number > UINT64_MAX >> shift) return std::nullopt;
+  return *number << shift;
 }
 
 std::span<const ConfigOption> config_options() {
@@ -278,12 +267,7 @@ std::vector<std::string> values_of(const Config& config, const ConfigOption& opt
 }
 
 std::string value_of(const Config& config, const ConfigOption& option) {
-  std::string text;
-  for (const std::string& value : values_of(config, option)) {
-    if (!text.empty()) text += ", ";
-    text += value;
-  }
-  return text;
+  return join(values_of(config, option));
 }
 
 std::string default_of(const ConfigOption& option) {

@@ -61,7 +61,7 @@ std::string value_of(const Config& config, const ConfigOption& option);  // Join
 std::string default_of(const ConfigOption& option);
 std::string allowed_of(const ConfigOption& option);  // "a number from 1 to 65535".
 
-// `is_size`: it may end with K, M, G or T. Nothing if the text is not a number.
-std::optional<std::uint64_t> parse_number(std::string_view text, bool is_size);
+// Parses a number that may end with K, M, G or T, which stand for powers of 1024.
+std::optional<std::uint64_t> parse_size(std::string_view text);
 
 }  // namespace tandemq

@@ -1,8 +1,8 @@
 #include "config/options/sample_config.hpp"
 
+#include "base/text.hpp"
 #include "config/options/options.hpp"
 
-#include <algorithm>
 #include <string_view>
 #include <vector>
 
@@ -23,13 +23,10 @@ constexpr std::string_view kSampleHead =
 std::vector<std::string> wrapped(std::string_view text, std::size_t width) {
   std::vector<std::string> lines(1);
   while (!text.empty()) {
-    const std::size_t end = std::min(text.find(' '), text.size());
-    const std::string_view word = text.substr(0, end);
+    const std::string_view word = take_until(text, ' ');
     if (!lines.back().empty() && lines.back().size() + 1 + word.size() > width)
       lines.emplace_back();
-    if (!lines.back().empty()) lines.back() += ' ';
-    lines.back() += word;
-    text.remove_prefix(std::min(end + 1, text.size()));
+    append_item(lines.back(), word, " ");
   }
   return lines;
 }

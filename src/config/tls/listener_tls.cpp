@@ -1,5 +1,6 @@
 #include "config/tls/listener_tls.hpp"
 
+#include "base/text.hpp"
 #include "config/listeners/listener_config.hpp"
 #include "config/tls/tls_chain.hpp"
 #include "config/tls/tls_files.hpp"
@@ -20,11 +21,8 @@ Result<void> use_ciphers(SSL_CTX* context, const TlsFile& ciphers) {
   std::string tls13;
   std::string_view rest = ciphers.path;
   while (!rest.empty()) {
-    const std::string_view cipher = rest.substr(0, rest.find(':'));
-    rest.remove_prefix(std::min(cipher.size() + 1, rest.size()));
-    std::string& list = cipher.starts_with("TLS_") ? tls13 : tls12;
-    if (!list.empty()) list.push_back(':');
-    list.append(cipher);
+    const std::string_view cipher = take_until(rest, ':');
+    append_item(cipher.starts_with("TLS_") ? tls13 : tls12, cipher, ":");
   }
   const bool taken = (tls12.empty() || SSL_CTX_set_cipher_list(context, tls12.c_str()) == 1) &&
                      (tls13.empty() || SSL_CTX_set_ciphersuites(context, tls13.c_str()) == 1);

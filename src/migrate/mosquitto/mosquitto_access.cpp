@@ -3,6 +3,7 @@
 #include "access/acl.hpp"
 #include "access/lines.hpp"
 #include "access/password_file.hpp"
+#include "base/text.hpp"
 #include "migrate/mosquitto/mosquitto_dynsec.hpp"
 
 #include <algorithm>
@@ -31,7 +32,7 @@ std::string good_passwords(const std::string& text, std::vector<std::string>& le
   std::set<std::string> users;
   std::set<std::string> twice;
   const auto user_of = [](std::string_view line) {
-    return std::string(trimmed(line.substr(0, line.find(':'))));
+    return std::string(trim(line.substr(0, line.find(':'))));
   };
   for (LinesView lines(text); lines.next();)
     if (!users.insert(user_of(lines.line())).second) twice.insert(user_of(lines.line()));
@@ -133,12 +134,10 @@ class AccessTranslator {
     std::vector<std::string> left_out;
     access_.password_file =
         files_.add(good_passwords(*text, left_out), kPasswordSuffix, file.value, true);
-    std::string names;
-    for (const std::string& user : left_out) names += (names.empty() ? "" : ", ") + user;
     files_.note(Kind::left_out, file.place +
                                     "these users have no password that can be checked, or "
                                     "stand there twice: " +
-                                    names + ". Add them with 'tandemqctl passwd set'.");
+                                    join(left_out) + ". Add them with 'tandemqctl passwd set'.");
   }
 
   void take_rules(const MosquittoValue& file) {

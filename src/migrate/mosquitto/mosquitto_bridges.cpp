@@ -1,12 +1,12 @@
 #include "migrate/mosquitto/mosquitto_bridges.hpp"
 
 #include "access/lines.hpp"
+#include "base/text.hpp"
 #include "bridge/bridge_settings.hpp"
 #include "config/listeners/listener_url.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
 #include <vector>
 
@@ -18,11 +18,8 @@ using Kind = MosquittoNote::Kind;
 // Returns the words of `text` up to one that begins a comment.
 std::vector<std::string> words_before_comment(std::string_view text) {
   std::vector<std::string> words;
-  while (!(text = trimmed(text)).empty() && !text.starts_with('#')) {
-    const std::size_t end = std::min(text.find_first_of(" \t"), text.size());
-    words.emplace_back(text.substr(0, end));
-    text.remove_prefix(end);
-  }
+  for (text = trim(text); !text.empty() && !text.starts_with('#');)
+    words.emplace_back(take_word(text));
   return words;
 }
 
@@ -45,10 +42,8 @@ TopicLine parse_topic_line(const MosquittoValue& given) {
   if (words.size() < 2) words.emplace_back("0");
   words.resize(4);
   std::ranges::replace(words, std::string("\"\""), std::string());
-  for (char& letter : words[0])
-    letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
   return {std::string(text.substr(marks, end - marks)),
-          words[0],
+          to_lower(words[0]),
           words[1],
           words[2],
           words[3],
@@ -142,7 +137,7 @@ class BridgeTranslator {
   void add_number(std::string_view option, const std::string& key, std::uint64_t min,
                   std::uint64_t max) {
     if (own_.find(option) == nullptr) return;
-    const auto number = mosquitto_number(value(option));
+    const auto number = parse_number<std::uint64_t>(value(option));
     if (!number) return differs(option, "its value is not a decimal number; it is left out.");
     const std::uint64_t allowed = std::clamp(*number, min, max);
     if (allowed != *number)
@@ -348,7 +343,7 @@ MosquittoBridges translate_bridges(const MosquittoSettings& settings, const std:
                                      " See docs/BRIDGES.md");
       continue;
     }
-    translated.text += (translated.text.empty() ? "" : "\n") + *text;
+    append_item(translated.text, *text, "\n");
     translated.sessions.emplace(translator.local_client_id(), translator.name());
   }
   return translated;

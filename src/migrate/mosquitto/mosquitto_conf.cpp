@@ -3,6 +3,7 @@
 #include "access/lines.hpp"
 #include "access/password_edit.hpp"
 #include "base/ensure.hpp"
+#include "base/text.hpp"
 #include "config/listeners/listener_url.hpp"
 #include "config/options/options.hpp"
 #include "migrate/mosquitto/mosquitto_access.hpp"
@@ -36,14 +37,10 @@ std::optional<std::uint64_t> duration_of(std::string_view text) {
   static constexpr std::pair<char, std::uint64_t> kUnits[] = {
       {'s', 1}, {'h', 3600}, {'d', kDay}, {'w', kDay * 7}, {'m', kDay * 30}, {'y', kDay * 365}};
   if (text.empty()) return std::nullopt;
-  const auto count = mosquitto_number(text.substr(0, text.size() - 1));
+  const auto count = parse_number<std::uint64_t>(text.substr(0, text.size() - 1));
   const auto* unit = std::ranges::find(kUnits, text.back(), &std::pair<char, std::uint64_t>::first);
   if (!count || *count > UINT32_MAX || unit == std::end(kUnits)) return std::nullopt;
   return *count * unit->second;
-}
-
-std::string_view first_word(std::string_view text) {
-  return text.substr(0, text.find_first_of(" \t"));
 }
 
 class ConfTranslator {
@@ -166,7 +163,7 @@ class ConfTranslator {
       const std::set<std::string> users = users_in(file->second);
       std::string lost;
       for (const std::string& user : users_in(present.password_file))
-        if (!users.contains(user)) lost += (lost.empty() ? "" : ", ") + user;
+        if (!users.contains(user)) append_item(lost, user);
       if (!lost.empty())
         note(Kind::left_out, "These users of " + present.password_file +
                                  " can no longer connect: " + lost +
@@ -194,7 +191,7 @@ class ConfTranslator {
       const std::string& value = given->value;
       if (option.value != Value::number) {
         set(option.key, value, given->place);
-      } else if (const auto number = mosquitto_number(value); !number) {
+      } else if (const auto number = parse_number<std::uint64_t>(value); !number) {
         note(Kind::left_out, given->place + "its value is not a number; it is left out.");
       } else {
         set_number(option.key, *number == 0 && option.zero_means != 0 ? option.zero_means : *number,
@@ -213,7 +210,7 @@ class ConfTranslator {
   void translate_window() {
     const MosquittoValue* given = everywhere_.find("max_inflight_messages");
     if (given == nullptr) return;
-    const auto number = mosquitto_number(given->value);
+    const auto number = parse_number<std::uint64_t>(given->value);
     if (!number)
       return note(Kind::left_out, given->place + "its value is not a number; it is left out.");
     const std::uint64_t window = *number == 0 ? UINT16_MAX : *number;
@@ -239,11 +236,13 @@ class ConfTranslator {
   void translate_sizes() {
     constexpr std::string_view kKey = "limits.max_packet_size";
     const MosquittoValue* payload = everywhere_.find("message_size_limit");
-    const auto limit = payload == nullptr ? std::nullopt : mosquitto_number(payload->value);
+    const auto limit =
+        payload == nullptr ? std::nullopt : parse_number<std::uint64_t>(payload->value);
     const auto before = settings_.find(kKey);
     if (limit && *limit > 0) {
       const std::uint64_t size = std::min<std::uint64_t>(*limit, UINT32_MAX) + kPublishHeaderSize;
-      if (before == settings_.end() || mosquitto_number(before->second).value_or(0) > size)
+      if (before == settings_.end() ||
+          parse_number<std::uint64_t>(before->second).value_or(0) > size)
         set_number(kKey, size, payload->place);
       note(Kind::differs,
            payload->place +
@@ -326,9 +325,8 @@ class ConfTranslator {
 std::vector<std::string> included_directories(std::string_view main_text) {
   std::vector<std::string> directories;
   for (LinesView lines(main_text); lines.next();)
-    if (first_word(lines.line()) == "include_dir")
-      directories.emplace_back(
-          trimmed(lines.line().substr(std::string_view("include_dir").size())));
+    if (std::string_view rest = lines.line(); take_word(rest) == "include_dir")
+      directories.emplace_back(rest);
   return directories;
 }
 
@@ -359,7 +357,7 @@ std::string report_of(const MosquittoConf& conf) {
     // "mosquitto.conf:12: pid_file: not needed"
     const std::size_t end = note.text.rfind(": ", note.text.find(": ", note.text.find(": ") + 1));
     const std::size_t begin = note.text.find(": ") + 2;
-    names += (names.empty() ? "" : ", ") + note.text.substr(begin, end - begin);
+    append_item(names, note.text.substr(begin, end - begin));
   }
   if (!names.empty()) report += "\nNOT NEEDED HERE\n  " + names + "\n";
   return report;

@@ -1,6 +1,7 @@
 #include "migrate/mosquitto/mosquitto_listener.hpp"
 
 #include "access/lines.hpp"
+#include "base/text.hpp"
 #include "config/listeners/listener_url.hpp"
 #include "config/tls/tls_chain.hpp"
 
@@ -107,7 +108,7 @@ class ListenerTranslator {
            "clients need TLS 1.2 or later. Mosquitto takes 1.1, too, where OpenSSL "
            "still has it.");
     std::string ciphers = value("ciphers");
-    if (has("ciphers_tls1.3")) ciphers += (ciphers.empty() ? "" : ":") + value("ciphers_tls1.3");
+    if (has("ciphers_tls1.3")) append_item(ciphers, value("ciphers_tls1.3"), ":");
     if (!ciphers.empty()) add("ciphers", ciphers);
     return {};
   }
@@ -212,7 +213,7 @@ class ListenerTranslator {
         {"max_qos", "max_qos"},
         {"max_topic_alias", "max_topic_alias"}};
     for (const auto& [option, parameter] : kLimits) {
-      const auto number = mosquitto_number(value(option));
+      const auto number = parse_number<std::uint64_t>(value(option));
       const bool is_default =
           std::string_view(option) == "max_connections" ? number == 0U : !number.has_value();
       if (has(option) && !number && value(option) != "-1")
@@ -233,7 +234,7 @@ class ListenerTranslator {
     for (const auto& [origin, line] : own_.origins) {
       if (origin.find(',') == std::string::npos &&
           parse_listener_url("ws://127.0.0.1:1?origin=" + url_value(origin)))
-        origins += (origins.empty() ? "" : ",") + origin;
+        append_item(origins, origin, ",");
       else
         files_.note(Kind::left_out,
                     line + tandemq::in_quotes(origin) +
@@ -253,8 +254,7 @@ class ListenerTranslator {
         {{'3', "3.1"}, {'4', "3.1.1"}, {'5', "5"}}};
     std::string versions;
     for (const auto& [level, version] : kVersions)
-      if (levels.find(level) != std::string::npos)
-        versions += (versions.empty() ? "" : ",") + std::string(version);
+      if (levels.find(level) != std::string::npos) append_item(versions, version, ",");
     if (versions.empty()) return failure("Mosquitto refuses all its clients: it takes no version.");
     add("versions", versions);
     return {};

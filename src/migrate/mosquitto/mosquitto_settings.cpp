@@ -1,11 +1,11 @@
 #include "migrate/mosquitto/mosquitto_settings.hpp"
 
 #include "access/lines.hpp"
+#include "base/text.hpp"
 #include "migrate/mosquitto/mosquitto_conf_options.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 
 namespace tandemq {
@@ -15,8 +15,8 @@ using Scope = MosquittoOption::Scope;
 using Kind = MosquittoNote::Kind;
 
 std::pair<std::string_view, std::string_view> name_and_value(std::string_view line) {
-  const std::size_t end = std::min(line.find_first_of(" \t"), line.size());
-  return {line.substr(0, end), trimmed(line.substr(end))};
+  const std::string_view name = take_word(line);
+  return {name, trim(line)};
 }
 
 // Returns the part of `rest`, the line after the name of the option, that Mosquitto reads.
@@ -253,13 +253,6 @@ bool MosquittoListener::has_users_from_proxy() const {
 MosquittoSettings read_mosquitto_settings(const std::vector<MosquittoText>& texts,
                                           std::vector<MosquittoNote>& notes) {
   return SettingsReader(texts, notes).run();
-}
-
-std::optional<std::uint64_t> mosquitto_number(std::string_view text) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return number;
 }
 
 }  // namespace tandemq

@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -74,7 +73,5 @@ inline constexpr std::string_view kMosquittoLogLevels[] = {"", "error", "warn", 
 // Adds a note for each option that has no equivalent.
 MosquittoSettings read_mosquitto_settings(const std::vector<MosquittoText>& texts,
                                           std::vector<MosquittoNote>& notes);
-
-std::optional<std::uint64_t> mosquitto_number(std::string_view text);
 
 }  // namespace tandemq

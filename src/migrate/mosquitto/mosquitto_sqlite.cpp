@@ -1,11 +1,11 @@
 #include "migrate/mosquitto/mosquitto_sqlite.hpp"
 
 #include "base/json.hpp"
+#include "base/text.hpp"
 #include "migrate/line_fields.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <deque>
 #include <filesystem>
 #include <memory>
@@ -30,16 +30,6 @@ constexpr std::array kBinaryOrText = {
     NamedProperty{"response-topic", PropertyId::response_topic},
 };
 
-std::string from_hex(std::string_view text) {
-  std::string bytes;
-  for (std::size_t i = 0; i + 1 < text.size(); i += 2) {
-    unsigned value = 0;
-    std::from_chars(text.data() + i, text.data() + i + 2, value, 16);
-    bytes += static_cast<char>(value);
-  }
-  return bytes;
-}
-
 void add_property(const Json& item, mqtt::Properties& properties) {
   const std::string identifier = text_of(item, "identifier");
   const auto value = item.find("value");
@@ -50,7 +40,7 @@ void add_property(const Json& item, mqtt::Properties& properties) {
   const auto& text = value->get_ref<const std::string&>();
   if (identifier == "user-property") return properties.add_user(text_of(item, "name"), text);
   if (identifier == "correlation-data")
-    return properties.add(PropertyId::correlation_data, from_hex(text));
+    return properties.add(PropertyId::correlation_data, decode_hex(text).value_or(""));
   for (const NamedProperty& named : kBinaryOrText)
     if (identifier == named.name) properties.add(named.id, text);
 }

@@ -1,10 +1,12 @@
 #include "net/tls/certificate_user.hpp"
 
 #include "base/c_ptr.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "config/tls/bio.hpp"
 
 #include <array>
+#include <span>
 
 #include <openssl/evp.h>
 #include <openssl/x509.h>
@@ -51,16 +53,10 @@ std::string whole_subject(const X509* certificate) {
 }
 
 std::string fingerprint(const X509* certificate) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
   unsigned size = 0;
-  std::string text;
   if (X509_digest(certificate, EVP_sha256(), digest.data(), &size) != 1) return {};
-  for (unsigned i = 0; i < size; ++i) {
-    text.push_back(kDigits[digest[i] >> 4U]);
-    text.push_back(kDigits[digest[i] & 0x0FU]);
-  }
-  return text;
+  return encode_hex(std::span(digest).first(size));
 }
 
 }  // namespace

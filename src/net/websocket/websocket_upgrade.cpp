@@ -1,6 +1,7 @@
 #include "net/websocket/websocket_upgrade.hpp"
 
 #include "base/base64.hpp"
+#include "base/text.hpp"
 #include "config/ip_network.hpp"
 #include "outbound/http_message.hpp"
 #include "outbound/websocket_wire.hpp"
@@ -12,12 +13,6 @@ namespace tandemq {
 namespace {
 
 constexpr ByteView kEndOfHead = "\r\n\r\n";
-
-ByteView without_blanks(ByteView text) {
-  const std::size_t begin = std::min(text.find_first_not_of(" \t"), text.size());
-  text.remove_prefix(begin);
-  return text.substr(0, text.find_last_not_of(" \t") + 1);
-}
 
 UpgradeAnswer refuse(std::string_view status, std::string_view why, std::string_view more = {}) {
   UpgradeAnswer answer;
@@ -47,40 +42,31 @@ struct UpgradeRequest {
   ByteView protocol;  // The first one offered that we speak; empty: none.
 };
 
-// Calls `take` with each word of a list such as "a, b".
-template <class Take>
-void for_each_word(ByteView list, Take take) {
-  for (;;) {
-    const std::size_t comma = std::min(list.find(','), list.size());
-    take(without_blanks(list.substr(0, comma)));
-    if (comma == list.size()) return;
-    list.remove_prefix(comma + 1);
-  }
-}
-
 void take_field(ByteView name, ByteView value, UpgradeRequest& request) {
   const auto once = [&](std::optional<ByteView>& field) {
     request.doubled = request.doubled || field.has_value();
     field = value;
   };
   const auto if_listed = [&](ByteView wanted, bool& found) {
-    for_each_word(value, [&](ByteView word) { found = found || same_http_word(word, wanted); });
+    for (const ByteView word : split(value, ','))
+      found = found || equals_ignoring_case(trim(word, kBlanks), wanted);
   };
-  if (same_http_word(name, "Host")) return once(request.host);
-  if (same_http_word(name, "Sec-WebSocket-Key")) return once(request.key);
-  if (same_http_word(name, "Sec-WebSocket-Version")) return once(request.key_version);
-  if (same_http_word(name, "Origin")) return once(request.origin);
-  if (same_http_word(name, "Upgrade")) return if_listed("websocket", request.upgrades);
-  if (same_http_word(name, "Connection")) return if_listed("upgrade", request.is_upgrade);
-  if (same_http_word(name, "Forwarded") || same_http_word(name, "X-Forwarded-For"))
-    request.forwarded = true;
-  if (same_http_word(name, "Transfer-Encoding")) request.has_body = true;
-  if (same_http_word(name, "Content-Length")) request.has_body = request.has_body || value != "0";
-  if (!same_http_word(name, "Sec-WebSocket-Protocol")) return;
-  for_each_word(value, [&](ByteView word) {
+  const auto is = [name](ByteView wanted) { return equals_ignoring_case(name, wanted); };
+  if (is("Host")) return once(request.host);
+  if (is("Sec-WebSocket-Key")) return once(request.key);
+  if (is("Sec-WebSocket-Version")) return once(request.key_version);
+  if (is("Origin")) return once(request.origin);
+  if (is("Upgrade")) return if_listed("websocket", request.upgrades);
+  if (is("Connection")) return if_listed("upgrade", request.is_upgrade);
+  if (is("Forwarded") || is("X-Forwarded-For")) request.forwarded = true;
+  if (is("Transfer-Encoding")) request.has_body = true;
+  if (is("Content-Length")) request.has_body = request.has_body || value != "0";
+  if (!is("Sec-WebSocket-Protocol")) return;
+  for (const ByteView item : split(value, ',')) {
+    const ByteView word = trim(item, kBlanks);
     // Compared as they are: names of protocols are case-sensitive.
     if (request.protocol.empty() && (word == "mqtt" || word == "mqttv3.1")) request.protocol = word;
-  });
+  }
 }
 
 // False: it has not the form of a request.
@@ -95,8 +81,9 @@ bool read_request(ByteView text, UpgradeRequest& request) {
 }
 
 bool is_allowed(ByteView origin, const std::vector<std::string>& origins) {
-  return origins.empty() || std::any_of(origins.begin(), origins.end(),
-                                        [&](ByteView one) { return same_http_word(one, origin); });
+  return origins.empty() || std::any_of(origins.begin(), origins.end(), [&](ByteView one) {
+           return equals_ignoring_case(one, origin);
+         });
 }
 
 // Without its port.
@@ -113,8 +100,8 @@ bool is_of_host(ByteView origin, ByteView host, bool is_local) {
   if (scheme == ByteView::npos) return false;  // "null", or a file.
   const ByteView page = host_of(origin.substr(scheme + 3));
   const bool is_number = page.starts_with('[') || parse_ip_address(std::string(page)).has_value();
-  return same_http_word(page, host_of(host)) &&
-         (!is_local || is_number || same_http_word(page, "localhost"));
+  return equals_ignoring_case(page, host_of(host)) &&
+         (!is_local || is_number || equals_ignoring_case(page, "localhost"));
 }
 
 }  // namespace

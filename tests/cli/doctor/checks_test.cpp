@@ -152,7 +152,7 @@ TEST_CASE("settings of the kernel that delay clients after a failover are a warn
 
 TEST_CASE("memory that is short is told, and if unknown nothing is said") {
   Facts facts = sound_facts();
-  CHECK(found(facts, "memory", Verdict::Level::ok, "1024 MB"));
+  CHECK(found(facts, "memory", Verdict::Level::ok, "1.0 GB"));
   facts.memory_pressure = "publishers";
   CHECK(found(facts, "memory", Verdict::Level::warning, "not read from"));
   facts.memory_pressure = "connections";
