@@ -4,7 +4,7 @@
 // the log. Neither knows more of a client. Pure; core thread.
 #pragma once
 
-#include "base/four_tuple.hpp"
+#include "base/ip_address.hpp"
 #include "replication/protocol.hpp"
 
 #include <cstddef>

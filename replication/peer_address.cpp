@@ -1,11 +1,11 @@
 #include "replication/peer_address.hpp"
 
+#include "base/ip_address.hpp"
+
 namespace tandemq {
 
 std::string text_of(const asio::ip::tcp::endpoint& endpoint) {
-  const std::string address = endpoint.address().to_string();
-  const std::string port = std::to_string(endpoint.port());
-  return endpoint.address().is_v6() ? "[" + address + "]:" + port : address + ":" + port;
+  return format_host_port(endpoint.address().to_string(), endpoint.port());
 }
 
 }  // namespace tandemq

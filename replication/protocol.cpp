@@ -71,7 +71,7 @@ class Out {
   void steps(const char* field, const std::vector<BridgeTrials::Step>& value);
 
  private:
-  void end_of(const TcpEnd& end, std::size_t size);
+  void end_of(const IpEndpoint& end);
 
   Writer& writer_;
 };
@@ -134,7 +134,7 @@ class In {
   void note(const char* field) {
     if (!reader_.ok() && wrong_ == nullptr) wrong_ = field;
   }
-  void end_of(TcpEnd& end, std::size_t size);
+  void end_of(IpEndpoint& end);
 
   Reader& reader_;
   const char* wrong_ = nullptr;
@@ -219,17 +219,13 @@ void In::rows(const char* field, std::vector<std::pair<std::string, std::string>
   note(field);
 }
 
-std::size_t address_size(bool is_v6) {
-  return is_v6 ? 16 : 4;
-}
-
-void Out::end_of(const TcpEnd& end, std::size_t size) {
-  for (std::size_t i = 0; i < size; ++i) writer_.u8(end.address[i]);
+void Out::end_of(const IpEndpoint& end) {
+  for (std::size_t i = 0; i < end.address.size(); ++i) writer_.u8(end.address.bytes[i]);
   writer_.u16(end.port);
 }
 
-void In::end_of(TcpEnd& end, std::size_t size) {
-  for (std::size_t i = 0; i < size; ++i) end.address[i] = reader_.u8();
+void In::end_of(IpEndpoint& end) {
+  for (std::size_t i = 0; i < end.address.size(); ++i) end.address.bytes[i] = reader_.u8();
   end.port = reader_.u16();
 }
 
@@ -237,9 +233,9 @@ void Out::opened(const char* field, const std::vector<std::pair<std::uint64_t, F
   writer_.varint(value.size());
   for (const auto& [number, client] : value) {
     writer_.varint(number);
-    flag(field, client.is_v6);
-    end_of(client.ours, address_size(client.is_v6));
-    end_of(client.theirs, address_size(client.is_v6));
+    flag(field, client.ours.address.is_v6);
+    end_of(client.ours);
+    end_of(client.theirs);
   }
 }
 
@@ -250,9 +246,10 @@ void In::opened(const char* field, std::vector<std::pair<std::uint64_t, FourTupl
   for (std::uint64_t i = 0; reader_.ok() && i < count; ++i) {
     const std::uint64_t number = reader_.varint();
     FourTuple client;
-    flag(field, client.is_v6);
-    end_of(client.ours, address_size(client.is_v6));
-    end_of(client.theirs, address_size(client.is_v6));
+    flag(field, client.ours.address.is_v6);
+    client.theirs.address.is_v6 = client.ours.address.is_v6;
+    end_of(client.ours);
+    end_of(client.theirs);
     value.emplace_back(number, client);
   }
   note(field);

@@ -2,7 +2,7 @@
 // README.md of this directory draws the bytes. Nothing here decides anything. Pure values.
 #pragma once
 
-#include "base/four_tuple.hpp"
+#include "base/ip_address.hpp"
 #include "base/result.hpp"
 #include "base/wire.hpp"
 #include "journal/record.hpp"

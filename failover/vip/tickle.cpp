@@ -27,10 +27,10 @@ std::uint32_t sum_of(const Bytes& bytes, std::size_t size) {
 // Over the pseudo-header too: RFC 9293 3.1, RFC 8200 8.1; its length has 32 bits for IPv6, and
 // below 65,536 they sum up as 16 do.
 std::uint32_t checksum_of(const FourTuple& client, const Segment& segment) {
-  const std::size_t size = client.is_v6 ? 16 : 4;
-  std::uint32_t sum = sum_of(client.ours.address, size) + sum_of(client.theirs.address, size) +
-                      kTcp + static_cast<std::uint32_t>(segment.size()) +
-                      sum_of(segment, segment.size());
+  const std::size_t size = client.ours.address.size();
+  std::uint32_t sum = sum_of(client.ours.address.bytes, size) +
+                      sum_of(client.theirs.address.bytes, size) + kTcp +
+                      static_cast<std::uint32_t>(segment.size()) + sum_of(segment, segment.size());
   while (sum > 0xFFFF) sum = (sum >> 16U) + (sum & 0xFFFFU);
   return ~sum & 0xFFFFU;
 }

@@ -4,7 +4,7 @@
 // resets it, so the client reconnects at once. Pure values.
 #pragma once
 
-#include "base/four_tuple.hpp"
+#include "base/ip_address.hpp"
 
 #include <array>
 #include <cstddef>

@@ -1,16 +1,14 @@
 #include "failover/vip/tickler.hpp"
 
-#include "base/c_ptr.hpp"
 #include "config/vip_addresses.hpp"
 #include "failover/vip/tickle.hpp"
+#include "os/socket_address.hpp"
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <utility>
 
-#include <arpa/inet.h>
-#include <ifaddrs.h>
 #include <linux/filter.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -29,64 +27,6 @@ constexpr std::size_t kBurst = 500;
 constexpr Milliseconds kBurstEvery = 5ms;
 constexpr std::uint32_t kOtherSequence = 0x5A5A5A5B;
 
-std::string bytes_of(const std::string& address) {
-  const std::string text = without_prefix(address);
-  std::array<char, sizeof(in6_addr)> bytes{};
-  if (::inet_pton(AF_INET, text.c_str(), bytes.data()) == 1) return {bytes.data(), 4};
-  if (::inet_pton(AF_INET6, text.c_str(), bytes.data()) == 1) return {bytes.data(), bytes.size()};
-  return {};
-}
-
-std::string our_address(const FourTuple& client) {
-  const auto* bytes = reinterpret_cast<const char*>(client.ours.address.data());
-  return {bytes, client.is_v6 ? std::size_t{16} : std::size_t{4}};
-}
-
-// Binding alone would not tell: net.ipv4.ip_nonlocal_bind lets it succeed everywhere.
-std::vector<std::string> addresses_here() {
-  std::vector<std::string> here;
-  ifaddrs* list = nullptr;
-  if (::getifaddrs(&list) != 0) return here;
-  const CPtr<ifaddrs, ::freeifaddrs> owner(list);
-  for (const ifaddrs* one = list; one != nullptr; one = one->ifa_next) {
-    if (one->ifa_addr == nullptr) continue;
-    char text[INET6_ADDRSTRLEN] = "";
-    const int family = one->ifa_addr->sa_family;
-    if (family == AF_INET) {
-      const auto* v4 = reinterpret_cast<const sockaddr_in*>(one->ifa_addr);
-      ::inet_ntop(family, &v4->sin_addr, text, sizeof text);
-    } else if (family == AF_INET6) {
-      const auto* v6 = reinterpret_cast<const sockaddr_in6*>(one->ifa_addr);
-      ::inet_ntop(family, &v6->sin6_addr, text, sizeof text);
-    }
-    here.push_back(bytes_of(text));
-  }
-  return here;
-}
-
-struct SocketAddress {
-  sockaddr_storage storage{};
-  socklen_t size = 0;
-  [[nodiscard]] const sockaddr* get() const { return reinterpret_cast<const sockaddr*>(&storage); }
-};
-
-// A raw socket has no port.
-SocketAddress address_of(bool is_v6, const TcpEnd& end) {
-  SocketAddress address;
-  if (is_v6) {
-    auto* v6 = reinterpret_cast<sockaddr_in6*>(&address.storage);
-    v6->sin6_family = AF_INET6;
-    std::memcpy(&v6->sin6_addr, end.address.data(), sizeof v6->sin6_addr);
-    address.size = sizeof *v6;
-  } else {
-    auto* v4 = reinterpret_cast<sockaddr_in*>(&address.storage);
-    v4->sin_family = AF_INET;
-    std::memcpy(&v4->sin_addr, end.address.data(), sizeof v4->sin_addr);
-    address.size = sizeof *v4;
-  }
-  return address;
-}
-
 // The kernel would give it a copy of every TCP segment that comes; the filter takes none.
 int open_raw(int family) {
   const int socket =
@@ -102,7 +42,8 @@ int open_raw(int family) {
 
 Tickler::Tickler(asio::io_context& io, const std::string& vip, Log log)
     : timer_(io), log_(std::move(log)) {
-  for (const std::string& one : vip_addresses(vip)) vips_.push_back(bytes_of(one));
+  for (const std::string& one : vip_addresses(vip))
+    vips_.push_back(parse_ip_address(without_prefix(one)).value_or(IpAddress()));
 }
 
 Result<void> Tickler::check() {
@@ -115,7 +56,7 @@ void Tickler::tickle(std::vector<FourTuple> clients) {
   clients_ = std::move(clients);
   if (!vips_.empty())
     std::erase_if(clients_, [this](const FourTuple& one) {
-      return std::find(vips_.begin(), vips_.end(), our_address(one)) == vips_.end();
+      return std::find(vips_.begin(), vips_.end(), one.ours.address) == vips_.end();
     });
   if (clients_.empty()) return;
   next_ = round_ = 0;
@@ -138,9 +79,11 @@ void Tickler::later(Milliseconds pause, void (Tickler::*step)()) {
 
 // Without a virtual address: of those that are here already.
 void Tickler::await_address() {
-  const std::vector<std::string> here = addresses_here();
+  // Binding alone would not tell: net.ipv4.ip_nonlocal_bind lets it succeed everywhere.
+  const auto here = interface_addresses().value_or(std::vector<InterfaceAddress>());
   const auto is_here = [&here](const FourTuple& one) {
-    return std::find(here.begin(), here.end(), our_address(one)) != here.end();
+    return std::ranges::any_of(here,
+                               [&](const auto& own) { return own.address == one.ours.address; });
   };
   if (vips_.empty()) {
     std::erase_if(clients_, [&](const FourTuple& one) { return !is_here(one); });
@@ -157,12 +100,12 @@ void Tickler::await_address() {
 }
 
 int Tickler::socket_of(const FourTuple& client) {
-  const auto [found, is_new] = sockets_.try_emplace({client.is_v6, client.ours.address});
+  const auto [found, is_new] = sockets_.try_emplace(client.ours.address);
   Descriptor& socket = found->second;
   if (!is_new) return socket.number();
-  socket.reset(open_raw(client.is_v6 ? AF_INET6 : AF_INET));
-  const SocketAddress us = address_of(client.is_v6, client.ours);
-  if (socket && ::bind(socket.number(), us.get(), us.size) != 0) socket.reset();
+  socket.reset(open_raw(client.ours.address.is_v6 ? AF_INET6 : AF_INET));
+  const SocketAddress us({client.ours.address, 0});  // A raw socket has no port.
+  if (socket && ::bind(socket.number(), us.get(), us.size()) != 0) socket.reset();
   return socket.number();
 }
 
@@ -173,9 +116,9 @@ void Tickler::send_some() {
     const int socket = socket_of(client);
     if (socket < 0) continue;
     const auto segment = ack_segment(client, sequence_);
-    const SocketAddress them = address_of(client.is_v6, client.theirs);
+    const SocketAddress them({client.theirs.address, 0});
     const ssize_t size =
-        ::sendto(socket, segment.data(), segment.size(), MSG_NOSIGNAL, them.get(), them.size);
+        ::sendto(socket, segment.data(), segment.size(), MSG_NOSIGNAL, them.get(), them.size());
     if (size > 0) ++sent_;
     if (size < 0 && (errno == EAGAIN || errno == ENOBUFS)) break;
   }

@@ -4,12 +4,11 @@
 // Owned by PairService; the core's io_context and thread.
 #pragma once
 
-#include "base/four_tuple.hpp"
+#include "base/ip_address.hpp"
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "os/descriptor.hpp"
 
-#include <array>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -38,8 +37,6 @@ class Tickler {
   [[nodiscard]] std::uint64_t sent() const { return sent_; }
 
  private:
-  using Address = std::array<std::uint8_t, 16>;
-
   void later(Milliseconds pause, void (Tickler::*step)());
   void await_address();
   void send_some();
@@ -47,10 +44,10 @@ class Tickler {
   int socket_of(const FourTuple& client);
 
   asio::steady_timer timer_;
-  std::vector<std::string> vips_;  // 4 or 16 bytes each.
+  std::vector<IpAddress> vips_;
   const Log log_;
   std::vector<FourTuple> clients_;
-  std::map<std::pair<bool, Address>, Descriptor> sockets_;
+  std::map<IpAddress, Descriptor> sockets_;
   std::chrono::steady_clock::time_point deadline_;
   std::size_t next_ = 0;  // Of clients_.
   std::size_t round_ = 0;

@@ -1,27 +1,20 @@
 #include "failover/vip/vip.hpp"
 
-#include "base/c_ptr.hpp"
+#include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "config/config.hpp"
 #include "config/vip_addresses.hpp"
 #include "failover/vip/vip_bid.hpp"
 #include "os/files.hpp"
+#include "os/socket_address.hpp"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <string_view>
 #include <system_error>
 #include <thread>
-
-#include <arpa/inet.h>
-#include <ifaddrs.h>
-#include <net/if.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
 
 namespace tandemq {
 namespace {
@@ -67,37 +60,6 @@ Result<void> check_file(const char* key, const std::string& path) {
                  "then restart keepalived, which looks for it when it starts");
 }
 
-// The bytes of an address as the kernel has them; empty: it is none, or its prefix is too long.
-std::string bytes_of(const std::string& address, std::string_view prefix) {
-  std::array<char, sizeof(in6_addr)> bytes{};
-  std::size_t size = 0;
-  if (::inet_pton(AF_INET, address.c_str(), bytes.data()) == 1) size = sizeof(in_addr);
-  if (size == 0 && ::inet_pton(AF_INET6, address.c_str(), bytes.data()) == 1) size = bytes.size();
-  unsigned bits = 0;
-  const char* const end = prefix.data() + prefix.size();
-  const auto [stop, error] = std::from_chars(prefix.data(), end, bits);
-  if (error != std::errc() || stop != end || bits > size * 8) return {};
-  return {bytes.data(), size};
-}
-
-std::string_view bytes_of(const sockaddr* address) {
-  if (address == nullptr) return {};
-  if (address->sa_family == AF_INET) {
-    const auto* v4 = reinterpret_cast<const sockaddr_in*>(address);
-    return {reinterpret_cast<const char*>(&v4->sin_addr), sizeof(v4->sin_addr)};
-  }
-  if (address->sa_family != AF_INET6) return {};
-  const auto* v6 = reinterpret_cast<const sockaddr_in6*>(address);
-  return {reinterpret_cast<const char*>(&v6->sin6_addr), sizeof(v6->sin6_addr)};
-}
-
-bool same_network(std::string_view one, std::string_view other, std::string_view mask) {
-  if (one.size() != other.size() || one.size() != mask.size()) return false;
-  for (std::size_t i = 0; i < one.size(); ++i)
-    if (((one[i] ^ other[i]) & mask[i]) != 0) return false;
-  return true;
-}
-
 }  // namespace
 
 std::string vrrp_sockets() {
@@ -131,12 +93,13 @@ Result<Vip> Vip::open(const VipConfig& config) {
   vip.role_file_ = config.role_file;
   vip.claim_file_ = config.claim_file;
   for (const std::string& text : vip_addresses(config.address)) {
-    const std::string address = without_prefix(text);
-    const bool has_prefix = address.size() < text.size();
-    vip.addresses_.push_back(bytes_of(address, has_prefix ? text.substr(address.size() + 1) : "0"));
-    if (vip.addresses_.back().empty())
+    const std::size_t slash = text.find('/');
+    const auto address = parse_ip_address(text.substr(0, slash));
+    const auto bits = parse_number<unsigned>(slash == text.npos ? "0" : text.substr(slash + 1));
+    if (!address || !bits || *bits > address->bits())
       return failure("vip.address = '" + text +
                      "': expected an IPv4 or IPv6 address, with or without a /prefix");
+    vip.addresses_.push_back(*address);
   }
   vip.says_held_ = says_yes(config.role_file);
   if (auto said = vip.set_role(vip.says_held_); !said) return tl::unexpected(said.error());
@@ -154,21 +117,23 @@ Result<void> Vip::set_claim(int claim) {
 }
 
 std::optional<Vip::Sight> Vip::look() const {
-  ifaddrs* list = nullptr;
-  if (addresses_.empty() || ::getifaddrs(&list) != 0) return std::nullopt;
-  const CPtr<ifaddrs, ::freeifaddrs> owner(list);
+  if (addresses_.empty()) return std::nullopt;
+  const auto here = interface_addresses();
+  if (!here) return std::nullopt;
   std::size_t found = 0;
   std::size_t beside = 0;
   std::size_t running = 0;
-  for (const ifaddrs* one = list; one != nullptr; one = one->ifa_next) {
-    const std::string_view address = bytes_of(one->ifa_addr);
-    if (std::find(addresses_.begin(), addresses_.end(), address) != addresses_.end()) {
+  for (const InterfaceAddress& one : *here) {
+    if (!one.address) continue;
+    const IpAddress network = one.address->masked(one.prefix_bits);
+    const auto is_beside = [&](const IpAddress& ours) {
+      return ours.masked(one.prefix_bits) == network;
+    };
+    if (std::ranges::find(addresses_, *one.address) != addresses_.end()) {
       ++found;
-    } else if (std::any_of(addresses_.begin(), addresses_.end(), [&](const std::string& ours) {
-                 return same_network(ours, address, bytes_of(one->ifa_netmask));
-               })) {
+    } else if (std::ranges::any_of(addresses_, is_beside)) {
       ++beside;
-      if ((one->ifa_flags & IFF_RUNNING) != 0) ++running;
+      if (one.running) ++running;
     }
   }
   return Sight{found > 0, found >= addresses_.size(), beside == 0 || running > 0,

@@ -7,6 +7,7 @@
 // Vip decides nothing, and never adds or removes an address. Any one thread.
 #pragma once
 
+#include "base/ip_address.hpp"
 #include "base/result.hpp"
 
 #include <optional>
@@ -58,7 +59,7 @@ class Vip {
 
   std::string role_file_;
   std::string claim_file_;
-  std::vector<std::string> addresses_;  // 4 or 16 bytes each, as the kernel has them.
+  std::vector<IpAddress> addresses_;
   bool says_held_ = false;
 };
 

@@ -1,26 +1,11 @@
 #include "access/login_brake.hpp"
 
-#include <algorithm>
-#include <array>
+#include "base/ip_address.hpp"
 
-#include <arpa/inet.h>
+#include <algorithm>
 
 namespace tandemq {
 namespace {
-
-constexpr std::size_t kNetworkSize = 8;  // Bytes of an IPv6 address that name a network.
-
-std::string text_of_six(std::array<std::uint8_t, 16> bytes) {
-  constexpr std::array<std::uint8_t, 12> kMapped = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xFF, 0xFF};
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  if (std::equal(kMapped.begin(), kMapped.end(), bytes.begin())) {
-    ::inet_ntop(AF_INET, bytes.data() + kMapped.size(), text.data(), text.size());
-    return text.data();
-  }
-  std::fill(bytes.begin() + kNetworkSize, bytes.end(), std::uint8_t{0});
-  ::inet_ntop(AF_INET6, bytes.data(), text.data(), text.size());
-  return std::string(text.data()) + "/64";
-}
 
 std::string client_key(const LoginBrake::Guess& guess) {
   return guess.network + '\n' + guess.client;
@@ -29,18 +14,10 @@ std::string client_key(const LoginBrake::Guess& guess) {
 }  // namespace
 
 std::string network_of(std::string_view address) {
-  if (address.starts_with('[')) {
-    const std::size_t end = std::min(address.find_first_of("]%"), address.size());
-    const std::string host(address.substr(1, end - 1));
-    std::array<std::uint8_t, 16> bytes{};
-    if (::inet_pton(AF_INET6, host.c_str(), bytes.data()) == 1) return text_of_six(bytes);
-    return std::string(address);
-  }
   if (address.starts_with("unix:")) return std::string(address.substr(0, address.find(',')));
-  const std::string host(address.substr(0, address.rfind(':')));
-  std::array<std::uint8_t, 4> four{};
-  if (::inet_pton(AF_INET, host.c_str(), four.data()) == 1) return host;
-  return std::string(address);
+  const auto network = client_network(address);
+  if (!network) return std::string(address);
+  return format_ip_address(*network) + (network->is_v6 ? "/64" : "");
 }
 
 std::optional<LoginBrake::Pass> LoginBrake::admit(const Guess& guess, const Rules& rules,

@@ -4,6 +4,7 @@
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/http/socket_group.hpp"
+#include "base/ip_address.hpp"
 #include "base/version.hpp"
 #include "config/admin_address.hpp"
 #include "config/files.hpp"
@@ -81,9 +82,7 @@ Result<void> AdminService::open_http() {
   if (config_.admin_http.empty()) return {};
   const auto address = parse_admin_address(config_.admin_http);
   if (!address) return failure("admin.http = " + address.error().text);
-  const bool is_v6 = address->host.find(':') != std::string::npos;
-  HttpConfig http{(is_v6 ? "[" + address->host + "]" : address->host) + ":" +
-                  std::to_string(address->port)};
+  HttpConfig http{format_host_port(address->host, address->port)};
   http.tls = parts_.certificates.admin();
   if (const std::string& path = config_.admin_http_token_file; !path.empty()) {
     auto token = read_first_line(path);

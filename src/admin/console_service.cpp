@@ -211,8 +211,7 @@ std::string ConsoleService::origin() const {
     const auto virtual_ones = vip_addresses(config_.failover.vip_address);
     host = virtual_ones.empty() ? node_id_of_host() : without_prefix(virtual_ones.front());
   }
-  if (host.find(':') != std::string::npos) host = "[" + host + "]";
-  return address->scheme + "://" + host + ":" + std::to_string(port_);
+  return address->scheme + "://" + format_host_port(host, port_);
 }
 
 }  // namespace tandemq

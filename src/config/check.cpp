@@ -1,5 +1,6 @@
 #include "config/check.hpp"
 
+#include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "config/admin_address.hpp"
 #include "config/listeners/listener_auth.hpp"
@@ -14,8 +15,6 @@
 #include <string_view>
 #include <utility>
 
-#include <arpa/inet.h>
-
 namespace tandemq {
 namespace {
 
@@ -24,12 +23,6 @@ constexpr std::size_t kUnixPathSizeMax = 107;
 constexpr std::size_t kClusterIdSizeMax = 255;  // Its size is one byte between the nodes.
 // A dead letter has the prefix before its own topic.
 constexpr std::size_t kDeadLetterTopicSizeMax = 1'024;
-
-bool is_ip_address(const std::string& text) {
-  std::array<unsigned char, 16> bytes{};
-  return ::inet_pton(AF_INET, text.c_str(), bytes.data()) == 1 ||
-         ::inet_pton(AF_INET6, text.c_str(), bytes.data()) == 1;
-}
 
 class Checker {
  public:
@@ -270,7 +263,7 @@ class Checker {
         failover.policy == FailoverPolicy::gateway || failover.policy == FailoverPolicy::automatic;
     if (failover.gateways.empty()) return;
     for (const std::string& gateway : failover.gateways)
-      if (!is_ip_address(gateway))
+      if (!parse_ip_address(gateway))
         error("failover.gateway = '" + gateway +
               "': expected an IPv4 or IPv6 address; a name cannot be looked up without a network");
     if (asked && config_.replication.timeout < 2 * failover.silent_after)

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "base/commit_level.hpp"
-#include "config/ip_network.hpp"
+#include "base/ip_address.hpp"
 #include "config/limits_config.hpp"
 
 #include <cstdint>

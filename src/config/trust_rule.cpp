@@ -1,5 +1,6 @@
 #include "config/trust_rule.hpp"
 
+#include "base/ip_address.hpp"
 #include "config/rule_text.hpp"
 
 #include <algorithm>
@@ -32,7 +33,7 @@ std::string text_of(const TrustRule& rule) {
 
 bool grants(std::span<const TrustRule> rules, TrustRule::Role role, std::string_view user,
             std::string_view host) {
-  const auto address = parse_ip_address(std::string(host));
+  const auto address = parse_ip_address(host);
   return std::any_of(rules.begin(), rules.end(), [&](const TrustRule& rule) {
     if (rule.role != role) return false;
     return rule.network ? address && rule.network->contains(*address) : rule.name == user;

@@ -1,7 +1,7 @@
 #include "config/vip_addresses.hpp"
 
+#include "base/ip_address.hpp"
 #include "base/text.hpp"
-#include "config/ip_network.hpp"
 
 #include <algorithm>
 

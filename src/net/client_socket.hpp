@@ -3,8 +3,8 @@
 // Owned by a Hub; its thread.
 #pragma once
 
-#include "base/four_tuple.hpp"
 #include "base/ids.hpp"
+#include "base/ip_address.hpp"
 #include "mqtt/alias.hpp"
 #include "net/inbox.hpp"
 #include "net/outbox.hpp"

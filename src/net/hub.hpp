@@ -5,7 +5,7 @@
 // Owned by node. The thread of its HubLoop calls it, except where a method says otherwise.
 #pragma once
 
-#include "base/four_tuple.hpp"
+#include "base/ip_address.hpp"
 #include "broker/event.hpp"
 #include "broker/output.hpp"
 #include "config/listeners/listener_limits.hpp"

@@ -1,5 +1,8 @@
 #include "net/listener.hpp"
 
+#include "base/ip_address.hpp"
+#include "os/socket_address.hpp"
+
 #include <algorithm>
 #include <cerrno>
 #include <chrono>
@@ -25,9 +28,7 @@ Instant now() {
 }
 
 std::string text_of(const tcp::endpoint& endpoint) {
-  const std::string address = endpoint.address().to_string();
-  const std::string port = std::to_string(endpoint.port());
-  return endpoint.address().is_v6() ? "[" + address + "]:" + port : address + ":" + port;
+  return format_host_port(endpoint.address().to_string(), endpoint.port());
 }
 
 ProxyUse use_of(const ListenerConfig& config) {
@@ -218,7 +219,7 @@ bool Listener::accept_one(ListenSocket& listen_socket) {
   // A path may be longer than there is room for, and is not asked for.
   if (!socket_file_) peer.resize(size);
   auto origin = std::make_unique<Origin>(origin_of(socket, listen_socket, peer));
-  if (!config_.proxies.empty() && !is_proxy(peer.address())) {
+  if (!config_.proxies.empty() && !is_proxy(peer)) {
     acceptor_.refuse_unlisted(Descriptor(socket), *origin, at);
     return true;
   }
@@ -236,16 +237,11 @@ Origin Listener::origin_of(int socket, const ListenSocket& listen_socket,
   return origin;
 }
 
-bool Listener::is_proxy(const asio::ip::address& peer) const {
-  IpAddress address{peer.is_v6(), {}};
-  if (peer.is_v6()) {
-    address.bytes = peer.to_v6().to_bytes();
-  } else {
-    const auto bytes = peer.to_v4().to_bytes();
-    std::copy(bytes.begin(), bytes.end(), address.bytes.begin());
-  }
-  return std::any_of(config_.proxies.begin(), config_.proxies.end(),
-                     [&](const IpNetwork& proxies) { return proxies.contains(address); });
+bool Listener::is_proxy(const tcp::endpoint& peer) const {
+  const auto from = endpoint_of(peer.data());
+  return from &&
+         std::any_of(config_.proxies.begin(), config_.proxies.end(),
+                     [&](const IpNetwork& proxies) { return proxies.contains(from->address); });
 }
 
 }  // namespace tandemq

@@ -64,7 +64,7 @@ class Listener {
   void accept_waiting(ListenSocket& listen_socket);
   // False when nothing more can be accepted now, after arranging to go on later.
   bool accept_one(ListenSocket& listen_socket);
-  [[nodiscard]] bool is_proxy(const asio::ip::address& peer) const;
+  [[nodiscard]] bool is_proxy(const asio::ip::tcp::endpoint& peer) const;
 
   asio::io_context& io_;
   ListenerConfig config_;

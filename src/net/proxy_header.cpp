@@ -1,14 +1,11 @@
 #include "net/proxy_header.hpp"
 
+#include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
-#include "config/ip_network.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
-
-#include <arpa/inet.h>
 
 namespace tandemq {
 namespace {
@@ -22,16 +19,9 @@ constexpr std::size_t kTextSizeMax = 107;
 constexpr std::size_t kFixedSize = 16;
 constexpr std::size_t kUnixAddressSize = 108;
 
-std::string text_of(const IpAddress& address, std::uint16_t port) {
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  ::inet_ntop(address.is_v6 ? AF_INET6 : AF_INET, address.bytes.data(), text.data(), text.size());
-  const std::string host = text.data();
-  return (address.is_v6 ? "[" + host + "]:" : host + ":") + std::to_string(port);
-}
-
 void take_client(ProxyHeader& header, const IpAddress& address, std::uint16_t port) {
   header.from = From::client;
-  header.address = text_of(address, port);
+  header.address = format_endpoint({address, port});
   header.loopback = is_loopback(address);
 }
 
@@ -48,8 +38,8 @@ Parsed parse_line(std::string_view line, ProxyHeader header) {
   if (line == "UNKNOWN" || line.starts_with("UNKNOWN ")) return header;  // The rest means nothing.
   const auto words = std::count(line.begin(), line.end(), ' ');
   const std::string_view family = take_until(line, ' ');
-  const auto source = parse_ip_address(std::string(take_until(line, ' ')));
-  const auto target = parse_ip_address(std::string(take_until(line, ' ')));
+  const auto source = parse_ip_address(take_until(line, ' '));
+  const auto target = parse_ip_address(take_until(line, ' '));
   const auto source_port = port_of(take_until(line, ' '));
   const auto target_port = port_of(line);
   const bool is_v6 = family == "TCP6";
@@ -123,14 +113,12 @@ bool take_addresses(std::uint8_t family, Reader& reader, ProxyHeader& header) {
       return true;
     case kTcp4:
     case kTcp6: {
-      IpAddress address{family == kTcp6, {}};
-      const std::size_t size = address.is_v6 ? 16 : 4;
+      const std::size_t size = family == kTcp6 ? 16 : 4;
       const ByteView source = reader.bytes(size);
-      std::copy(source.begin(), source.end(), address.bytes.begin());
       reader.bytes(size);
       const std::uint16_t port = reader.u16();
       reader.u16();
-      if (reader.ok()) take_client(header, address, port);
+      if (reader.ok()) take_client(header, *ip_address_from(source.data(), size), port);
       return true;
     }
     default:

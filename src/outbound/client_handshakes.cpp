@@ -1,6 +1,7 @@
 #include "outbound/client_handshakes.hpp"
 
 #include "base/base64.hpp"
+#include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "outbound/http_message.hpp"
 #include "outbound/websocket_wire.hpp"
@@ -29,7 +30,7 @@ std::string_view websocket_advice(int status) {
 }  // namespace
 
 std::string proxy_request(const HostPort& server, std::string_view login) {
-  const std::string authority = http_authority(server.host, server.port);
+  const std::string authority = format_host_port(server.host, server.port);
   std::string text = "CONNECT " + authority + " HTTP/1.1\r\nHost: " + authority + "\r\n";
   if (!login.empty()) text += "Proxy-Authorization: Basic " + encode_base64(login) + "\r\n";
   return text + "\r\n";
@@ -45,7 +46,7 @@ Result<void> check_proxy_response(std::string_view head, bool sent_login) {
 
 std::string websocket_request(const HostPort& server, bool tls, const std::string& path,
                               const std::string& key) {
-  std::string host = http_authority(server.host, server.port);
+  std::string host = format_host_port(server.host, server.port);
   if (server.port == (tls ? 443 : 80)) host.erase(host.rfind(':'));
   return "GET " + path + " HTTP/1.1\r\nHost: " + host +
          "\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Key: " + key +

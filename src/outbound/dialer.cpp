@@ -1,5 +1,6 @@
 #include "outbound/dialer.hpp"
 
+#include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "outbound/client_handshakes.hpp"
 #include "outbound/client_tls.hpp"
@@ -112,7 +113,7 @@ void Dialer::tunnel() {
     const ServerAddress& server = self.address_;
     const auto opened = check_proxy_response(self.response_, !server.proxy_login.empty());
     if (!opened) return self.fail(opened.error().text);
-    self.pass("it has opened a tunnel to " + http_authority(server.host, server.port));
+    self.pass("it has opened a tunnel to " + format_host_port(server.host, server.port));
     self.secure();
   });
 }
@@ -182,7 +183,7 @@ void Dialer::pass(const std::string& found) {
 // Names the proxy in the steps that concern it: the operator sees only the address of the server.
 std::string Dialer::about_step(const std::string& clause) const {
   if (!address_.proxy || step_ == kDialTls || step_ == kDialWebSocket) return clause;
-  return "proxy " + http_authority(first_hop_.host, first_hop_.port) + ": " + clause;
+  return "proxy " + format_host_port(first_hop_.host, first_hop_.port) + ": " + clause;
 }
 
 void Dialer::fail(const std::string& why) {

@@ -1,6 +1,7 @@
 #include "outbound/http_client.hpp"
 
 #include "base/ensure.hpp"
+#include "base/ip_address.hpp"
 #include "outbound/dialer.hpp"
 
 #include <array>
@@ -63,7 +64,7 @@ void HttpClient::Wire::post(const HttpRequest& request, const std::string& token
   ENSURE(done == nullptr, "one request at a time");
   ++number;
   done = std::move(then);
-  outgoing = http_text(request, http_authority(url.host, url.port), token);
+  outgoing = http_text(request, format_host_port(url.host, url.port), token);
   incoming.clear();
   kept = connection != nullptr;
   timer.expires_at(deadline);

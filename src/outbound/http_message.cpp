@@ -133,11 +133,6 @@ std::string_view split_head(std::string_view text, HttpFields& fields) {
 
 }  // namespace
 
-std::string http_authority(const std::string& host, std::uint16_t port) {
-  const bool v6 = host.find(':') != std::string::npos;
-  return (v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
-}
-
 std::string http_text(const HttpRequest& request, const std::string& host,
                       const std::string& token) {
   std::string text = "POST " + request.path + " HTTP/1.1\r\nHost: " + host +

@@ -24,9 +24,6 @@ struct HttpRequest {
   std::string body;
 };
 
-// Returns "HOST:PORT", with brackets around an IPv6 address.
-std::string http_authority(const std::string& host, std::uint16_t port);
-
 // The whole of it as HTTP; without a token there is no header for it.
 std::string http_text(const HttpRequest& request, const std::string& host,
                       const std::string& token);

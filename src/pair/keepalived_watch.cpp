@@ -1,20 +1,16 @@
 #include "pair/keepalived_watch.hpp"
 
-#include "base/c_ptr.hpp"
+#include "base/ip_address.hpp"
 #include "config/vip_addresses.hpp"
 #include "os/files.hpp"
+#include "os/socket_address.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstring>
 #include <utility>
 
-#include <asio/ip/address.hpp>
 #include <fcntl.h>
-#include <ifaddrs.h>
-#include <net/if.h>
-#include <netdb.h>
 #include <sys/inotify.h>
 #include <unistd.h>
 
@@ -30,9 +26,8 @@ constexpr std::uint32_t kUnreadPollsMax = 10;
 
 // Returns one spelling for each address, without prefix and zone.
 std::string canonical_address(const std::string& text) {
-  asio::error_code error;
-  const auto address = asio::ip::make_address(text.substr(0, text.find_first_of("/%")), error);
-  return error ? text : address.to_string();
+  const auto address = parse_ip_address(text.substr(0, text.find_first_of("/%")));
+  return address ? format_ip_address(*address) : text;
 }
 
 bool lists_address(const std::vector<std::string>& addresses, const std::string& wanted) {
@@ -57,25 +52,15 @@ bool tracks_file(const doctor::KeepalivedFile& file, const VrrpInstance& instanc
 }
 
 std::optional<std::vector<InterfaceFacts>> read_interfaces() {
-  ifaddrs* list = nullptr;
-  if (::getifaddrs(&list) != 0) return std::nullopt;
-  const CPtr<ifaddrs, ::freeifaddrs> owner(list);
+  const auto here = interface_addresses();
+  if (!here) return std::nullopt;
   std::vector<InterfaceFacts> all;
-  for (const ifaddrs* one = list; one != nullptr; one = one->ifa_next) {
-    const std::string label = one->ifa_name;
-    const std::string name = label.substr(0, label.find(':'));
+  for (const InterfaceAddress& one : *here) {
+    const std::string name = one.label.substr(0, one.label.find(':'));
     auto found = std::find_if(all.begin(), all.end(),
                               [&](const InterfaceFacts& known) { return known.name == name; });
-    if (found == all.end())
-      found = all.insert(found, {name, (one->ifa_flags & IFF_RUNNING) != 0, {}});
-    if (one->ifa_addr == nullptr) continue;
-    const bool is_v4 = one->ifa_addr->sa_family == AF_INET;
-    if (!is_v4 && one->ifa_addr->sa_family != AF_INET6) continue;
-    const socklen_t size = is_v4 ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
-    std::array<char, NI_MAXHOST> text{};
-    if (::getnameinfo(one->ifa_addr, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) ==
-        0)
-      found->addresses.emplace_back(text.data());
+    if (found == all.end()) found = all.insert(found, {name, one.running, {}});
+    if (one.address) found->addresses.push_back(format_ip_address(*one.address));
   }
   return all;
 }

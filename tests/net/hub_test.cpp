@@ -57,8 +57,8 @@ TEST_CASE("the two ends of a connection are told, and that they are no more") {
   auto other = loop.connect();
   REQUIRE(loop.ends.size() == 2);
   const FourTuple ends = loop.ends.begin()->second;
-  CHECK_FALSE(ends.is_v6);
-  CHECK(ends.ours.address == std::array<std::uint8_t, 16>{127, 0, 0, 1});
+  CHECK_FALSE(ends.ours.address.is_v6);
+  CHECK(ends.ours.address.bytes == std::array<std::uint8_t, 16>{127, 0, 0, 1});
   CHECK(ends.theirs.address == ends.ours.address);
   CHECK(ends.theirs.port != ends.ours.port);
   CHECK_FALSE((ends == loop.ends.rbegin()->second));

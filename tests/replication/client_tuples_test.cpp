@@ -10,8 +10,8 @@ namespace {
 
 FourTuple from_port(std::uint16_t port) {
   FourTuple tuple;
-  tuple.ours = {{192, 0, 2, 10}, 1'883};
-  tuple.theirs = {{192, 0, 2, 3}, port};
+  tuple.ours = {{false, {192, 0, 2, 10}}, 1'883};
+  tuple.theirs = {{false, {192, 0, 2, 3}}, port};
   return tuple;
 }
 

@@ -7,12 +7,11 @@ Ephemeral sample_clients() {
   Ephemeral clients;
   clients.begins = true;
   FourTuple v4;
-  v4.ours = {{192, 0, 2, 10}, 1'883};
-  v4.theirs = {{192, 0, 2, 3}, 40'001};
+  v4.ours = {{false, {192, 0, 2, 10}}, 1'883};
+  v4.theirs = {{false, {192, 0, 2, 3}}, 40'001};
   FourTuple v6;
-  v6.is_v6 = true;
-  v6.ours = {{0x20, 1, 0xD, 0xB8, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1}, 8'883};
-  v6.theirs = {{0x20, 1, 0xD, 0xB8, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2}, 40'002};
+  v6.ours = {{true, {0x20, 1, 0xD, 0xB8, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1}}, 8'883};
+  v6.theirs = {{true, {0x20, 1, 0xD, 0xB8, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2}}, 40'002};
   clients.opened = {{1, v4}, {1ULL << 56U, v6}};
   clients.closed = {3, 300};
   return clients;

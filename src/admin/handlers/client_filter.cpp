@@ -1,7 +1,6 @@
 #include "admin/handlers/client_filter.hpp"
 
 #include "base/format.hpp"
-#include "broker/clients/admission.hpp"
 #include "diagnostics/problem_watch.hpp"
 #include "topic/name.hpp"
 
@@ -12,7 +11,7 @@ namespace tandemq {
 namespace {
 
 bool is_at(std::string_view address, const ClientFilter& filter) {
-  const std::string host(host_of(address));
+  const std::string_view host = host_of(address);
   if (!filter.network) return host.starts_with(filter.address);
   const auto parsed = parse_ip_address(host);
   return parsed && filter.network->contains(*parsed);

@@ -2,10 +2,10 @@
 // any thread.
 #pragma once
 
+#include "base/ip_address.hpp"
 #include "base/json.hpp"
 #include "base/result.hpp"
 #include "base/time.hpp"
-#include "config/ip_network.hpp"
 #include "diagnostics/inspect.hpp"
 
 #include <cstddef>

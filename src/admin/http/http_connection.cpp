@@ -1,6 +1,8 @@
 #include "admin/http/http_connection.hpp"
 
+#include "base/ip_address.hpp"
 #include "base/time.hpp"
+#include "os/socket_address.hpp"
 #include "outbound/http_message.hpp"
 
 #include <algorithm>
@@ -9,7 +11,6 @@
 #include <string_view>
 #include <utility>
 
-#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <openssl/err.h>
@@ -34,17 +35,8 @@ constexpr std::size_t kTlsMemory = 96U << 10U;
 constexpr std::size_t kHandshakeMemory = 256U << 10U;
 
 std::string peer_address_of(int socket) {
-  sockaddr_storage address{};
-  socklen_t size = sizeof address;
-  auto* const generic = reinterpret_cast<sockaddr*>(&address);
-  char host[NI_MAXHOST];
-  char port[NI_MAXSERV];
-  if (getpeername(socket, generic, &size) != 0 || address.ss_family == AF_UNIX ||
-      getnameinfo(generic, size, host, sizeof host, port, sizeof port,
-                  NI_NUMERICHOST | NI_NUMERICSERV) != 0)
-    return {};
-  const std::string name(host);
-  return (address.ss_family == AF_INET6 ? "[" + name + "]" : name) + ":" + port;
+  const auto peer = peer_endpoint(socket);
+  return peer ? format_endpoint(*peer) : "";
 }
 
 // The server of cpp-httplib without its sockets. Hides how the versions 0.11 and 0.18 of Debian 12

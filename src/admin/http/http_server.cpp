@@ -4,18 +4,17 @@
 #include "admin/http/console_visit.hpp"
 #include "admin/http/http_loop.hpp"
 #include "base/ensure.hpp"
+#include "base/ip_address.hpp"
 #include "config/host_port.hpp"
-#include "config/ip_network.hpp"
 #include "os/descriptor.hpp"
+#include "os/socket_address.hpp"
 
 #include <cerrno>
 #include <cstring>
 #include <string_view>
 #include <utility>
 
-#include <arpa/inet.h>
 #include <httplib.h>
-#include <netinet/in.h>
 #include <openssl/crypto.h>
 #include <sys/socket.h>
 
@@ -33,46 +32,22 @@ constexpr const char* kMetricsType = "text/plain; version=0.0.4; charset=utf-8";
 constexpr const char* kIndex =
     "tandemq: /metrics /health/live /health/ready /health/primary /status\n";
 
-// An IPv4 or IPv6 address with its port, as the kernel wants it.
-struct Address {
-  sockaddr_storage storage{};
-  socklen_t size = 0;
-  sockaddr* get() { return reinterpret_cast<sockaddr*>(&storage); }
-};
-
-Result<Address> resolve(const std::string& text) {
+Result<SocketAddress> resolve(const std::string& text) {
   auto parsed = parse_host_port(text);
   if (!parsed) return tl::unexpected(std::move(parsed.error()));
   if (parsed->host == "localhost") parsed->host = "127.0.0.1";
-  Address address;
-  in6_addr six{};
-  in_addr four{};
-  if (inet_pton(AF_INET, parsed->host.c_str(), &four) == 1) {
-    auto* in = reinterpret_cast<sockaddr_in*>(&address.storage);
-    in->sin_family = AF_INET;
-    in->sin_addr = four;
-    in->sin_port = htons(parsed->port);
-    address.size = sizeof *in;
-    return address;
-  }
-  if (inet_pton(AF_INET6, parsed->host.c_str(), &six) != 1)
-    return failure("'" + text + "': HOST is not an IP address");
-  auto* in6 = reinterpret_cast<sockaddr_in6*>(&address.storage);
-  in6->sin6_family = AF_INET6;
-  in6->sin6_addr = six;
-  in6->sin6_port = htons(parsed->port);
-  address.size = sizeof *in6;
-  return address;
+  const auto address = parse_ip_address(parsed->host);
+  if (!address) return failure("'" + text + "': HOST is not an IP address");
+  return SocketAddress({*address, parsed->port});
 }
 
 // Returns a listening socket, or an empty descriptor with errno set.
-Descriptor listen_on(Address& address) {
-  Descriptor listening(
-      socket(address.storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+Descriptor listen_on(const SocketAddress& address) {
+  Descriptor listening(socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   if (!listening) return {};
   const int on = 1;  // A node that restarts does not wait for old connections.
   setsockopt(listening.number(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  if (bind(listening.number(), address.get(), address.size) != 0) return {};
+  if (bind(listening.number(), address.get(), address.size()) != 0) return {};
   if (listen(listening.number(), kHttpBacklog) != 0) return {};
   return listening;
 }
@@ -232,12 +207,7 @@ void HttpServer::stop() {
 
 std::uint16_t HttpServer::port() const {
   if (http_ == nullptr) return 0;
-  Address address;
-  address.size = sizeof address.storage;
-  if (getsockname(http_->listening.number(), address.get(), &address.size) != 0) return 0;
-  return ntohs(address.storage.ss_family == AF_INET
-                   ? reinterpret_cast<const sockaddr_in*>(&address.storage)->sin_port
-                   : reinterpret_cast<const sockaddr_in6*>(&address.storage)->sin6_port);
+  return local_endpoint(http_->listening.number()).value_or(IpEndpoint()).port;
 }
 
 }  // namespace tandemq

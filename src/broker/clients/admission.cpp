@@ -1,6 +1,7 @@
 #include "broker/clients/admission.hpp"
 
 #include "base/ensure.hpp"
+#include "base/ip_address.hpp"
 #include "broker/clients/leave.hpp"
 
 #include <algorithm>
@@ -8,16 +9,12 @@
 #include <string>
 #include <utility>
 
-#include <arpa/inet.h>
-
 namespace tandemq {
 namespace {
 
 using mqtt::ReasonCode;
 
 constexpr Milliseconds kBudgetKept = 1s;  // In which a budget is full again.
-constexpr std::size_t kNetworkBytes = 8;
-constexpr AddressKey kMapped = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xFF, 0xFF};  // Of IPv4 in IPv6.
 
 constexpr std::uint64_t kWillShare = 8;  // Of memory.max_bytes.
 constexpr std::string_view kFull = "limits.max_connections is reached";
@@ -25,22 +22,6 @@ constexpr std::string_view kTooMany = "limits.connections_per_address is reached
 constexpr std::string_view kTooOften = "limits.connect_rate_per_address is reached";
 
 }  // namespace
-
-std::string_view host_of(std::string_view address) {
-  if (!address.starts_with('[')) return address.substr(0, address.rfind(':'));
-  const std::string_view host = address.substr(1, address.find(']') - 1);
-  return host.substr(0, host.find('%'));
-}
-
-std::optional<AddressKey> address_key(std::string_view address) {
-  const std::string host(host_of(address));
-  AddressKey key = kMapped;
-  if (::inet_pton(AF_INET, host.c_str(), key.data() + 12) == 1) return key;
-  if (::inet_pton(AF_INET6, host.c_str(), key.data()) != 1) return std::nullopt;
-  if (std::memcmp(key.data(), kMapped.data(), 12) != 0)
-    std::fill(key.begin() + kNetworkBytes, key.end(), std::uint8_t{0});
-  return key;
-}
 
 void Admission::set_limits(const ListenerLimits& limits) {
   counts_addresses_ = counts_users_ = false;
@@ -61,7 +42,7 @@ Admission::Opened Admission::open(std::string_view address, const LimitsConfig& 
                                   Instant now) {
   if (!counts_addresses_) return {Admittance::uncounted};
   forget(now);
-  const auto key = address_key(address);
+  const auto key = client_network(address);
   if (!key) return {Admittance::uncounted};
   Address& entry = addresses_.try_emplace(*key, rate_).first->second;
   entry.budget.fill(now);
@@ -80,7 +61,7 @@ Admission::Opened Admission::open(std::string_view address, const LimitsConfig& 
 
 void Admission::close(std::string_view address, Admittance was, Instant now) {
   if (was == Admittance::uncounted || was == Admittance::turned_away || !counts_addresses_) return;
-  const auto key = address_key(address);
+  const auto key = client_network(address);
   const auto found = addresses_.find(*key);
   ENSURE(found != addresses_.end(), "an address is kept as long as it has connections");
   Address& entry = found->second;
@@ -90,7 +71,7 @@ void Admission::close(std::string_view address, Admittance was, Instant now) {
 
 Admittance Admission::count(std::string_view address, Admittance was) {
   if (was == Admittance::turned_away) return was;
-  const auto key = address_key(address);
+  const auto key = client_network(address);
   if (!counts_addresses_ || !key) return Admittance::uncounted;
   if (was == Admittance::uncounted) was = Admittance::welcome;
   Address& entry = addresses_.try_emplace(*key, rate_).first->second;
@@ -99,7 +80,7 @@ Admittance Admission::count(std::string_view address, Admittance was) {
 }
 
 void Admission::replace(std::string_view address) {
-  const auto found = addresses_.find(*address_key(address));
+  const auto found = addresses_.find(*client_network(address));
   ENSURE(found != addresses_.end(), "an address is kept as long as it has connections");
   --found->second.refused;
   ++found->second.connections;
@@ -108,7 +89,7 @@ void Admission::replace(std::string_view address) {
 void Admission::forget(Instant now) {
   while (!idle_.empty() && (idle_.size() > kIdleMax || now - idle_.front().second >= kBudgetKept)) {
     const bool too_many = idle_.size() > kIdleMax;
-    const AddressKey key = idle_.front().first;
+    const IpAddress key = idle_.front().first;
     idle_.pop_front();
     const auto found = addresses_.find(key);
     Address& entry = found->second;
@@ -177,7 +158,7 @@ void replace_at_address(Step& step, Connection& connection) {
   const std::string& address = connection.origin->address;
   if (connection.welcome != Admittance::too_many || earlier == nullptr) return;
   if (earlier->welcome != Admittance::welcome ||
-      address_key(earlier->origin->address) != address_key(address))
+      client_network(earlier->origin->address) != client_network(address))
     return;
   connection.welcome = Admittance::welcome;
   step.context.clients.admission.replace(address);

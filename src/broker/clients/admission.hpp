@@ -7,17 +7,16 @@
 // is full again, or earlier if there are many. Part of Clients; core thread.
 #pragma once
 
+#include "base/ip_address.hpp"
 #include "base/rate_budget.hpp"
 #include "base/time.hpp"
 #include "config/listeners/listener_limits.hpp"
 #include "mqtt/packet.hpp"
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <map>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,14 +26,6 @@ namespace tandemq {
 class Step;
 struct BrokerContext;
 struct Connection;
-
-using AddressKey = std::array<std::uint8_t, 16>;
-
-// The address without its port. Anything but an IP address stays as it is.
-std::string_view host_of(std::string_view address);
-// The key of "192.0.2.7:50123" or "[2001:db8::7]:50123". None for anything but an IP address, such
-// as a unix socket.
-std::optional<AddressKey> address_key(std::string_view address);
 
 // How a new connection is treated.
 enum class Admittance : std::uint8_t {
@@ -92,8 +83,8 @@ class Admission {
   std::uint32_t rate_ = 0;  // limits.connect_rate_per_address
   bool counts_addresses_ = false;
   bool counts_users_ = false;
-  std::map<AddressKey, Address> addresses_;          // Ordered: no choice of addresses slows it.
-  std::deque<std::pair<AddressKey, Instant>> idle_;  // Without a connection since then.
+  std::map<IpAddress, Address> addresses_;          // Ordered: no choice of addresses slows it.
+  std::deque<std::pair<IpAddress, Instant>> idle_;  // Without a connection since then.
   std::map<std::string, std::uint32_t> users_;
   std::vector<std::uint32_t> clients_;  // By listener; the first is all.
 };

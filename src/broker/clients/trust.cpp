@@ -1,6 +1,6 @@
 #include "broker/clients/trust.hpp"
 
-#include "broker/clients/admission.hpp"
+#include "base/ip_address.hpp"
 #include "config/trust_rule.hpp"
 #include "topic/name.hpp"
 

@@ -1,6 +1,7 @@
 #include "broker/telemetry/problem_notes.hpp"
 
 #include "base/checksum.hpp"
+#include "base/ip_address.hpp"
 
 #include <algorithm>
 #include <string>

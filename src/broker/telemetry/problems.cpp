@@ -1,7 +1,7 @@
 #include "broker/telemetry/problems.hpp"
 
+#include "base/ip_address.hpp"
 #include "base/shell_word.hpp"
-#include "broker/clients/admission.hpp"
 
 #include <algorithm>
 #include <utility>

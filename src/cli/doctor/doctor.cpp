@@ -1,4 +1,5 @@
 #include "cli/doctor/doctor.hpp"
+#include "base/ip_address.hpp"
 #include "cli/config_command.hpp"
 
 #include "access/argon2.hpp"
@@ -18,9 +19,9 @@
 #include "config/tls/listener_tls.hpp"
 #include "os/files.hpp"
 #include "os/path_owner.hpp"
+#include "os/socket_address.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <ctime>
 #include <filesystem>
@@ -72,12 +73,9 @@ std::vector<std::string> addresses_of(const std::string& host) {
   addrinfo* list = nullptr;
   if (::getaddrinfo(host.c_str(), nullptr, &hints, &list) != 0) return all;
   const CPtr<addrinfo, ::freeaddrinfo> owner(list);
-  for (const addrinfo* one = list; one != nullptr; one = one->ai_next) {
-    std::array<char, NI_MAXHOST> text{};
-    if (::getnameinfo(one->ai_addr, one->ai_addrlen, text.data(), text.size(), nullptr, 0,
-                      NI_NUMERICHOST) == 0)
-      all.emplace_back(text.data());
-  }
+  for (const addrinfo* one = list; one != nullptr; one = one->ai_next)
+    if (const auto found = endpoint_of(one->ai_addr))
+      all.push_back(format_ip_address(found->address));
   return all;
 }
 

@@ -1,5 +1,6 @@
 // `tandemqctl pair add-follower`: a third machine, at another site, follows the pair from now on.
 // It joins as the second node does, with `pair join`.
+#include "base/ip_address.hpp"
 #include "cli/handlers.hpp"
 #include "cli/output.hpp"
 #include "cli/service.hpp"
@@ -40,7 +41,8 @@ class FollowerPort {
 
   Result<void> open() {
     const std::string before = read_text_file(kPairConf).value_or("");
-    const std::string line = "follower.listen = " + with_port("0.0.0.0", kFollowerPort) + "\n";
+    const std::string line =
+        "follower.listen = " + format_host_port("0.0.0.0", kFollowerPort) + "\n";
     if (auto put = files_.put({{kPairConf, before + line}}); !put) return put;
     const LoadedConfig read = read_settings(kConfigFile);
     if (any_error(read.findings)) return failure(report_of(read.findings));

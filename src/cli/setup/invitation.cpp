@@ -1,5 +1,6 @@
 #include "cli/setup/invitation.hpp"
 
+#include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "cli/setup/pair_code.hpp"
 #include "cli/setup/pair_plan.hpp"
@@ -54,8 +55,9 @@ Result<void> send_offer(PairWire& wire, const std::string& node, const Result<Js
 // bits: a million guesses a second for 30 minutes succeed with a probability below 10^-13.
 int invite(const Invitation& invitation) {
   const Clock::time_point deadline = Clock::now() + kJoinTimeout;
-  const std::string place =
-      invitation.port == kPairPort ? invitation.host : with_port(invitation.host, invitation.port);
+  const std::string place = invitation.port == kPairPort
+                                ? invitation.host
+                                : format_host_port(invitation.host, invitation.port);
   std::set<std::string> strangers;
   const auto on_wrong_code = [&](const std::string& address) {
     if (strangers.size() < kStrangersShownMax && strangers.insert(address).second)

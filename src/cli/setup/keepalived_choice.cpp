@@ -1,9 +1,9 @@
 #include "cli/setup/keepalived_choice.hpp"
 
+#include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "config/config.hpp"
 #include "config/host_port.hpp"
-#include "config/ip_network.hpp"
 #include "config/vip_addresses.hpp"
 #include "failover/vip/keepalived_file.hpp"
 
@@ -12,7 +12,7 @@
 namespace tandemq {
 namespace {
 
-std::string host_of(const std::string& address) {
+std::string configured_host(const std::string& address) {
   const auto parsed = parse_host_port(address);
   return parsed ? parsed->host : std::string();
 }
@@ -22,7 +22,7 @@ const NetworkAddress* find_own(const Config& config, const KeepalivedWords& word
                                const std::vector<NetworkAddress>& here) {
   const std::vector<std::string> virtual_ones = vip_addresses(config.failover.vip_address);
   const std::string vip = without_prefix(virtual_ones.front());
-  const std::string listen = host_of(config.replication.listen);
+  const std::string listen = configured_host(config.replication.listen);
   const auto is_meant = [&](const NetworkAddress& one) {
     return (words.interface.empty() || one.interface == words.interface) &&
            (words.local_ip.empty() || same_address(one.address, words.local_ip)) &&
@@ -58,7 +58,7 @@ std::uint32_t default_router_id(const std::string& vip) {
   constexpr std::uint32_t kInsteadOfZero = 83;
   const IpAddress address =
       parse_ip_address(without_prefix(vip_addresses(vip).front())).value_or(IpAddress());
-  const std::uint32_t last = address.bytes[address.is_v6 ? 15 : 3];
+  const std::uint32_t last = address.bytes[address.size() - 1];
   return last == 0 ? kInsteadOfZero : last;
 }
 
@@ -95,7 +95,7 @@ Result<KeepalivedConfig> keepalived_choice(const Config& config, const Keepalive
     return failure("no address of this machine is in the network of vip.address = " + choice.vip +
                    ": name where the clients are with --interface and --local-ip");
   choice.peer_address = words.peer_ip;
-  const std::string peer = host_of(config.replication.peer);
+  const std::string peer = configured_host(config.replication.peer);
   const bool is_near = own == nullptr || same_network(peer, own->address, own->prefix);
   if (choice.peer_address.empty() && is_near && same_network(peer, choice.own_address, 0))
     choice.peer_address = peer;

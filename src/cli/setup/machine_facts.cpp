@@ -1,5 +1,6 @@
 #include "cli/setup/machine_facts.hpp"
 
+#include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "base/version.hpp"
 #include "cli/settings_source.hpp"
@@ -8,9 +9,9 @@
 #include "config/host_port.hpp"
 #include "failover/probes/gateway_probe.hpp"
 #include "os/descriptor.hpp"
+#include "os/socket_address.hpp"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <cstring>
 #include <filesystem>
@@ -45,10 +46,8 @@ std::vector<std::string> default_gateways() {
     std::uint32_t network = 0;
     std::uint32_t router = 0;
     fields >> interface >> std::hex >> network >> router;
-    std::array<char, INET_ADDRSTRLEN> text{};
-    if (!fields.fail() && network == 0 && router != 0 &&
-        ::inet_ntop(AF_INET, &router, text.data(), text.size()) != nullptr)
-      all.emplace_back(text.data());
+    if (!fields.fail() && network == 0 && router != 0)
+      all.push_back(format_ip_address(*ip_address_from(&router, sizeof router)));
   }
   return all;
 }
@@ -155,17 +154,15 @@ bool answers_ping(const std::string& address) {
 }
 
 bool is_address_taken(const std::string& address) {
-  sockaddr_in to{};
-  to.sin_family = AF_INET;
-  to.sin_port = htons(kDiscardPort);
-  if (::inet_pton(AF_INET, address.c_str(), &to.sin_addr) != 1) return false;
+  const auto ip = parse_ip_address(address);
+  if (!ip || ip->is_v6) return false;
+  const SocketAddress to({*ip, kDiscardPort});
   const Descriptor socket(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   if (!socket) return false;
   arpreq known{};  // What was true a minute ago.
-  std::memcpy(&known.arp_pa, &to, sizeof to);
+  std::memcpy(&known.arp_pa, to.get(), sizeof known.arp_pa);
   ::ioctl(socket.number(), SIOCDARP, &known);
-  static_cast<void>(
-      ::sendto(socket.number(), "", 0, 0, reinterpret_cast<const sockaddr*>(&to), sizeof to));
+  static_cast<void>(::sendto(socket.number(), "", 0, 0, to.get(), to.size()));
   return poll_until(kNeighbourTimeout, [&] {
     std::ifstream table("/proc/net/arp");
     for (std::string line; std::getline(table, line);) {

@@ -1,18 +1,16 @@
 #include "cli/setup/pair_certificate.hpp"
 
 #include "base/c_ptr.hpp"
+#include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "base/time.hpp"
-#include "config/ip_network.hpp"
 #include "config/tls/bio.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <string_view>
 #include <utility>
 
-#include <arpa/inet.h>
 #include <openssl/bio.h>
 #include <openssl/bn.h>
 #include <openssl/ec.h>
@@ -137,12 +135,6 @@ Result<std::string> issue(const CertificatePair& ca, EVP_PKEY* key,
   return written_text(pem);
 }
 
-std::string address_text(bool is_v6, const unsigned char* bytes) {
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  ::inet_ntop(is_v6 ? AF_INET6 : AF_INET, bytes, text.data(), text.size());
-  return text.data();
-}
-
 }  // namespace
 
 Result<CertificatePair> make_pair_ca() {
@@ -198,8 +190,8 @@ Result<std::vector<std::string>> issued_names(const std::string& ca_certificate,
     const auto size = static_cast<std::size_t>(ASN1_STRING_length(value));
     if (name->type == GEN_DNS) {
       names.emplace_back(reinterpret_cast<const char*>(bytes), size);
-    } else if (size == sizeof(in_addr) || size == sizeof(in6_addr)) {
-      names.push_back(address_text(size == sizeof(in6_addr), bytes));
+    } else if (const auto address = ip_address_from(bytes, size)) {
+      names.push_back(format_ip_address(*address));
     }
   }
   return canonical_names(names);
@@ -208,8 +200,7 @@ Result<std::vector<std::string>> issued_names(const std::string& ca_certificate,
 std::vector<std::string> canonical_names(const std::vector<std::string>& names) {
   std::vector<std::string> all;
   for (std::string name : names) {
-    if (const auto address = parse_ip_address(name))
-      name = address_text(address->is_v6, address->bytes.data());
+    if (const auto address = parse_ip_address(name)) name = format_ip_address(*address);
     name = to_lower(name);
     if (std::ranges::find(all, name) == all.end()) all.push_back(std::move(name));
   }

@@ -1,10 +1,10 @@
 #include "cli/setup/pair_change.hpp"
 
+#include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "cli/setup/pair_plan.hpp"
 #include "cli/setup/vip_change.hpp"
 #include "config/host_port.hpp"
-#include "config/ip_network.hpp"
 #include "config/options/options.hpp"
 #include "config/vip_addresses.hpp"
 
@@ -23,7 +23,7 @@ std::string host_in(const std::string& address) {
 }
 
 std::string with_host(const std::string& address, const std::string& host) {
-  return with_port(host, parse_host_port(address).value_or(HostPort{}).port);
+  return format_host_port(host, parse_host_port(address).value_or(HostPort{}).port);
 }
 
 bool is_among(const std::vector<NetworkAddress>& here, const std::string& host) {

@@ -1,9 +1,9 @@
 #include "cli/setup/pair_plan.hpp"
 
+#include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "cli/setup/keepalived_choice.hpp"
 #include "cli/setup/vip_change.hpp"
-#include "config/ip_network.hpp"
 #include "config/listeners/listener_url.hpp"
 #include "config/options/options.hpp"
 #include "config/settings.hpp"
@@ -81,9 +81,9 @@ std::string line_of(std::string_view key, const std::string& value) {
 std::string additions(const Config& config) {
   std::string text;
   if (!is_open(config, false))
-    text += line_of("listener", "mqtt://" + with_port("0.0.0.0", kClients));
+    text += line_of("listener", "mqtt://" + format_host_port("0.0.0.0", kClients));
   if (!is_open(config, true))
-    text += line_of("listener", "mqtts://" + with_port("0.0.0.0", kSecureClients) +
+    text += line_of("listener", "mqtts://" + format_host_port("0.0.0.0", kSecureClients) +
                                     "?cert=" + kPairCert + "&key=" + kPairKey);
   const AuthConfig& auth = config.auth;
   if (auth.password_file.empty() && auth.jwt_keys.empty() && auth.http_url.empty())
@@ -142,8 +142,8 @@ constexpr const char* kHeader =
 
 // Of monitoring and the web console.
 std::string metrics_lines() {
-  return line_of("admin.http", "https://" + with_port("0.0.0.0", kMetrics) + "?cert=" + kPairCert +
-                                   "&key=" + kPairKey) +
+  return line_of("admin.http", "https://" + format_host_port("0.0.0.0", kMetrics) +
+                                   "?cert=" + kPairCert + "&key=" + kPairKey) +
          line_of("admin.http_token_file", kPairToken);
 }
 
@@ -155,12 +155,12 @@ std::string vip_file_lines() {
 std::string settings_of(const std::string& vip, const Side& own, const Side& other,
                         const std::string& gateway, const std::string& lines) {
   std::string text = kHeader + line_of("node.id", own.machine.node) + lines + metrics_lines();
-  text += line_of("replication.listen", with_port(own.address, kPairPort));
-  text += line_of("replication.peer", with_port(other.address, kPairPort));
+  text += line_of("replication.listen", format_host_port(own.address, kPairPort));
+  text += line_of("replication.peer", format_host_port(other.address, kPairPort));
   text += line_of("replication.secret_file", kPairSecret);
   if (!own.second_path.empty()) {
-    text += line_of("heartbeat.listen", with_port(own.second_path, kPairPort));
-    text += line_of("heartbeat.peer", with_port(other.second_path, kPairPort));
+    text += line_of("heartbeat.listen", format_host_port(own.second_path, kPairPort));
+    text += line_of("heartbeat.peer", format_host_port(other.second_path, kPairPort));
   }
   if (!gateway.empty()) text += line_of("failover.gateway", gateway);
   return text + vip_file_lines() + line_of("vip.address", vip);
@@ -171,7 +171,7 @@ Result<std::string> keepalived_of(const std::string& vip, const MachineFacts& ma
                                   std::uint32_t router_id) {
   Config config;
   config.node_id = machine.node;
-  config.replication.peer = with_port(peer_address, kPairPort);
+  config.replication.peer = format_host_port(peer_address, kPairPort);
   config.failover.vip_address = vip;
   config.failover.vip_role_file = "/run/tandemq/role";
   config.failover.vip_claim_file = "/run/tandemq/claim";
@@ -285,11 +285,6 @@ std::string listeners_elsewhere(const Config& config) {
 
 }  // namespace
 
-std::string with_port(const std::string& host, std::uint16_t port) {
-  const bool is_v6 = host.find(':') != std::string::npos;
-  return (is_v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
-}
-
 std::vector<std::uint16_t> pair_ports() {
   return {kClients, kSecureClients, kMetrics, kPairPort};
 }
@@ -374,7 +369,7 @@ Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
 
 std::vector<std::string> followed_addresses(const std::string& host, std::uint16_t port,
                                             const MachineFacts& first, const Config& config) {
-  std::vector<std::string> all = {with_port(host, port)};
+  std::vector<std::string> all = {format_host_port(host, port)};
   const std::vector<std::string> virtual_ones = vip_addresses(config.failover.vip_address);
   const auto is_host = [&](const std::string& one) {
     return same_address(without_prefix(one), host);
@@ -383,7 +378,7 @@ std::vector<std::string> followed_addresses(const std::string& host, std::uint16
   const bool is_own = std::any_of(first.addresses.begin(), first.addresses.end(),
                                   [&](const NetworkAddress& one) { return is_host(one.address); });
   const auto other = parse_host_port(config.replication.peer);
-  if (is_own && !is_virtual && other) all.push_back(with_port(other->host, port));
+  if (is_own && !is_virtual && other) all.push_back(format_host_port(other->host, port));
   return all;
 }
 
@@ -400,7 +395,7 @@ Result<std::string> follower_settings(const std::string& node,
                                   }) +
                      metrics_lines() + line_of("follower.key_file", kFollowerKey);
   for (const std::string& address : followed) text += line_of("follower.of", address);
-  return text + line_of("follower.listen", with_port("0.0.0.0", kFollowerPort));
+  return text + line_of("follower.listen", format_host_port("0.0.0.0", kFollowerPort));
 }
 
 Result<OfferedSettings> parse_offered_settings(const std::string& text) {
@@ -431,7 +426,7 @@ Result<std::string> offered_keepalived(const Config& offered, const MachineFacts
   const auto peer = parse_host_port(offered.replication.peer);
   const auto is_address = [](const std::string& one) {
     const auto address = parse_ip_address(without_prefix(one));
-    return address && prefix_of(one) <= (address->is_v6 ? 128U : 32U) &&
+    return address && prefix_of(one) <= address->bits() &&
            one == without_prefix(one) + "/" + std::to_string(prefix_of(one));
   };
   if (here == nullptr || !peer || !std::ranges::all_of(vip_addresses(vip), is_address))

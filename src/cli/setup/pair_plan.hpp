@@ -27,8 +27,6 @@ inline constexpr const char* kPairUsers = "/etc/tandemq/passwd";
 inline constexpr const char* kPairRules = "/etc/tandemq/acl";
 inline constexpr const char* kKeepalivedConf = "/etc/tandemq/keepalived.conf";
 
-// HOST:PORT, with an IPv6 address in brackets.
-std::string with_port(const std::string& host, std::uint16_t port);
 // The ports that a pair uses on each machine.
 std::vector<std::uint16_t> pair_ports();
 

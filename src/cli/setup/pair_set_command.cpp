@@ -5,7 +5,6 @@
 #include "cli/setup/node_change.hpp"
 #include "cli/setup/remote_probes.hpp"
 #include "config/host_port.hpp"
-#include "config/ip_network.hpp"
 #include "config/options/options.hpp"
 #include "failover/witness/witness_protocol.hpp"
 

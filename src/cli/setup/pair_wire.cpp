@@ -1,7 +1,9 @@
 #include "cli/setup/pair_wire.hpp"
 
 #include "base/c_ptr.hpp"
+#include "base/ip_address.hpp"
 #include "base/time.hpp"
+#include "os/socket_address.hpp"
 #include "replication/secret_tls.hpp"
 
 #include <algorithm>
@@ -13,7 +15,6 @@
 #include <utility>
 #include <vector>
 
-#include <arpa/inet.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <openssl/err.h>
@@ -125,17 +126,15 @@ void evict_handshake(std::vector<JoinHandshake>& handshakes) {
 
 void accept_handshake(const Descriptor& listener, const TlsSettings& context,
                       const std::string& code, std::vector<JoinHandshake>& handshakes) {
-  sockaddr_in6 caller{};
+  sockaddr_storage caller{};
   socklen_t size = sizeof caller;
   Descriptor socket(::accept4(listener.number(), reinterpret_cast<sockaddr*>(&caller), &size,
                               SOCK_CLOEXEC | SOCK_NONBLOCK));
   if (socket.number() < 0) return;  // The caller has already left.
   auto tls = begin_tls(context, socket, code);
   if (tls == nullptr) return;
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  ::inet_ntop(AF_INET6, &caller.sin6_addr, text.data(), text.size());
-  std::string address = text.data();
-  if (IN6_IS_ADDR_V4MAPPED(&caller.sin6_addr)) address.erase(0, address.rfind(':') + 1);
+  const auto from = endpoint_of(reinterpret_cast<sockaddr*>(&caller)).value_or(IpEndpoint());
+  std::string address = format_ip_address(from.address.unmapped());
   if (handshakes.size() == kHandshakesMax) evict_handshake(handshakes);
   handshakes.push_back({std::move(socket), std::move(tls), std::move(address), POLLIN});
 }
@@ -240,15 +239,12 @@ Result<void> PairWire::finish(const std::string& text) {
 
 Result<Descriptor> listen_for_join(std::uint16_t port) {
   Descriptor socket(::socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-  sockaddr_in6 address{};
-  address.sin6_family = AF_INET6;
-  address.sin6_addr = in6addr_any;
-  address.sin6_port = htons(port);
+  const SocketAddress address({IpAddress{true, {}}, port});  // [::]
   const int yes = 1;
   const int no = 0;
   ::setsockopt(socket.number(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
   ::setsockopt(socket.number(), IPPROTO_IPV6, IPV6_V6ONLY, &no, sizeof no);  // IPv4, too.
-  if (::bind(socket.number(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
+  if (::bind(socket.number(), address.get(), address.size()) == 0 &&
       ::listen(socket.number(), SOMAXCONN) == 0)
     return socket;
   return failure("Port " + std::to_string(port) + " cannot be opened: " + system_text() + ".");

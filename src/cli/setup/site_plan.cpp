@@ -1,5 +1,6 @@
 #include "cli/setup/site_plan.hpp"
 
+#include "base/ip_address.hpp"
 #include "cli/setup/pair_plan.hpp"
 #include "config/host_port.hpp"
 
@@ -11,7 +12,7 @@ Result<std::string> site_address(const std::string& host) {
   HostPort address{{}, kFollowerPort};
   if (const std::string_view error = take_host_port(host, address); !error.empty())
     return failure("'" + host + "': " + std::string(error) + ".");
-  return with_port(address.host, address.port);
+  return format_host_port(address.host, address.port);
 }
 
 std::string follow_conf(const std::string& address) {

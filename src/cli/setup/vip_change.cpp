@@ -1,7 +1,7 @@
 #include "cli/setup/vip_change.hpp"
 
+#include "base/ip_address.hpp"
 #include "base/text.hpp"
-#include "config/ip_network.hpp"
 #include "config/vip_addresses.hpp"
 #include "failover/vip/keepalived_file.hpp"
 

@@ -1,5 +1,6 @@
 #include "config/listeners/listener_parameters.hpp"
 
+#include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "config/ack_rule.hpp"
@@ -38,7 +39,7 @@ Result<void> take_text(std::string& text, std::string value) {
 // Divided by commas.
 Result<void> take_networks(std::vector<IpNetwork>& networks, const std::string& value) {
   for (const std::string_view one : split(value, ',')) {
-    const auto network = parse_ip_network(std::string(one));
+    const auto network = parse_ip_network(one);
     if (!network) return failure(network.error().text);
     networks.push_back(*network);
   }

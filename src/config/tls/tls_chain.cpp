@@ -1,6 +1,7 @@
 #include "config/tls/tls_chain.hpp"
 
 #include "base/c_ptr.hpp"
+#include "base/ip_address.hpp"
 #include "config/text_files.hpp"
 #include "config/tls/bio.hpp"
 #include "os/files.hpp"
@@ -11,7 +12,6 @@
 #include <system_error>
 #include <vector>
 
-#include <arpa/inet.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509.h>
@@ -145,9 +145,9 @@ std::vector<std::string> certificate_names(std::string_view pem) {
     const auto size = static_cast<std::size_t>(ASN1_STRING_length(one->d.ia5));
     std::string name(bytes, bytes + size);
     if (one->type == GEN_IPADD) {
-      if (size != sizeof(in_addr) && size != sizeof(in6_addr)) continue;
-      name = ::inet_ntop(size == sizeof(in_addr) ? AF_INET : AF_INET6, bytes, text.data(),
-                         text.size());
+      const auto address = ip_address_from(bytes, size);
+      if (!address) continue;
+      name = format_ip_address(*address);
     }
     if (std::ranges::find(names, name) == names.end()) names.push_back(std::move(name));
   }

@@ -1,8 +1,8 @@
 #include "net/websocket/websocket_upgrade.hpp"
 
 #include "base/base64.hpp"
+#include "base/ip_address.hpp"
 #include "base/text.hpp"
-#include "config/ip_network.hpp"
 #include "outbound/http_message.hpp"
 #include "outbound/websocket_wire.hpp"
 
@@ -87,7 +87,7 @@ bool is_allowed(ByteView origin, const std::vector<std::string>& origins) {
 }
 
 // Without its port.
-ByteView host_of(ByteView authority) {
+ByteView authority_host(ByteView authority) {
   const std::size_t end = authority.starts_with('[') ? authority.find(']') : 0;
   return authority.substr(0, authority.find(':', std::min(end, authority.size())));
 }
@@ -98,9 +98,9 @@ ByteView host_of(ByteView authority) {
 bool is_of_host(ByteView origin, ByteView host, bool is_local) {
   const std::size_t scheme = origin.find("://");
   if (scheme == ByteView::npos) return false;  // "null", or a file.
-  const ByteView page = host_of(origin.substr(scheme + 3));
-  const bool is_number = page.starts_with('[') || parse_ip_address(std::string(page)).has_value();
-  return equals_ignoring_case(page, host_of(host)) &&
+  const ByteView page = authority_host(origin.substr(scheme + 3));
+  const bool is_number = page.starts_with('[') || parse_ip_address(page).has_value();
+  return equals_ignoring_case(page, authority_host(host)) &&
          (!is_local || is_number || equals_ignoring_case(page, "localhost"));
 }
 

@@ -66,16 +66,16 @@ void memory(Lab& lab, std::uint64_t percent) {
 }  // namespace
 
 TEST_CASE("an address counts without its port, one of IPv6 by its first 64 bits") {
-  CHECK(address_key("192.0.2.7:1") == address_key("192.0.2.7:50123"));
-  CHECK(address_key("192.0.2.7:1") != address_key("192.0.2.8:1"));
-  CHECK(address_key("[::ffff:192.0.2.7]:1") == address_key("192.0.2.7:1"));
-  CHECK(address_key("[::ffff:192.0.2.7]:1") != address_key("[::ffff:192.0.2.8]:1"));
-  CHECK(address_key("[2001:db8:0:1::1]:1") == address_key("[2001:db8:0:1:ffff::2]:9"));
-  CHECK(address_key("[2001:db8:0:1::1]:1") != address_key("[2001:db8:0:2::1]:1"));
-  CHECK(address_key("[fe80::1%eth0]:1") == address_key("[fe80::2%eth1]:1"));
+  CHECK(client_network("192.0.2.7:1") == client_network("192.0.2.7:50123"));
+  CHECK(client_network("192.0.2.7:1") != client_network("192.0.2.8:1"));
+  CHECK(client_network("[::ffff:192.0.2.7]:1") == client_network("192.0.2.7:1"));
+  CHECK(client_network("[::ffff:192.0.2.7]:1") != client_network("[::ffff:192.0.2.8]:1"));
+  CHECK(client_network("[2001:db8:0:1::1]:1") == client_network("[2001:db8:0:1:ffff::2]:9"));
+  CHECK(client_network("[2001:db8:0:1::1]:1") != client_network("[2001:db8:0:2::1]:1"));
+  CHECK(client_network("[fe80::1%eth0]:1") == client_network("[fe80::2%eth1]:1"));
   for (const char* none : {"", "unix", "/run/tandemq.sock", "[", "[]:1", "host:1", "1.2.3:4"}) {
     CAPTURE(none);
-    CHECK_FALSE(address_key(none).has_value());
+    CHECK_FALSE(client_network(none).has_value());
   }
 }
 

@@ -24,8 +24,8 @@ struct Bed {
 // Both addresses are documentation's (RFC 5737), and on no machine.
 FourTuple stranger() {
   FourTuple client;
-  client.ours = {{192, 0, 2, 10}, 1'883};
-  client.theirs = {{198, 51, 100, 3}, 40'001};
+  client.ours = {{false, {192, 0, 2, 10}}, 1'883};
+  client.theirs = {{false, {198, 51, 100, 3}}, 40'001};
   return client;
 }
 
@@ -40,7 +40,7 @@ TEST_CASE("nobody is woken in the name of an address that is not on this machine
 TEST_CASE("with a virtual address nobody else's clients are woken") {
   Bed bed;
   FourTuple client = stranger();
-  client.ours.address = {127, 0, 0, 1};
+  client.ours.address.bytes = {127, 0, 0, 1};
   CHECK(bed.tickle("192.0.2.11/24", client) == 0);
   CHECK(bed.said.empty());
 }

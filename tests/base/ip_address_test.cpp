@@ -1,4 +1,4 @@
-#include "config/ip_network.hpp"
+#include "base/ip_address.hpp"
 
 #include <string>
 
@@ -79,6 +79,17 @@ TEST_CASE("loopback is 127.0.0.0/8 and ::1, in any notation") {
     CAPTURE(text);
     CHECK_FALSE(is_loopback(ip(text)));
   }
+}
+
+TEST_CASE("addresses and endpoints are written in their shortest form") {
+  CHECK(format_ip_address(ip("2001:DB8:0::1")) == "2001:db8::1");
+  CHECK(format_ip_address(ip("::ffff:192.0.2.7").unmapped()) == "192.0.2.7");
+  CHECK(format_ip_address(ip("192.0.2.255").masked(25)) == "192.0.2.128");
+  CHECK(format_endpoint({ip("::1"), 80}) == "[::1]:80");
+  CHECK(format_host_port("broker", 1'883) == "broker:1883");
+  CHECK(host_of("[fe80::1%eth0]:80") == "fe80::1");
+  CHECK(ip_address_from("abcd", 4) == ip("97.98.99.100"));
+  CHECK_FALSE(ip_address_from("abc", 3).has_value());
 }
 
 }  // namespace tandemq

@@ -1,0 +1,77 @@
+#include "os/socket_address.hpp"
+
+#include <bit>
+#include <cerrno>
+#include <cstring>
+
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <netinet/in.h>
+
+namespace tandemq {
+namespace {
+
+std::optional<IpEndpoint> query_endpoint(int (*query)(int, sockaddr*, socklen_t*), int socket) {
+  sockaddr_storage storage{};
+  socklen_t size = sizeof storage;
+  auto* const address = reinterpret_cast<sockaddr*>(&storage);
+  return query(socket, address, &size) == 0 ? endpoint_of(address) : std::nullopt;
+}
+
+}  // namespace
+
+SocketAddress::SocketAddress(const IpEndpoint& endpoint) {
+  if (endpoint.address.is_v6) {
+    sockaddr_in6 v6{AF_INET6, htons(endpoint.port), 0, {}, 0};
+    std::memcpy(&v6.sin6_addr, endpoint.address.bytes.data(), sizeof v6.sin6_addr);
+    std::memcpy(&storage_, &v6, sizeof v6);
+  } else {
+    sockaddr_in v4{AF_INET, htons(endpoint.port), {}, {}};
+    std::memcpy(&v4.sin_addr, endpoint.address.bytes.data(), sizeof v4.sin_addr);
+    std::memcpy(&storage_, &v4, sizeof v4);
+  }
+}
+
+socklen_t SocketAddress::size() const {
+  return family() == AF_INET6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in);
+}
+
+std::optional<IpEndpoint> endpoint_of(const sockaddr* address) {
+  if (address == nullptr) return std::nullopt;
+  if (address->sa_family == AF_INET) {
+    const auto* v4 = reinterpret_cast<const sockaddr_in*>(address);
+    return IpEndpoint{*ip_address_from(&v4->sin_addr, sizeof v4->sin_addr), ntohs(v4->sin_port)};
+  }
+  if (address->sa_family != AF_INET6) return std::nullopt;
+  const auto* v6 = reinterpret_cast<const sockaddr_in6*>(address);
+  return IpEndpoint{*ip_address_from(&v6->sin6_addr, sizeof v6->sin6_addr), ntohs(v6->sin6_port)};
+}
+
+std::optional<IpEndpoint> local_endpoint(int socket) {
+  return query_endpoint(::getsockname, socket);
+}
+
+std::optional<IpEndpoint> peer_endpoint(int socket) {
+  return query_endpoint(::getpeername, socket);
+}
+
+Result<std::vector<InterfaceAddress>> interface_addresses() {
+  ifaddrs* list = nullptr;
+  if (::getifaddrs(&list) != 0)
+    return failure(std::string("the addresses of this machine cannot be listed: ") +
+                   std::strerror(errno));
+  std::vector<InterfaceAddress> all;
+  for (const ifaddrs* one = list; one != nullptr; one = one->ifa_next) {
+    InterfaceAddress& entry = all.emplace_back();
+    entry.label = one->ifa_name;
+    entry.running = (one->ifa_flags & IFF_RUNNING) != 0;
+    if (const auto own = endpoint_of(one->ifa_addr)) entry.address = own->address;
+    if (const auto mask = endpoint_of(one->ifa_netmask))
+      for (const std::uint8_t byte : mask->address.bytes)
+        entry.prefix_bits += static_cast<unsigned>(std::popcount(byte));
+  }
+  ::freeifaddrs(list);
+  return all;
+}
+
+}  // namespace tandemq

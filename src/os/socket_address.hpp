@@ -1,0 +1,45 @@
+// Converts between the kernel's socket addresses and the values of base/ip_address.hpp, and lists
+// the addresses of this machine. Any thread.
+#pragma once
+
+#include "base/ip_address.hpp"
+#include "base/result.hpp"
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <sys/socket.h>
+
+namespace tandemq {
+
+// An endpoint in the form that bind(), connect() and sendto() take.
+class SocketAddress {
+ public:
+  explicit SocketAddress(const IpEndpoint& endpoint);
+
+  [[nodiscard]] const sockaddr* get() const { return reinterpret_cast<const sockaddr*>(&storage_); }
+  [[nodiscard]] socklen_t size() const;
+  [[nodiscard]] int family() const { return storage_.ss_family; }
+
+ private:
+  sockaddr_storage storage_{};
+};
+
+// Returns nothing if `address` is null, or neither IPv4 nor IPv6. The zone is dropped.
+std::optional<IpEndpoint> endpoint_of(const sockaddr* address);
+// Return our end and the other end of a socket, or nothing on an error and for a unix socket.
+std::optional<IpEndpoint> local_endpoint(int socket);
+std::optional<IpEndpoint> peer_endpoint(int socket);
+
+struct InterfaceAddress {
+  std::string label;                 // The interface's name, perhaps with an alias: "eth0:1".
+  bool running = false;              // The interface is up and has a carrier.
+  std::optional<IpAddress> address;  // None in the entry for the interface itself.
+  unsigned prefix_bits = 0;
+};
+
+// Returns an entry for each interface and for each of its addresses. Needs AF_NETLINK.
+Result<std::vector<InterfaceAddress>> interface_addresses();
+
+}  // namespace tandemq
