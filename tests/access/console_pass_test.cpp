@@ -12,7 +12,7 @@ const ConsolePass kPass{ConsolePass::Kind::token,
                         ConsolePass::Role::operator_,
                         1'796'000'000'000,
                         1'796'000'300'000,
-                        43'200'000,
+                        12h,
                         0xFEDCBA9876543210,
                         "root"};
 

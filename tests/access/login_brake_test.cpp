@@ -125,7 +125,7 @@ TEST_CASE("a full table forgets what has failed longest ago") {
 
 TEST_CASE("with max_failures 0 no login is slowed down and nothing is kept") {
   LoginBrake brake;
-  const LoginBrake::Rules off{0, 60};
+  const LoginBrake::Rules off{0, 60s};
   for (int i = 0; i < 100; ++i) {
     const auto pass = brake.admit({"a", "x"}, off, kBegin);
     REQUIRE(pass);

@@ -65,7 +65,7 @@ class Script {
         for (int n = luck_.below(4); n >= 0; --n) step(luck_.below(kPeople));
       });
       if (lab_.holds_commits && luck_.once_in(3)) lab_.commit();
-      if (luck_.once_in(7)) lab_.advance(luck_.below(8'000ms));
+      if (luck_.once_in(7)) lab_.advance(Milliseconds(luck_.below(8'000)));
       if (luck_.once_in(5)) watch();
     }
     finish();

@@ -16,5 +16,5 @@ TEST_CASE("a clock begins as far ahead of the wall clock as it was before") {
   set_log_ahead(-kHour);
   CHECK(wall_ms(1'000) == 3'601'000);
   CHECK(show_log_time(0) == "1970-01-01 01:00:00Z");
-  set_log_ahead(0);
+  set_log_ahead(0ms);
 }

@@ -66,7 +66,7 @@ TEST_CASE("a command that takes too long is killed, and what it has started too"
   OutsideCommand command(io);
   std::optional<CommandEnd> end;
   // The child of the command outlasts the test, and holds the pipe open as long as it lives.
-  command.run(shell("exec 3>" + pipe + "; (echo >&3; exec sleep 120) & wait"), 200,
+  command.run(shell("exec 3>" + pipe + "; (echo >&3; exec sleep 120) & wait"), 200ms,
               [&](const CommandEnd& told) { end = told; });
   // The timeout can only strike once the loop runs, so wait for the child first.
   pollfd started{reader, POLLIN, 0};

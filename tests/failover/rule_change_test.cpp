@@ -33,7 +33,7 @@ TEST_CASE("without a witness, a standby takes over only under the same policy an
 }
 
 TEST_CASE("if a node has a witness, a standby takes over only if both use it") {
-  CHECK(rules_agree(kWitnessed, rules_of({FailoverPolicy::fence, true, 900}, false)));
+  CHECK(rules_agree(kWitnessed, rules_of({FailoverPolicy::fence, true, 900ms}, false)));
   const NodeRules manual = rules_of({FailoverPolicy::manual, true}, false);
   for (const NodeRules& other : {kPlain, kReleased, kSuspended, manual}) {
     CHECK_FALSE(rules_agree(kWitnessed, other));

@@ -54,8 +54,8 @@ TEST_CASE("all that is known of a pair has its key") {
   pair.peer.has_address = true;
   pair.peer.different_settings = {"limits.max_connections"};
   pair.peer.problem = "it cannot be reached";
-  pair.replication.leading = {7, "alone", 250, 1'250};
-  pair.replication.snapshot = {{}, 10, 1'000};
+  pair.replication.leading = {7, "alone", 250, 1'250ms};
+  pair.replication.snapshot = {{}, 10, 1s};
   pair.failover.waits = "start the other node";
   pair.failover.verdict = {failover::Verdict::State::blocked, "why", "what", false, "no address"};
   pair.failover.has_second_path = true;

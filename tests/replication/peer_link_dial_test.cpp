@@ -79,12 +79,11 @@ TEST_CASE("who dials and who accepts have the two ends of one connection, closed
 TEST_CASE("a name is resolved, and the address that answers is taken") {
   TwoNodes nodes;
   std::optional<tcp::socket> dialled;
-  nodes.dialler_calls.dial("localhost:" + std::to_string(nodes.listener.port()), 20'000,
-                           [&](Result<tcp::socket> result) {
-                             REQUIRE_MESSAGE(result.has_value(),
-                                             (result ? "" : result.error().text));
-                             dialled = std::move(*result);
-                           });
+  nodes.dialler_calls.dial(
+      "localhost:" + std::to_string(nodes.listener.port()), 20s, [&](Result<tcp::socket> result) {
+        REQUIRE_MESSAGE(result.has_value(), (result ? "" : result.error().text));
+        dialled = std::move(*result);
+      });
   REQUIRE(nodes.run_until([&] { return dialled.has_value(); }));
   CHECK(dialled->remote_endpoint().port() == nodes.listener.port());
 }
@@ -93,9 +92,8 @@ TEST_CASE("what cannot be reached is said with its address") {
   TwoNodes nodes;
   const std::string address = "127.0.0.1:" + std::to_string(nodes.listener.port());
   nodes.listener.close();
-  CHECK(error_of(nodes, address, 20'000ms) ==
-        "'" + address + "' cannot be reached: Connection refused");
-  CHECK(error_of(nodes, "7400", 20'000ms).find("'7400': expected HOST:PORT") == 0);
+  CHECK(error_of(nodes, address, 20s) == "'" + address + "' cannot be reached: Connection refused");
+  CHECK(error_of(nodes, "7400", 20s).find("'7400': expected HOST:PORT") == 0);
 }
 
 TEST_CASE("an address that does not answer is given up in time") {
@@ -108,7 +106,7 @@ TEST_CASE("an address that does not answer is given up in time") {
 
 TEST_CASE("a numeric address does not wait for the resolver's thread") {
   TwoNodes nodes;
-  nodes.dialler_calls.dial("127.0.0.1:" + std::to_string(nodes.listener.port()), 20'000,
+  nodes.dialler_calls.dial("127.0.0.1:" + std::to_string(nodes.listener.port()), 20s,
                            [](Result<tcp::socket>) {});
   CHECK(nodes.dialler_calls.has_found(asio::ip::address_v4::loopback()));
 }
@@ -118,7 +116,7 @@ TEST_CASE("a dial that was cancelled or replaced is not heard of again") {
   const std::string address = "127.0.0.1:" + std::to_string(nodes.listener.port());
   std::string calls;
   const auto dial = [&](PeerDialler& dialler, const std::string& to, const std::string& name) {
-    dialler.dial(to, 20'000, [&calls, name](Result<tcp::socket>) { calls += name; });
+    dialler.dial(to, 20s, [&calls, name](Result<tcp::socket>) { calls += name; });
   };
   dial(nodes.dialler_calls, address, "cancelled ");
   nodes.dialler_calls.cancel();
@@ -136,8 +134,8 @@ TEST_CASE("a dialler may go, or dial again, when it has been answered") {
   TwoNodes nodes;
   const std::string address = "127.0.0.1:" + std::to_string(nodes.listener.port());
   auto dialler = std::make_unique<PeerDialler>(nodes.io);
-  dialler->dial("no address", 20'000, [&](Result<tcp::socket>) {
-    dialler->dial(address, 20'000, [&](Result<tcp::socket> result) {
+  dialler->dial("no address", 20s, [&](Result<tcp::socket>) {
+    dialler->dial(address, 20s, [&](Result<tcp::socket> result) {
       CHECK(result.has_value());
       dialler.reset();
     });
@@ -165,7 +163,7 @@ TEST_CASE("a listener that is closed or gone accepts nobody") {
   io.run();
   CHECK(accepted == 1);
   nodes.listener.close();
-  CHECK(error_of(nodes, address, 20'000ms).find("Connection refused") != std::string::npos);
+  CHECK(error_of(nodes, address, 20s).find("Connection refused") != std::string::npos);
 }
 
 TEST_CASE("a listener that cannot be opened says why and what to do") {

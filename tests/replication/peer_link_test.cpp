@@ -50,9 +50,8 @@ std::weak_ptr<PeerLink> start_ownerless(tcp::socket socket, Call last, std::vect
     calls.push_back(call);
     if (call == last) owner->reset();
   };
-  *owner =
-      std::make_shared<PeerLink>(std::move(socket), nullptr, Channel::Side::acceptor,
-                                 tests::identity_of(Channel::Side::acceptor, "secret"), 20'000);
+  *owner = std::make_shared<PeerLink>(std::move(socket), nullptr, Channel::Side::acceptor,
+                                      tests::identity_of(Channel::Side::acceptor, "secret"), 20s);
   (*owner)->start({[note] { note(Call::opened); }, [note](Frame&&) { note(Call::frame); },
                    [note](const std::string&, bool) { note(Call::closed); }});
   return *owner;

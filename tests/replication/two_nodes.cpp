@@ -55,7 +55,7 @@ TwoNodes::TwoNodes()
 std::pair<tcp::socket, tcp::socket> TwoNodes::connect() {
   std::optional<tcp::socket> dialled;
   accepted_.reset();
-  dialler_calls.dial("127.0.0.1:" + std::to_string(listener.port()), 20'000,
+  dialler_calls.dial("127.0.0.1:" + std::to_string(listener.port()), 20s,
                      [&](Result<tcp::socket> result) {
                        REQUIRE(result.has_value());
                        dialled = std::move(*result);

@@ -27,7 +27,7 @@ struct End {
 
   std::string secret = "secret";
   std::shared_ptr<asio::ssl::context> tls;
-  Milliseconds timeout = 20'000ms;
+  Milliseconds timeout = 20s;
   std::function<void()> when_open;
   std::function<void(Frame&&)> when_frame;  // Instead of keeping it.
 

@@ -186,7 +186,7 @@ class LongQueues {
   }
 
   void expire(SessionId id) {
-    now_ += luck_.below(300ms);
+    now_ += Milliseconds(luck_.below(300));
     const Outgoing& outgoing = state_.session(id)->outgoing;
     while (outgoing.may_hold_expired(now_))
       for (const std::uint64_t sequence : state_.find_expired(id, now_, 128))

@@ -83,10 +83,10 @@ CoreStats leading(std::optional<PeerStats> peer = std::nullopt) {
 
 // A primary with everything that a node can have.
 NodeStats complete() {
-  CoreStats core = leading(PeerStats{true, true, 1, 2, 3, 4, 5, true, true, 6, true});
+  CoreStats core = leading(PeerStats{true, true, 1, 2, 3ms, 4ms, 5ms, true, true, 6ms, true});
   core.peer->has_second_path = true;
-  core.followers = FollowersStats{1, 2, 3, 4};
-  core.net = {{true, true, true}, {}, {{"mqtts://a", 86'400}}};
+  core.followers = FollowersStats{1, 2, 3, 4ms};
+  core.net = {{true, true, true}, {}, {{"mqtts://a", 24h}}};
   NodeStats node = node_with(core);
   node.audit_lines = 7;
   node.bridges.emplace_back().status.name = "west";
@@ -111,8 +111,7 @@ Words find_all(const std::string& text, const char* expression) {
 TEST_CASE("TLS and WebSocket have figures where a listener has them") {
   CoreStats core = leading();
   CHECK_FALSE(samples(node_with(core)).contains("tandemq_tls_handshakes_total{result=\"full\"}"));
-  core.net = {
-      {true, true, false}, {1, 2, 3, 4, 5, 6, 7}, {{"mqtts://a", 86'400}, {"mqtts://b", -5}}};
+  core.net = {{true, true, false}, {1, 2, 3, 4, 5, 6, 7}, {{"mqtts://a", 24h}, {"mqtts://b", -5s}}};
   const auto seen = samples(node_with(core));
   CHECK(seen.at("tandemq_websocket_upgrades_total{result=\"done\"}") == 4);
   CHECK(seen.at("tandemq_websocket_upgrades_total{result=\"refused\"}") == 5);
@@ -210,7 +209,7 @@ TEST_CASE("every reason of a drop and every level has its sample") {
 }
 
 TEST_CASE("every family has a sentence, a type and a name in the style of Prometheus") {
-  CoreStats core = leading(PeerStats{true, true, 1, 2, 3, 4});
+  CoreStats core = leading(PeerStats{true, true, 1, 2, 3ms, 4ms});
   const std::string text = metrics_text(node_with(core), CommitTimings());
   std::set<std::string> families;
   std::string helped;
@@ -308,7 +307,7 @@ TEST_CASE("the figures of the core are those of the status") {
   PairStatus& pair = status.pair.emplace();
   pair.peer.connected = pair.peer.in_sync = true;
   pair.replication.lag_records = 1;
-  pair.replication.leading = {8, "with its standby", 250, 1'250};
+  pair.replication.leading = {8, "with its standby", 250, 1'250ms};
   const CoreStats two = core_stats(status);
   REQUIRE(two.peer.has_value());
   CHECK(two.peer->connected);
@@ -353,7 +352,7 @@ TEST_CASE("a witness has figures where there is one, and an age once it has answ
   CHECK_FALSE(core_stats(status).peer->witness_answers.has_value());
   pair.witness.emplace();
   CHECK_FALSE(core_stats(status).peer->witness_age.has_value());
-  pair.witness = WitnessStatus{true, false, 250, "", {}};
+  pair.witness = WitnessStatus{true, false, 250ms, "", {}};
   const auto seen = samples(node_with(core_stats(status)));
   CHECK(seen.at("tandemq_witness_up") == 1);
   CHECK(seen.at("tandemq_witness_writable") == 0);

@@ -315,7 +315,7 @@ TEST_CASE("who is throttled is not taken for dead") {
   mqtt::Connect packet = v5("p");
   packet.keep_alive_s = 10;
   Client& client = lab.join(std::move(packet));
-  lab.step(Throttled{client.id(), 100'000, true});
+  lab.step(Throttled{client.id(), 100s, true});
   lab.advance(110s);
   CHECK_FALSE(client.closed());
   lab.advance(10s);

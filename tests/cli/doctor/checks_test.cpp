@@ -45,9 +45,8 @@ TEST_CASE("a broker that does not answer is an error that says how to start it")
 }
 
 TEST_CASE("a bridge that would fail, here or on the standby, is named before it is needed") {
-  constexpr std::int64_t kDay = 86'400;
   Facts facts = sound_facts();
-  facts.bridges = {{"west", "mqtts://w", "", 14 * kDay}, {"east", "mqtt://e", "", 0}};
+  facts.bridges = {{"west", "mqtts://w", "", Days(14)}, {"east", "mqtt://e", "", 0s}};
   CHECK(found(facts, "bridges", Verdict::Level::ok, "'west' to mqtts://w: our certificate is"));
   CHECK(found(facts, "bridges", Verdict::Level::ok, "'east' to mqtt://e has the files"));
   facts.bridges[0].expires_in = Days(13);
@@ -177,7 +176,7 @@ TEST_CASE("a secret that others may read, that is missing or that cannot be seen
 
 TEST_CASE("a certificate of a listener that is bad, or will soon be, is told with the remedy") {
   Facts facts = sound_facts();
-  facts.certificates = {{"mqtts://h:1", "", 100 * 86'400, "/etc/key", false}};
+  facts.certificates = {{"mqtts://h:1", "", Days(100), "/etc/key", false}};
   CertificateFacts& one = facts.certificates.front();
   CHECK(found(facts, "certificates", Verdict::Level::ok, "mqtts://h:1 is valid for 100 days"));
   one.notes = {"the certificate lacks its chain"};
@@ -290,9 +289,9 @@ TEST_CASE("a witness that does not answer, or has no record, is an error") {
 
 TEST_CASE("a cold start that outlasts the wait of a login is a warning") {
   Facts facts = sound_facts();
-  facts.cold_start = {5'000, 900, 2};
+  facts.cold_start = {5'000, 900ms, 2};
   CHECK(found(facts, "passwords", Verdict::Level::ok, "(5000) takes less than a second"));
-  facts.cold_start = {5'000, 170'000, 8};
+  facts.cold_start = {5'000, 170s, 8};
   CHECK(found(facts, "passwords", Verdict::Level::ok, "about 21 s"));
   facts.cold_start.threads = 2;
   CHECK(found(facts, "passwords", Verdict::Level::warning, "about 85 s"));

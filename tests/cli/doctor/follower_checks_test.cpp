@@ -14,7 +14,7 @@ TEST_CASE("a follower at another site that is away, behind or leads is named") {
   facts.leads = true;
   facts.config->follower.listen = "0.0.0.0:7402";
   CHECK(found(facts, "followers", Level::warning, "no follower at another site has come"));
-  facts.followers = {{"far", true, 3, 100, false}};
+  facts.followers = {{"far", true, 3, 100ms, false}};
   CHECK(found(facts, "followers", Level::ok, "the follower far is connected: it lacks 3 records"));
   facts.followers[0].lag_time = 60'000ms;
   CHECK(found(facts, "followers", Level::warning, "far is behind: it lacks 3 records, 60 s"));

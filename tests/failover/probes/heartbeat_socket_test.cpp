@@ -49,8 +49,8 @@ void run_until(asio::io_context& io, Condition condition) {
 TEST_CASE("two nodes hear each other over UDP, and what changes is said at once") {
   asio::io_context io;
   const std::uint16_t ports[] = {tests::free_port(), tests::free_port()};
-  Side a(io, 1, ports[0], ports[1], 10);
-  Side b(io, 2, ports[1], ports[0], 60'000);
+  Side a(io, 1, ports[0], ports[1], 10ms);
+  Side b(io, 2, ports[1], ports[0], 60s);
   REQUIRE(a.port->start());
   REQUIRE(b.port->start());
   run_until(io, [&] { return a.heard > 0 && b.heard > 0; });
@@ -66,7 +66,7 @@ TEST_CASE("two nodes hear each other over UDP, and what changes is said at once"
 TEST_CASE("the first heartbeat to a numeric address does not wait for the resolver's thread") {
   asio::io_context io;
   asio::ip::udp::socket peer(io, asio::ip::udp::endpoint(asio::ip::address_v4::loopback(), 0));
-  Side a(io, 1, tests::free_port(), peer.local_endpoint().port(), 60'000);
+  Side a(io, 1, tests::free_port(), peer.local_endpoint().port(), 60s);
   REQUIRE(a.port->start());
   CHECK(io.poll_one() == 1);
   CHECK(a.ms > 0);  // The heartbeat has asked for the time.
@@ -77,7 +77,7 @@ TEST_CASE("the first heartbeat to a numeric address does not wait for the resolv
 TEST_CASE("a stranger on the second path is logged once, not for each datagram") {
   asio::io_context io;
   const std::uint16_t ports[] = {tests::free_port(), tests::free_port()};
-  Side a(io, 1, ports[0], ports[1], 60'000);
+  Side a(io, 1, ports[0], ports[1], 60s);
   REQUIRE(a.port->start());
   asio::ip::udp::socket stranger(io, asio::ip::udp::endpoint(asio::ip::address_v4::loopback(), 0));
   const asio::ip::udp::endpoint to(asio::ip::address_v4::loopback(), a.port->port());
@@ -92,9 +92,9 @@ TEST_CASE("a stranger on the second path is logged once, not for each datagram")
 
 TEST_CASE("an address that cannot be had is named") {
   asio::io_context io;
-  Side a(io, 1, 0, 1, 10);
+  Side a(io, 1, 0, 1, 10ms);
   REQUIRE(a.port->start());
-  Side second(io, 3, a.port->port(), 1, 10);
+  Side second(io, 3, a.port->port(), 1, 10ms);
   const auto started = second.port->start();
   REQUIRE_FALSE(started);
   CHECK(started.error().text.starts_with("heartbeat.listen = '127.0.0.1:"));
