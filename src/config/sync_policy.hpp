@@ -23,7 +23,7 @@ struct SyncPolicy {
 // "commit", "interval:MS" with 1 to 60000, or "never".
 Result<SyncPolicy> parse_sync_policy(std::string_view text);
 
-// For how long after a commit further messages are gathered for the next one, in milliseconds.
+// For how long after a commit further messages are gathered for the next one.
 struct CommitWindow {
   Milliseconds with_sync = 10ms;    // While each commit syncs the disk: it spares the disk.
   Milliseconds without_sync = 2ms;  // Otherwise it only saves CPU time.
