@@ -144,8 +144,8 @@ int run_setup(const AdminClient& client, const Request& request) {
   if (const auto root = check_root(); !root) return complain(root.error());
   catch_interruptions();
   if (const int status = run(client, request); status != kDone) return status;
-  for (const doctor::Verdict& verdict : diagnose(client, Json::object(), request.now))
-    if (verdict.level != doctor::Verdict::Level::ok) complain(kDone, verdict.text);
+  for (const doctor::Diagnosis& verdict : diagnose(client, Json::object(), request.now))
+    if (verdict.level != doctor::Diagnosis::Level::ok) complain(kDone, verdict.text);
   return kDone;
 }
 

@@ -446,17 +446,17 @@ constexpr Check kChecks[] = {
 
 }  // namespace
 
-void Report::add(Verdict::Level level, std::string text) {
+void Report::add(Diagnosis::Level level, std::string text) {
   std::replace(text.begin(), text.end(), '\n', ' ');
   verdicts_.push_back({check_, level, std::move(text)});
 }
 
-std::string_view name_of(Verdict::Level level) {
+std::string_view name_of(Diagnosis::Level level) {
   constexpr std::string_view kNames[] = {"ok", "warning", "error"};
   return kNames[static_cast<std::size_t>(level)];
 }
 
-std::vector<Verdict> examine(const Facts& facts) {
+std::vector<Diagnosis> examine(const Facts& facts) {
   Report report;
   for (const Check& check : kChecks) {
     report.begin(check.name);

@@ -12,32 +12,32 @@
 
 namespace tandemq::doctor {
 
-struct Verdict {
+struct Diagnosis {
   enum class Level : std::uint8_t { ok, warning, error };
   std::string_view check;
   Level level{};
   std::string text;  // One line.
 };
 
-std::string_view name_of(Verdict::Level level);
+std::string_view name_of(Diagnosis::Level level);
 // In the order of the table; those that do not apply are left out.
-std::vector<Verdict> examine(const Facts& facts);
+std::vector<Diagnosis> examine(const Facts& facts);
 
 // What the checks of a part of the whole write to.
 class Report {
  public:
   void begin(std::string_view check) { check_ = check; }
-  void ok(std::string text) { add(Verdict::Level::ok, std::move(text)); }
-  void warning(std::string text) { add(Verdict::Level::warning, std::move(text)); }
-  void error(std::string text) { add(Verdict::Level::error, std::move(text)); }
+  void ok(std::string text) { add(Diagnosis::Level::ok, std::move(text)); }
+  void warning(std::string text) { add(Diagnosis::Level::warning, std::move(text)); }
+  void error(std::string text) { add(Diagnosis::Level::error, std::move(text)); }
   [[nodiscard]] std::size_t count() const { return verdicts_.size(); }
-  std::vector<Verdict> take() { return std::move(verdicts_); }
+  std::vector<Diagnosis> take() { return std::move(verdicts_); }
 
  private:
-  void add(Verdict::Level level, std::string text);
+  void add(Diagnosis::Level level, std::string text);
 
   std::string_view check_;
-  std::vector<Verdict> verdicts_;
+  std::vector<Diagnosis> verdicts_;
 };
 
 // Of the virtual address.

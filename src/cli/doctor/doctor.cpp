@@ -355,7 +355,7 @@ void take_machine(const std::string& keepalived_file, doctor::Facts& facts) {
   }
 }
 
-Json to_json(const doctor::Verdict& verdict) {
+Json to_json(const doctor::Diagnosis& verdict) {
   return {{"check", verdict.check},
           {"state", doctor::name_of(verdict.level)},
           {"finding", verdict.text}};
@@ -363,8 +363,8 @@ Json to_json(const doctor::Verdict& verdict) {
 
 }  // namespace
 
-std::vector<doctor::Verdict> diagnose(const AdminClient& client, const Json& arguments,
-                                      Instant now) {
+std::vector<doctor::Diagnosis> diagnose(const AdminClient& client, const Json& arguments,
+                                        Instant now) {
   doctor::Facts facts;
   facts.own_version = kVersion;
   const auto status = client.ask("status");
@@ -401,10 +401,10 @@ int run_doctor(const AdminClient& client, const Request& request) {
   bool good = true;
   std::vector<Json> shown;
   Json all = Json::array();
-  for (const doctor::Verdict& verdict : diagnose(client, request.arguments, request.now)) {
+  for (const doctor::Diagnosis& verdict : diagnose(client, request.arguments, request.now)) {
     all.push_back(to_json(verdict));
-    good = good && verdict.level != doctor::Verdict::Level::error;
-    if (shows_all || verdict.level != doctor::Verdict::Level::ok) shown.push_back(all.back());
+    good = good && verdict.level != doctor::Diagnosis::Level::error;
+    if (shows_all || verdict.level != doctor::Diagnosis::Level::ok) shown.push_back(all.back());
   }
   // Only root's findings are stored, because other users see less.
   if (::geteuid() == 0 && !request.arguments.contains("config"))

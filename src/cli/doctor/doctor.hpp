@@ -13,8 +13,8 @@
 namespace tandemq {
 
 // `arguments` are those of the command.
-std::vector<doctor::Verdict> diagnose(const AdminClient& client, const Json& arguments,
-                                      Instant now);
+std::vector<doctor::Diagnosis> diagnose(const AdminClient& client, const Json& arguments,
+                                        Instant now);
 int run_doctor(const AdminClient& client, const Request& request);
 
 }  // namespace tandemq

@@ -18,8 +18,8 @@ namespace {
 
 bool all_ok(const Facts& facts) {
   const auto verdicts = examine(facts);
-  return std::all_of(verdicts.begin(), verdicts.end(), [](const Verdict& verdict) {
-    return verdict.level == Verdict::Level::ok && !verdict.text.empty();
+  return std::all_of(verdicts.begin(), verdicts.end(), [](const Diagnosis& verdict) {
+    return verdict.level == Diagnosis::Level::ok && !verdict.text.empty();
   });
 }
 
@@ -32,46 +32,46 @@ TEST_CASE("of a pair in order every check says so, in one line, and none is left
        {"daemon", "configuration", "data", "files", "secrets", "peer", "pair", "versions", "clocks",
         "vip", "keepalived", "policy", "tickle", "logins"})
     CHECK_MESSAGE(std::any_of(verdicts.begin(), verdicts.end(),
-                              [&](const Verdict& verdict) { return verdict.check == check; }),
+                              [&](const Diagnosis& verdict) { return verdict.check == check; }),
                   check);
-  for (const Verdict& verdict : verdicts) CHECK(verdict.text.find('\n') == std::string::npos);
+  for (const Diagnosis& verdict : verdicts) CHECK(verdict.text.find('\n') == std::string::npos);
 }
 
 TEST_CASE("a broker that does not answer is an error that says how to start it") {
   Facts facts = sound_facts();
   facts.no_answer = "Nobody answers.";
-  CHECK(found(facts, "daemon", Verdict::Level::error, "systemctl start tandemq"));
-  CHECK_FALSE(found(facts, "pair", Verdict::Level::ok, ""));
+  CHECK(found(facts, "daemon", Diagnosis::Level::error, "systemctl start tandemq"));
+  CHECK_FALSE(found(facts, "pair", Diagnosis::Level::ok, ""));
 }
 
 TEST_CASE("a bridge that would fail, here or on the standby, is named before it is needed") {
   Facts facts = sound_facts();
   facts.bridges = {{"west", "mqtts://w", "", Days(14)}, {"east", "mqtt://e", "", 0s}};
-  CHECK(found(facts, "bridges", Verdict::Level::ok, "'west' to mqtts://w: our certificate is"));
-  CHECK(found(facts, "bridges", Verdict::Level::ok, "'east' to mqtt://e has the files"));
+  CHECK(found(facts, "bridges", Diagnosis::Level::ok, "'west' to mqtts://w: our certificate is"));
+  CHECK(found(facts, "bridges", Diagnosis::Level::ok, "'east' to mqtt://e has the files"));
   facts.bridges[0].expires_in = Days(13);
-  CHECK(found(facts, "bridges", Verdict::Level::warning, "expires in 13 days"));
+  CHECK(found(facts, "bridges", Diagnosis::Level::warning, "expires in 13 days"));
   facts.bridges[0].expires_in = -1s;
-  CHECK(found(facts, "bridges", Verdict::Level::error, "has expired"));
+  CHECK(found(facts, "bridges", Diagnosis::Level::error, "has expired"));
   facts.bridges[1].problem = "ca = 'x' cannot be read";
-  CHECK(found(facts, "bridges", Verdict::Level::error, "could not connect from this node: ca"));
+  CHECK(found(facts, "bridges", Diagnosis::Level::error, "could not connect from this node: ca"));
   facts.unreachable_sites = {"the standby does not reach mqtts://w"};
-  CHECK(found(facts, "bridges", Verdict::Level::warning, "After a failover"));
+  CHECK(found(facts, "bridges", Diagnosis::Level::warning, "After a failover"));
 }
 
 TEST_CASE("logins that wait, and a device with an old password, are named") {
   Facts facts = sound_facts();
   facts.login_wait = 999ms;
   facts.repeated_logins = 9;
-  CHECK(found(facts, "logins", Verdict::Level::ok, "without delay"));
+  CHECK(found(facts, "logins", Diagnosis::Level::ok, "without delay"));
   facts.login_wait = 1'000ms;
-  CHECK(found(facts, "logins", Verdict::Level::warning, "logins wait 1000 ms"));
+  CHECK(found(facts, "logins", Diagnosis::Level::warning, "logins wait 1000 ms"));
   facts.repeated_logins = 10;
   facts.repeated_client = "pump";
   facts.repeated_user = "hall 3";
   facts.repeated_address = "192.0.2.7:1";
   CHECK(found(
-      facts, "logins", Verdict::Level::warning,
+      facts, "logins", Diagnosis::Level::warning,
       "client 'pump' from 192.0.2.7:1 keeps trying the same wrong password of user 'hall 3'"));
 }
 
@@ -80,219 +80,219 @@ TEST_CASE("a proxy before a listener that asks local clients for no password is 
   facts.proxy = "haproxy";
   facts.config->listeners = {*parse_listener_url("mqtt://0.0.0.0:1883"),
                              *parse_listener_url("mqtt://127.0.0.1:1884?proxy=127.0.0.1")};
-  CHECK_FALSE(found(facts, "anonymous", Verdict::Level::warning, ""));
+  CHECK_FALSE(found(facts, "anonymous", Diagnosis::Level::warning, ""));
   facts.config->listeners.push_back(*parse_listener_url("mqtt://127.0.0.1:1885"));
-  CHECK(found(facts, "anonymous", Verdict::Level::warning, "haproxy runs on this machine"));
+  CHECK(found(facts, "anonymous", Diagnosis::Level::warning, "haproxy runs on this machine"));
   facts.config->auth.anonymous = "false";
-  CHECK_FALSE(found(facts, "anonymous", Verdict::Level::warning, ""));
+  CHECK_FALSE(found(facts, "anonymous", Diagnosis::Level::warning, ""));
 }
 
 TEST_CASE("a node that could not take over is an error on both, settings that differ are named") {
   Facts facts = sound_facts();
   facts.takeover = {"blocked", "port 1883 is in use", "Free it"};
-  CHECK(found(facts, "pair", Verdict::Level::error,
+  CHECK(found(facts, "pair", Diagnosis::Level::error,
               "the standby could not take over: port 1883 is in use. Free it"));
-  CHECK(found(facts, "settings", Verdict::Level::ok, "the same users"));
+  CHECK(found(facts, "settings", Diagnosis::Level::ok, "the same users"));
   facts.different_settings = {"auth.acl_file", "limits.max_sessions"};
-  CHECK(found(facts, "settings", Verdict::Level::warning, "auth.acl_file, limits.max_sessions:"));
+  CHECK(found(facts, "settings", Diagnosis::Level::warning, "auth.acl_file, limits.max_sessions:"));
 }
 
 TEST_CASE("a broker of another version than tandemqctl has not been restarted") {
   Facts facts = sound_facts();
   facts.own_version = "2";
-  CHECK(found(facts, "daemon", Verdict::Level::warning, "restart tandemqd"));
+  CHECK(found(facts, "daemon", Diagnosis::Level::warning, "restart tandemqd"));
 }
 
 TEST_CASE("what is wrong with the settings is passed on, and without settings little is known") {
   Facts facts = sound_facts();
   facts.config_findings = {{Finding::Weight::warning, "one"}, {Finding::Weight::error, "two\nx"}};
-  CHECK(found(facts, "configuration", Verdict::Level::warning, "one"));
-  CHECK(found(facts, "configuration", Verdict::Level::error, "two x"));
+  CHECK(found(facts, "configuration", Diagnosis::Level::warning, "one"));
+  CHECK(found(facts, "configuration", Diagnosis::Level::error, "two x"));
   Facts none = sound_facts();
   none.config.reset();
-  CHECK(found(none, "configuration", Verdict::Level::error, "--config"));
+  CHECK(found(none, "configuration", Diagnosis::Level::error, "--config"));
   CHECK(examine(none).size() <= 10);
 }
 
 TEST_CASE("a data.dir that is not there, and a disk that is nearly full, are told") {
   Facts facts = sound_facts();
   facts.data_dir_exists = false;
-  CHECK(found(facts, "data", Verdict::Level::error, "does not exist"));
+  CHECK(found(facts, "data", Diagnosis::Level::error, "does not exist"));
   facts.data_dir_exists = true;
   facts.disk_free_bytes = facts.config->store.low_bytes + 1;
-  CHECK(found(facts, "data", Verdict::Level::warning, "free some space"));
+  CHECK(found(facts, "data", Diagnosis::Level::warning, "free some space"));
   facts.disk_free_bytes = facts.config->store.low_bytes - 1;
-  CHECK(found(facts, "data", Verdict::Level::error, "new messages are refused"));
+  CHECK(found(facts, "data", Diagnosis::Level::error, "new messages are refused"));
   facts.disk_free_bytes = facts.config->store.min_free_bytes - 1;
-  CHECK(found(facts, "data", Verdict::Level::error, "does not start"));
+  CHECK(found(facts, "data", Diagnosis::Level::error, "does not start"));
 }
 
 TEST_CASE("too few files for the connections are a warning, and if unknown nothing is said") {
   Facts facts = sound_facts();
   facts.config->limits.max_connections = 1'000;
   facts.files_max = 1'000;
-  CHECK(found(facts, "files", Verdict::Level::warning, "LimitNOFILE"));
+  CHECK(found(facts, "files", Diagnosis::Level::warning, "LimitNOFILE"));
   facts.files_max = 0;
-  CHECK_FALSE(found(facts, "files", Verdict::Level::ok, ""));
+  CHECK_FALSE(found(facts, "files", Diagnosis::Level::ok, ""));
 }
 
 TEST_CASE("settings of the kernel that delay clients after a failover are a warning") {
   Facts facts = sound_facts();
   facts.kernel.accept_queue = 128;
-  CHECK(found(facts, "kernel", Verdict::Level::warning, "only 128 clients can wait"));
+  CHECK(found(facts, "kernel", Diagnosis::Level::warning, "only 128 clients can wait"));
   facts.kernel = {4'096, 60'000, 65'536, 0};
-  CHECK(found(facts, "kernel", Verdict::Level::warning, "60000 of at most 65536 connections"));
-  CHECK(found(facts, "kernel", Verdict::Level::warning, "nf_conntrack_tcp_loose is 0"));
+  CHECK(found(facts, "kernel", Diagnosis::Level::warning, "60000 of at most 65536 connections"));
+  CHECK(found(facts, "kernel", Diagnosis::Level::warning, "nf_conntrack_tcp_loose is 0"));
   facts.config->replication.peer = "";
-  CHECK_FALSE(found(facts, "kernel", Verdict::Level::warning, "nf_conntrack_tcp_loose"));
+  CHECK_FALSE(found(facts, "kernel", Diagnosis::Level::warning, "nf_conntrack_tcp_loose"));
   facts.kernel = {};
-  CHECK_FALSE(found(facts, "kernel", Verdict::Level::ok, ""));
+  CHECK_FALSE(found(facts, "kernel", Diagnosis::Level::ok, ""));
 }
 
 TEST_CASE("memory that is short is told, and if unknown nothing is said") {
   Facts facts = sound_facts();
-  CHECK(found(facts, "memory", Verdict::Level::ok, "1.0 GB"));
+  CHECK(found(facts, "memory", Diagnosis::Level::ok, "1.0 GB"));
   facts.memory_pressure = "publishers";
-  CHECK(found(facts, "memory", Verdict::Level::warning, "not read from"));
+  CHECK(found(facts, "memory", Diagnosis::Level::warning, "not read from"));
   facts.memory_pressure = "connections";
-  CHECK(found(facts, "memory", Verdict::Level::error, "new clients are refused"));
+  CHECK(found(facts, "memory", Diagnosis::Level::error, "new clients are refused"));
   facts.memory_pressure = "";
-  CHECK_FALSE(found(facts, "memory", Verdict::Level::ok, ""));
+  CHECK_FALSE(found(facts, "memory", Diagnosis::Level::ok, ""));
 }
 
 TEST_CASE("a secret that others may read, that is missing or that cannot be seen is told") {
   Facts facts = sound_facts();
   facts.secret.readable_by_others = true;
-  CHECK(found(facts, "secrets", Verdict::Level::warning, "chmod 600"));
+  CHECK(found(facts, "secrets", Diagnosis::Level::warning, "chmod 600"));
   facts.secret = {};
-  CHECK(found(facts, "secrets", Verdict::Level::error, "copy it from the other node"));
+  CHECK(found(facts, "secrets", Diagnosis::Level::error, "copy it from the other node"));
   facts.secret.unreadable = "Permission denied";
-  CHECK(found(facts, "secrets", Verdict::Level::warning, "as root"));
+  CHECK(found(facts, "secrets", Diagnosis::Level::warning, "as root"));
   facts = sound_facts();
   facts.config->replication.tls_key = "/etc/key";
   facts.key = {true, true, ""};
-  CHECK(found(facts, "secrets", Verdict::Level::warning, "replication.tls.key"));
+  CHECK(found(facts, "secrets", Diagnosis::Level::warning, "replication.tls.key"));
 }
 
 TEST_CASE("a certificate of a listener that is bad, or will soon be, is told with the remedy") {
   Facts facts = sound_facts();
   facts.certificates = {{"mqtts://h:1", "", Days(100), "/etc/key", false}};
   CertificateFacts& one = facts.certificates.front();
-  CHECK(found(facts, "certificates", Verdict::Level::ok, "mqtts://h:1 is valid for 100 days"));
+  CHECK(found(facts, "certificates", Diagnosis::Level::ok, "mqtts://h:1 is valid for 100 days"));
   one.notes = {"the certificate lacks its chain"};
-  CHECK(found(facts, "certificates", Verdict::Level::warning, "lacks its chain"));
+  CHECK(found(facts, "certificates", Diagnosis::Level::warning, "lacks its chain"));
   one.key_readable_by_all = true;
-  CHECK(
-      found(facts, "certificates", Verdict::Level::warning, "/etc/key can be read by every user"));
+  CHECK(found(facts, "certificates", Diagnosis::Level::warning,
+              "/etc/key can be read by every user"));
   one.expires_in = Days(14) - 1s;
-  CHECK(found(facts, "certificates", Verdict::Level::warning, "expires in 13 days"));
+  CHECK(found(facts, "certificates", Diagnosis::Level::warning, "expires in 13 days"));
   one.expires_in = -1s;
-  CHECK(found(facts, "certificates", Verdict::Level::error, "tandemqctl tls reload"));
+  CHECK(found(facts, "certificates", Diagnosis::Level::error, "tandemqctl tls reload"));
   one.problem = "cert = '/a': cannot be read";
-  CHECK(found(facts, "certificates", Verdict::Level::error, "cannot be read; tandemqd does not"));
+  CHECK(found(facts, "certificates", Diagnosis::Level::error, "cannot be read; tandemqd does not"));
 }
 
 TEST_CASE("a peer that is this node itself is told before all else of it") {
   Facts facts = sound_facts();
   facts.peer_is_self = true;
   facts.no_answer = "Nobody answers.";
-  CHECK(found(facts, "peer", Verdict::Level::error, "is the address of this node"));
+  CHECK(found(facts, "peer", Diagnosis::Level::error, "is the address of this node"));
 }
 
 TEST_CASE("a peer that is not connected is told with the reason, or with where to look") {
   Facts facts = sound_facts();
   facts.peer_connected = false;
   facts.peer_problem = "the peer 'a' has our own node.id";
-  CHECK(found(facts, "peer", Verdict::Level::error, "has our own node.id"));
+  CHECK(found(facts, "peer", Diagnosis::Level::error, "has our own node.id"));
   facts.peer_problem.clear();
-  CHECK(found(facts, "peer", Verdict::Level::error, "firewall"));
+  CHECK(found(facts, "peer", Diagnosis::Level::error, "firewall"));
   facts.phase = "no primary";
-  CHECK(found(facts, "peer", Verdict::Level::ok, "answers"));
+  CHECK(found(facts, "peer", Diagnosis::Level::ok, "answers"));
 }
 
 TEST_CASE("a node alone has nothing that is about a pair") {
   Facts facts = sound_facts();
   facts.config->replication = {};
   facts.config->failover = {};
-  CHECK(found(facts, "peer", Verdict::Level::ok, "single node"));
+  CHECK(found(facts, "peer", Diagnosis::Level::ok, "single node"));
   for (const char* check : {"pair", "policy", "vip", "keepalived", "tickle", "secrets"})
-    CHECK_FALSE(found(facts, check, Verdict::Level::ok, ""));
+    CHECK_FALSE(found(facts, check, Diagnosis::Level::ok, ""));
 }
 
 TEST_CASE("a pair without a leader, without a standby in sync or with held acknowledgements") {
   Facts facts = sound_facts();
   facts.takeover = {"behind", "it is not in sync yet", "Wait"};
-  CHECK(found(facts, "pair", Verdict::Level::warning, "not in sync"));
+  CHECK(found(facts, "pair", Diagnosis::Level::warning, "not in sync"));
   facts.failover_role = "stalled";
-  CHECK(found(facts, "pair", Verdict::Level::error, "clients wait for their acknowledgements"));
+  CHECK(found(facts, "pair", Diagnosis::Level::error, "clients wait for their acknowledgements"));
   facts.phase = "no primary";
-  CHECK(found(facts, "pair", Verdict::Level::error, "neither node leads"));
+  CHECK(found(facts, "pair", Diagnosis::Level::error, "neither node leads"));
   facts.waits = "This node has no data";
-  CHECK(found(facts, "pair", Verdict::Level::error, "has no data"));
+  CHECK(found(facts, "pair", Diagnosis::Level::error, "has no data"));
 }
 
 TEST_CASE("two versions are a warning, and one that is not known is nothing") {
   Facts facts = sound_facts();
   facts.peer_version = "0.9";
-  CHECK(found(facts, "versions", Verdict::Level::warning, "upgrade the older one"));
+  CHECK(found(facts, "versions", Diagnosis::Level::warning, "upgrade the older one"));
   facts.peer_version.clear();
-  CHECK_FALSE(found(facts, "versions", Verdict::Level::ok, ""));
+  CHECK_FALSE(found(facts, "versions", Diagnosis::Level::ok, ""));
 }
 
 TEST_CASE("clocks a second apart are a warning, a minute apart an error") {
   Facts facts = sound_facts();
   facts.clock_offset = -1'000ms;
-  CHECK(found(facts, "clocks", Verdict::Level::warning, "1000 ms behind"));
+  CHECK(found(facts, "clocks", Diagnosis::Level::warning, "1000 ms behind"));
   facts.clock_offset = 60'000ms;
-  CHECK(found(facts, "clocks", Verdict::Level::error, "60000 ms ahead of"));
+  CHECK(found(facts, "clocks", Diagnosis::Level::error, "60000 ms ahead of"));
   facts.clock_offset.reset();
-  CHECK_FALSE(found(facts, "clocks", Verdict::Level::ok, ""));
+  CHECK_FALSE(found(facts, "clocks", Diagnosis::Level::ok, ""));
 }
 
 TEST_CASE("of each policy it is said what it cannot promise") {
   Facts facts = sound_facts();
   FailoverConfig& failover = facts.config->failover;
-  CHECK(found(facts, "policy", Verdict::Level::ok, "both lead until it is back"));
+  CHECK(found(facts, "policy", Diagnosis::Level::ok, "both lead until it is back"));
   failover.gateways = {"192.0.2.1"};
-  CHECK(found(facts, "policy", Verdict::Level::ok, "both still reach a gateway"));
+  CHECK(found(facts, "policy", Diagnosis::Level::ok, "both still reach a gateway"));
   failover.policy = FailoverPolicy::heartbeat;
-  CHECK(found(facts, "policy", Verdict::Level::ok, "policy heartbeat"));
+  CHECK(found(facts, "policy", Diagnosis::Level::ok, "policy heartbeat"));
   failover.policy = FailoverPolicy::fence;
-  CHECK(found(facts, "policy", Verdict::Level::ok, "only if failover.fence_command succeeds"));
+  CHECK(found(facts, "policy", Diagnosis::Level::ok, "only if failover.fence_command succeeds"));
   failover.policy = FailoverPolicy::gateway;
-  CHECK(found(facts, "policy", Verdict::Level::ok, "both still reach a gateway"));
+  CHECK(found(facts, "policy", Diagnosis::Level::ok, "both still reach a gateway"));
   failover.policy = FailoverPolicy::manual;
-  CHECK(found(facts, "policy", Verdict::Level::ok, "only after 'tandemqctl promote'"));
+  CHECK(found(facts, "policy", Diagnosis::Level::ok, "only after 'tandemqctl promote'"));
   facts.config->witness.etcd = {"http://192.0.2.3:2379"};
-  CHECK_FALSE(found(facts, "policy", Verdict::Level::ok, ""));
+  CHECK_FALSE(found(facts, "policy", Diagnosis::Level::ok, ""));
 }
 
 TEST_CASE("a broker that may not send what wakes idle clients is told") {
   Facts facts = sound_facts();
   facts.net_raw = false;
-  CHECK(found(facts, "tickle", Verdict::Level::warning, "CAP_NET_RAW"));
+  CHECK(found(facts, "tickle", Diagnosis::Level::warning, "CAP_NET_RAW"));
 }
 
 TEST_CASE("a witness that does not answer, or has no record, is an error") {
   Facts facts = sound_facts();
-  CHECK_FALSE(found(facts, "witness", Verdict::Level::ok, ""));
+  CHECK_FALSE(found(facts, "witness", Diagnosis::Level::ok, ""));
   facts.witness_answers = true;
-  CHECK(found(facts, "witness", Verdict::Level::ok, "answers"));
+  CHECK(found(facts, "witness", Diagnosis::Level::ok, "answers"));
   facts.witness_trouble = "it takes no writes";
-  CHECK(found(facts, "witness", Verdict::Level::error, "takes no writes"));
+  CHECK(found(facts, "witness", Diagnosis::Level::error, "takes no writes"));
   facts.witness_trouble.clear();
   facts.witness_answers = false;
-  CHECK(found(facts, "witness", Verdict::Level::error, "has not answered yet"));
+  CHECK(found(facts, "witness", Diagnosis::Level::error, "has not answered yet"));
   facts.witness_trouble = "connection refused";
-  CHECK(found(facts, "witness", Verdict::Level::error, "connection refused"));
+  CHECK(found(facts, "witness", Diagnosis::Level::error, "connection refused"));
 }
 
 TEST_CASE("a cold start that outlasts the wait of a login is a warning") {
   Facts facts = sound_facts();
   facts.cold_start = {5'000, 900ms, 2};
-  CHECK(found(facts, "passwords", Verdict::Level::ok, "(5000) takes less than a second"));
+  CHECK(found(facts, "passwords", Diagnosis::Level::ok, "(5000) takes less than a second"));
   facts.cold_start = {5'000, 170s, 8};
-  CHECK(found(facts, "passwords", Verdict::Level::ok, "about 21 s"));
+  CHECK(found(facts, "passwords", Diagnosis::Level::ok, "about 21 s"));
   facts.cold_start.threads = 2;
-  CHECK(found(facts, "passwords", Verdict::Level::warning, "about 85 s"));
+  CHECK(found(facts, "passwords", Diagnosis::Level::warning, "about 85 s"));
 }

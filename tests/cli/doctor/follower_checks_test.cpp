@@ -7,7 +7,7 @@ using namespace tandemq;
 using namespace tandemq::doctor;
 using tests::found;
 using tests::sound_facts;
-using Level = Verdict::Level;
+using Level = Diagnosis::Level;
 
 TEST_CASE("a follower at another site that is away, behind or leads is named") {
   Facts facts = sound_facts();

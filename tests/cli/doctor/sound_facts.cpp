@@ -45,10 +45,10 @@ Facts sound_facts() {
   return facts;
 }
 
-bool found(const Facts& facts, std::string_view check, Verdict::Level level,
+bool found(const Facts& facts, std::string_view check, Diagnosis::Level level,
            std::string_view words) {
   const auto verdicts = examine(facts);
-  return std::any_of(verdicts.begin(), verdicts.end(), [&](const Verdict& verdict) {
+  return std::any_of(verdicts.begin(), verdicts.end(), [&](const Diagnosis& verdict) {
     return verdict.check == check && verdict.level == level &&
            verdict.text.find(words) != std::string::npos;
   });

@@ -9,7 +9,7 @@
 namespace tandemq::tests {
 
 doctor::Facts sound_facts();
-bool found(const doctor::Facts& facts, std::string_view check, doctor::Verdict::Level level,
+bool found(const doctor::Facts& facts, std::string_view check, doctor::Diagnosis::Level level,
            std::string_view words);
 
 }  // namespace tandemq::tests

@@ -12,9 +12,9 @@ using tests::sound_facts;
 
 namespace {
 
-constexpr auto kError = Verdict::Level::error;
-constexpr auto kWarning = Verdict::Level::warning;
-constexpr auto kOk = Verdict::Level::ok;
+constexpr auto kError = Diagnosis::Level::error;
+constexpr auto kWarning = Diagnosis::Level::warning;
+constexpr auto kOk = Diagnosis::Level::ok;
 
 Facts placed(bool leads, bool here, std::optional<bool> there) {
   Facts facts = sound_facts();
