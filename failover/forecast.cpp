@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/core.h>
+
 namespace tandemq::failover {
 namespace {
 
@@ -10,13 +12,13 @@ constexpr const char* kFence = "when failover.fence_command has ended the other 
 
 // How soon, if it is the process that dies, and if it is the machine.
 std::string soon(Milliseconds silent_after, FailoverPolicy policy) {
-  const std::string when = "at once if only its process dies, after " +
-                           std::to_string(silent_after.count()) + " ms if its machine does";
+  const std::string when = fmt::format(
+      "at once if only its process dies, after {} ms if its machine does", silent_after.count());
   switch (policy) {
     case FailoverPolicy::fence:
-      return when + ", and then only " + kFence;
+      return fmt::format("{}, and then only {}", when, kFence);
     case FailoverPolicy::gateway:
-      return when + ", and then only if " + kGateway;
+      return fmt::format("{}, and then only if {}", when, kGateway);
     case FailoverPolicy::automatic:
     case FailoverPolicy::heartbeat:
     case FailoverPolicy::manual:
@@ -71,8 +73,8 @@ Forecast of_standby(Role role, const Facts& facts, const Settings& settings, Ins
   if (role == Role::insync && !manual)
     return {true, "takes over: " + soon(takeover_time(facts, settings), settings.policy)};
   const char* why = manual ? "because failover.policy is manual" : "because it has no primary";
-  return {false, std::string("does not take over by itself, ") + why +
-                     ": 'tandemqctl promote' makes it lead"};
+  return {false,
+          fmt::format("does not take over by itself, {}: 'tandemqctl promote' makes it lead", why)};
 }
 
 Forecast of_syncing(const Facts& facts) {
@@ -125,11 +127,14 @@ std::string waits_for(Role role, const Facts& facts, const Settings& settings, I
     case Objection::peer_returns:
       return "The other node has started again and leads in a moment.";
     case Objection::empty:
-      return "This node has no data, and the other one does not answer. " +
-             std::string(kOtherFirst) + "begins here with nothing.";
+      return fmt::format(
+          "This node has no data, and the other one does not answer. {}begins here with nothing.",
+          kOtherFirst);
     default:
-      return "The last acknowledged messages may be missing here; the other node may have them. " +
-             std::string(kOtherFirst) + "leads here without them.";
+      return fmt::format(
+          "The last acknowledged messages may be missing here; the other node may have them. "
+          "{}leads here without them.",
+          kOtherFirst);
   }
 }
 

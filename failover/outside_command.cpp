@@ -16,6 +16,7 @@
 #include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
 #include <fcntl.h>
+#include <fmt/core.h>
 #include <spawn.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -73,8 +74,8 @@ int open_pidfd(pid_t pid) {
 }
 
 std::string what_happened(int status) {
-  if (WIFEXITED(status)) return "it ended with exit code " + std::to_string(WEXITSTATUS(status));
-  return "it was ended by signal " + std::to_string(WTERMSIG(status));
+  if (WIFEXITED(status)) return fmt::format("it ended with exit code {}", WEXITSTATUS(status));
+  return fmt::format("it was ended by signal {}", WTERMSIG(status));
 }
 
 }  // namespace
@@ -134,8 +135,7 @@ void OutsideCommand::Process::watch(Milliseconds timeout) {
   timer.async_wait([self, timeout](const asio::error_code& error) {
     if (error || !self->done) return;
     self->kill();
-    self->finish(false,
-                 "it did not end within " + std::to_string(timeout.count()) + " ms and was killed");
+    self->finish(false, fmt::format("it did not end within {} ms and was killed", timeout.count()));
   });
   read();
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq::failover {
 namespace {
 
@@ -96,8 +98,9 @@ Action PairController::change(Event event) {
     }
     proof_.under_way = false;
     witness_.on_role_changed(before);
-    log(Severity::info, "failover: " + text(name_of(before)) + " -> " + text(name_of(role)) + " (" +
-                            text(name_of(event)) + "): " + text(rule_for(before, event).why));
+    log(Severity::info,
+        fmt::format("failover: {} -> {} ({}): {}", text(name_of(before)), text(name_of(role)),
+                    text(name_of(event)), text(rule_for(before, event).why)));
     actions_.emplace_back(RoleChanged{machine_.changes().back()});
   }
   if (role == Role::stalled || role == Role::handover || role == Role::demoting)
@@ -184,8 +187,8 @@ void PairController::proven(std::uint64_t proof, bool holds, const std::string& 
   if (ended_ || proof != proof_.number || !proof_.under_way) return;
   proof_.under_way = false;
   if (!holds && machine_.role() == Role::stalled) return;
-  log(Severity::info, "failover: " + text(name_of(settings().policy)) + ": " +
-                          (holds ? "it may: " : "it may not: ") + how);
+  log(Severity::info, fmt::format("failover: {}: {}{}", text(name_of(settings().policy)),
+                                  holds ? "it may: " : "it may not: ", how));
   take(holds ? Event::confirmed : Event::denied);
 }
 

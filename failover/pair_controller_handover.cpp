@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq::failover {
 namespace {
 
@@ -41,15 +43,18 @@ void PairController::offer_if_better() {
   offer_.pause = std::clamp(2 * offer_.pause, kOfferSoon, kOfferSeldom);
   offer_.again_at = now() + offer_.pause;
   if (seen.disk != Disk::sound) {
-    log(Severity::warning, std::string("failover: the disk of this node is ") +
-                               (seen.disk == Disk::stalled ? "stalled" : "damaged") +
-                               ": the standby leads if its own disk is sound");
+    log(Severity::warning,
+        fmt::format(
+            "failover: the disk of this node is {}: the standby leads if its own disk is sound",
+            seen.disk == Disk::stalled ? "stalled" : "damaged"));
     actions_.emplace_back(BeginHandover{std::string(kDiskFailed)});
     return;
   }
   const std::string reach(name_of(offer_.reach));
-  log(Severity::warning, "failover: clients may not reach this node (" + reach +
-                             "): the standby leads if they reach it");
+  log(Severity::warning,
+      fmt::format(
+          "failover: clients may not reach this node ({}): the standby leads if they reach it",
+          reach));
   actions_.emplace_back(BeginHandover{reach});
 }
 

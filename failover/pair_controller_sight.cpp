@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq::failover {
 
 // ---------------------------------------------------------------- the peer
@@ -56,7 +58,7 @@ std::optional<Refused> PairController::take_call(const std::string& node, const 
     peer_.tried = true;
     look();
   } else if (seen < hello.term_seen) {
-    superseded("the node " + node + " leads in a newer term");
+    superseded(fmt::format("the node {} leads in a newer term", node));
   }
   // A peer that calls between the decision to lead and the first record must not lead as well, even
   // if its log is longer. So the response already names the position of that record.

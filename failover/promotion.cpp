@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq::failover {
 namespace {
 
@@ -45,7 +47,7 @@ PromotionStep next_step(const PromotionView& view) {
   if (!view.leads && !view.begun) return first_step(view);
   if (view.leads && view.serves) return {Kind::done};
   if (!view.refusal.empty())
-    return refuse_promotion("The witness does not agree: " + view.refusal + ".", true);
+    return refuse_promotion(fmt::format("The witness does not agree: {}.", view.refusal), true);
   if (view.has_time) return {Kind::wait};
   return refuse_promotion(
       "This node does not lead yet: the witness has not answered. It leads as soon as the witness "

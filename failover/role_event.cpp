@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <optional>
 
+#include <fmt/core.h>
+
 namespace tandemq::failover {
 namespace {
 
@@ -46,11 +48,11 @@ std::optional<RoleEvent> event_of(std::string_view line) {
 }  // namespace
 
 std::string line_of(const RoleEvent& event) {
-  std::string fields = std::to_string(event.at.ms) + "\t" + std::to_string(event.term);
+  std::string fields = fmt::format("{}\t{}", event.at.ms, event.term);
   for (const std::string* text : {&event.from, &event.event, &event.to, &event.why})
     fields += "\t" + plain(*text);
-  if (event.unserved_for) fields += "\t" + std::to_string(event.unserved_for->count());
-  return format_hex(checksum(fields)) + "\t" + fields + "\n";
+  if (event.unserved_for) fields += fmt::format("\t{}", event.unserved_for->count());
+  return fmt::format("{}\t{}\n", format_hex(checksum(fields)), fields);
 }
 
 RoleEventsRead read_role_events(std::string_view text) {

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include <fcntl.h>
+#include <fmt/core.h>
 
 namespace tandemq::failover {
 namespace {
@@ -44,8 +45,8 @@ void RoleHistory::read() {
   events_.assign(found.events.begin(), found.events.end());
   while (events_.size() > kKept) events_.pop_front();
   if (found.damaged > 0)
-    complain_(path_ + " was damaged: " + std::to_string(found.damaged) +
-              " of its lines cannot be used, the others are kept");
+    complain_(fmt::format("{} was damaged: {} of its lines cannot be used, the others are kept",
+                          path_, found.damaged));
 }
 
 void RoleHistory::add(RoleEvent event) {

@@ -2,6 +2,8 @@
 
 #include <string_view>
 
+#include <fmt/core.h>
+
 namespace tandemq::failover {
 namespace {
 
@@ -16,9 +18,8 @@ bool is_manual(const NodeRules& rules) {
 }  // namespace
 
 NodeRules rules_of(const Settings& settings, bool suspended) {
-  return {std::string(name_of(settings.policy)) + " " +
-              std::to_string(settings.silent_after.count()) + " " +
-              std::to_string(settings.alone_after.count()),
+  return {fmt::format("{} {} {}", name_of(settings.policy), settings.silent_after.count(),
+                      settings.alone_after.count()),
           settings.witness, suspended};
 }
 

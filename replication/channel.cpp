@@ -7,6 +7,8 @@
 #include <array>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -81,7 +83,7 @@ bool is_node_id(ByteView id) {
 }
 
 std::string versions(std::uint16_t oldest, std::uint16_t newest) {
-  return std::to_string(oldest) + " to " + std::to_string(newest);
+  return fmt::format("{} to {}", oldest, newest);
 }
 
 // What does not fit; empty if all does. `rest` is what stands behind the fields that we know: a
@@ -89,25 +91,27 @@ std::string versions(std::uint16_t oldest, std::uint16_t newest) {
 std::string mismatch(const Greeting& theirs, const Reader& rest, Channel::Side side,
                      const Channel::Identity& us) {
   if (theirs.oldest > kProtocolNewest || theirs.newest < kProtocolOldest)
-    return "speaks the versions " + versions(theirs.oldest, theirs.newest) +
-           " of the replication protocol, we speak " + versions(kProtocolOldest, kProtocolNewest);
+    return fmt::format("speaks the versions {} of the replication protocol, we speak {}",
+                       versions(theirs.oldest, theirs.newest),
+                       versions(kProtocolOldest, kProtocolNewest));
   if (!rest.ok() || theirs.oldest > theirs.newest ||
       (rest.size() > 0 && theirs.newest <= kProtocolNewest))
     return "sent a greeting whose fields do not fit their length";
   if (theirs.nonce == us.nonce)
     return "sent our own greeting back to us: something reflects the connection";
   if (theirs.cluster != us.cluster)
-    return "belongs to the cluster " + in_quotes(theirs.cluster) + ", we belong to " +
-           in_quotes(us.cluster) +
-           ": set the same cluster.id on both nodes, or put the address of the right node into "
-           "replication.peer";
+    return fmt::format(
+        "belongs to the cluster {}, we belong to {}: set the same cluster.id on both nodes, or put "
+        "the address of the right node into replication.peer",
+        in_quotes(theirs.cluster), in_quotes(us.cluster));
   if (!is_node_id(theirs.node)) return "has a node.id that is not valid: " + in_quotes(theirs.node);
   if (theirs.node == us.node)
-    return "has our own node.id, " + in_quotes(us.node) +
-           ": if replication.peer is an address of this node, put the other node's there; "
-           "otherwise give the two nodes different ones";
+    return fmt::format(
+        "has our own node.id, {}: if replication.peer is an address of this node, put the other "
+        "node's there; otherwise give the two nodes different ones",
+        in_quotes(us.node));
   if (theirs.side != static_cast<std::uint8_t>(other(side)))
-    return "takes itself for the " + name(side) + " of the connection, as we do";
+    return fmt::format("takes itself for the {} of the connection, as we do", name(side));
   return {};
 }
 
@@ -190,15 +194,14 @@ Result<std::size_t> Channel::step_size(ByteView have) const {
       return failure("does not greet as a tandemq node: is this another protocol?");
     const std::size_t size = kGreetingHeadBytes + reader.u16();
     if (size > kHandshakeBytesMax)
-      return failure("announces a greeting of " + std::to_string(size) + " bytes, at most " +
-                     std::to_string(kHandshakeBytesMax) + " are allowed");
+      return failure("announces a greeting of {} bytes, at most {} are allowed", size,
+                     kHandshakeBytesMax);
     return size;
   }
   if (have.size() < kLengthBytes) return kLengthBytes;
   const std::size_t size = reader.u32();
   if (size > kFrameBytesMax)
-    return failure("announces a frame of " + std::to_string(size) + " bytes, at most " +
-                   std::to_string(kFrameBytesMax) + " are allowed");
+    return failure("announces a frame of {} bytes, at most {} are allowed", size, kFrameBytesMax);
   return kLengthBytes + size + (received_ ? kTagBytes : 0);
 }
 
@@ -256,7 +259,7 @@ Result<void> Channel::take_frame(ByteView step, const std::function<void(Frame&&
   const std::uint64_t number = frames_received_++;
   const ByteView frame = step.substr(0, step.size() - (received_ ? kTagBytes : 0));
   const auto refuse = [number](const std::string& why) {
-    return failure("sent frame " + std::to_string(number) + why);
+    return failure("sent frame {}{}", number, why);
   };
   if (received_ &&
       !equal_in_constant_time(step.substr(frame.size()), view_of(received_->next(frame))))
@@ -268,7 +271,8 @@ Result<void> Channel::take_frame(ByteView step, const std::function<void(Frame&&
 }
 
 std::string Channel::proof_of(Side side) const {
-  return hmac_sha256(us_.secret, "tandemq proof of the " + name(side) + greetings_ + below_);
+  return hmac_sha256(us_.secret,
+                     fmt::format("tandemq proof of the {}{}{}", name(side), greetings_, below_));
 }
 
 Channel::Tags Channel::tags_of(Side sender) const {
@@ -288,7 +292,8 @@ std::array<char, Channel::kTagBytes> Channel::Tags::next(ByteView frame) {
 }
 
 Result<void> Channel::fail(const std::string& why) {
-  error_ = "the peer " + (peer_.empty() ? std::string() : in_quotes(peer_) + " ") + why;
+  error_ =
+      fmt::format("the peer {}{}", peer_.empty() ? std::string() : in_quotes(peer_) + " ", why);
   phase_ = Phase::failed;
   return failure(error_);
 }

@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -36,8 +38,8 @@ void Comparison::receive(const StateDigest& theirs) {
   ours_ = chained(ours_, last_.digest);
   theirs_ = chained(theirs_, theirs.digest);
   if (theirs.digest != last_.digest) {
-    end("the sessions from " + std::to_string(last_.first_session) + " to " +
-            std::to_string(last_.last_session) + ", or the counts of all else, differ",
+    end(fmt::format("the sessions from {} to {}, or the counts of all else, differ",
+                    last_.first_session, last_.last_session),
         true);
   } else if (is_last_) {
     phase_ = Phase::equal;

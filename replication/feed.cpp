@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -97,8 +99,9 @@ void Feed::receive(Frame&& frame, Instant now) {
     if (!switchover_.receive(*message)) hang_up("the standby answers what it was not asked", now);
   } else if (const auto* differs = std::get_if<Differs>(&frame)) {
     comparison_.end("the standby differs: " + differs->text, true);
-    output_.alarms.push_back("the standby differs at position " + std::to_string(differs->lsn) +
-                             ": " + differs->text + ": it gets a full sync; please report this");
+    output_.alarms.push_back(fmt::format(
+        "the standby differs at position {}: {}: it gets a full sync; please report this",
+        differs->lsn, differs->text));
   } else {
     hang_up("the standby has sent a frame that is the primary's to send", now);
   }
@@ -140,7 +143,7 @@ void Feed::tick(Instant now) {
     return set_due(now);
   }
   const Milliseconds timeout = config_.timeout;
-  const std::string limit = std::to_string(timeout.count()) + " ms";
+  const std::string limit = fmt::format("{} ms", timeout.count());
   if (now - silent_since() >= timeout) return hang_up("it has not answered for " + limit, now);
   if (switchover_.phase() == Switchover::Phase::draining && now - switchover_.began_at() >= timeout)
     switchover_.fail("not everything was acknowledged within " + limit);
@@ -191,10 +194,8 @@ Result<void> Feed::begin_switchover(Instant now) {
   if (stream_.phase() == Phase::absent || stream_.phase() == Phase::probing)
     return failure("No standby is connected.");
   if (!quorum_.in_sync() || stream_.phase() != Phase::streaming)
-    return failure(
-        "The standby is not in sync: it is " +
-        std::to_string(records_between(stream_.acknowledged().received, log_.end().lsn)) +
-        " records behind.");
+    return failure("The standby is not in sync: it is {} records behind.",
+                   records_between(stream_.acknowledged().received, log_.end().lsn));
   switchover_.begin(now);
   return {};
 }

@@ -1,5 +1,7 @@
 #include "replication/follower_check.hpp"
 
+#include <fmt/core.h>
+
 namespace tandemq {
 
 std::optional<FollowerRefusal> follower_refusal(const Hello& hello) {
@@ -7,10 +9,10 @@ std::optional<FollowerRefusal> follower_refusal(const Hello& hello) {
     return FollowerRefusal{Refused::Why::superseded,
                            "your term is over: a newer one has begun here"};
   if (hello.feature_level < kFeatureLevel)
-    return FollowerRefusal{Refused::Why::feature_level,
-                           "this cluster is at feature level " + std::to_string(kFeatureLevel) +
-                               ", yours is " + std::to_string(hello.feature_level) +
-                               ": upgrade that node"};
+    return FollowerRefusal{
+        Refused::Why::feature_level,
+        fmt::format("this cluster is at feature level {}, yours is {}: upgrade that node",
+                    kFeatureLevel, hello.feature_level)};
   return std::nullopt;
 }
 

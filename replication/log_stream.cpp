@@ -5,6 +5,8 @@
 
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -55,8 +57,9 @@ void LogStream::compare_chain(ByteView next_record, Instant now) {
 void LogStream::stream_or_replace(bool is_same_log, Instant now) {
   if (!is_same_log) {
     output_.alarms.push_back(
-        "the standby's log differs at position " + std::to_string(next_ - 1) +
-        ", where it should be the same: it gets a full sync; please report this");
+        fmt::format("the standby's log differs at position {}, where it should be the same: it "
+                    "gets a full sync; please report this",
+                    next_ - 1));
     return begin_snapshot(0, now);
   }
   welcome(Welcome::Way::stream, next_);

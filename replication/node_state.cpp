@@ -75,8 +75,7 @@ Result<NodeState> decode_node_state(ByteView bytes) {
   if (auto intact = check_seal(bytes); !intact) return tl::unexpected(intact.error());
   const ByteView sealed = bytes.substr(0, bytes.size() - kChecksumSize);
   const auto format = static_cast<std::uint8_t>(sealed[kFileMagic.size()]);
-  if (format != kFormat)
-    return failure("its format is " + std::to_string(format) + ", of another version of tandemqd");
+  if (format != kFormat) return failure("its format is {}, of another version of tandemqd", format);
   Reader reader(sealed.substr(kHeadSize));
   NodeState state;
   state.cluster = reader.varint_bytes();
@@ -112,10 +111,11 @@ Result<std::optional<NodeState>> read_node_state(const std::string& directory) {
     return failure(bytes.error().text + "; give data.dir and its files to the user of tandemqd");
   const Result<NodeState> state = decode_node_state(*bytes);
   if (state) return *state;
-  return failure(path + " cannot be used: " + state.error().text +
-                 "; if the other node is the primary, move " + directory +
-                 " aside and start this one, which gets a copy of everything; if there is no "
-                 "primary, remove this file alone, and this node goes on with what its log says");
+  return failure(
+      "{} cannot be used: {}; if the other node is the primary, move {} aside and start this one, "
+      "which gets a copy of everything; if there is no primary, remove this file alone, and this "
+      "node goes on with what its log says",
+      path, state.error().text, directory);
 }
 
 bool is_node_state_damaged(const std::string& directory) {

@@ -16,6 +16,7 @@
 #include <asio/error.hpp>
 #include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
+#include <fmt/core.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
@@ -175,7 +176,7 @@ void PeerLink::Wire::send(const Frame& frame) {
 void PeerLink::Wire::secure() {
   const Result<bool> done = tls->shake_hands();
   // An alert for the peer may have to be sent.
-  if (!done) return end(the_peer() + " " + done.error().text, Phase::flushing);
+  if (!done) return end(fmt::format("{} {}", the_peer(), done.error().text), Phase::flushing);
   if (*done) {
     channel.bind(tls->binding());
     phase = Phase::speaking;
@@ -193,12 +194,12 @@ void PeerLink::Wire::wait(Milliseconds time, void (Wire::*then)()) {
 }
 
 void PeerLink::Wire::time_out() {
-  const std::string time = " within " + std::to_string(timeout.count()) + " ms";
+  const std::string time = fmt::format(" within {} ms", timeout.count());
   if (phase == Phase::securing) {
     end("the peer did not finish the handshake of TLS" + time, Phase::ended);
   } else if (phase == Phase::speaking && !opened) {
     const std::string what = received_bytes == 0 ? "said nothing" : "did not prove itself";
-    end("the peer " + what + time, Phase::flushing);
+    end(fmt::format("the peer {}{}", what, time), Phase::flushing);
   }
 }
 
@@ -233,7 +234,7 @@ void PeerLink::Wire::decrypt(ByteView bytes) {
   std::array<char, kTlsRecordBytes> plain;
   while (phase == Phase::speaking) {
     const Result<std::size_t> size = tls->read(plain);
-    if (!size) return end(the_peer() + " " + size.error().text, Phase::flushing);
+    if (!size) return end(fmt::format("{} {}", the_peer(), size.error().text), Phase::flushing);
     if (*size == 0) return;
     take({plain.data(), *size});
   }
@@ -339,7 +340,7 @@ std::string PeerLink::Wire::the_peer() const {
 
 std::string PeerLink::Wire::what_happened(const asio::error_code& error) const {
   if (is_hang_up(error) && !write_error.empty()) return write_error;
-  if (!is_hang_up(error)) return the_peer() + " is lost: " + error.message();
+  if (!is_hang_up(error)) return fmt::format("{} is lost: {}", the_peer(), error.message());
   if (opened) return the_peer() + " closed the connection";
   if (phase == Phase::securing)
     return "the peer closed the connection during the handshake of TLS: are "
@@ -351,7 +352,7 @@ std::string PeerLink::Wire::what_happened(const asio::error_code& error) const {
 void PeerLink::Wire::end(const std::string& why, Phase next) {
   const auto to = std::exchange(handlers, nullptr);
   next == Phase::flushing ? flush_and_end() : finish();
-  if (to != nullptr) to->closed(address + ": " + why, !opened);
+  if (to != nullptr) to->closed(fmt::format("{}: {}", address, why), !opened);
 }
 
 void PeerLink::Wire::flush_and_end() {

@@ -99,7 +99,7 @@ void PeerDialler::Call::resolve(const HostPort& parsed) {
 }
 
 void PeerDialler::Call::connect() {
-  if (endpoints.empty()) return finish(failure("'" + address + "' cannot be reached: " + failures));
+  if (endpoints.empty()) return finish(failure("'{}' cannot be reached: {}", address, failures));
   ++step;
   const tcp::endpoint endpoint = endpoints.back();
   const std::string name = text_of(endpoint);

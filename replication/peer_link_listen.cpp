@@ -10,6 +10,7 @@
 #include <asio/ip/v6_only.hpp>
 #include <asio/steady_timer.hpp>
 #include <fcntl.h>
+#include <fmt/core.h>
 #include <sys/socket.h>
 
 namespace tandemq {
@@ -26,20 +27,23 @@ bool is_missing_family(const asio::error_code& error) {
 
 Error explain(const std::string& address, const tcp::endpoint& endpoint,
               const asio::error_code& error) {
-  const std::string start = "replication.listen = '" + address + "': ";
+  const std::string start = fmt::format("replication.listen = '{}': ", address);
   const std::string at = text_of(endpoint);
   if (error == asio::error::address_in_use) {
-    return {start + at + " is in use by another process; stop that one ('ss -ltnp' shows it), or " +
-            "choose another port"};
+    return {
+        fmt::format("{}{} is in use by another process; stop that one ('ss -ltnp' shows it), or "
+                    "choose another port",
+                    start, at)};
   }
   if (error == asio::error::access_denied) {
-    return {start + "no right to listen on " + at + "; ports below 1024 need CAP_NET_BIND_SERVICE"};
+    return {fmt::format("{}no right to listen on {}; ports below 1024 need CAP_NET_BIND_SERVICE",
+                        start, at)};
   }
   if (error.value() == EADDRNOTAVAIL) {
-    return {start + "no interface of this machine has the address " +
-            endpoint.address().to_string()};
+    return {fmt::format("{}no interface of this machine has the address {}", start,
+                        endpoint.address().to_string())};
   }
-  return {start + "cannot listen on " + at + ": " + error.message()};
+  return {fmt::format("{}cannot listen on {}: {}", start, at, error.message())};
 }
 
 asio::error_code listen(tcp::acceptor& acceptor, const tcp::endpoint& endpoint) {
@@ -87,8 +91,8 @@ Result<void> PeerListener::ListenSockets::open(const std::string& address) {
       tcp::resolver(io).resolve(parsed->host, std::to_string(parsed->port),
                                 tcp::resolver::passive | tcp::resolver::numeric_service, error);
   if (error)
-    return failure("replication.listen = '" + address +
-                   "': the name has no address: " + error.message());
+    return failure("replication.listen = '{}': the name has no address: {}", address,
+                   error.message());
   for (const auto& entry : found) {
     ListenSocket& one = all.emplace_back(io);
     error = listen(one.acceptor, entry.endpoint());
@@ -99,8 +103,8 @@ Result<void> PeerListener::ListenSockets::open(const std::string& address) {
     all.pop_back();
   }
   if (all.empty())
-    return failure("replication.listen = '" + address +
-                   "': no address of that name belongs to this machine");
+    return failure("replication.listen = '{}': no address of that name belongs to this machine",
+                   address);
   for (ListenSocket& one : all) wait(one);
   return {};
 }

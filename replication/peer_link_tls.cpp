@@ -12,6 +12,7 @@
 #include <utility>
 
 #include <asio/ssl/context.hpp>
+#include <fmt/core.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
@@ -25,7 +26,7 @@ constexpr const char* kKey = "replication.tls.key";
 constexpr const char* kCa = "replication.tls.ca";
 
 TlsFile file_of(const char* key, const std::string& path) {
-  return {std::string(key) + " = '" + path + "'", path};
+  return {fmt::format("{} = '{}'", key, path), path};
 }
 
 // Each node can be the client or the server.
@@ -45,7 +46,7 @@ Result<void> load(SSL_CTX* context, const ReplicationConfig& config) {
   X509* const certificate = SSL_CTX_get0_certificate(context);
   // The peer would refuse it too, but say so in its own log only.
   if (const std::string why = objection_to_dates(certificate); !why.empty())
-    return failure(cert.name + ": the certificate " + why);
+    return failure("{}: the certificate {}", cert.name, why);
   if (auto checked = check_purposes(certificate, cert.name); !checked) return checked;
   return use_authorities(context, file_of(kCa, config.tls_ca));
 }
@@ -59,7 +60,7 @@ std::string certificate_failure(long verified) {
     case X509_V_ERR_INVALID_PURPOSE:
       return "showed a certificate that is not for both servers and clients: " + reason;
     default:
-      return "showed a certificate that is not signed by " + std::string(kCa) + ": " + reason;
+      return fmt::format("showed a certificate that is not signed by {}: {}", kCa, reason);
   }
 }
 
@@ -68,7 +69,7 @@ std::string secret_failure(int reason, const std::string& text) {
   switch (reason) {
     case SSL_R_CERTIFICATE_VERIFY_FAILED:  // It has shown one.
     case SSL_AD_REASON_OFFSET + SSL_AD_CERTIFICATE_REQUIRED:
-      return "has certificates, " + std::string(kCert) + ", and this node has none";
+      return fmt::format("has certificates, {}, and this node has none", kCert);
     case SSL_R_WRONG_VERSION_NUMBER:
       return "does not encrypt: set replication.encrypt to the same value on both nodes";
     case SSL_R_NO_SHARED_CIPHER:
@@ -83,7 +84,7 @@ std::string secret_failure(int reason, const std::string& text) {
 std::string tls_failure(SSL* connection, unsigned long error) {
   const int reason = ERR_GET_REASON(error);
   const char* const name = ERR_reason_error_string(error);
-  const std::string text = name != nullptr ? name : "error " + std::to_string(error);
+  const std::string text = name != nullptr ? name : fmt::format("error {}", error);
   if (SSL_get_certificate(connection) == nullptr) return secret_failure(reason, text);
   if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED)
     return certificate_failure(SSL_get_verify_result(connection));
@@ -97,10 +98,10 @@ std::string tls_failure(SSL* connection, unsigned long error) {
     case SSL_AD_CERTIFICATE_UNKNOWN:
     case SSL_AD_UNKNOWN_CA:
     case SSL_AD_CERTIFICATE_REQUIRED:
-      return "refused our certificate, " + std::string(kCert) + ": " + text;
+      return fmt::format("refused our certificate, {}: {}", kCert, text);
     default:
-      return "does not agree on TLS 1.3 with this node: " + text +
-             "; has it replication.tls.* too?";
+      return fmt::format(
+          "does not agree on TLS 1.3 with this node: {}; has it replication.tls.* too?", text);
   }
 }
 

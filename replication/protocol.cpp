@@ -395,9 +395,8 @@ Result<Frame> read_fields(const std::string& name, Reader& reader) {
   In in(reader);
   visit(in, fields);
   if (in.wrong() != nullptr)
-    return failure(name + ": its field '" + in.wrong() + "' is cut short or out of bounds");
-  if (!reader.done())
-    return failure(name + ": " + std::to_string(reader.size()) + " bytes behind its end");
+    return failure("{}: its field '{}' is cut short or out of bounds", name, in.wrong());
+  if (!reader.done()) return failure("{}: {} bytes behind its end", name, reader.size());
   return Frame(std::move(fields));
 }
 
@@ -407,7 +406,7 @@ Result<Frame> read_kind(std::size_t kind, Reader& reader) {
     if (kind != frame_kind(index)) return read_kind<index + 1>(kind, reader);
     return read_fields<std::variant_alternative_t<index, Frame>>(kNames[index], reader);
   } else {
-    return failure("no frame is of kind " + std::to_string(kind));
+    return failure("no frame is of kind {}", kind);
   }
 }
 

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -107,8 +109,8 @@ void SiteFeed::take(const Frame& frame, Instant now) {
   } else if (const auto* taken = std::get_if<SnapshotTaken>(&frame)) {
     while (!pieces_.empty() && pieces_.front() <= taken->rows) pieces_.pop_front();
   } else if (const auto* differs = std::get_if<Differs>(&frame)) {
-    hang_up("it differs at position " + std::to_string(differs->lsn) + ": " + differs->text +
-            ": it gets a full sync; please report this");
+    hang_up(fmt::format("it differs at position {}: {}: it gets a full sync; please report this",
+                        differs->lsn, differs->text));
   } else {
     hang_up("it has sent a frame that a follower does not send");
   }
@@ -148,7 +150,7 @@ void SiteFeed::advance(Lsn committed, Instant now) {
   // What the disk has not taken yet cannot be read back.
   committed_ = std::max(committed_, std::min(committed, store_.last_lsn()));
   if (status_.connected && now - status_.heard_at >= kSiteSilent)
-    return hang_up("it has not answered for " + std::to_string(kSiteSilent / 1s) + " s");
+    return hang_up(fmt::format("it has not answered for {} s", kSiteSilent / 1s));
   if (is_forgotten(now)) {
     holds_log_ = false;
     drop_snapshot();

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 
 void SiteHandover::on_news(const std::string& node, const HandoverNews& news, Instant now) {
@@ -17,7 +19,7 @@ void SiteHandover::on_request(const std::string& node, Instant now) {
   if (!file_.state().is_follower) {
     refusal = "Only a promoted follower hands over to another site, and this node is in a pair.";
   } else if (is_under_way()) {
-    refusal = "The site is handing over to " + successor_ + " already.";
+    refusal = fmt::format("The site is handing over to {} already.", successor_);
   }
   if (!refusal.empty())
     return output_.messages.push_back({node, {HandOver::Say::refused, {}, refusal}});
@@ -31,8 +33,8 @@ void SiteHandover::on_request(const std::string& node, Instant now) {
 void SiteHandover::on_response(const HandOver& response) {
   if (!switchover_.receive(response)) return;
   if (response.say == HandOver::Say::taken)
-    return step_down(successor_ + " leads at the other site, in term " +
-                     std::to_string(response.end.term.counter));
+    return step_down(fmt::format("{} leads at the other site, in term {}", successor_,
+                                 response.end.term.counter));
   successor_.clear();
   if (const auto recorded = record_role(NodeState::Role::solo); !recorded)
     output_.warnings.push_back("this node will need 'tandemqctl promote' after a restart: " +
@@ -50,11 +52,11 @@ void SiteHandover::poll(const View& view) {
     return;
   }
   if (view.stops) return give_up("the node that leads is about to stop");
-  if (!news_.connected) return give_up("the connection to " + successor_ + " was lost");
+  if (!news_.connected) return give_up(fmt::format("the connection to {} was lost", successor_));
   if (view.settled && news_.received == view.end.lsn) return offer(view);
   if (is_late)
-    give_up(successor_ + " has not received the whole log within " +
-            std::to_string(kDrainTimeout.count()) + " ms");
+    give_up(fmt::format("{} has not received the whole log within {} ms", successor_,
+                        kDrainTimeout.count()));
 }
 
 void SiteHandover::offer(const View& view) {
@@ -69,7 +71,7 @@ void SiteHandover::give_up(const std::string& why) {
   switchover_.fail(why);
   output_.messages.push_back(
       {std::exchange(successor_, {}),
-       {HandOver::Say::refused, {}, "The other site has not handed over: " + why + "."}});
+       {HandOver::Say::refused, {}, fmt::format("The other site has not handed over: {}.", why)}});
 }
 
 void SiteHandover::step_down(std::string why) {

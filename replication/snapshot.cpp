@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -180,10 +182,9 @@ std::string SnapshotTarget::objection_to(const SnapshotRows& rows) const {
   const std::string none;
   const std::string* before = rows.table == table_ ? &last_key_ : &none;
   for (const auto& [key, value] : rows.rows) {
-    if (key <= *before) return "rows of table " + std::string(name(rows.table)) + " out of order";
+    if (key <= *before) return fmt::format("rows of table {} out of order", name(rows.table));
     const Result<ByteView> fields = open_row(rows.table, key, value);
-    if (!fields)
-      return "a row of table " + std::string(name(rows.table)) + ": " + fields.error().text;
+    if (!fields) return fmt::format("a row of table {}: {}", name(rows.table), fields.error().text);
     before = &key;
   }
   return {};
@@ -193,8 +194,8 @@ Result<void> SnapshotTarget::finish(const SnapshotEnd& end) {
   if (!readable_) return readable_;
   const std::uint64_t rows = rows_ + (meta_ ? 1 : 0);
   if (!meta_ || rows != end.rows)
-    return failure("the snapshot is not whole: of " + std::to_string(end.rows) + " rows " +
-                   std::to_string(rows) + " have come" + (meta_ ? "" : ", not the last one"));
+    return failure("the snapshot is not whole: of {} rows {} have come{}", end.rows, rows,
+                   meta_ ? "" : ", not the last one");
   if (snapshot_checksum(checksum_, Table::meta, meta_->key, meta_->value) != end.checksum)
     return failure("the snapshot is not the one that was sent: its checksum differs");
   TableChanges changes;

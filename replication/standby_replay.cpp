@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 
 StandbyReplay::StandbyReplay(State& state, const Position& end)
@@ -10,8 +12,7 @@ StandbyReplay::StandbyReplay(State& state, const Position& end)
 
 Result<void> StandbyReplay::receive(Records&& records) {
   if (records.first != end_.lsn + 1)
-    return failure("record " + std::to_string(records.first) + " came where " +
-                   std::to_string(end_.lsn + 1) + " is the next one");
+    return failure("record {} came where {} is the next one", records.first, end_.lsn + 1);
   wants_flush_ = records.flush;
   for (SharedText& bytes : records.records)
     if (auto applied = apply(std::move(bytes)); !applied) return applied;
@@ -22,13 +23,13 @@ Result<void> StandbyReplay::receive(Records&& records) {
 Result<void> StandbyReplay::apply(SharedText&& bytes) {
   const auto record = open_record(bytes, end_);
   if (!record) return tl::unexpected(record.error());
-  const std::string where = "record " + std::to_string(record->position.lsn);
+  const std::string where = fmt::format("record {}", record->position.lsn);
   if (record->position.term < end_.term || leader_ < record->position.term)
     return failure(where + " is of a term that it cannot be of");
   for (const Mutation& mutation : record->mutations) {
     // A whole log has none; and a standby should not end because of it.
     if (const std::string_view why = state_.objection_to(mutation); !why.empty())
-      return failure(where + " does not fit this State: " + std::string(why));
+      return failure("{} does not fit this State: {}", where, why);
     state_.apply(mutation);
   }
   end_ = record->position;

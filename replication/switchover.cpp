@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 
 void Switchover::begin(Instant now) {
@@ -30,9 +32,9 @@ bool Switchover::receive(const HandOver& message) {
 void Switchover::fail(const std::string& why) {
   if (phase_ == Phase::draining) {
     phase_ = Phase::none;
-    failure_ = "This node leads as before: " + why + ".";
+    failure_ = fmt::format("This node leads as before: {}.", why);
   } else if (phase_ == Phase::offered) {
-    failure_ = "Whether the standby leads now is not known, so it is asked: " + why + ".";
+    failure_ = fmt::format("Whether the standby leads now is not known, so it is asked: {}.", why);
   }
 }
 

@@ -42,7 +42,7 @@ Result<void> GatewayProbe::start() {
   for (const std::string& text : config_.gateways) {
     asio::error_code error;
     gateways_.push_back(asio::ip::make_address(text, error));
-    if (error) return failure("failover.gateway = '" + text + "': expected an IP address");
+    if (error) return failure("failover.gateway = '{}': expected an IP address", text);
   }
   for (PingSocket& ping : sockets_) {
     const bool needed = std::any_of(
@@ -60,10 +60,10 @@ Result<void> GatewayProbe::start() {
 Result<void> GatewayProbe::open(PingSocket& ping) {
   Descriptor socket(open_socket(ping.family));
   if (!socket)
-    return failure(std::string("failover.gateway: this process may not ping (") +
-                   std::strerror(errno) +
-                   "): allow its group with 'sysctl -w net.ipv4.ping_group_range=\"0 "
-                   "2147483647\"', or give it CAP_NET_RAW");
+    return failure(
+        "failover.gateway: this process may not ping ({}): allow its group with 'sysctl -w "
+        "net.ipv4.ping_group_range=\"0 2147483647\"', or give it CAP_NET_RAW",
+        std::strerror(errno));
   asio::error_code error;
   ping.socket.emplace(io_);
   ping.socket->assign(socket.number(), error);

@@ -54,8 +54,7 @@ Result<HeartbeatFrame> HeartbeatCodec::decode(ByteView bytes) {
   if (bytes.size() <= kMagic.size()) return failure("it is cut short");
   const auto version = static_cast<std::uint8_t>(bytes[kMagic.size()]);
   if (version != kHeartbeatVersion)
-    return failure("it has version " + std::to_string(version) + ", this node knows " +
-                   std::to_string(kHeartbeatVersion));
+    return failure("it has version {}, this node knows {}", version, kHeartbeatVersion);
   if (bytes.size() != kHeartbeatSize) return failure("its size is wrong");
   const ByteView said = bytes.substr(0, kHeartbeatSize - kSha256Size);
   hmac_.add(said);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <asio/post.hpp>
+#include <fmt/core.h>
 
 namespace tandemq {
 
@@ -34,7 +35,7 @@ Result<void> HeartbeatSocket::start() {
   if (!error) socket_.open(found.begin()->endpoint().protocol(), error);
   if (!error) socket_.bind(found.begin()->endpoint(), error);
   if (!error) socket_.non_blocking(true, error);
-  if (error) return failure("heartbeat.listen = '" + config_.listen + "': " + error.message());
+  if (error) return failure("heartbeat.listen = '{}': {}", config_.listen, error.message());
   receive();
   send();
   send_later();
@@ -97,7 +98,8 @@ void HeartbeatSocket::resolve() {
       [this](const asio::error_code& error, const udp::resolver::results_type& found) {
         if (stopped_) return;
         resolving_ = false;
-        if (error) return warn("heartbeat.peer = '" + config_.peer + "': " + error.message());
+        if (error)
+          return warn(fmt::format("heartbeat.peer = '{}': {}", config_.peer, error.message()));
         peer_ = found.begin()->endpoint();
         send();
       });
@@ -117,8 +119,8 @@ void HeartbeatSocket::receive() {
 void HeartbeatSocket::take(ByteView bytes) {
   const auto taken = heartbeat_.take(bytes, callbacks_.now());
   if (!taken)
-    return warn("heartbeat: a datagram from " + sender_.address().to_string() +
-                " is not taken: " + taken.error().text);
+    return warn(fmt::format("heartbeat: a datagram from {} is not taken: {}",
+                            sender_.address().to_string(), taken.error().text));
   if (taken->answers) send();
   if (taken->counts) callbacks_.received();
 }

@@ -5,6 +5,8 @@
 
 #include <string_view>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -100,7 +102,7 @@ std::string directory_of(const std::string& path) {
 std::string directories_of(const KeepalivedConfig& config) {
   const std::string role = directory_of(config.role_file);
   const std::string claim = directory_of(config.claim_file);
-  return role == claim ? role : role + " " + claim;
+  return role == claim ? role : fmt::format("{} {}", role, claim);
 }
 
 // What is a word to keepalived: no end of it, no quote, no comment.
@@ -123,49 +125,48 @@ std::string vips_of(const KeepalivedConfig& config, bool v6) {
 
 std::string excluded_of(const KeepalivedConfig& config) {
   const std::string others = vips_of(config, !is_v6(config.own_address));
-  return others.empty() ? "" : std::string(kExcluded) + others + "\n    }\n";
+  return others.empty() ? "" : fmt::format("{}{}\n    }}\n", kExcluded, others);
 }
 
 Result<void> check_word(const char* field, const std::string& value) {
   if (is_word(value)) return {};
-  return failure(std::string(field) + " = '" + value +
-                 "': expected a text without blanks, quotes, braces, # and !");
+  return failure("{} = '{}': expected a text without blanks, quotes, braces, # and !", field,
+                 value);
 }
 
 Result<void> check_path(const char* field, const std::string& path) {
   if (is_word(path) && path.starts_with('/') && !path.ends_with('/')) return {};
-  return failure(std::string(field) + " = '" + path +
-                 "': expected the whole path of a file, without blanks and quotes");
+  return failure("{} = '{}': expected the whole path of a file, without blanks and quotes", field,
+                 path);
 }
 
 Result<void> check_addresses(const KeepalivedConfig& config) {
   if (config.own_address == config.peer_address)
-    return failure("own address and peer address are both '" + config.own_address +
-                   "': expected those of two machines");
+    return failure("own address and peer address are both '{}': expected those of two machines",
+                   config.own_address);
   if ((config.own_address + config.peer_address).find('/') != std::string::npos)
-    return failure("own address = '" + config.own_address + "', peer address = '" +
-                   config.peer_address + "': expected addresses without a prefix");
+    return failure("own address = '{}', peer address = '{}': expected addresses without a prefix",
+                   config.own_address, config.peer_address);
   const bool v6 = is_v6(config.own_address);
   if (is_v6(config.peer_address) == v6 && !vips_of(config, v6).empty()) return {};
   return failure(
-      "vip.address = '" + config.vip + "' with nodes at " + config.own_address + " and " +
-      config.peer_address +
-      ": keepalived wants both nodes and one virtual address at least to be IPv4, or all "
-      "IPv6");
+      "vip.address = '{}' with nodes at {} and {}: keepalived wants both nodes and one virtual "
+      "address at least to be IPv4, or all IPv6",
+      config.vip, config.own_address, config.peer_address);
 }
 
 Result<void> check(const KeepalivedConfig& config) {
   Result<void> result = check_word("node.id", config.node);
   if (result) result = check_word("interface", config.interface);
   if (result && config.interface.size() > kInterfaceSizeMax)
-    return failure("interface = '" + config.interface + "': expected at most 15 characters");
+    return failure("interface = '{}': expected at most 15 characters", config.interface);
   if (result) result = check_word("own address", config.own_address);
   if (result) result = check_word("peer address", config.peer_address);
   for (const std::string& address : vip_addresses(config.vip))
     if (result) result = check_word("vip.address", address);
   if (result) result = check_addresses(config);
   if (result && (config.router_id == 0 || config.router_id > kRouterIdMax))
-    return failure("router id = " + std::to_string(config.router_id) + ": expected 1 to 255");
+    return failure("router id = {}: expected 1 to 255", config.router_id);
   if (result) result = check_path("vip.role_file", config.role_file);
   if (result) result = check_path("vip.claim_file", config.claim_file);
   return result;

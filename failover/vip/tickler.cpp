@@ -9,6 +9,7 @@
 #include <cstring>
 #include <utility>
 
+#include <fmt/core.h>
 #include <linux/filter.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -94,8 +95,7 @@ void Tickler::await_address() {
     log_("failover: idle clients are not woken: this node has not got vip.address");
     return clients_.clear();
   }
-  log_("failover: " + std::to_string(clients_.size()) +
-       " idle clients of the old primary are woken");
+  log_(fmt::format("failover: {} idle clients of the old primary are woken", clients_.size()));
   later(kSettle, &Tickler::send_some);
 }
 

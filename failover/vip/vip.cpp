@@ -16,6 +16,8 @@
 #include <system_error>
 #include <thread>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -30,16 +32,17 @@ constexpr const char* kRoleKey = "vip.role_file";
 constexpr const char* kClaimKey = "vip.claim_file";
 
 std::string named(const char* key, const std::string& path) {
-  return std::string(key) + " = '" + path + "': ";
+  return fmt::format("{} = '{}': ", key, path);
 }
 
 Result<void> replace(const char* key, const std::string& path, std::string_view text) {
   if (path.empty()) return {};
   const auto result = replace_file_unsynced(path, text, kFileMode);
   if (result) return {};
-  return failure(named(key, path) + result.error().text + "; let the user of tandemqd write to " +
-                 fs::path(path).parent_path().string() +
-                 ", or name a file elsewhere in tandemq.conf and keepalived.conf");
+  return failure(
+      "{}{}; let the user of tandemqd write to {}, or name a file elsewhere in tandemq.conf and "
+      "keepalived.conf",
+      named(key, path), result.error().text, fs::path(path).parent_path().string());
 }
 
 bool says_yes(const std::string& path) {
@@ -55,9 +58,10 @@ Result<void> check_file(const char* key, const std::string& path) {
   const std::string directory = fs::path(path).parent_path().string();
   std::error_code ignored;  // An inaccessible directory counts as missing.
   if (fs::is_directory(directory, ignored)) return {};
-  return failure(named(key, path) + "there is no directory " + directory +
-                 "; make it and give it to the user of tandemqd (systemd does for /run/tandemq), "
-                 "then restart keepalived, which looks for it when it starts");
+  return failure(
+      "{}there is no directory {}; make it and give it to the user of tandemqd (systemd does for "
+      "/run/tandemq), then restart keepalived, which looks for it when it starts",
+      named(key, path), directory);
 }
 
 }  // namespace
@@ -97,8 +101,8 @@ Result<Vip> Vip::open(const VipConfig& config) {
     const auto address = parse_ip_address(text.substr(0, slash));
     const auto bits = parse_number<unsigned>(slash == text.npos ? "0" : text.substr(slash + 1));
     if (!address || !bits || *bits > address->bits())
-      return failure("vip.address = '" + text +
-                     "': expected an IPv4 or IPv6 address, with or without a /prefix");
+      return failure(
+          "vip.address = '{}': expected an IPv4 or IPv6 address, with or without a /prefix", text);
     vip.addresses_.push_back(*address);
   }
   vip.says_held_ = says_yes(config.role_file);
@@ -113,7 +117,7 @@ Result<void> Vip::set_role(bool may_hold) {
 }
 
 Result<void> Vip::set_claim(int claim) {
-  return replace(kClaimKey, claim_file_, std::to_string(claim) + "\n");
+  return replace(kClaimKey, claim_file_, fmt::format("{}\n", claim));
 }
 
 std::optional<Vip::Sight> Vip::look() const {

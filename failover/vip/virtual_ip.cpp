@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq::failover {
 namespace {
 
@@ -28,9 +30,9 @@ VirtualIp::VirtualIp(asio::io_context& io, VipConfig config,
       command_(io, command, bare(vip_addresses(config_.address)),
                [this](VipCommand::Deed deed, const CommandEnd& end) {
                  take_fails_ = deed == VipCommand::Deed::take && !end.succeeded;
-                 callbacks_.log({end.succeeded ? Severity::info : Severity::error,
-                                 std::string("vip.command ") + name_of(deed) + ": " + end.what +
-                                     " " + end.output});
+                 callbacks_.log(
+                     {end.succeeded ? Severity::info : Severity::error,
+                      fmt::format("vip.command {}: {} {}", name_of(deed), end.what, end.output)});
                }) {}
 
 Result<void> VirtualIp::open() {
@@ -107,16 +109,16 @@ void VirtualIp::watch() {
 void VirtualIp::complain() {
   if (unexpected_ == kUnexpectedLooks)
     callbacks_.log(
-        {Severity::error, "failover: vip.address " + config_.address +
-                              " is on this machine, and this node does not lead: is "
-                              "keepalived dead? 'systemctl restart keepalived' removes the "
-                              "address"});
+        {Severity::error,
+         fmt::format("failover: vip.address {} is on this machine, and this node does not lead: is "
+                     "keepalived dead? 'systemctl restart keepalived' removes the address",
+                     config_.address)});
   if (missing_ == kMissingLooks && !has_command_)
-    callbacks_.log({Severity::error, "failover: this node leads, and vip.address " +
-                                         config_.address +
-                                         " is not on this machine, so no client reaches it: is "
-                                         "keepalived running, and does it read vip.role_file? "
-                                         "'tandemqctl doctor' looks"});
+    callbacks_.log({Severity::error,
+                    fmt::format("failover: this node leads, and vip.address {} is not on this "
+                                "machine, so no client reaches it: is keepalived running, and does "
+                                "it read vip.role_file? 'tandemqctl doctor' looks",
+                                config_.address)});
 }
 
 }  // namespace tandemq::failover

@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -58,7 +60,7 @@ Answer parse_answer(const HttpAnswer& answer) {
     const bool token = answer.status == kUnauthorised ||
                        reason.find("revision of auth store is old") != std::string::npos;
     const bool full = reason.find("database space exceeded") != std::string::npos;
-    return refusal("HTTP " + std::to_string(answer.status) + ": " + reason, token, full);
+    return refusal(fmt::format("HTTP {}: {}", answer.status, reason), token, full);
   }
   const Json* header = find(json, "header", Json::value_t::object);
   if (header == nullptr || revision_in(*header, "revision") == 0)

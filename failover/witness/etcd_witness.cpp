@@ -14,6 +14,7 @@
 #include <utility>
 
 #include <asio/post.hpp>
+#include <fmt/core.h>
 
 namespace tandemq {
 namespace {
@@ -98,12 +99,12 @@ void Lane::begin() {
 }
 
 std::string Lane::overdue() const {
-  return "no answer from etcd within " + std::to_string(config_.timeout.count()) + " ms";
+  return fmt::format("no answer from etcd within {} ms", config_.timeout.count());
 }
 
 void Lane::try_endpoint() {
   Job& job = jobs_.front();
-  const std::string so_far = job.failures.empty() ? "" : " (" + job.failures + ")";
+  const std::string so_far = job.failures.empty() ? "" : fmt::format(" ({})", job.failures);
   if (Clock::now() >= job.deadline) return finish(WitnessUnknown{overdue() + so_far});
   if (job.tried == endpoints_.size())
     return finish(WitnessUnknown{"no endpoint of etcd answers" + so_far});
@@ -174,7 +175,8 @@ void Lane::refuse(const EtcdRefusal& refusal) {
     token_.clear();
     if (!std::exchange(job.token_renewed, true)) return try_endpoint();
   }
-  append_item(job.failures, endpoints_[current_].url().text + ": " + refusal.why, "; ");
+  append_item(job.failures, fmt::format("{}: {}", endpoints_[current_].url().text, refusal.why),
+              "; ");
   ++job.tried;
   job.repeated = false;
   current_ = (current_ + 1) % endpoints_.size();

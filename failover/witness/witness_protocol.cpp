@@ -100,13 +100,13 @@ Result<WitnessRecord> WitnessProtocol::claimed(const Claim& claim) const {
   if (!entry_.record) return failure(kNoRecord);
   const WitnessRecord& record = *entry_.record;
   if (claim.offered && record.term != *claim.offered)
-    return failure("node '" + record.primary + "' has claimed a newer term meanwhile");
+    return failure("node '{}' has claimed a newer term meanwhile", record.primary);
   if (claim.offered && full_) return failure(kFull);  // The old primary could not follow.
   if (!claim.forced && record.term < asked_.seen) return failure(kOld);
   const bool inherits = claim.inherited && record.term <= *claim.inherited;
   if (!claim.forced && !inherits) return tandemq::claim(record, us_, claim.term, claim.pair_here);
   if (claim.term.counter <= record.term.counter)
-    return failure("node '" + record.primary + "' has claimed a newer term meanwhile");
+    return failure("node '{}' has claimed a newer term meanwhile", record.primary);
   WitnessRecord next = first_record(us_, claim.term, mode_);
   next.renew = record.renew + 1;
   next.settled = false;

@@ -10,6 +10,8 @@
 #include <optional>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -87,8 +89,9 @@ bool is_pair(const WitnessRecord& record) {
 }
 
 std::string damaged_text(const std::string& what) {
-  return "The record at the witness is damaged: " + what +
-         ". `tandemqctl witness repair` writes a new one.";
+  return fmt::format(
+      "The record at the witness is damaged: {}. `tandemqctl witness repair` writes a new one.",
+      what);
 }
 
 // ---------------------------------------------------------------- rules
@@ -99,21 +102,22 @@ Result<void> check_kept(const WitnessRecord& record, const WitnessMember& listed
   const bool was_standby = listed.node != record.primary || !record.settled;
   const bool in_memory = record.mode == ReplicationMode::received && was_standby;
   if (in_memory && listed.incarnation != us.incarnation)
-    return failure("node '" + us.node +
-                   "' was restarted after it was in sync, and replication.mode = received keeps "
-                   "acknowledged messages in memory only");
+    return failure(
+        "node '{}' was restarted after it was in sync, and replication.mode = received keeps "
+        "acknowledged messages in memory only",
+        us.node);
   if (record.mode != ReplicationMode::flushed && listed.boot != us.boot)
-    return failure("node '" + us.node +
-                   "' was rebooted after it was in sync, and only replication.mode = flushed has "
-                   "acknowledged messages on the disks of both nodes");
+    return failure(
+        "node '{}' was rebooted after it was in sync, and only replication.mode = flushed has "
+        "acknowledged messages on the disks of both nodes",
+        us.node);
   return {};
 }
 
 Result<WitnessRecord> next_of(const WitnessRecord& record, Term ours) {
   if (record.term != ours)
-    return failure("node '" + record.primary + "' leads at the witness, in term " +
-                   std::to_string(record.term.counter) + ", and not this node in term " +
-                   std::to_string(ours.counter));
+    return failure("node '{}' leads at the witness, in term {}, and not this node in term {}",
+                   record.primary, record.term.counter, ours.counter);
   if (record.released) return failure("this node has released its leadership at the witness");
   ENSURE(is_pair(record), "a record is checked where it comes in");
   WitnessRecord next = record;
@@ -148,13 +152,14 @@ Result<WitnessRecord> parse_witness_record(std::string_view text) {
   if (format == json.end() || !format->is_number_unsigned() || *format == 0U)
     return failure(damaged_text("its \"format\" is missing or wrong"));
   if (*format > kWitnessFormat)
-    return failure("The record at the witness has format " + json_text(*format) +
-                   ", and this program knows " + std::to_string(kWitnessFormat) +
-                   ": the other node is newer, upgrade this one.");
+    return failure(
+        "The record at the witness has format {}, and this program knows {}: the other node is "
+        "newer, upgrade this one.",
+        json_text(*format), kWitnessFormat);
   Fields fields;
   WitnessRecord record = parse_fields(fields, json);
   if (!fields.damaged().empty())
-    return failure(damaged_text("its \"" + fields.damaged() + "\" is missing or wrong"));
+    return failure(damaged_text(fmt::format("its \"{}\" is missing or wrong", fields.damaged())));
   if (!is_pair(record))
     return failure(damaged_text("\"insync\" is not the primary and at most one other node"));
   return record;
@@ -200,14 +205,13 @@ Result<WitnessRecord> claim(const WitnessRecord& record, const WitnessMember& us
       std::find_if(record.insync.begin(), record.insync.end(),
                    [&](const WitnessMember& member) { return member.node == us.node; });
   if (listed == record.insync.end())
-    return failure("node '" + us.node + "' is not in sync at the witness; node '" + record.primary +
-                   "' has gone on without it");
+    return failure("node '{}' is not in sync at the witness; node '{}' has gone on without it",
+                   us.node, record.primary);
   const bool sure = (record.insync.size() == 1 && record.settled) || pair_here;
   if (const auto kept = sure ? Result<void>() : check_kept(record, *listed, us); !kept)
     return tl::unexpected(kept.error());
   if (term <= record.term)
-    return failure("term " + std::to_string(term.counter) + " is not above the witness's, " +
-                   std::to_string(record.term.counter));
+    return failure("term {} is not above the witness's, {}", term.counter, record.term.counter);
   WitnessRecord next = first_record(us, term, record.mode);
   next.renew = record.renew + 1;
   next.settled = false;
@@ -225,7 +229,7 @@ Result<WitnessRecord> admit(const WitnessRecord& record, Term ours, const Witnes
   auto next = next_of(record, ours);
   if (!next) return next;
   if (standby.node == record.primary)
-    return failure("the standby has our node.id, '" + standby.node + "'");
+    return failure("the standby has our node.id, '{}'", standby.node);
   next->insync = {record.insync[0], standby};
   next->mode = mode;
   return next;

@@ -29,8 +29,7 @@ Result<Anonymous> parse_anonymous(std::string_view text) {
   if (text == "loopback") return Anonymous::loopback;
   if (text == "true") return Anonymous::everywhere;
   if (text == "false") return Anonymous::nowhere;
-  return failure("auth.anonymous is " + in_quotes(text) +
-                 ", allowed are loopback, true and false.");
+  return failure("auth.anonymous is {}, allowed are loopback, true and false.", in_quotes(text));
 }
 
 PasswordCheck::PasswordCheck(PasswordEntry entry, std::string password,

@@ -11,6 +11,8 @@
 #include <optional>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -41,13 +43,12 @@ Result<RuleView> parse_rule(std::string_view text) {
     const auto* found = std::find_if(kKindNames.begin(), kKindNames.end(),
                                      [&](const KindName& each) { return each.name == word; });
     if (found == kKindNames.end())
-      return failure("the kind is " + in_quotes(word) +
-                     ", allowed are read, write, readwrite, subscribe and deny");
+      return failure("the kind is {}, allowed are read, write, readwrite, subscribe and deny",
+                     in_quotes(word));
     rule = {found->kind, rest};
   }
   if (!is_valid_filter(rule.filter))
-    return failure("this is not a topic filter of at most " +
-                   std::to_string(TopicLimits{}.levels_max) + " levels");
+    return failure("this is not a topic filter of at most {} levels", TopicLimits{}.levels_max);
   return rule;
 }
 
@@ -108,8 +109,7 @@ class Acl::Parser {
 
   static tl::unexpected<Error> complaint(std::uint32_t number, std::string_view line,
                                          const Error& error) {
-    return failure("ACL file, line " + std::to_string(number) + ", " + in_quotes(line) + ": " +
-                   error.text + ".");
+    return failure("ACL file, line {}, {}: {}.", number, in_quotes(line), error.text);
   }
 
   // Takes one line that is neither empty nor a comment.
@@ -151,10 +151,10 @@ class Acl::Parser {
   Result<void> begin_shared(bool is_role, std::string_view name) {
     const std::string word(is_role ? "role" : "group");
     if (name.find_first_of(" \t") != std::string_view::npos)
-      return failure("the name of a " + word + " is one word");
+      return failure("the name of a {} is one word", word);
     const std::string key(name);
     if (is_role ? acl_.roles_.contains(key) : groups_.contains(key))
-      return failure("there is another " + word + " of this name");
+      return failure("there is another {} of this name", word);
     tree_ = static_cast<std::uint32_t>(acl_.shared_.size());
     acl_.shared_.emplace_back();
     if (is_role)
@@ -251,10 +251,10 @@ std::string Acl::rules_left_out(const PrincipalView& client) const {
   std::string text = pattern_left_out(client);
   const bool has_rules = users_.contains(client.user) || !client.roles.empty();
   if (client.user.empty() || has_rules || anonymous_.empty()) return text;
-  return "User " + in_quotes(client.user) +
-         " has no topic rules: those above the first 'user' line are only for clients without a "
-         "user name. Write 'pattern' in place of 'topic' for rules that are for all clients." +
-         (text.empty() ? "" : " " + text);
+  return fmt::format(
+      "User {} has no topic rules: those above the first 'user' line are only for clients without "
+      "a user name. Write 'pattern' in place of 'topic' for rules that are for all clients.{}",
+      in_quotes(client.user), text.empty() ? "" : " " + text);
 }
 
 std::string Acl::pattern_left_out(const PrincipalView& client) const {
@@ -278,14 +278,15 @@ std::string Acl::pattern_left_out(const PrincipalView& client) const {
     };
     std::string why;
     if (needs_client && is_unsafe_name(client.client_id))
-      why = "the client id " + in_quotes(client.client_id) + why_unsafe(client.client_id);
+      why = fmt::format("the client id {}{}", in_quotes(client.client_id),
+                        why_unsafe(client.client_id));
     else if (needs_user && is_unsafe_name(client.user))
-      why = "the user name " + in_quotes(client.user) + why_unsafe(client.user);
+      why = fmt::format("the user name {}{}", in_quotes(client.user), why_unsafe(client.user));
     else if (client.user.empty() && holds(line, "%u"))
       why = "an anonymous client has no user name";
     if (!why.empty())
-      return "Line " + std::to_string(lines.number()) + ", " + in_quotes(line) +
-             ", is not used for this client: " + why + ".";
+      return fmt::format("Line {}, {}, is not used for this client: {}.", lines.number(),
+                         in_quotes(line), why);
   }
   return {};
 }

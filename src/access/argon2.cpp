@@ -7,6 +7,7 @@
 #include <new>
 
 #include <argon2.h>
+#include <fmt/core.h>
 
 namespace tandemq {
 namespace {
@@ -59,14 +60,12 @@ Result<Argon2Cost> parse_argon2_cost(std::string_view text) {
       take_cost(rest, 'p', kArgon2Max.lanes, cost.lanes) && rest.empty() &&
       cost.memory_kib >= kBlocksOfLane * cost.lanes)
     return cost;
-  return failure("the cost of Argon2id is " + in_quotes(text) + ", allowed is m=8*p to " +
-                 std::to_string(kArgon2Max.memory_kib) + ",t=1 to " +
-                 std::to_string(kArgon2Max.passes) + ",p=1 to " + std::to_string(kArgon2Max.lanes));
+  return failure("the cost of Argon2id is {}, allowed is m=8*p to {},t=1 to {},p=1 to {}",
+                 in_quotes(text), kArgon2Max.memory_kib, kArgon2Max.passes, kArgon2Max.lanes);
 }
 
 std::string text_of(const Argon2Cost& cost) {
-  return "m=" + std::to_string(cost.memory_kib) + ",t=" + std::to_string(cost.passes) +
-         ",p=" + std::to_string(cost.lanes);
+  return fmt::format("m={},t={},p={}", cost.memory_kib, cost.passes, cost.lanes);
 }
 
 std::string argon2id(std::string_view password, std::string_view salt, const Argon2Cost& cost,

@@ -10,6 +10,8 @@
 #include <iterator>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -33,7 +35,7 @@ CheckResult no_http_login_answer(const std::string& why) {
 }
 
 CheckResult parse_http_login_answer(const RemoteLogin& login, int status, std::string_view body) {
-  if (status != kOk) return no_http_login_answer("it answers " + std::to_string(status));
+  if (status != kOk) return no_http_login_answer(fmt::format("it answers {}", status));
   const auto answer = parse_strict_object(body);
   if (!answer) return no_http_login_answer("its answer cannot be used: " + answer.error().text);
   const std::string* word = text_member(*answer, "result");
@@ -68,7 +70,7 @@ std::string HttpLoginCache::key_of(const RemoteLogin& login) const {
   for (const std::string& part :
        {login.user_name, login.password, login.client_id,
         login.address.substr(0, login.address.rfind(':')), login.listener}) {
-    hash.add(std::to_string(part.size()) + ":");
+    hash.add(fmt::format("{}:", part.size()));
     hash.add(part);
   }
   const auto digest = hash.finish();

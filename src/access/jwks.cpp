@@ -81,7 +81,7 @@ Result<void> add_jwk(const StrictJson& jwk, JwtKeys& keys) {
 
 Result<JwtKeys> parse_jwks(std::string_view text) {
   const auto set = parse_strict_object(text);
-  if (!set) return failure("the JWK Set cannot be used: " + set.error().text + ".");
+  if (!set) return failure("the JWK Set cannot be used: {}.", set.error().text);
   const auto list = set->find("keys");
   if (list != set->end() && !list->is_array())
     return failure("the JWK Set cannot be used: its keys are not an array.");
@@ -91,8 +91,7 @@ Result<JwtKeys> parse_jwks(std::string_view text) {
   for (const StrictJson& jwk : all) {
     ++number;
     if (const auto added = add_jwk(jwk, keys); !added)
-      return failure("key " + std::to_string(number) + " of the JWK Set: " + added.error().text +
-                     ".");
+      return failure("key {} of the JWK Set: {}.", number, added.error().text);
   }
   return keys;
 }
@@ -133,8 +132,7 @@ Result<JwtKeys> parse_jwt_keys(std::string_view text) {
   if (!keys) return keys;
   if (keys->empty()) return failure("it holds no key for HS256, RS256, ES256 or EdDSA.");
   if (keys->size() > kJwtKeysMax)
-    return failure("it holds " + std::to_string(keys->size()) + " keys, allowed are " +
-                   std::to_string(kJwtKeysMax) + ".");
+    return failure("it holds {} keys, allowed are {}.", keys->size(), kJwtKeysMax);
   return keys;
 }
 

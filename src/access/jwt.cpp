@@ -30,9 +30,9 @@ std::optional<TokenView> split_token(std::string_view token) {
 
 Result<StrictJson> parse_part(std::string_view part, const std::string& name) {
   const auto text = decode_base64url(part);
-  if (!text) return failure("the token's " + name + " is not base64url");
+  if (!text) return failure("the token's {} is not base64url", name);
   auto object = parse_strict_object(*text);
-  if (!object) return failure("the token's " + name + " cannot be used: " + object.error().text);
+  if (!object) return failure("the token's {} cannot be used: {}", name, object.error().text);
   return object;
 }
 
@@ -130,8 +130,7 @@ bool looks_like_jwt(std::string_view password) {
 
 Result<JwtClaims> verify_jwt(std::string_view token, const JwtKeys& keys, const JwtPolicy& policy,
                              Instant now) {
-  if (token.size() > kJwtSizeMax)
-    return failure("the token is larger than " + std::to_string(kJwtSizeMax) + " bytes");
+  if (token.size() > kJwtSizeMax) return failure("the token is larger than {} bytes", kJwtSizeMax);
   const auto parts = split_token(token);
   if (!parts) return failure("the token has not three parts");
   const auto header = parse_part(parts->header, "header");

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <cstddef>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -37,7 +39,7 @@ std::string in_quotes(std::string_view text) {
     const auto value = static_cast<unsigned char>(byte);
     if (value < 0x20 || value == 0x7F || (value > 0x7F && !is_utf8)) byte = '?';
   }
-  return "'" + out + (text.size() > out.size() ? "...'" : "'");
+  return fmt::format("'{}{}", out, text.size() > out.size() ? "...'" : "'");
 }
 
 }  // namespace tandemq

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -42,7 +44,7 @@ LoginMemory::LoginMemory(std::string secret, std::string salt)
 LoginDigest LoginMemory::digest_of(std::initializer_list<std::string_view> parts) {
   // Each with its size before it, so that nothing moves from one to the next.
   for (const std::string_view part : parts) {
-    hmac_.add(std::to_string(part.size()) + ":");
+    hmac_.add(fmt::format("{}:", part.size()));
     hmac_.add(part);
   }
   const auto whole = hmac_.finish();

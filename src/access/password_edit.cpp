@@ -59,7 +59,7 @@ Result<PasswordEdit> change_user(std::string_view file, std::string_view user,
   UserLines lines{{std::string(user), std::string(line)}};
   std::string edited = replace_lines(file, lines);
   if (lines.empty()) return PasswordEdit{std::move(edited), line.empty() ? "deleted" : "replaced"};
-  if (line.empty()) return failure("'" + std::string(user) + "' is not in the password file.");
+  if (line.empty()) return failure("'{}' is not in the password file.", user);
   return PasswordEdit{std::move(edited.append(line).append("\n")), "added"};
 }
 
@@ -68,8 +68,9 @@ Result<std::string> add_users(std::string_view file, UserLines lines, bool repla
   if (!users) return tl::unexpected(users.error());
   for (const PasswordUser& user : *users)
     if (!replaces && lines.contains(user.name))
-      return failure("The user " + tandemq::in_quotes(user.name) +
-                     " exists; nothing is changed. To replace its password, add --replace.");
+      return failure(
+          "The user {} exists; nothing is changed. To replace its password, add --replace.",
+          tandemq::in_quotes(user.name));
   std::string edited = replace_lines(file, lines);
   for (const auto& [user, line] : lines) edited.append(line).append("\n");
   return edited;

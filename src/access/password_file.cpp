@@ -13,6 +13,8 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -27,19 +29,18 @@ constexpr std::size_t kUsualSaltSize = 16;
 Result<std::uint32_t> parse_iterations(std::string_view text, std::uint32_t least) {
   const auto value = parse_number<std::uint32_t>(text);
   if (!value || *value < least || *value > kPasswordIterationsMax)
-    return failure("the iterations are " + in_quotes(text) + ", allowed are " +
-                   std::to_string(least) + " to " + std::to_string(kPasswordIterationsMax));
+    return failure("the iterations are {}, allowed are {} to {}", in_quotes(text), least,
+                   kPasswordIterationsMax);
   return *value;
 }
 
 Result<std::string> parse_bytes(std::string_view text, std::string_view name, std::size_t size_min,
                                 std::size_t size_max) {
   auto bytes = decode_base64(text);
-  if (!bytes) return failure("the " + std::string(name) + " is not base64");
+  if (!bytes) return failure("the {} is not base64", name);
   if (bytes->size() < size_min || bytes->size() > size_max)
-    return failure("the " + std::string(name) + " has " + std::to_string(bytes->size()) +
-                   " bytes, allowed are " + std::to_string(size_min) + " to " +
-                   std::to_string(size_max));
+    return failure("the {} has {} bytes, allowed are {} to {}", name, bytes->size(), size_min,
+                   size_max);
   return *std::move(bytes);
 }
 
@@ -119,7 +120,7 @@ Result<PasswordEntry> parse_line(std::string_view line) {
   const std::string_view user = line.substr(0, colon);
   if (user.empty() || !is_mqtt_utf8(user)) return failure("the user name is empty or not UTF-8");
   auto entry = parse_hash(user, line.substr(colon + 1));
-  if (!entry) return failure("user " + in_quotes(user) + ": " + entry.error().text);
+  if (!entry) return failure("user {}: {}", in_quotes(user), entry.error().text);
   return entry;
 }
 
@@ -132,12 +133,13 @@ bool can_stand_in_line(std::string_view user) {
 
 Result<void> check_new(std::string_view user, std::string_view salt, std::size_t salt_min) {
   if (!can_stand_in_line(user))
-    return failure("The user name " + in_quotes(user) +
-                   " cannot stand in a password file: it must be UTF-8, not empty, without ':' "
-                   "and control characters, and not begin with '#' or white space or end with it.");
+    return failure(
+        "The user name {} cannot stand in a password file: it must be UTF-8, not empty, without "
+        "':' and control characters, and not begin with '#' or white space or end with it.",
+        in_quotes(user));
   if (salt.size() < salt_min || salt.size() > kPasswordSaltSizeMax)
-    return failure("The salt has " + std::to_string(salt.size()) + " bytes, allowed are " +
-                   std::to_string(salt_min) + " to " + std::to_string(kPasswordSaltSizeMax) + ".");
+    return failure("The salt has {} bytes, allowed are {} to {}.", salt.size(), salt_min,
+                   kPasswordSaltSizeMax);
   return {};
 }
 
@@ -155,9 +157,7 @@ Result<PasswordFile> PasswordFile::parse(std::string_view text) {
     const auto added = parse_line(lines.line()).and_then([&file](PasswordEntry entry) {
       return file.add(std::move(entry));
     });
-    if (!added)
-      return failure("password file, line " + std::to_string(lines.number()) + ": " +
-                     added.error().text + ".");
+    if (!added) return failure("password file, line {}: {}.", lines.number(), added.error().text);
   }
   return file;
 }
@@ -172,7 +172,7 @@ Result<void> PasswordFile::add(PasswordEntry entry) {
                       Shape{entry.iterations, entry.salt.size(), entry.cost, entry.hash.size()});
   std::string user = entry.user;
   if (!entries_.try_emplace(user, std::move(entry)).second)
-    return failure("user " + tandemq::in_quotes(user) + " is there already");
+    return failure("user {} is there already", tandemq::in_quotes(user));
   return {};
 }
 
@@ -249,17 +249,16 @@ Result<std::string> make_argon2id_entry(std::string_view user, std::string_view 
 Result<std::string> make_sha512_entry(std::string_view user, std::string_view password,
                                       std::string_view salt) {
   if (auto checked = check_new(user, salt, 1); !checked) return tl::unexpected(checked.error());
-  return std::string(user) + ":$6$" + encode_base64(salt) + "$" +
-         encode_base64(sha512(std::string(password).append(salt)));
+  return fmt::format("{}:$6${}${}", user, encode_base64(salt),
+                     encode_base64(sha512(std::string(password).append(salt))));
 }
 
 Result<std::string> make_entry(std::string_view user, std::string_view password,
                                std::string_view salt, std::uint32_t iterations) {
   if (auto checked = check_new(user, salt, 1); !checked) return tl::unexpected(checked.error());
   if (iterations < kScramIterationsMin || iterations > kPasswordIterationsMax)
-    return failure("The iterations are " + std::to_string(iterations) + ", allowed are " +
-                   std::to_string(kScramIterationsMin) + " to " +
-                   std::to_string(kPasswordIterationsMax) + ".");
+    return failure("The iterations are {}, allowed are {} to {}.", iterations, kScramIterationsMin,
+                   kPasswordIterationsMax);
   const std::string salted = pbkdf2_sha256(password, salt, iterations);
   std::string line(user);
   line.append(":$").append(kScramMark).append("$").append(std::to_string(iterations));

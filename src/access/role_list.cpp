@@ -9,8 +9,8 @@ namespace tandemq {
 
 Result<std::vector<std::string>> parse_role_list(const StrictJson& value) {
   const auto wrong = [] {
-    return failure("is not a list of role names, at most " + std::to_string(kRolesMax) + " of " +
-                   std::to_string(kRoleNameSizeMax) + " bytes");
+    return failure("is not a list of role names, at most {} of {} bytes", kRolesMax,
+                   kRoleNameSizeMax);
   };
   std::vector<std::string> roles;
   const auto take = [&roles](const StrictJson& name) {

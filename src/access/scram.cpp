@@ -11,6 +11,8 @@
 #include <optional>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -106,9 +108,9 @@ Reply ScramServer::first(const PasswordFile& passwords, std::string_view message
   entry_ = is_known ? *entry : passwords.decoy(*name, PasswordKind::scram_sha_256);
   nonce_.insert(0, *client_nonce);
   gs2_header_ = message.substr(0, message.size() - bare.size());
-  std::string challenge = "r=" + nonce_ + ",s=" + encode_base64(entry_.salt) +
-                          ",i=" + std::to_string(entry_.iterations);
-  auth_message_ = std::string(bare) + "," + challenge;
+  std::string challenge =
+      fmt::format("r={},s={},i={}", nonce_, encode_base64(entry_.salt), entry_.iterations);
+  auth_message_ = fmt::format("{},{}", bare, challenge);
   return {Reply::Kind::challenge, std::move(challenge), {}};
 }
 

@@ -86,8 +86,8 @@ void VerifyKey::Free::operator()(evp_pkey_st* key) const {
 
 Result<VerifyKey> VerifyKey::from_secret(std::string secret) {
   if (secret.size() < kSigningSecretSizeMin)
-    return failure("a secret of HS256 has " + std::to_string(kSigningSecretSizeMin) +
-                   " bytes or more, this one has " + std::to_string(secret.size()));
+    return failure("a secret of HS256 has {} bytes or more, this one has {}", kSigningSecretSizeMin,
+                   secret.size());
   VerifyKey key;
   key.secret_ = std::move(secret);
   return key;
@@ -98,8 +98,7 @@ Result<std::vector<VerifyKey>> VerifyKey::from_pem(std::string_view text) {
   for (std::size_t at = text.find(kPemBegin); at != std::string_view::npos;) {
     const std::size_t next = text.find(kPemBegin, at + kPemBegin.size());
     auto key = from_pem_block(text.substr(at, next == std::string_view::npos ? next : next - at));
-    if (!key)
-      return failure("PEM block " + std::to_string(keys.size() + 1) + ": " + key.error().text);
+    if (!key) return failure("PEM block {}: {}", keys.size() + 1, key.error().text);
     keys.push_back(std::move(*key));
     at = next;
   }
@@ -164,8 +163,8 @@ Result<VerifyKey> VerifyKey::from_handle(Handle key) {
   ERR_clear_error();
   if (kind == EVP_PKEY_RSA) {
     if (EVP_PKEY_get_bits(key.get()) < kRsaBitsMin)
-      return failure("an RSA key has " + std::to_string(kRsaBitsMin) +
-                     " bits or more, this one has " + std::to_string(EVP_PKEY_get_bits(key.get())));
+      return failure("an RSA key has {} bits or more, this one has {}", kRsaBitsMin,
+                     EVP_PKEY_get_bits(key.get()));
     out.algorithm_ = SignatureAlgorithm::rs256;
   } else if (kind == EVP_PKEY_EC && has_curve && curve.data() == kP256) {
     out.algorithm_ = SignatureAlgorithm::es256;

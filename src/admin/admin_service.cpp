@@ -88,9 +88,10 @@ Result<void> AdminService::open_http() {
     auto token = read_first_line(path);
     if (!token) return failure("admin.http_token_file = " + token.error().text);
     if (token->size() < kTokenSizeMin)
-      return failure("admin.http_token_file = " + path + ": its first line has " +
-                     std::to_string(token->size()) +
-                     " bytes, expected 16 or more; 'openssl rand -hex 32' makes one");
+      return failure(
+          "admin.http_token_file = {}: its first line has {} bytes, expected 16 or more; 'openssl "
+          "rand -hex 32' makes one",
+          path, token->size());
     http.token = std::move(*token);
   }
   http_server_ = std::make_unique<HttpServer>(std::move(http));

@@ -14,6 +14,8 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -105,7 +107,7 @@ Result<void> ConsoleService::open(std::uint16_t port) {
 // "SECRET ENDED_MS"
 Result<void> ConsoleService::write_file(std::int64_t ended_ms) const {
   return replace_file(config_.data_dir + kConsoleFile,
-                      own_secret_ + " " + std::to_string(ended_ms) + "\n");
+                      fmt::format("{} {}\n", own_secret_, ended_ms));
 }
 
 LoginBrake::Rules ConsoleService::brake_rules() const {
@@ -154,7 +156,7 @@ Result<Json> ConsoleService::execute(const Json& arguments) {
   if (const auto days = arguments.value("days", std::uint32_t{0}); days > 0)
     asked.session_length = Days(days);
   const std::string code = logins_->make_code(asked, entropy_.take_number(), wall);
-  return Json{{"url", origin() + "/#" + code},
+  return Json{{"url", fmt::format("{}/#{}", origin(), code)},
               {"expires_at", (wall + ConsoleLogins::kCodeLifetime).ms},
               {"role", name(asked.role)},
               {"session_ms", asked.session_length.count()}};
@@ -211,7 +213,7 @@ std::string ConsoleService::origin() const {
     const auto virtual_ones = vip_addresses(config_.failover.vip_address);
     host = virtual_ones.empty() ? node_id_of_host() : without_prefix(virtual_ones.front());
   }
-  return address->scheme + "://" + format_host_port(host, port_);
+  return fmt::format("{}://{}", address->scheme, format_host_port(host, port_));
 }
 
 }  // namespace tandemq

@@ -10,6 +10,8 @@
 #include <string>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -21,7 +23,7 @@ PartedText request_of(std::string_view command, const Json& arguments, const Adm
     head["uid"] = caller.peer->uid;
     head["pid"] = caller.peer->pid;
   }
-  return split_into_parts(json_text(head) + "\n" + json_text(arguments));
+  return split_into_parts(fmt::format("{}\n{}", json_text(head), json_text(arguments)));
 }
 
 Result<Json> forward_for_record(CommandForwarder& forwarder, std::string_view command,
@@ -62,10 +64,11 @@ void name_caller(const Json& head, AdminCall& call) {
 Result<const Command*> find_forwarded(const AdminCall& call) {
   const Command* const command = find_command(call.command);
   if (command == nullptr || !is_for_primary(*command))
-    return failure("The primary does not take '" + call.command +
-                   "' from its standby. Do both nodes have the same version?");
+    return failure(
+        "The primary does not take '{}' from its standby. Do both nodes have the same version?",
+        call.command);
   if (!call.console.empty() && command->effect == Command::Effect::admits)
-    return failure("Run 'tandemqctl " + call.command + "' on the node instead.");
+    return failure("Run 'tandemqctl {}' on the node instead.", call.command);
   return command;
 }
 

@@ -108,8 +108,9 @@ Result<Instant> parse_time(std::string_view text) {
   if (date) return *date;
   if (const auto ms = number(text)) return Instant{*ms};
   return failure(
-      "'" + std::string(text) +
-      "' is not a time: write it as 2026-11-21T10:00:00Z, in UTC, or in milliseconds since 1970.");
+      "'{}' is not a time: write it as 2026-11-21T10:00:00Z, in UTC, or in milliseconds since "
+      "1970.",
+      text);
 }
 
 Result<Milliseconds> parse_age(std::string_view text) {
@@ -119,8 +120,7 @@ Result<Milliseconds> parse_age(std::string_view text) {
   const std::size_t unit = text.empty() ? kLetters.npos : kLetters.find(text.back());
   const auto count = unit == kLetters.npos ? std::nullopt : number(text.substr(0, text.size() - 1));
   if (count && *count <= kMost) return *count * kLengths.at(unit);
-  return failure("'" + std::string(text) +
-                 "' is not an age: write a number and s, m, h, d or w, such as 7d.");
+  return failure("'{}' is not an age: write a number and s, m, h, d or w, such as 7d.", text);
 }
 
 }  // namespace tandemq

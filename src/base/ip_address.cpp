@@ -6,6 +6,7 @@
 #include <cstring>
 
 #include <arpa/inet.h>
+#include <fmt/core.h>
 
 namespace tandemq {
 
@@ -47,8 +48,8 @@ std::optional<IpAddress> parse_ip_address(std::string_view text) {
 
 Result<IpNetwork> parse_ip_network(std::string_view text) {
   const auto refused = [text](const std::string& why) {
-    return failure(quote(text) +
-                   " is not an address or a network, such as 192.0.2.10 or 10.0.0.0/8: " + why);
+    return failure("{} is not an address or a network, such as 192.0.2.10 or 10.0.0.0/8: {}",
+                   quote(text), why);
   };
   const std::size_t slash = text.find('/');
   const auto address = parse_ip_address(text.substr(0, slash));
@@ -56,9 +57,9 @@ Result<IpNetwork> parse_ip_network(std::string_view text) {
   unsigned bits = address->bits();
   if (slash != text.npos) bits = parse_number<unsigned>(text.substr(slash + 1)).value_or(bits + 1);
   if (bits > address->bits())
-    return refused("behind the / stands a number up to " + std::to_string(address->bits()));
+    return refused(fmt::format("behind the / stands a number up to {}", address->bits()));
   if (address->masked(bits) != *address)
-    return refused("it has bits behind the first " + std::to_string(bits));
+    return refused(fmt::format("it has bits behind the first {}", bits));
   return IpNetwork{*address, static_cast<std::uint8_t>(bits)};
 }
 
@@ -70,7 +71,7 @@ std::string format_ip_address(const IpAddress& address) {
 
 std::string format_host_port(std::string_view host, std::uint16_t port) {
   const bool is_v6 = host.find(':') != host.npos;
-  return (is_v6 ? "[" + std::string(host) + "]" : std::string(host)) + ":" + std::to_string(port);
+  return fmt::format("{}:{}", is_v6 ? fmt::format("[{}]", host) : std::string(host), port);
 }
 
 std::string format_endpoint(const IpEndpoint& endpoint) {

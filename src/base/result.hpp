@@ -5,7 +5,10 @@
 
 #include <cstdint>
 #include <string>
+#include <type_traits>
 #include <utility>
+
+#include <fmt/core.h>
 #include <tl/expected.hpp>
 
 namespace tandemq {
@@ -27,8 +30,17 @@ struct Error {
 template <class T>
 using Result = tl::expected<T, Error>;
 
+// Returns an error that converts to any Result.
 inline tl::unexpected<Error> failure(std::string text, Error::Cause cause = Error::Cause::other) {
   return tl::unexpected<Error>(Error{std::move(text), cause});
+}
+
+// Does the same, and formats the text: failure("'{}' is not a port.", text).
+template <class First, class... Rest,
+          class = std::enable_if_t<!std::is_same_v<std::decay_t<First>, Error::Cause>>>
+tl::unexpected<Error> failure(fmt::format_string<const First&, const Rest&...> text,
+                              const First& first, const Rest&... rest) {
+  return failure(fmt::format(text, first, rest...));
 }
 
 }  // namespace tandemq

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -58,9 +60,10 @@ std::vector<std::string> caveats_of(const BridgeSettings& settings, const SiteLi
         "Session: with clean_session, messages that the other site gets while the link is down do "
         "not arrive.");
   } else if (site.session_expiry_s < settings.session_expiry_s && receives) {
-    caveats.push_back("Session: the other site keeps it for only " +
-                      std::to_string(site.session_expiry_s) +
-                      " s. After a longer outage the messages that waited there are lost.");
+    caveats.push_back(
+        fmt::format("Session: the other site keeps it for only {} s. After a longer outage the "
+                    "messages that waited there are lost.",
+                    site.session_expiry_s));
   }
   if (site.hides_session) caveats.emplace_back(kHiddenSessionCaveat);
   if (site.lacks_bridge_flag && has_way_back(rows))

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
 #include <openssl/ssl.h>
 #include <sys/stat.h>
 
@@ -25,9 +26,9 @@ bool is_secret_of_pair(const std::string& path) {
 }
 
 Result<std::string> read_bridge_password(const std::string& key, const std::string& path) {
-  if (is_secret_of_pair(path)) return failure(key + ": '" + path + "' is a secret of the pair");
+  if (is_secret_of_pair(path)) return failure("{}: '{}' is a secret of the pair", key, path);
   auto line = read_first_line(path);
-  if (!line) return failure(key + ": " + line.error().text);
+  if (!line) return failure("{}: {}", key, line.error().text);
   return line;
 }
 
@@ -47,7 +48,7 @@ Result<BridgeFiles> read_bridge_files(const BridgeSettings& settings,
   if (!address.proxy_user.empty()) {
     auto password = read_bridge_password("proxy_password_file", address.proxy_password_file);
     if (!password) return tl::unexpected(std::move(password.error()));
-    files.server.proxy_login = address.proxy_user + ":" + *password;
+    files.server.proxy_login = fmt::format("{}:{}", address.proxy_user, *password);
   }
   if (!address.tls) return files;
   auto context = make_client_context({"", address.ca, address.cert, address.key});

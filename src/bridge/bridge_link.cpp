@@ -11,6 +11,7 @@
 #include <utility>
 
 #include <asio/post.hpp>
+#include <fmt/core.h>
 
 namespace tandemq {
 namespace {
@@ -39,7 +40,7 @@ BridgeLink::BridgeLink(asio::io_context& io, BridgeSettings settings,
     : io_(io),
       settings_(std::move(settings)),
       callbacks_(callbacks),
-      prefix_("bridge '" + settings_.name + "': "),
+      prefix_(fmt::format("bridge '{}': ", settings_.name)),
       retry_timer_(io),
       attempts_(settings_.addresses.size(), BridgeAttempts(settings_)),
       random_(std::random_device()()) {
@@ -285,8 +286,8 @@ void BridgeLink::serves() {
   status_.protocol = protocol_name(protocol_->dialect().version);
   status_.caveats = caveats_of(settings_, protocol_->limits());
   enter(BridgeState::connected, "");
-  callbacks_.inform(prefix_ + "connected to " + status_.address + " with " +
-                    std::string(status_.protocol));
+  callbacks_.inform(
+      fmt::format("{}connected to {} with {}", prefix_, status_.address, status_.protocol));
 }
 
 // ---------------------------------------------------------------- the end of a connection
@@ -331,14 +332,14 @@ void BridgeLink::finish() {
 std::optional<std::size_t> BridgeLink::find_address(const std::string& server) const {
   for (std::size_t i = 0; i < settings_.addresses.size(); ++i) {
     const BridgeAddress& one = settings_.addresses[i];
-    if (server == one.host || server == one.host + ":" + std::to_string(one.port)) return i;
+    if (server == one.host || server == fmt::format("{}:{}", one.host, one.port)) return i;
   }
   return std::nullopt;
 }
 
 void BridgeLink::note_failure(const std::string& why, bool refused) {
   if (why != status_.why)
-    callbacks_.warn(prefix_ + "no connection to " + status_.address + ": " + why);
+    callbacks_.warn(fmt::format("{}no connection to {}: {}", prefix_, status_.address, why));
   enter(refused ? BridgeState::refused : BridgeState::waiting, why);
   status_.last_error = why;
   status_.last_error_at = callbacks_.now();

@@ -9,6 +9,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -115,7 +117,7 @@ void BridgeProtocol::drop(std::string_view topic, std::string_view why) {
   if (same == dropped_.end()) same = dropped_.insert(same, {why, {}, 0});
   same->topic = shortened(topic);
   ++same->count;
-  warn("a message of '" + same->topic + "' is dropped: " + std::string(why));
+  warn(fmt::format("a message of '{}' is dropped: {}", same->topic, why));
 }
 
 void BridgeProtocol::set_congested(bool congested) {
@@ -210,13 +212,13 @@ bool BridgeProtocol::is_own(const mqtt::Publish& packet) {
 
 void BridgeProtocol::take_goodbye(const mqtt::Disconnect& packet) {
   const bool taken_over = packet.reason == ReasonCode::session_taken_over;
-  finish(
-      End::Kind::lost,
-      "it ends the connection: " + std::string(name(packet.reason)) +
-          (taken_over
-               ? "; another client has the client id '" + settings_.client_id +
-                     "': does the other node of the pair lead, too? If not, set another client_id"
-               : ""));
+  finish(End::Kind::lost,
+         fmt::format("it ends the connection: {}{}", name(packet.reason),
+                     taken_over
+                         ? fmt::format("; another client has the client id '{}': does the other "
+                                       "node of the pair lead, too? If not, set another client_id",
+                                       settings_.client_id)
+                         : ""));
   end_->taken_over = taken_over;
   end_->closed_there = true;
   end_->reason = packet.reason;
@@ -286,9 +288,9 @@ void BridgeProtocol::take_answer_there(Ack&& packet) {
   const bool refused = packet.type != PacketType::pubcomp && is_error(packet.reason);
   if (refused && is_for_now(packet.reason)) return take_no_room(packet.reason);
   if (refused) {
-    warn("the other site has refused a message: " + std::string(name(packet.reason)) +
-         ". It is kept: tandemqctl queue peek " +
-         shell_argument(client_of(settings_) + "/refused"));
+    warn(fmt::format(
+        "the other site has refused a message: {}. It is kept: tandemqctl queue peek {}",
+        name(packet.reason), shell_argument(client_of(settings_) + "/refused")));
     ++counts_.refused;
   }
   const bool was_lowered = packet.type == PacketType::puback && answers_.qos2[packet.packet_id];
@@ -388,8 +390,8 @@ void BridgeProtocol::send_message(mqtt::Publish&& packet) {
   if (!blocker.empty()) {
     if (packet.qos == QoS::at_most_once) return drop(before, blocker);
     if (topic) ++counts_.refused;
-    warn("a message of '" + shortened(before) + "' is not sent, and kept in '" +
-         client_of(settings_) + "/refused': " + std::string(blocker));
+    warn(fmt::format("a message of '{}' is not sent, and kept in '{}/refused': {}",
+                     shortened(before), client_of(settings_), blocker));
     return reject_here(packet, blocker);
   }
   if (packet.qos == QoS::at_most_once) return transmit(std::move(packet));

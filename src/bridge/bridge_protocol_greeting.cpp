@@ -9,6 +9,8 @@
 #include <memory>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -78,10 +80,10 @@ void BridgeProtocol::greet() {
 void BridgeProtocol::take_connack(const mqtt::Connack& packet) {
   if (packet.reason != ReasonCode::success) {
     const End::Kind kind = kind_of(packet.reason);
-    finish(kind, "it refuses the connection: " + std::string(name(packet.reason)) +
-                     (kind == End::Kind::refused
-                          ? "; check user, password_file and client_id of the bridge"
-                          : ""));
+    finish(kind, fmt::format("it refuses the connection: {}{}", name(packet.reason),
+                             kind == End::Kind::refused
+                                 ? "; check user, password_file and client_id of the bridge"
+                                 : ""));
     return name_other_server(packet.properties);
   }
   phase_ = Phase::joining;

@@ -10,6 +10,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -37,11 +39,11 @@ bool may_come_twice(const std::vector<BridgeTopic>& rows, std::string_view filte
 }
 
 std::string mark_there(const BridgeSettings& settings, std::string_view filter) {
-  return client_of(settings) + "/there/" + std::string(filter);
+  return fmt::format("{}/there/{}", client_of(settings), filter);
 }
 
 std::string mark_here(const BridgeSettings& settings, std::string_view filter) {
-  return client_of(settings) + "/here/" + std::string(filter);
+  return fmt::format("{}/here/{}", client_of(settings), filter);
 }
 
 }  // namespace
@@ -141,10 +143,10 @@ std::optional<BridgeComparison> BridgeProtocol::take_question() {
 void BridgeProtocol::compared(const std::set<std::string>& both) {
   if (end_ || phase_ != Phase::comparing) return;
   if (!both.empty())
-    warnings_.push_back(std::to_string(both.size()) +
-                        " retained topics exist on both sides, such as '" +
-                        excerpt(*both.begin(), 200) +
-                        "'; each side keeps its message until the next one is published");
+    warnings_.push_back(
+        fmt::format("{} retained topics exist on both sides, such as '{}'; each side keeps its "
+                    "message until the next one is published",
+                    both.size(), excerpt(*both.begin(), 200)));
   for (auto& [topic, message] : std::exchange(compare_.theirs, {}))
     if (!both.contains(topic)) early_.packets.emplace_back(std::move(message));
   if (early_.connected_here) forward_early();
@@ -267,9 +269,10 @@ void BridgeProtocol::ask_for(std::vector<mqtt::SubscribeEntry> wanted, bool on_d
       continue;
     }
     if (overlaps && !on_demand)
-      warnings_.push_back("'" + one.filter +
-                          "' overlaps another line, and the other site has no Subscription "
-                          "Identifiers: it may send a message once for each line");
+      warnings_.push_back(
+          fmt::format("'{}' overlaps another line, and the other site has no Subscription "
+                      "Identifiers: it may send a message once for each line",
+                      one.filter));
     others.push_back(std::move(one));
   }
   ask_with(std::move(others), on_demand && limits_.subscription_ids ? mqtt::kDemandIdentifier : 0);
@@ -314,8 +317,9 @@ void BridgeProtocol::take_suback(const mqtt::SubscriptionAck& packet) {
       denied_.erase(filter);
       marks.entries.push_back({mark_there(settings_, filter), QoS::at_most_once, true, true, 2});
     } else if (denied_.insert(filter).second && denied_.size() <= kDeniedLogged) {
-      warnings_.push_back("the other site denies a subscription to '" + filter +
-                          "'; it is tried again every 5 minutes");
+      warnings_.push_back(fmt::format(
+          "the other site denies a subscription to '{}'; it is tried again every 5 minutes",
+          filter));
     }
   }
   asked_.erase(asked);

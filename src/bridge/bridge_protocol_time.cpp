@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -54,8 +56,7 @@ void BridgeProtocol::check_deadlines() {
   }
   const Milliseconds keep_alive = Seconds(limits_.keep_alive_s);
   if (keep_alive > 0ms && silence > keep_alive * 3 / 2)
-    return finish(End::Kind::lost,
-                  "it has said nothing for " + std::to_string(silence / 1s) + " s");
+    return finish(End::Kind::lost, fmt::format("it has said nothing for {} s", silence / 1s));
   // The acknowledgement may still be on its way, unless the response to a later PINGREQ has come.
   if (!is_idle() && now_ - answers_.at > kAnswerMax &&
       (answers_.answered_ping > answers_.at || silence > kAnswerMax))

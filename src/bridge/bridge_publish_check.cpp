@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -43,7 +45,7 @@ BridgePublishCheck::BridgePublishCheck(const BridgeSettings& settings, std::stri
 
 mqtt::Publish BridgePublishCheck::message(const std::string& level, std::uint8_t qos) {
   mqtt::Publish packet;
-  packet.topic = topic_ + "/" + level;
+  packet.topic = fmt::format("{}/{}", topic_, level);
   packet.payload = std::string(kTestPayload) + std::to_string(++numbered_);
   packet.qos = static_cast<mqtt::QoS>(qos);
   packet.packet_id = qos == 0 ? 0 : static_cast<std::uint16_t>(numbered_);
@@ -130,7 +132,7 @@ void BridgePublishCheck::on_packet(const mqtt::Packet& packet, Instant now) {
     on_connack(*connack);
   } else if (const auto* suback = std::get_if<mqtt::SubscriptionAck>(&packet)) {
     if (std::ranges::any_of(suback->reasons, mqtt::is_error))
-      return close("it denies the subscription to '" + topic_ + "/#'");
+      return close(fmt::format("it denies the subscription to '{}/#'", topic_));
     phase_ = Phase::publishing;
   } else if (const auto* ack = std::get_if<mqtt::Ack>(&packet)) {
     on_ack(*ack);
@@ -144,8 +146,8 @@ void BridgePublishCheck::on_packet(const mqtt::Packet& packet, Instant now) {
 
 void BridgePublishCheck::on_connack(const mqtt::Connack& packet) {
   if (packet.reason != mqtt::ReasonCode::success)
-    return close("it refuses the client id '" + greeting().client_id +
-                 "': " + std::string(name(packet.reason)));
+    return close(fmt::format("it refuses the client id '{}': {}", greeting().client_id,
+                             name(packet.reason)));
   phase_ = Phase::publishing;
   session_present_ = packet.session_present;
   if (current().awaited.empty() && !acts_as_bridge()) return;
@@ -237,8 +239,10 @@ void BridgePublishCheck::close(const std::string& fault) {
     error_ = fault;
   }
   if (current().purpose == Purpose::clean_up && !fault.empty())
-    error_ += "; the session '" + settings_.client_id + "' and a retained message below '" +
-              topic_ + "' may remain until the test is repeated";
+    error_ += fmt::format(
+        "; the session '{}' and a retained message below '{}' may remain until the test is "
+        "repeated",
+        settings_.client_id, topic_);
   const bool has_traces = current().purpose >= Purpose::retain;
   if (error_.empty() || current().purpose == Purpose::clean_up) {
     ++next_;
@@ -255,12 +259,12 @@ std::size_t BridgePublishCheck::count_arrived(const std::vector<mqtt::Publish>& 
 void BridgePublishCheck::judge_character(const std::string& fault) {
   const mqtt::Publish& sent = current().messages.front();
   const auto arrived = arrived_.find(sent.payload);
-  const std::string subject = "Topic: a message to '" + sent.topic + "' ";
+  const std::string subject = fmt::format("Topic: a message to '{}' ", sent.topic);
   if (arrived == arrived_.end()) {
-    caveats_.push_back(subject + "does not arrive" + (fault.empty() ? "" : ", because " + fault) +
-                       ".");
+    caveats_.push_back(
+        fmt::format("{}does not arrive{}.", subject, fault.empty() ? "" : ", because " + fault));
   } else if (arrived->second != sent.topic) {
-    caveats_.push_back(subject + "arrives as '" + excerpt(arrived->second) + "'.");
+    caveats_.push_back(fmt::format("{}arrives as '{}'.", subject, excerpt(arrived->second)));
   }
 }
 
@@ -269,21 +273,23 @@ void BridgePublishCheck::judge() {
   const std::size_t arrived = count_arrived(connection.awaited);
   const bool lacks_some = arrived < connection.awaited.size();
   if (connection.purpose == Purpose::burst && arrived == 0) {
-    error_ = "no test message arrives; the login must be allowed to publish and subscribe to '" +
-             topic_ + "/#'";
+    error_ = fmt::format(
+        "no test message arrives; the login must be allowed to publish and subscribe to '{}/#'",
+        topic_);
   } else if (connection.purpose == Purpose::burst && lacks_some) {
-    caveats_.push_back("QoS: the other site has accepted " + std::to_string(kBurstMessages) +
-                       " test messages, and delivered only " + std::to_string(arrived) + "." +
-                       (qos_ == 2 ? " They had QoS 1 and 2. Set max_qos = 1." : ""));
+    caveats_.push_back(fmt::format(
+        "QoS: the other site has accepted {} test messages, and delivered only {}.{}",
+        kBurstMessages, arrived, qos_ == 2 ? " They had QoS 1 and 2. Set max_qos = 1." : ""));
   } else if (connection.purpose == Purpose::subscribe && lacks_some) {
     caveats_.emplace_back(
         "Retained messages of the other site do not arrive by a line with a wildcard until they "
         "are published again. Try lines that name each topic.");
   } else if (connection.purpose == Purpose::resume && lacks_some) {
     plan_[next_ + 1].awaited.clear();  // A late message is not a repetition.
-    caveats_.push_back("Session: " + std::to_string(kBacklogMessages) +
-                       " test messages were published while the session was offline, and only " +
-                       std::to_string(arrived) + " arrived.");
+    caveats_.push_back(
+        fmt::format("Session: {} test messages were published while the session was offline, and "
+                    "only {} arrived.",
+                    kBacklogMessages, arrived));
   } else if (connection.purpose == Purpose::resume && !session_present_) {
     caveats_.emplace_back(kHiddenSessionCaveat);
   } else if (connection.purpose == Purpose::resume_again && arrived > 0 && qos_ == 2) {

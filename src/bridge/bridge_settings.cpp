@@ -11,6 +11,8 @@
 #include <array>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -22,8 +24,7 @@ template <class Number>
 Result<void> set_number(Number& number, std::string_view value, Number min, Number max) {
   const auto read = parse_number<Number>(value);
   if (!read || *read < min || *read > max)
-    return failure(quote(value) + ": expected a number from " + std::to_string(min) + " to " +
-                   std::to_string(max));
+    return failure("{}: expected a number from {} to {}", quote(value), min, max);
   number = *read;
   return {};
 }
@@ -102,12 +103,13 @@ Result<void> take_parameters(BridgeAddress& address, std::string_view query) {
                             : key == "alpn"                ? &address.alpn
                                                            : nullptr;
     if (to == nullptr)
-      return failure("the parameter " + quote(key) +
-                     " is not known: expected proxy, proxy_user or proxy_password_file, or with "
-                     "mqtts:// and wss:// also ca, cert, key or alpn");
+      return failure(
+          "the parameter {} is not known: expected proxy, proxy_user or proxy_password_file, or "
+          "with mqtts:// and wss:// also ca, cert, key or alpn",
+          quote(key));
     auto value = decoded_url_value(one.substr(std::min(equals + 1, one.size())));
     if (!value) return tl::unexpected(std::move(value.error()));
-    if (value->empty()) return failure("the parameter " + quote(key) + " is empty");
+    if (value->empty()) return failure("the parameter {} is empty", quote(key));
     *to = std::move(*value);
     if (to != &proxy) continue;
     if (auto parsed = parse_proxy(address, proxy); !parsed) return parsed;
@@ -141,8 +143,10 @@ Result<BridgeAddress> parse_address(std::string_view text) {
   const auto scheme = std::ranges::find_if(
       kSchemes, [&](const Scheme& one) { return text.starts_with(one.prefix); });
   if (scheme == kSchemes.end())
-    return failure(quote(address.text) + ": expected mqtt://HOST:PORT, mqtts://HOST:PORT, " +
-                   "ws://HOST:PORT/PATH or wss://HOST:PORT/PATH");
+    return failure(
+        "{}: expected mqtt://HOST:PORT, mqtts://HOST:PORT, ws://HOST:PORT/PATH or "
+        "wss://HOST:PORT/PATH",
+        quote(address.text));
   address.tls = scheme->tls;
   std::string place = address.text.substr(scheme->prefix.size());
   if (scheme->websocket) {
@@ -153,7 +157,7 @@ Result<BridgeAddress> parse_address(std::string_view text) {
       return failure(quote(address.text) + ": write special characters of the path as %XX");
   }
   if (place.find(':') == std::string::npos || place.ends_with(']'))
-    place += ":" + std::to_string(scheme->port);
+    place += fmt::format(":{}", scheme->port);
   const auto parsed = parse_host_port(place);
   if (!parsed) return tl::unexpected(parsed.error());
   if (parsed->host.empty() || parsed->port == 0)
@@ -192,7 +196,7 @@ Result<BridgeTopic> parse_topic(std::string_view text) {
   if (demand) words.pop_back();
   if (words.size() < 3 || words.size() > 5) return failure(std::string(kForm));
   const auto direction = std::find(kDirections.begin(), kDirections.end(), words[1]);
-  if (direction == kDirections.end()) return failure(quote(words[1]) + ": " + std::string(kForm));
+  if (direction == kDirections.end()) return failure("{}: {}", quote(words[1]), kForm);
   BridgeTopic topic;
   topic.filter = words[0];
   topic.direction = static_cast<BridgeDirection>(direction - kDirections.begin());
@@ -277,7 +281,7 @@ Result<std::vector<BridgeSettings>> parse_bridges(std::string_view text, const s
   std::size_t number = 0;
   while (!text.empty()) {
     ++number;
-    const std::string place = path + ":" + std::to_string(number) + ": ";
+    const std::string place = fmt::format("{}:{}: ", path, number);
     const std::string_view line = trim(take_until(text, '\n'), kBlanksAndCr);
     if (line.empty() || line.front() == '#') continue;  // A filter may hold one elsewhere.
     if (line.size() > kLineBytesMax) return failure(place + "the line has more than 60,000 bytes");
@@ -286,30 +290,31 @@ Result<std::vector<BridgeSettings>> parse_bridges(std::string_view text, const s
       const bool known = std::any_of(bridges.begin(), bridges.end(),
                                      [&](const BridgeSettings& one) { return one.name == name; });
       if (!line.ends_with(']') || !is_name(name) || known)
-        return failure(place + quote(line) + ": expected [NAME], another one each time, of " +
-                       "letters, digits, '_', '-' and '.'");
+        return failure(
+            "{}{}: expected [NAME], another one each time, of letters, digits, '_', '-' and '.'",
+            place, quote(line));
       bridges.emplace_back().name = name;
-      bridges.back().client_id = cluster + "." + std::string(name);
+      bridges.back().client_id = fmt::format("{}.{}", cluster, name);
       bridges.back().text = std::string(line) + "\n";
       continue;
     }
     const std::size_t equals = line.find('=');
     if (equals == std::string_view::npos || bridges.empty())
-      return failure(place + quote(line) + ": expected [NAME], then lines with KEY = VALUE");
+      return failure("{}{}: expected [NAME], then lines with KEY = VALUE", place, quote(line));
     const std::string_view key = trim(line.substr(0, equals), kBlanksAndCr);
     const std::string_view value = trim(line.substr(equals + 1), kBlanksAndCr);
     if (auto taken = take_key(bridges.back(), key, value); !taken)
-      return failure(place + std::string(key) + ": " + taken.error().text);
+      return failure("{}{}: {}", place, key, taken.error().text);
     bridges.back().text.append(key).append(" = ").append(value).append("\n");
   }
   for (const BridgeSettings& bridge : bridges)
     if (const std::string missing = missing_part(bridge); !missing.empty())
-      return failure(path + ": the bridge " + quote(bridge.name) + " has no line with " + missing);
+      return failure("{}: the bridge {} has no line with {}", path, quote(bridge.name), missing);
   for (std::size_t i = 0; i < bridges.size(); ++i)
     for (std::size_t k = 0; k < i; ++k)
       if (share_session(bridges[k], bridges[i]))
-        return failure(path + ": the bridges " + quote(bridges[k].name) + " and " +
-                       quote(bridges[i].name) + " have the same address and client_id");
+        return failure("{}: the bridges {} and {} have the same address and client_id", path,
+                       quote(bridges[k].name), quote(bridges[i].name));
   return bridges;
 }
 

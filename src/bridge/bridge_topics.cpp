@@ -7,6 +7,8 @@
 #include <array>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -22,10 +24,10 @@ std::optional<std::string> renamed(std::string_view topic, const BridgeTopic& ro
 std::string text_of(const BridgeTopic& row) {
   constexpr std::array<std::string_view, 3> kDirections = {"out", "in", "both"};
   const auto word = [](const std::string& text) { return text.empty() ? "\"\"" : text; };
-  std::string text = word(row.filter) + " " +
-                     std::string(kDirections[static_cast<std::size_t>(row.direction)]) + " " +
-                     std::to_string(row.qos);
-  if (!row.here.empty() || !row.there.empty()) text += " " + word(row.here) + " " + word(row.there);
+  std::string text = fmt::format("{} {} {}", word(row.filter),
+                                 kDirections[static_cast<std::size_t>(row.direction)], row.qos);
+  if (!row.here.empty() || !row.there.empty())
+    text += fmt::format(" {} {}", word(row.here), word(row.there));
   return row.demand ? text + " demand" : text;
 }
 
@@ -71,15 +73,18 @@ bool has_doubtful_character(std::string_view text) {
 
 std::vector<std::string> explain_topic(const std::vector<BridgeTopic>& rows,
                                        std::string_view topic) {
-  const std::string name = "'" + std::string(topic) + "'";
-  const auto line = [](const CarriedTopic& to) { return " (topic = " + text_of(*to.row) + ")"; };
+  const std::string name = fmt::format("'{}'", topic);
+  const auto line = [](const CarriedTopic& to) {
+    return fmt::format(" (topic = {})", text_of(*to.row));
+  };
   const auto out = topic_there(rows, topic);
   const auto in = topic_here(rows, topic);
-  return {
-      "published here: " + (out ? name + " goes out and is '" + out->topic + "' there" + line(*out)
-                                : name + " does not go out: no line with out or both matches"),
-      "published there: " + (in ? name + " comes in and is '" + in->topic + "' here" + line(*in)
-                                : name + " does not come in: no line with in or both matches")};
+  return {"published here: " +
+              (out ? fmt::format("{} goes out and is '{}' there{}", name, out->topic, line(*out))
+                   : name + " does not go out: no line with out or both matches"),
+          "published there: " +
+              (in ? fmt::format("{} comes in and is '{}' here{}", name, in->topic, line(*in))
+                  : name + " does not come in: no line with in or both matches")};
 }
 
 }  // namespace tandemq

@@ -7,6 +7,8 @@
 #include <chrono>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -28,23 +30,23 @@ BridgeSettings settings_of_talk(BridgeSettings settings, const BridgeGreeting& g
 }
 
 std::string sentence_of(const SiteLimits& limits) {
-  std::string text = "the bridge sends " + std::to_string(limits.window) +
-                     " unanswered messages, QoS up to " + std::to_string(limits.qos_max);
+  std::string text = fmt::format("the bridge sends {} unanswered messages, QoS up to {}",
+                                 limits.window, limits.qos_max);
   if (limits.packet_size_max != UINT32_MAX)
-    text += ", packets of up to " + std::to_string(limits.packet_size_max) + " bytes";
+    text += fmt::format(", packets of up to {} bytes", limits.packet_size_max);
   return text + (limits.retains ? "" : ", no retained messages");
 }
 
 // "0.4 ms"
 std::string in_tenths_of_ms(Microseconds time) {
   const std::int64_t tenths = std::max<std::int64_t>(1, time / 100us);
-  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " ms";
+  return fmt::format("{}.{} ms", tenths / 10, tenths % 10);
 }
 
 std::string round_trip_text(Microseconds time, std::uint16_t window) {
   const std::int64_t most = window * 1s / std::max(1us, time);
-  return in_tenths_of_ms(time) + ": a window of " + std::to_string(window) + " gives at most " +
-         std::to_string(most) + " messages a second";
+  return fmt::format("{}: a window of {} gives at most {} messages a second", in_tenths_of_ms(time),
+                     window, most);
 }
 
 }  // namespace
@@ -176,7 +178,7 @@ void BridgeTrial::begin() {
   files_ = std::move(*files);
   const std::string& cert = settings_.addresses[address_].cert;
   if (!files_.own_objection.empty()) {  // Some sites do not look at it.
-    add(kFiles, false, "our certificate '" + cert + "' " + files_.own_objection);
+    add(kFiles, false, fmt::format("our certificate '{}' {}", cert, files_.own_objection));
   } else if (files_.server.tls || files_.password || !files_.server.proxy_login.empty()) {
     add(kFiles, true, "all can be read");
   }
@@ -269,8 +271,8 @@ void BridgeTrial::report_login(const BridgeProtocol& protocol, Microseconds roun
     return next_address();
   }
   add(kConnect, true,
-      "it accepts '" + settings_.client_id + "' with " +
-          std::string(protocol_name(protocol.dialect().version)));
+      fmt::format("it accepts '{}' with {}", settings_.client_id,
+                  protocol_name(protocol.dialect().version)));
   add("limits", true, sentence_of(protocol.limits()));
   SiteLimits limits = protocol.limits();
   limits.session_expiry_s = session_expiry_s_;
@@ -279,9 +281,10 @@ void BridgeTrial::report_login(const BridgeProtocol& protocol, Microseconds roun
   for (const BridgeTopic& row : settings_.topics) {
     const std::string filter = row.there + row.filter;
     if (comes_in(row) && protocol.filters_there().contains(filter))
-      add("subscribe", true, "'" + filter + "' is granted");
+      add("subscribe", true, fmt::format("'{}' is granted", filter));
     if (comes_in(row) && protocol.denied_there().contains(filter))
-      add("subscribe", false, "'" + filter + "' is denied: the login there may not read it");
+      add("subscribe", false,
+          fmt::format("'{}' is denied: the login there may not read it", filter));
   }
   if (end) {
     add("subscribe", false, end->why);
@@ -303,7 +306,7 @@ void BridgeTrial::continue_check() {
   if (!check_->done()) return dial();
   const bool is_complete = check_->error().empty();
   add("publish", is_complete,
-      is_complete ? "test messages below '" + test_topic_ + "' were sent and compared"
+      is_complete ? fmt::format("test messages below '{}' were sent and compared", test_topic_)
                   : check_->error());
   for (const std::string& caveat : check_->caveats()) add(kCaveatStep, true, caveat);
   report_untested();

@@ -28,6 +28,8 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -113,8 +115,8 @@ void publish_dead_letter(Step& step, DropReason reason, const Message& dropped) 
   message.id = MessageId::none;
   message.retain = false;
   message.expires_at = Instant::never();
-  message.topic = step.context.policy.config.mqtt.dead_letter_topic + "/" +
-                  std::string(name(reason)) + "/" + dropped.topic;
+  message.topic = fmt::format("{}/{}/{}", step.context.policy.config.mqtt.dead_letter_topic,
+                              name(reason), dropped.topic);
   // The topic of a refused message may be none, or be too long with ours before it.
   const TopicLimits limits{UINT32_MAX, UINT16_MAX};
   if (is_valid_name(message.topic, limits)) route(step, publication);

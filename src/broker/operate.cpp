@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -19,12 +21,13 @@ std::string objection_to(const Step& step, const Message& message) {
   const Config& config = step.context.policy.config;
   const TopicLimits limits{config.limits.max_topic_levels, UINT16_MAX};
   if (!is_valid_name(message.topic, limits))
-    return "'" + message.topic +
-           "' is not a topic name: it must not be empty or hold '+' or '#', " +
-           "and has at most limits.max_topic_levels levels.";
+    return fmt::format(
+        "'{}' is not a topic name: it must not be empty or hold '+' or '#', and has at most "
+        "limits.max_topic_levels levels.",
+        message.topic);
   if (is_reserved(message.topic)) return std::string(kReservedWhy) + ".";
   if (static_cast<std::uint8_t>(message.qos) > config.limits.max_qos)
-    return "mqtt.max_qos is " + std::to_string(config.limits.max_qos) + ".";
+    return fmt::format("mqtt.max_qos is {}.", config.limits.max_qos);
   if (message.retain && !config.mqtt.retain_available) return "mqtt.retain_available is off.";
   if (!message.retain || message.payload.empty()) return {};
   const Limit limit = retain_blocker(step.context, message.topic, message.size());

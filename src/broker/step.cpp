@@ -9,6 +9,8 @@
 #include <type_traits>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -112,9 +114,8 @@ void Step::deliver(Connection& connection, const MessageRef& message, Deliver&& 
   context.telemetry.counters.bytes_sent += message->payload.size();
   if (context.telemetry.trace.active())
     trace(connection, message->topic,
-          "PUBLISH out qos=" + std::to_string(static_cast<int>(delivery.qos)) +
-              " id=" + std::to_string(delivery.packet_id) +
-              " bytes=" + std::to_string(message->payload.size()) + (delivery.dup ? " dup" : ""));
+          fmt::format("PUBLISH out qos={} id={} bytes={}{}", static_cast<int>(delivery.qos),
+                      delivery.packet_id, message->payload.size(), delivery.dup ? " dup" : ""));
   fill(context.telemetry.history.append(), now, message->id, topic_of(*message), lsn(),
        connection.session, delivery.packet_id, HistoryKind::publish_out, delivery.dup,
        delivery.qos);

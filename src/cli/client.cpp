@@ -6,6 +6,7 @@
 #include <cstring>
 #include <utility>
 
+#include <fmt/core.h>
 #include <httplib.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -25,7 +26,7 @@ std::string path_of(std::string_view command) {
 }
 
 Error no_broker(const std::string& socket_path) {
-  std::string text = "cannot connect to a broker on '" + socket_path + "'";
+  std::string text = fmt::format("cannot connect to a broker on '{}'", socket_path);
   if (access(socket_path.c_str(), W_OK) != 0) {
     text += std::string(": ") + std::strerror(errno);
     if (errno == EACCES) text += ". Run as root, or as a member of the group of the socket";
@@ -43,9 +44,8 @@ Error failure_of(int status, const std::string& body) {
   constexpr int kNotFound = 404;
   const Result<Json> answer = parse_json(body);
   const bool has_error = answer && answer->is_object() && answer->contains("error");
-  std::string text = has_error
-                         ? (*answer)["error"].get<std::string>()
-                         : "The broker answered with HTTP status " + std::to_string(status) + ".";
+  std::string text = has_error ? (*answer)["error"].get<std::string>()
+                               : fmt::format("The broker answered with HTTP status {}.", status);
   const bool usage = status == kBadRequest || status == kNotFound;
   return {std::move(text), usage ? Error::Cause::usage : Error::Cause::other};
 }
@@ -105,9 +105,9 @@ Result<void> AdminClient::run(std::string_view command, const Json& arguments, b
   if (result.error() == httplib::Error::Connection) return tl::unexpected(no_broker(socket_path_));
   if (status == 0)
     return failure(
-        "the broker on '" + socket_path_ +
-            "' does not answer. It may be stopping, or reading its data for a new role. Try "
-            "again; 'systemctl status tandemq' shows what it is doing.",
+        fmt::format("the broker on '{}' does not answer. It may be stopping, or reading its data "
+                    "for a new role. Try again; 'systemctl status tandemq' shows what it is doing.",
+                    socket_path_),
         Error::Cause::no_broker);
   return failure("The broker ended the answer before it was complete.");
 }

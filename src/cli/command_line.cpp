@@ -10,6 +10,8 @@
 #include <string_view>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -61,7 +63,7 @@ Result<Sorted> sort_words(const std::vector<std::string>& words) {
     } else if (i + 1 < words.size()) {
       sorted.options.push_back({word.substr(2), words[++i]});
     } else {
-      return failure(word + " needs a value: " + word + "=VALUE.");
+      return failure("{} needs a value: {}=VALUE.", word, word);
     }
   }
   return sorted;
@@ -79,7 +81,7 @@ bool is_near(std::string_view wrong, std::string_view right, std::size_t& least)
 std::string nearest_command(const std::vector<std::string>& plain) {
   std::size_t least = kSlipsMax + 1;
   std::string nearest;
-  const std::string two = plain.size() > 1 ? plain[0] + " " + plain[1] : plain[0];
+  const std::string two = plain.size() > 1 ? fmt::format("{} {}", plain[0], plain[1]) : plain[0];
   for (const Command& command : public_commands()) {
     const std::string_view first = command.name.substr(0, command.name.find(' '));
     if (is_near(two, command.name, least)) nearest = command.name;
@@ -115,15 +117,15 @@ Result<const Command*> take_command(std::vector<std::string>& plain) {
   if (plain.empty()) return failure("No command is given. Run 'tandemqctl --help' for a list.");
   if (const Command* command = take_name(plain)) return command;
   if (const std::string longer = commands_beginning(join(plain, " ")); !longer.empty())
-    return failure("'" + join(plain, " ") + "' needs one more word: " + longer + ".");
+    return failure("'{}' needs one more word: {}.", join(plain, " "), longer);
   const std::string choices = commands_beginning(plain.front());
   const std::string nearest = nearest_command(plain);
-  const std::string guess = nearest.empty() ? "" : " Did you mean '" + nearest + "'?";
+  const std::string guess = nearest.empty() ? "" : fmt::format(" Did you mean '{}'?", nearest);
   if (!choices.empty())
-    return failure("Unknown command '" + plain[0] + " " + plain[1] + "'." + guess +
-                   " These exist: " + choices + ".");
-  return failure("Unknown command '" + plain.front() + "'." + guess +
-                 " Run 'tandemqctl --help' for a list.");
+    return failure("Unknown command '{} {}'.{} These exist: {}.", plain[0], plain[1], guess,
+                   choices);
+  return failure("Unknown command '{}'.{} Run 'tandemqctl --help' for a list.", plain.front(),
+                 guess);
 }
 
 // A number as a number, what is none as text: check_arguments() then says what is allowed.
@@ -139,23 +141,24 @@ std::string nearest_option(const Command& command, std::string_view wrong) {
   for (const CommandArgument& argument : command.arguments)
     if (!argument.is_positional() && is_near(wrong, name_of(argument).substr(2), least))
       nearest = name_of(argument);
-  return nearest.empty() ? "" : " Did you mean " + nearest + "?";
+  return nearest.empty() ? "" : fmt::format(" Did you mean {}?", nearest);
 }
 
 Result<void> take_option(Request& request, const Option& option) {
   const CommandArgument* const argument = option_named(*request.command, option.name);
   const std::string name(request.command->name);
   if (argument == nullptr)
-    return failure("'" + name + "' has no option --" + option.name + "." +
+    return failure("'{}' has no option --{}.{}", name, option.name,
                    nearest_option(*request.command, option.name));
   if (argument->kind == Kind::flag && option.value)
-    return failure("--" + option.name + " takes no value.");
+    return failure("--{} takes no value.", option.name);
   if (argument->name == "file") {
     request.file = *option.value;
   } else if (argument->name == "stdin") {
     request.payload_stdin = true;
   } else if (argument->name == "name" && request.arguments.contains("name")) {  // Repeatable.
-    request.arguments["name"] = text_of(request.arguments, "name") + "," + *option.value;
+    request.arguments["name"] =
+        fmt::format("{},{}", text_of(request.arguments, "name"), *option.value);
   } else {
     request.arguments[std::string(argument->name)] =
         argument->kind == Kind::flag ? Json(true) : value_of(*argument, *option.value);
@@ -185,7 +188,7 @@ Result<void> take_plain(Request& request, const std::vector<std::string>& plain)
       request.arguments[std::string(argument.name)] = std::move(list);
     }
   }
-  if (used < plain.size()) return failure("'" + plain[used] + "' is one word too many.");
+  if (used < plain.size()) return failure("'{}' is one word too many.", plain[used]);
   return {};
 }
 
@@ -248,7 +251,7 @@ Result<Request> parse_words(const std::vector<std::string>& words) {
     if (taken) taken = take_option(request, option);
   if (taken) taken = check(request);
   if (taken) return request;
-  return failure(taken.error().text + " Usage: tandemqctl " + usage_of(*request.command));
+  return failure("{} Usage: tandemqctl {}", taken.error().text, usage_of(*request.command));
 }
 
 }  // namespace tandemq

@@ -20,6 +20,7 @@
 #include <system_error>
 #include <utility>
 
+#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {
@@ -54,7 +55,7 @@ std::string setting_lines(const std::string& key, const std::string& values) {
   if (values.empty()) return key + " =\n";
   std::string text;
   for (const std::string_view line : split_lines(values))
-    text += key + " = " + std::string(line) + "\n";
+    text += fmt::format("{} = {}\n", key, line);
   return text;
 }
 
@@ -74,21 +75,24 @@ Result<std::vector<Json>> write_items(const std::vector<Json>& items, const std:
     } else if (kind == ItemKind::unknown) {
       rows.push_back({{"change", name + ": left out; this tandemqctl is older than the broker"}});
     } else if (!item.value("set", false)) {
-      std::filesystem::remove(directory + "/" + name, error);  // Left by an earlier export.
-      if (error) return failure("'" + name + "' cannot be deleted: " + error.message());
+      std::filesystem::remove(fmt::format("{}/{}", directory, name),
+                              error);  // Left by an earlier export.
+      if (error) return failure("'{}' cannot be deleted: {}", name, error.message());
     } else if (is_secret(name, content) && !with_secrets &&
-               !std::filesystem::exists(directory + "/" + name, error)) {
+               !std::filesystem::exists(fmt::format("{}/{}", directory, name), error)) {
       rows.push_back({{"change", name + ": left out; it needs --secrets"}});
     } else {
-      if (auto done = replace_file(directory + "/" + name, *content); !done)
+      if (auto done = replace_file(fmt::format("{}/{}", directory, name), *content); !done)
         return tl::unexpected(std::move(done.error()));
       rows.push_back({{"change", name + ": written"}});
     }
   }
   const std::uint64_t version = items.empty() ? 0 : items.front().value("version", 0U);
   rows.push_back({{"change", std::string(kSettingsFile) + ": written"}});
-  rows.push_back({{"change", "exported version " + std::to_string(version)}, {"version", version}});
-  return replace_file(directory + "/" + kSettingsFile, settings).map([&] { return rows; });
+  rows.push_back({{"change", fmt::format("exported version {}", version)}, {"version", version}});
+  return replace_file(fmt::format("{}/{}", directory, kSettingsFile), settings).map([&] {
+    return rows;
+  });
 }
 
 Result<void> add_settings(const std::string& text, const std::string& path,
@@ -100,12 +104,12 @@ Result<void> add_settings(const std::string& text, const std::string& path,
   for (const Setting& one : list.settings) {
     const ItemKind kind = kind_of_item(one.key);
     if (!is_setting(kind))
-      return failure(one.place + ": " + one.key + " is not a shared setting. Set it in " +
-                     kConfigFile + " on each node.");
+      return failure("{}: {} is not a shared setting. Set it in {} on each node.", one.place,
+                     one.key, kConfigFile);
     if (!seen.insert(one.key).second && kind == ItemKind::value)
-      return failure(one.place + ": " + one.key + " is set twice.");
+      return failure("{}: {} is set twice.", one.place, one.key);
     if (auto set = set_value(config, *find_option(one.key), one.value); !set)
-      return failure(one.place + ": " + set.error().text);
+      return failure("{}: {}", one.place, set.error().text);
   }
   for (auto& [name, content] : item_settings(config)) edits.push_back({name, content});
   return {};
@@ -119,10 +123,10 @@ Result<std::vector<ItemEdit>> read_directory(const std::string& directory) {
     const ItemKind kind = kind_of_item(name);
     if (name != kSettingsFile && (kind == ItemKind::unknown || is_setting(kind))) {
       if (!name.starts_with('.'))
-        inform("'" + name + "' is ignored: no shared file has this name.");
+        inform(fmt::format("'{}' is ignored: no shared file has this name.", name));
       continue;
     }
-    const std::string path = directory + "/" + name;
+    const std::string path = fmt::format("{}/{}", directory, name);
     auto text = read_operators_file(path);
     if (!text) return tl::unexpected(std::move(text.error()));
     if (name != kSettingsFile) {
@@ -132,7 +136,7 @@ Result<std::vector<ItemEdit>> read_directory(const std::string& directory) {
     }
   }
   if (edits.empty())
-    return failure("'" + directory + "' has none of the files that 'config export' writes.");
+    return failure("'{}' has none of the files that 'config export' writes.", directory);
   return edits;
 }
 
@@ -179,10 +183,11 @@ Result<std::vector<ItemEdit>> certificate_edits(const Config& config, const Json
         (is_one_file ? by_path[listener.tls->cert] : "") + *files->read(key);
   }
   if (by_path.empty())
-    return failure(std::string("No listener with a certificate is on a wildcard address or the "
-                               "virtual IP") +
-                   (arguments.contains("port") ? ", and on this port" : "") +
-                   ". For another listener, replace its files and run 'tandemqctl config reload'.");
+    return failure(
+        "{}{}. For another listener, replace its files and run 'tandemqctl config reload'.",
+        "No listener with a certificate is on a wildcard address or the "
+        "virtual IP",
+        arguments.contains("port") ? ", and on this port" : "");
   std::vector<ItemEdit> edits;
   for (const ItemFile& file : item_files(config))
     if (const auto found = by_path.find(file.path); found != by_path.end())
@@ -212,7 +217,8 @@ void add_unapplied_edits(const AdminClient& client, std::vector<Finding>& findin
     const std::string state = text_of(row, "state");
     if (!seen.insert(item).second) continue;
     if (state == "unreadable")
-      findings.push_back({Finding::Weight::error, item + ": " + text_of(row, "change")});
+      findings.push_back(
+          {Finding::Weight::error, fmt::format("{}: {}", item, text_of(row, "change"))});
     if (state == "edited" || state == "conflict")
       findings.push_back(
           {Finding::Weight::warning,

@@ -10,6 +10,7 @@
 #include <system_error>
 #include <utility>
 
+#include <fmt/core.h>
 #include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -22,7 +23,7 @@ namespace fs = std::filesystem;
 constexpr const char* kAside = ".before-pair";
 
 Error cannot(const std::string& what, const std::string& path, const std::string& why) {
-  return {"'" + path + "' cannot be " + what + ": " + why + "."};
+  return {fmt::format("'{}' cannot be {}: {}.", path, what, why)};
 }
 
 Result<FileRights> rights_of(const ConfigFile& file) {
@@ -30,8 +31,7 @@ Result<FileRights> rights_of(const ConfigFile& file) {
   if (file.readers == ConfigFile::Readers::owner) return FileRights();
   const passwd* const user = ::getpwnam(kBrokerUser);
   if (user == nullptr)
-    return failure(std::string("The user ") + kBrokerUser +
-                   " is missing: the package of tandemq creates it.");
+    return failure("The user {} is missing: the package of tandemq creates it.", kBrokerUser);
   if (file.path.ends_with(".conf")) return FileRights{.mode = 0640, .gid = user->pw_gid};
   return FileRights{0600, user->pw_uid, user->pw_gid};
 }

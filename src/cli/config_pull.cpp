@@ -16,6 +16,7 @@
 #include <utility>
 
 #include <fcntl.h>
+#include <fmt/core.h>
 #include <pwd.h>
 #include <sys/file.h>
 #include <sys/stat.h>
@@ -73,25 +74,26 @@ Result<std::string> write_offered(const Json& row, const std::string& path, bool
   const bool saves = *old && !(is_as_seen && row.value("in_history", false));
   auto done = saves ? replace_broker_file(path + ".old", **old, path) : Result<void>();
   return done.and_then([&] { return replace_broker_file(path, *content, path); }).map([&] {
-    return "updated to version " + std::to_string(row.value("version", 0U)) +
-           (saves ? "; the earlier content is in " + path + ".old" : "");
+    return fmt::format("updated to version {}{}", row.value("version", 0U),
+                       saves ? fmt::format("; the earlier content is in {}.old", path) : "");
   });
 }
 
 Result<std::string> pull_file(const Json& row, const AdminClient& client, bool discard) {
   const std::string path = text_of(row, "path");
   const auto refused = [&](const std::string& why) {
-    return failure(path + " is outdated, and was not updated: " + why);
+    return failure("{} is outdated, and was not updated: {}", path, why);
   };
   const auto writer = writer_of(text_of(row, "name"), path, client);
   if (!writer) return refused(writer.error().text);
   const ActingAs acting(*writer);
   const OwnedPath directory(parent_directory(path));
   const std::string name = std::filesystem::path(path).filename();
-  const auto done = directory.for_root().and_then(
-      [&](const std::string& safe) { return write_offered(row, safe + "/" + name, discard); });
+  const auto done = directory.for_root().and_then([&](const std::string& safe) {
+    return write_offered(row, fmt::format("{}/{}", safe, name), discard);
+  });
   if (!done) return refused(directory.shown(done.error().text));
-  return done->empty() ? "" : path + ": " + directory.shown(*done);
+  return done->empty() ? "" : fmt::format("{}: {}", path, directory.shown(*done));
 }
 
 }  // namespace
@@ -127,7 +129,7 @@ void pull_after_change(const AdminClient& client) {
 
 Result<std::optional<std::string>> read_plain_file(const std::string& path) {
   const auto unreadable = [&](const std::string& why) {
-    return failure("'" + path + "' cannot be read: " + why + ".");
+    return failure("'{}' cannot be read: {}.", path, why);
   };
   const auto file = Descriptor::open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
   if (!file && errno == ENOENT) return std::nullopt;

@@ -27,6 +27,8 @@
 #include <iterator>
 #include <string>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -84,7 +86,7 @@ int run_publish(const AdminClient& client, const Request& request) {
       return complain(kWrongUse, opened.error().text);
     std::istream& input = path == "-" ? std::cin : file;
     put_payload(arguments, "payload", std::string(std::istreambuf_iterator<char>(input), {}));
-    if (input.bad()) return complain(kWrongUse, "'" + path + "' cannot be read.");
+    if (input.bad()) return complain(kWrongUse, fmt::format("'{}' cannot be read.", path));
   }
   return run_on_broker(client, request, arguments);
 }

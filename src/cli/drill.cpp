@@ -9,6 +9,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -42,21 +44,24 @@ Result<std::vector<DrillTarget>> named_targets(const std::string& named) {
 }
 
 std::string fewer(std::uint64_t before, std::uint64_t now, const std::string& where) {
-  return std::to_string(before - now) + " persistent sessions of " + std::to_string(before) +
-         " were missing " + where + ": unless their clients have ended them, they are lost.";
+  return fmt::format(
+      "{} persistent sessions of {} were missing {}: unless their clients have ended them, they "
+      "are lost.",
+      before - now, before, where);
 }
 
 void judge_move(const DrillLook& before, const DrillMove& move, std::vector<std::string>& out) {
   if (move.term <= before.term)
-    out.push_back(move.to + " led in term " + std::to_string(move.term) +
-                  ", which is not newer than " + std::to_string(before.term) + ".");
+    out.push_back(fmt::format("{} led in term {}, which is not newer than {}.", move.to, move.term,
+                              before.term));
   if (const std::uint64_t lost = lost_records(before, move); lost > 0)
-    out.push_back(std::to_string(lost) + " records of " + before.node + " were missing when " +
-                  move.to + " began to lead.");
+    out.push_back(fmt::format("{} records of {} were missing when {} began to lead.", lost,
+                              before.node, move.to));
   if (!move.gap)
-    out.push_back("No client was served when " + move.to +
-                  " led: is its listener, or the virtual address, reachable from here? "
-                  "--probe=HOST:PORT,HOST:PORT names what clients connect to.");
+    out.push_back(fmt::format(
+        "No client was served when {} led: is its listener, or the virtual address, reachable from "
+        "here? --probe=HOST:PORT,HOST:PORT names what clients connect to.",
+        move.to));
 }
 
 }  // namespace
@@ -82,17 +87,18 @@ Result<void> may_drill(const Json& status) {
   const std::string name = text_of(peer, "node").empty() ? "the other node" : text_of(peer, "node");
   if (peer.empty()) return failure("This node has no peer: replication.peer is not set.");
   if (text_of(status, "role") != "primary")
-    return failure("This node is a standby: a drill begins on the one that leads, " + name + ".");
+    return failure("This node is a standby: a drill begins on the one that leads, {}.", name);
   if (!peer.value("connected", false))
     return failure("No standby is connected, so no node could take over: see 'tandemqctl doctor'.");
   if (!peer.value("in_sync", false))
-    return failure("The standby " + name +
-                   " is not in sync, so it could not take over: 'tandemqctl wait --in-sync' says "
-                   "when it is.");
+    return failure(
+        "The standby {} is not in sync, so it could not take over: 'tandemqctl wait --in-sync' "
+        "says when it is.",
+        name);
   const Json verdict = part_of(part_of(status, "failover"), "verdict");
   if (text_of(verdict, "state") == "blocked")
-    return failure("The standby " + name + " could not take over: " + text_of(verdict, "reason") +
-                   ". " + text_of(verdict, "remedy") + ".");
+    return failure("The standby {} could not take over: {}. {}.", name, text_of(verdict, "reason"),
+                   text_of(verdict, "remedy"));
   return {};
 }
 
@@ -122,21 +128,21 @@ DrillVerdict judge(const Drill& drill) {
                         lost_records(drill.between, drill.back) + drill.cut_off;
   if (drill.there.gap && drill.back.gap) verdict.rto = std::max(*drill.there.gap, *drill.back.gap);
   if (drill.cut_off > 0)
-    troubles.push_back(std::to_string(drill.cut_off) +
-                       " records were cut off the log of this node: see 'tandemqctl diverged "
-                       "list'.");
+    troubles.push_back(
+        fmt::format("{} records were cut off the log of this node: see 'tandemqctl diverged list'.",
+                    drill.cut_off));
   const std::uint64_t sessions = drill.before.persistent_sessions;
   if (drill.between.persistent_sessions < sessions)
     troubles.push_back(fewer(sessions, drill.between.persistent_sessions, "after the first move"));
   if (drill.after.persistent_sessions < sessions)
     troubles.push_back(fewer(sessions, drill.after.persistent_sessions, "at the end"));
   if (!drill.after.leads || drill.after.node != drill.before.node)
-    troubles.push_back("The node " + drill.before.node + " does not lead again.");
+    troubles.push_back(fmt::format("The node {} does not lead again.", drill.before.node));
   if (!drill.after.in_sync) troubles.emplace_back("The pair is not in sync again.");
   for (const auto& [look, when] :
        {std::pair(&drill.before, "before it"), std::pair(&drill.after, "after it")})
     if (look->digest.empty() || look->digest != look->peer_digest)
-      troubles.push_back(std::string("The digests of both nodes were not equal ") + when + ".");
+      troubles.push_back(fmt::format("The digests of both nodes were not equal {}.", when));
   return verdict;
 }
 
@@ -147,15 +153,16 @@ std::string after_failure(const std::string& began_as, const std::optional<Json>
   const DrillLook look = drill_look_of(*status);
   const bool other_leads = text_of(part_of(*status, "peer"), "role") == "primary";
   if (look.leads)
-    return "The node " + look.node + " leads now" +
-           (look.node == began_as ? ", as before" : std::string()) + ", and serves the clients; " +
-           (look.in_sync ? "its standby is in sync."
-                         : "its standby is not in sync yet: 'tandemqctl wait --in-sync'.");
+    return fmt::format("The node {} leads now{}, and serves the clients; {}", look.node,
+                       look.node == began_as ? ", as before" : std::string(),
+                       look.in_sync
+                           ? "its standby is in sync."
+                           : "its standby is not in sync yet: 'tandemqctl wait --in-sync'.");
   if (other_leads)
-    return "The node " + look.peer + " leads now and serves the clients; " + look.node +
-           (look.in_sync ? " is in sync." : " is not in sync yet.") +
-           " To make it lead again: 'tandemqctl wait --in-sync --timeout=10m && tandemqctl "
-           "switchover' on either node.";
+    return fmt::format(
+        "The node {} leads now and serves the clients; {}{} To make it lead again: 'tandemqctl "
+        "wait --in-sync --timeout=10m && tandemqctl switchover' on either node.",
+        look.peer, look.node, look.in_sync ? " is in sync." : " is not in sync yet.");
   return "This node does not lead, and does not see that the other one does: ask 'tandemqctl "
          "status' on both. If neither leads within a minute, 'tandemqctl promote' on the one with "
          "the higher log position.";

@@ -16,6 +16,8 @@
 #include <thread>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -104,10 +106,11 @@ Result<void> DrillRun::prepare() {
   if (!*served) {
     std::string where;
     for (const DrillTarget& one : targets_)
-      append_item(where, one.host + ":" + std::to_string(one.port), " or ");
+      append_item(where, fmt::format("{}:{}", one.host, one.port), " or ");
     return failure(
-        "no client is served at " + where +
-        " as seen from here. --probe=HOST:PORT,HOST:PORT names what clients connect to.");
+        "no client is served at {} as seen from here. --probe=HOST:PORT,HOST:PORT names what "
+        "clients connect to.",
+        where);
   }
   prober_.reset();
   const auto cut = tail_records();
@@ -170,8 +173,7 @@ Result<DrillLook> DrillRun::move(const WantedState& wanted, DrillMove& made) {
     if (!look && (look = observe(wanted, deadline)))
       made.sync_time = std::chrono::floor<Milliseconds>(Steady::now() - moved_at);
     if (!look && Steady::now() >= deadline)
-      return failure("the pair was not in sync again within " + std::to_string(timeout_.count()) +
-                     " ms.");
+      return failure("the pair was not in sync again within {} ms.", timeout_.count());
     std::this_thread::sleep_for(kAdminPollInterval);
   }
   return *look;

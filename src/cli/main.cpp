@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
 #include <sys/stat.h>
 
 namespace tandemq {
@@ -21,8 +22,9 @@ namespace {
 int help(const Request& request) {
   const std::string text = help_text(request.topic);
   if (text.empty())
-    return complain(kWrongUse,
-                    "Unknown command '" + request.topic + "'. Run 'tandemqctl --help' for a list.");
+    return complain(
+        kWrongUse,
+        fmt::format("Unknown command '{}'. Run 'tandemqctl --help' for a list.", request.topic));
   print_text(text);
   return kDone;
 }
@@ -40,7 +42,7 @@ int run(const std::vector<std::string>& words) {
   if (!request) return complain(kWrongUse, request.error().text);
   if (request->action == Request::Action::help) return help(*request);
   if (request->action == Request::Action::version) {
-    print_text("tandemqctl " + std::string(kVersion) + "\n");
+    print_text(fmt::format("tandemqctl {}\n", kVersion));
     if (request->verbose) print_text(kComponents);
     return kDone;
   }

@@ -124,8 +124,9 @@ std::string overview() {
 }
 
 std::string details_of(const Command& command) {
-  std::string text = wrap("Usage: tandemqctl " + usage_of(command), kHelpColumns) + "\n" +
-                     wrap(command.about, kHelpColumns) + "\n";
+  std::string text =
+      fmt::format("{}\n{}\n", wrap("Usage: tandemqctl " + usage_of(command), kHelpColumns),
+                  wrap(command.about, kHelpColumns));
   for (const CommandArgument& argument : command.arguments)
     text += help_row(name_of(argument), argument.about, 20);
   return text;
@@ -143,13 +144,13 @@ std::string roff(std::string_view text) {
 
 std::string man_entry(const Command& command) {
   const auto item = [](const std::string& name, std::string_view text) {
-    return ".TP\n.B " + roff(name) + "\n" + roff(text) + "\n";
+    return fmt::format(".TP\n.B {}\n{}\n", roff(name), roff(text));
   };
   std::string arguments;
   for (const CommandArgument& argument : command.arguments)
     arguments += item(name_of(argument), argument.about);
   return item(usage_of(command), command.about) +
-         (arguments.empty() ? "" : ".RS\n" + arguments + ".RE\n");
+         (arguments.empty() ? "" : fmt::format(".RS\n{}.RE\n", arguments));
 }
 
 }  // namespace

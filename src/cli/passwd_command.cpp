@@ -23,6 +23,7 @@
 #include <span>
 #include <string>
 
+#include <fmt/core.h>
 #include <openssl/rand.h>
 #include <termios.h>
 #include <unistd.h>
@@ -78,11 +79,11 @@ Result<std::string> read_password() {
 // A file that is not there is an empty one if one may be made.
 Result<std::string> read_password_file(const std::string& path, bool may_be_missing) {
   if (std::error_code error; std::filesystem::is_symlink(path, error))
-    return failure("'" + path + "' is a symbolic link. Name its target with --password-file.");
+    return failure("'{}' is a symbolic link. Name its target with --password-file.", path);
   auto text = read_plain_file(path);
   if (!text) return tl::unexpected(std::move(text.error()));
   if (*text || may_be_missing) return text->value_or("");
-  return failure("'" + path + "' cannot be read: " + std::strerror(ENOENT) + ".");
+  return failure("'{}' cannot be read: {}.", path, std::strerror(ENOENT));
 }
 
 Result<std::string> secret_bytes(std::size_t count) {
@@ -112,8 +113,7 @@ Result<GeneratedUsers> generate_users(const Request& request) {
     auto line = make_sha512_entry(user, password, random->substr(kGeneratedBytes));
     if (!line) return tl::unexpected(std::move(line.error()));
     if (!generated.lines.emplace(user, std::move(*line)).second)
-      return failure("The user " + tandemq::in_quotes(user) +
-                     " is named twice; nothing is changed.");
+      return failure("The user {} is named twice; nothing is changed.", tandemq::in_quotes(user));
     generated.rows.push_back({{"user", user}, {"password", password}});
   }
   return generated;
@@ -207,10 +207,13 @@ Result<EditedFile> file_in_force(const AdminClient& client) {
     return EditedFile{files.front(), is_configured ? UnixUser() : broker};
   }
   if (files.empty())
-    return failure(std::string("auth.password_file is not set. Set it in ") + kConfigFile +
-                   ", or name a file with --password-file.");
-  return failure("The listeners have different password files: " + join(files) +
-                 ". Name one with --password-file, and run 'tandemqctl config reload' afterwards.");
+    return failure(
+        "auth.password_file is not set. Set it in {}, or name a file with --password-file.",
+        kConfigFile);
+  return failure(
+      "The listeners have different password files: {}. Name one with --password-file, and run "
+      "'tandemqctl config reload' afterwards.",
+      join(files));
 }
 
 // For a file that is not in the log. Returns where the change is in force, as a sentence.
@@ -277,13 +280,15 @@ Result<std::vector<Json>> edit_file(const Request& request, const EditedFile& fi
   const OwnedPath directory(parent_directory(file.path));
   const auto safe = directory.for_root();
   if (!safe) return tl::unexpected(safe.error());
-  auto rows = rows_of(request, *safe + "/" + std::filesystem::path(file.path).filename().string());
+  auto rows = rows_of(
+      request, fmt::format("{}/{}", *safe, std::filesystem::path(file.path).filename().string()));
   if (rows) return rows;
   std::string text = directory.shown(rows.error().text);
   if (file.editor.uid != ::getuid())
-    text += std::string(" The broker names this file, but ") + kConfigFile +
-            " does not, so only the rights of the broker's user apply. If the file is the right "
-            "one, name it with --password-file.";
+    text += fmt::format(
+        " The broker names this file, but {} does not, so only the rights of the broker's user "
+        "apply. If the file is the right one, name it with --password-file.",
+        kConfigFile);
   return failure(std::move(text));
 }
 

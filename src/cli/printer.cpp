@@ -5,6 +5,8 @@
 #include <cstddef>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -25,14 +27,16 @@ std::string Printer::take(std::string_view line, Instant now) {
   if (json_) return harmless_json(line) + "\n";
   if (value->contains("omitted")) {
     const std::string count = format_count((*value)["omitted"].get<std::uint64_t>());
-    return flush(now) + "(" + count + " left out: they came faster than they were taken)\n";
+    return fmt::format("{}({} left out: they came faster than they were taken)\n", flush(now),
+                       count);
   }
   if (value->contains("note")) {
     // An answer of sentences alone has no titles.
     const bool is_first = sentences_++ == 0 && (printed_ || !rows_.empty());
     const std::string rows = is_first ? flush(now) + "\n" : std::string();
     printed_ = true;
-    return rows + wrap(harmless((*value)["note"].get<std::string>()), screen_.columns) + "\n";
+    return fmt::format("{}{}\n", rows,
+                       wrap(harmless((*value)["note"].get<std::string>()), screen_.columns));
   }
   if (command_.answer == Command::Answer::record)
     return show_record(command_.columns, *value, now, screen_);
@@ -46,7 +50,7 @@ std::string Printer::begin_second(const Json& row) {
   const std::int64_t at_ms = row.value("at", std::int64_t{0});
   if (std::exchange(second_ms_, at_ms) == at_ms) return {};
   table_ = RowTable(command_.columns, screen_);
-  return (printed_ ? "\n" : "") + format_time(Instant{at_ms}) + "\n";
+  return fmt::format("{}{}\n", printed_ ? "\n" : "", format_time(Instant{at_ms}));
 }
 
 std::string Printer::finish(bool whole, Instant now) {

@@ -8,6 +8,7 @@
 #include <variant>
 
 #include <asio/ip/tcp.hpp>
+#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {
@@ -48,8 +49,7 @@ struct Prober::Probe : std::enable_shared_from_this<Prober::Probe> {
     handlers.progress = [this] { connection->read(); };
     connection->start(mqtt::Version::v311, kConnackSize, std::move(handlers), kConnackSize);
     mqtt::Connect connect;
-    connect.client_id =
-        "tandemq-drill-" + std::to_string(::getpid()) + "-" + std::to_string(number);
+    connect.client_id = fmt::format("tandemq-drill-{}-{}", ::getpid(), number);
     connection->queue(std::move(connect));
     connection->flush();
   }
@@ -85,7 +85,7 @@ Result<void> Prober::start(const std::vector<DrillTarget>& targets) {
     asio::error_code error;
     const auto found = resolver.resolve(target.host, std::to_string(target.port),
                                         tcp::resolver::numeric_service, error);
-    if (error || found.empty()) return failure("'" + target.host + "' has no address.");
+    if (error || found.empty()) return failure("'{}' has no address.", target.host);
     targets_.push_back(
         {found.begin()->endpoint().address().to_string(), target.port, target.speaks_mqtt});
   }

@@ -1,5 +1,7 @@
 #include "cli/restart.hpp"
 
+#include <fmt/core.h>
+
 namespace tandemq {
 
 RestartStep restart_step(const Json& status) {
@@ -13,12 +15,15 @@ RestartStep restart_step(const Json& status) {
 
 std::string restart_refusal(const Json& status) {
   const Json verdict = part_of(part_of(status, "failover"), "verdict");
-  const std::string why = verdict.contains("reason") ? ": " + text_of(verdict, "reason") + ". " +
-                                                           text_of(verdict, "remedy")
-                                                     : "";
-  return "Not restarted: this node leads and the other one cannot take over" + why +
-         ". The old program goes on. Run 'tandemqctl restart' again when 'tandemqctl status' shows "
-         "that the other node takes over.";
+  const std::string why =
+      verdict.contains("reason")
+          ? fmt::format(": {}. {}", text_of(verdict, "reason"), text_of(verdict, "remedy"))
+          : "";
+  return fmt::format(
+      "Not restarted: this node leads and the other one cannot take over{}. The old program goes "
+      "on. Run 'tandemqctl restart' again when 'tandemqctl status' shows that the other node takes "
+      "over.",
+      why);
 }
 
 RestartLack restart_lack(const Json* status) {

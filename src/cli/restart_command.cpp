@@ -66,8 +66,10 @@ class RestartRun {
     const auto moved = client_.ask("switchover");
     if (moved) ++moves_;
     if (!moved && (++refusals_ == kRefusalsMax || waited() >= timeout_))
-      return failure("Not restarted, because the switchover was refused: " + moved.error().text +
-                     "\nThe old program goes on. Run 'tandemqctl doctor' on both nodes.");
+      return failure(
+          "Not restarted, because the switchover was refused: {}\nThe old program goes on. Run "
+          "'tandemqctl doctor' on both nodes.",
+          moved.error().text);
     if (!moved) next_attempt_ = waited() + kLookEvery * (1 << refusals_);
     return {};
   }
@@ -75,8 +77,9 @@ class RestartRun {
   // One that does not answer may have no admin.socket, so its answer is not waited for.
   static Result<std::string> restart_silent() {
     if (!systemctl({"is-active", "--quiet", kBrokerUnit}))
-      return failure("Not restarted: the broker does not run. To start it, run 'systemctl start " +
-                     std::string(kBrokerUnit) + "'.");
+      return failure(
+          "Not restarted: the broker does not run. To start it, run 'systemctl start {}'.",
+          kBrokerUnit);
     if (auto done = systemctl({"try-restart", kBrokerUnit}); !done)
       return tl::unexpected(done.error());
     return std::string("restarted");

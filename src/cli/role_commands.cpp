@@ -7,6 +7,8 @@
 #include <chrono>
 #include <thread>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -21,8 +23,8 @@ std::string last_words(const Result<Json>& status) {
   const Json state = state_of(*status);
   const std::string role = state["role"];
   const std::string failover = state["failover"];
-  return "It is " + role + " (" + failover + "), " +
-         (state["in_sync"] == true ? "in sync." : "not in sync.");
+  return fmt::format("It is {} ({}), {}", role, failover,
+                     state["in_sync"] == true ? "in sync." : "not in sync.");
 }
 
 }  // namespace
@@ -47,8 +49,8 @@ int run_wait(const AdminClient& client, const Request& request) {
     const bool is_other_version = !status && status.error().cause == Error::Cause::usage;
     if (is_other_version) return complain(status.error());
     if (waited >= *timeout)
-      return complain(kRefused, "waited " + text + " for " + name_of(wanted) + " in vain. " +
-                                    last_words(status));
+      return complain(kRefused, fmt::format("waited {} for {} in vain. {}", text, name_of(wanted),
+                                            last_words(status)));
     std::this_thread::sleep_for(std::min(kAdminPollInterval, *timeout - waited));
   }
 }

@@ -44,8 +44,7 @@ Result<void> systemctl(std::vector<std::string> words) {
   words.insert(words.begin(), "systemctl");
   const Result<void> done = run_program(std::move(words));
   if (done) return done;
-  return failure("'" + command + "' " + done.error().text + "; 'journalctl -u " + unit +
-                 "' says why.");
+  return failure("'{}' {}; 'journalctl -u {}' says why.", command, done.error().text, unit);
 }
 
 Result<void> check_config() {

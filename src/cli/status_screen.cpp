@@ -34,7 +34,7 @@ void add(std::string& list, const std::string& text) {
 // "3 subscriptions"; nothing for none.
 void add_count(std::string& list, std::uint64_t count, std::string_view one,
                std::string_view many) {
-  if (count > 0) add(list, format_count(count) + " " + std::string(count == 1 ? one : many));
+  if (count > 0) add(list, fmt::format("{} {}", format_count(count), count == 1 ? one : many));
 }
 
 class Lines {
@@ -69,7 +69,7 @@ std::string role_of(const Json& status) {
   const std::string state = text_at(status, "/failover/role");
   if (state == "solo") text += ", alone";
   if (!state.empty() && state != "solo" && state != "paired" && state != "insync")
-    text += " (" + state + ")";
+    text += fmt::format(" ({})", state);
   return text;
 }
 
@@ -77,7 +77,7 @@ std::string peer_of(const Json& status) {
   if (!status.contains("peer")) return {};
   std::string text = text_at(status, "/peer/node");
   const std::string address = text_at(status, "/peer/address");
-  text = text.empty() ? address : text + " at " + address;
+  text = text.empty() ? address : fmt::format("{} at {}", text, address);
   if (!status["peer"].value("connected", false)) return text + ", not connected";
   text += ", " + text_at(status, "/peer/role");
   return text + (status["peer"].value("in_sync", false) ? ", in sync" : ", not in sync yet");
@@ -89,10 +89,10 @@ std::string takeover_of(const Json& status) {
   if (!status.contains(takeover)) return {};
   const Json& last = status[takeover];
   const Milliseconds unserved(last.value("downtime_ms", std::int64_t{0}));
-  return show_value(last, {"at", "", CommandColumn::Show::time}, Instant{}) +
-         ", clients had no broker for " +
-         (unserved < 10s ? fmt::format("{}.{:02} s", unserved / 1s, unserved % 1s / 10ms)
-                         : format_duration(unserved));
+  return fmt::format("{}, clients had no broker for {}",
+                     show_value(last, {"at", "", CommandColumn::Show::time}, Instant{}),
+                     unserved < 10s ? fmt::format("{}.{:02} s", unserved / 1s, unserved % 1s / 10ms)
+                                    : format_duration(unserved));
 }
 
 // "b takes over if this node fails. If b fails, this node goes on alone: ..."
@@ -102,20 +102,21 @@ std::string failover_text(const Json& status) {
   const Json& peer = status["peer"];
   std::string other = text_at(status, "/peer/node");
   if (other.empty()) other = "the other node";
-  const std::string then = "f " + other + " fails, this node " + forecast;
+  const std::string then = fmt::format("f {} fails, this node {}", other, forecast);
   if (text_at(status, "/role") != "primary") return "I" + then;
   if (!peer.value("connected", false)) return other + " cannot take over now";
   const std::string verdict = text_at(status, "/failover/verdict/state");
   const bool manual = verdict == "manual";
   const bool ready = manual || verdict == "ready";
-  return other +
-         (!ready   ? " cannot take over now"
-          : manual ? " takes over after 'tandemqctl promote'"
-                   : " takes over if this node fails") +
-         (!ready || status.contains("vip") ? ""
-                                           : "; clients need the addresses of both nodes, because "
-                                             "vip.address is not set") +
-         ". I" + then;
+  return fmt::format("{}{}{}. I{}", other,
+                     !ready   ? " cannot take over now"
+                     : manual ? " takes over after 'tandemqctl promote'"
+                              : " takes over if this node fails",
+                     !ready || status.contains("vip")
+                         ? ""
+                         : "; clients need the addresses of both nodes, because "
+                           "vip.address is not set",
+                     then);
 }
 
 // "far, 12 records (0.3 s) behind"
@@ -124,11 +125,11 @@ std::string followers_of(const Json& status) {
   for (const Json& one : status.value("followers", Json::array())) {
     std::string lag = format_count(one.value("lag_records", std::uint64_t{0})) + " records";
     const Milliseconds lag_time(one.value("lag_ms", std::int64_t{0}));
-    if (lag_time > 0ms) lag += " (" + format_duration(lag_time) + ")";
+    if (lag_time > 0ms) lag += fmt::format(" ({})", format_duration(lag_time));
     add(text, harmless(one.value("node", "")) + (one.contains("promoted_in_term") ? " leads, too"
                                                  : one.value("connected", false)
-                                                     ? ", " + lag + " behind"
-                                                     : " is away, " + lag + " behind"));
+                                                     ? fmt::format(", {} behind", lag)
+                                                     : fmt::format(" is away, {} behind", lag)));
   }
   return text;
 }
@@ -216,19 +217,21 @@ std::string status_screen(const Json& status, const std::vector<Json>& problems,
     lines.add("what to do", text_at(status, "/failover/verdict/remedy"));
   lines.add("took over", takeover_of(status));
   lines.add("address", text_at(status, "/vip/address"));
-  lines.add("node",
-            text_at(status, "/node") + ", version " + text_at(status, "/version") +
-                (status.contains("uptime_ms")
-                     ? ", up for " + format_duration(Milliseconds(status.value("uptime_ms", 0LL)))
-                     : ""));
+  lines.add(
+      "node",
+      fmt::format("{}, version {}{}", text_at(status, "/node"), text_at(status, "/version"),
+                  status.contains("uptime_ms")
+                      ? ", up for " + format_duration(Milliseconds(status.value("uptime_ms", 0LL)))
+                      : ""));
   lines.add("listens for", text_at(status, "/listeners"));
   add_counts(lines, status);
   lines.add("memory", format_bytes(number_at(status, "/memory_bytes")));
   std::size_t shown = 0;
   for (const Json* one : open) {
     const std::string text =
-        "  " + wrap(harmless(one->value("subject", "") + ": " + one->value("text", "")),
-                    screen.columns, kProblemIndent);
+        "  " +
+        wrap(harmless(fmt::format("{}: {}", one->value("subject", ""), one->value("text", ""))),
+             screen.columns, kProblemIndent);
     const auto size = 1 + static_cast<std::size_t>(std::count(text.begin(), text.end(), '\n'));
     if (lines.count() + size + kLastLines + (shown == 0 ? 1 : 0) > kLinesMax) break;
     if (shown++ == 0) lines.put("");
@@ -236,7 +239,7 @@ std::string status_screen(const Json& status, const std::vector<Json>& problems,
   }
   const std::string more =
       shown < count ? format_count(count - shown) + " more: 'tandemqctl problems'. " : "";
-  lines.put("\n" + more + "All values: 'tandemqctl status --all'.");
+  lines.put(fmt::format("\n{}All values: 'tandemqctl status --all'.", more));
   return lines.text();
 }
 

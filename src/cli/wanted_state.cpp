@@ -51,8 +51,8 @@ Result<Milliseconds> parse_duration(std::string_view text) {
     if (one.name != unit || number < 0) continue;
     if (number <= kDurationMax / one.length) return number * one.length;
   }
-  return failure("'" + std::string(text) +
-                 "' is not a duration: expected 500ms, 30s or 5m, for example, and at most a day.");
+  return failure(
+      "'{}' is not a duration: expected 500ms, 30s or 5m, for example, and at most a day.", text);
 }
 
 }  // namespace tandemq

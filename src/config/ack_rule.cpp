@@ -6,6 +6,8 @@
 
 #include <array>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -24,14 +26,11 @@ std::string_view name(CommitLevel level) {
 Result<CommitLevel> parse_ack_level(std::string_view text) {
   for (const CommitLevel level : kOffered)
     if (name(level) == text) return level;
-  return failure("'" + std::string(text) +
-                 "' is not a level: expected memory, local, standby or standby_flushed");
+  return failure("'{}' is not a level: expected memory, local, standby or standby_flushed", text);
 }
 
 Result<AckRule> parse_ack_rule(std::string_view text) {
-  const auto refused = [text](const std::string& why) {
-    return failure("'" + std::string(text) + "': " + why);
-  };
+  const auto refused = [text](const std::string& why) { return failure("'{}': {}", text, why); };
   const RuleText parts = split_rule(text);
   AckRule rule;
   if (parts.word != kImmediate) {
@@ -48,8 +47,9 @@ Result<AckRule> parse_ack_rule(std::string_view text) {
   if (parts.about != "topic")
     return refused("expected 'topic FILTER' or 'user NAME' behind the level");
   if (!is_rule_filter(rule.name))
-    return refused("'" + rule.name + "' is not a topic filter" +
-                   (rule.name.empty() ? "; for every topic set it on the listener" : ""));
+    return refused(
+        fmt::format("'{}' is not a topic filter{}", rule.name,
+                    rule.name.empty() ? "; for every topic set it on the listener" : ""));
   return rule;
 }
 

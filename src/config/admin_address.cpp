@@ -23,7 +23,7 @@ Result<ListenerConfig> parse_admin_address(std::string_view text) {
     host_port.remove_prefix(kHttps.size());
     const std::size_t query = std::min(host_port.find('?'), host_port.size());
     if (auto taken = take_listener_parameters(host_port.substr(query), address); !taken)
-      return failure("'" + std::string(text) + "': " + taken.error().text);
+      return failure("'{}': {}", text, taken.error().text);
     host_port = host_port.substr(0, query);
     if (host_port.ends_with('/')) host_port.remove_suffix(1);
   }

@@ -15,6 +15,8 @@
 #include <string_view>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -54,13 +56,14 @@ class Checker {
     if (config_.data_dir.empty()) error("data.dir is empty: set a directory");
     const std::string& id = config_.node_id;
     const bool sound = id.size() <= kNodeIdSizeMax && is_alphanumeric_or("-_", id);
-    if (!sound) error("node.id = '" + id + "': expected 1 to 32 letters, digits, '-' or '_'");
+    if (!sound)
+      error(fmt::format("node.id = '{}': expected 1 to 32 letters, digits, '-' or '_'", id));
     const std::string& cluster = config_.cluster_id;
     if (cluster.empty() || cluster.size() > kClusterIdSizeMax)
-      error("cluster.id = '" + cluster + "': expected a text of 1 to 255 bytes");
+      error(fmt::format("cluster.id = '{}': expected a text of 1 to 255 bytes", cluster));
     const std::string& path = config_.admin_socket;
     if (path.empty() || path.size() > kUnixPathSizeMax)
-      error("admin.socket = '" + path + "': expected a path of 1 to 107 bytes");
+      error(fmt::format("admin.socket = '{}': expected a path of 1 to 107 bytes", path));
   }
 
   void check_http() {
@@ -68,24 +71,27 @@ class Checker {
     const auto address = parse_admin_address(value);
     if (!value.empty() && !address) error("admin.http = " + address.error().text);
     if (address && !is_loopback(address->host) && config_.admin_http_token_file.empty())
-      error("admin.http = '" + value +
-            "': HOST has to be a loopback address, such as 127.0.0.1, because any client that "
-            "reaches it can read all of it; or set admin.http_token_file");
+      error(fmt::format(
+          "admin.http = '{}': HOST has to be a loopback address, such as 127.0.0.1, because any "
+          "client that reaches it can read all of it; or set admin.http_token_file",
+          value));
     const std::string& to = config_.audit.to;
     if (to != "none" && to != "stderr" && to != "journal" && !to.starts_with('/'))
-      error("audit.destination = '" + to +
-            "': expected none, stderr, journal, or a path that begins with /");
+      error(fmt::format(
+          "audit.destination = '{}': expected none, stderr, journal, or a path that begins with /",
+          to));
   }
 
   void check_topics() {
     const std::string& prefix = config_.mqtt.dead_letter_topic;
     if (prefix.find_first_of("+#") != std::string::npos)
-      error("mqtt.dead_letter_topic = '" + prefix + "': a topic cannot contain + or #");
+      error(fmt::format("mqtt.dead_letter_topic = '{}': a topic cannot contain + or #", prefix));
     if (prefix.starts_with('$'))
-      error("mqtt.dead_letter_topic = '" + prefix + "': topics that begin with $ are the server's");
+      error(fmt::format("mqtt.dead_letter_topic = '{}': topics that begin with $ are the server's",
+                        prefix));
     if (prefix.size() > kDeadLetterTopicSizeMax)
-      error("mqtt.dead_letter_topic: expected at most 1024 bytes, it has " +
-            std::to_string(prefix.size()));
+      error(fmt::format("mqtt.dead_letter_topic: expected at most 1024 bytes, it has {}",
+                        prefix.size()));
     // MQTT encodes the length of a string in two bytes.
     if (config_.mqtt.server_reference.size() > UINT16_MAX)
       error("mqtt.server_reference: expected at most 65,535 bytes");
@@ -99,7 +105,8 @@ class Checker {
       const bool twice = std::any_of(
           listeners.begin(), listener,
           [&](const ListenerConfig& earlier) { return have_same_address(earlier, *listener); });
-      if (twice) error("listener = '" + listener->url + "': another listener has this address");
+      if (twice)
+        error(fmt::format("listener = '{}': another listener has this address", listener->url));
     }
   }
 
@@ -123,7 +130,8 @@ class Checker {
                  !asks(listener);
         });
     if (open != listeners.end())
-      warning("auth.anonymous = true: any client that reaches '" + open->url + "' can connect");
+      warning(fmt::format("auth.anonymous = true: any client that reaches '{}' can connect",
+                          open->url));
     check_tokens();
     if (!auth.jwt_keys.empty() || !auth.http_url.empty()) return;
     const auto is_closed = [&](const ListenerConfig& listener) {
@@ -137,9 +145,9 @@ class Checker {
     const std::string anonymous = auth_of(config_, *closed).anonymous;
     const bool all =
         anonymous == "false" && std::all_of(listeners.begin(), listeners.end(), is_closed);
-    warning("auth.anonymous = " + anonymous +
-            " and no auth.password_file or auth.jwt_keys: no client can connect" +
-            (all ? "" : " to '" + closed->url + "'"));
+    warning(fmt::format(
+        "auth.anonymous = {} and no auth.password_file or auth.jwt_keys: no client can connect{}",
+        anonymous, all ? "" : fmt::format(" to '{}'", closed->url)));
   }
 
   void check_tokens() {
@@ -159,9 +167,10 @@ class Checker {
   void check_sizes() {
     const LimitsConfig& limits = config_.limits;
     if (limits.max_queued_bytes < limits.max_packet_size)
-      warning("limits.max_queued_bytes (" + shown("limits.max_queued_bytes") +
-              ") is less than limits.max_packet_size (" + shown("limits.max_packet_size") +
-              "): the largest messages do not fit into an empty queue");
+      warning(
+          fmt::format("limits.max_queued_bytes ({}) is less than limits.max_packet_size ({}): the "
+                      "largest messages do not fit into an empty queue",
+                      shown("limits.max_queued_bytes"), shown("limits.max_packet_size")));
   }
 
   void check_threads() {
@@ -175,9 +184,10 @@ class Checker {
     if (const auto window = parse_commit_window(store.commit_window_ms); !window)
       error(window.error().text);
     if (store.min_free_bytes > store.low_bytes)
-      error("store.min_free_bytes (" + shown("store.min_free_bytes") +
-            ") is more than store.low_bytes (" + shown("store.low_bytes") +
-            "): the node would not start where it still served");
+      error(
+          fmt::format("store.min_free_bytes ({}) is more than store.low_bytes ({}): the node would "
+                      "not start where it still served",
+                      shown("store.min_free_bytes"), shown("store.low_bytes")));
   }
 
   void check_replication() {
@@ -220,11 +230,11 @@ class Checker {
     const std::string remedy =
         "set follower.key_file to a file with the output of 'tandemqctl pair follower-key'";
     if (!config_.replication.secret_file.empty())
-      warning(
+      warning(fmt::format(
           "follower.of and replication.secret_file are set: with the secret of the pair, this "
           "machine can act as one of its nodes and log in to its console. Unless it is a node of "
-          "that pair, remove the secret and " +
-          remedy + "; see 'The key of a follower' in docs/REPLICATION.md");
+          "that pair, remove the secret and {}; see 'The key of a follower' in docs/REPLICATION.md",
+          remedy));
     else if (follower.key_file.empty())
       error("follower.of is set and follower.key_file is empty: " + remedy);
   }
@@ -237,15 +247,15 @@ class Checker {
     if (failover.policy == FailoverPolicy::gateway && failover.gateways.empty())
       error("failover.policy = 'gateway': set failover.gateway, an address that answers a ping");
     if (failover.silent_after < 2 * replication.heartbeat_interval)
-      error("heartbeat.timeout_ms = '" + std::to_string(failover.silent_after.count()) +
-            "': expected twice heartbeat.interval_ms or more, which is " +
-            std::to_string(replication.heartbeat_interval.count()));
+      error(fmt::format(
+          "heartbeat.timeout_ms = '{}': expected twice heartbeat.interval_ms or more, which is {}",
+          failover.silent_after.count(), replication.heartbeat_interval.count()));
     // What no policy acts upon may stand as it likes.
     if (failover.policy != FailoverPolicy::manual && !replication.peer.empty() &&
         failover.silent_after >= replication.timeout)
-      error("heartbeat.timeout_ms = '" + std::to_string(failover.silent_after.count()) +
-            "': expected less than replication.timeout_ms, which is " +
-            std::to_string(replication.timeout.count()));
+      error(fmt::format(
+          "heartbeat.timeout_ms = '{}': expected less than replication.timeout_ms, which is {}",
+          failover.silent_after.count(), replication.timeout.count()));
     if (!failover.vip_claim_file.empty() && failover.vip_role_file.empty())
       error("vip.claim_file is set and vip.role_file is not: keepalived reads both");
     if (!failover.vip_command.empty() && failover.vip_address.empty())
@@ -264,12 +274,15 @@ class Checker {
     if (failover.gateways.empty()) return;
     for (const std::string& gateway : failover.gateways)
       if (!parse_ip_address(gateway))
-        error("failover.gateway = '" + gateway +
-              "': expected an IPv4 or IPv6 address; a name cannot be looked up without a network");
+        error(
+            fmt::format("failover.gateway = '{}': expected an IPv4 or IPv6 address; a name cannot "
+                        "be looked up without a network",
+                        gateway));
     if (asked && config_.replication.timeout < 2 * failover.silent_after)
-      error("replication.timeout_ms = '" + std::to_string(config_.replication.timeout.count()) +
-            "': with failover.gateway expected twice heartbeat.timeout_ms or more, which is " +
-            std::to_string(failover.silent_after.count()));
+      error(
+          fmt::format("replication.timeout_ms = '{}': with failover.gateway expected twice "
+                      "heartbeat.timeout_ms or more, which is {}",
+                      config_.replication.timeout.count(), failover.silent_after.count()));
   }
 
   void check_heartbeat() {
@@ -282,8 +295,9 @@ class Checker {
     if (failover.heartbeat_peer.empty())
       error("heartbeat.listen is set and heartbeat.peer is not: both nodes need both");
     if (failover.heartbeat_listen == failover.heartbeat_peer)
-      error("heartbeat.peer = '" + failover.heartbeat_peer +
-            "': this is the address of this node, expected that of the other one");
+      error(fmt::format(
+          "heartbeat.peer = '{}': this is the address of this node, expected that of the other one",
+          failover.heartbeat_peer));
     if (config_.replication.peer.empty())
       error("heartbeat.peer is set and replication.peer is not: there is no other node");
   }
@@ -291,9 +305,9 @@ class Checker {
   void check_address(std::string_view key, const std::string& value, std::uint16_t port_min) {
     if (value.empty()) return;
     const auto address = parse_host_port(value);
-    if (!address) return error(std::string(key) + " = " + address.error().text);
+    if (!address) return error(fmt::format("{} = {}", key, address.error().text));
     if (address->port < port_min)
-      error(std::string(key) + " = '" + value + "': expected a PORT from 1 to 65535");
+      error(fmt::format("{} = '{}': expected a PORT from 1 to 65535", key, value));
   }
 
   void check_tls() {
@@ -308,9 +322,10 @@ class Checker {
         error(std::string(file.first) + " is empty: TLS between the nodes needs cert, key and ca");
     for (const ListenerConfig& listener : config_.listeners)
       if (listener.tls && !listener.tls->ca.empty() && listener.tls->ca == replication.tls_ca)
-        warning("replication.tls.ca = '" + replication.tls_ca +
-                "' is also the authority of clients of '" + listener.url +
-                "': use an authority that signs certificates of the two nodes only");
+        warning(
+            fmt::format("replication.tls.ca = '{}' is also the authority of clients of '{}': use "
+                        "an authority that signs certificates of the two nodes only",
+                        replication.tls_ca, listener.url));
   }
 
   std::string shown(std::string_view key) const { return value_of(config_, *find_option(key)); }

@@ -17,21 +17,22 @@ constexpr std::string_view kWordsOfAShell = "'\"`$|&;<>()*?\\~#";
 
 Result<std::vector<std::string>> parse_command(const std::string& text) {
   if (text.find_first_of(kWordsOfAShell) != std::string::npos)
-    return failure("'" + text +
-                   "': expected a program and its arguments, separated by blanks, without quotes, "
-                   "variables or wildcards; write what needs a shell into a script and name that");
+    return failure(
+        "'{}': expected a program and its arguments, separated by blanks, without quotes, "
+        "variables or wildcards; write what needs a shell into a script and name that",
+        text);
   std::vector<std::string> words = split_words(text, kBlanks);
   if (words.empty() || !words[0].starts_with('/'))
-    return failure("'" + text + "': expected the whole path of a program, then its arguments");
+    return failure("'{}': expected the whole path of a program, then its arguments", text);
   if (::access(words[0].c_str(), X_OK) != 0)
-    return failure("'" + text + "': " + words[0] + " cannot be run: " + std::strerror(errno));
+    return failure("'{}': {} cannot be run: {}", text, words[0], std::strerror(errno));
   return words;
 }
 
 Result<std::vector<std::string>> parse_command(std::string_view key, const std::string& text) {
   if (text.empty()) return std::vector<std::string>();
   auto words = parse_command(text);
-  if (!words) return failure(std::string(key) + ": " + words.error().text);
+  if (!words) return failure("{}: {}", key, words.error().text);
   return words;
 }
 

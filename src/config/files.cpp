@@ -16,6 +16,7 @@
 #include <string_view>
 #include <system_error>
 
+#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {
@@ -42,8 +43,9 @@ void check_closed(const std::string& key, const std::string& path, std::vector<F
   const perms others =
       std::filesystem::status(path, error).permissions() & (perms::group_read | perms::others_read);
   if (error || others == perms::none) return;
-  findings.push_back({Finding::Weight::warning,
-                      key + "others than its owner may read '" + path + "'; chmod 600 it"});
+  findings.push_back(
+      {Finding::Weight::warning,
+       fmt::format("{}others than its owner may read '{}'; chmod 600 it", key, path)});
 }
 
 void check_secret(const std::string& path, std::vector<Finding>& findings) {
@@ -66,7 +68,8 @@ void check_listeners(const Config& config, std::vector<Finding>& findings) {
     for (const std::string& note : made->notes)
       findings.push_back({Finding::Weight::warning, note});
     if (!listener.tls->psk.empty())
-      check_closed("listener = '" + listener.url + "': psk: ", listener.tls->psk, findings);
+      check_closed(fmt::format("listener = '{}': psk: ", listener.url), listener.tls->psk,
+                   findings);
   }
 }
 
@@ -76,7 +79,7 @@ std::vector<Finding> check_files(const Config& config) {
   const ActingAs daemon_user(owner_of(config.data_dir));
   std::vector<Finding> findings;
   const auto complain = [&](std::string_view key, const std::string& why) {
-    findings.push_back({Finding::Weight::error, std::string(key) + ": " + why});
+    findings.push_back({Finding::Weight::error, fmt::format("{}: {}", key, why)});
   };
   const auto check_readable = [&](std::string_view key, const std::string& path) {
     if (path.empty()) return;
@@ -94,7 +97,7 @@ std::vector<Finding> check_files(const Config& config) {
     check_readable("witness.etcd_key", config.witness.key);
   }
   for (const ListenerConfig& listener : config.listeners) {
-    const std::string place = "listener = '" + listener.url + "': ";
+    const std::string place = fmt::format("listener = '{}': ", listener.url);
     check_readable(place + "auth.password_file", listener.auth.password_file.value_or(""));
     check_readable(place + "auth.acl_file", listener.auth.acl_file.value_or(""));
   }
@@ -112,7 +115,7 @@ std::vector<Finding> check_files(const Config& config) {
   std::error_code error;
   const auto status = std::filesystem::status(config.data_dir, error);
   if (std::filesystem::exists(status) && !std::filesystem::is_directory(status))
-    complain("data.dir", "'" + config.data_dir + "' is not a directory");
+    complain("data.dir", fmt::format("'{}' is not a directory", config.data_dir));
   return findings;
 }
 

@@ -57,8 +57,8 @@ Result<HostPort> parse_host_port(std::string_view text) {
   std::string_view why = take_host_port(text, address);
   if (why.empty() && parts_of(text).port.empty()) why = kWrongPort;
   if (why.empty()) return address;
-  return failure("'" + std::string(text) + "': expected HOST:PORT, such as 192.0.2.7:7400 or " +
-                 "[2001:db8::7]:7400; " + std::string(why));
+  return failure("'{}': expected HOST:PORT, such as 192.0.2.7:7400 or [2001:db8::7]:7400; {}", text,
+                 why);
 }
 
 bool is_loopback(std::string_view host) {

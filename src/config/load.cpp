@@ -11,6 +11,8 @@
 #include <string_view>
 #include <vector>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -42,7 +44,7 @@ void apply(const SettingList& list, LoadedConfig& loaded) {
         source_of(last->second) == source_of(setting.place)) {
       loaded.findings.push_back(
           {Finding::Weight::error,
-           setting.place + ": " + setting.key + " was set before, at " + last->second});
+           fmt::format("{}: {} was set before, at {}", setting.place, setting.key, last->second)});
       continue;
     }
     last->second = setting.place;
@@ -50,7 +52,8 @@ void apply(const SettingList& list, LoadedConfig& loaded) {
     if (is_first) clear_value(loaded.config, *option);
     const auto done = set_value(loaded.config, *option, setting.value);
     if (!done) {
-      loaded.findings.push_back({Finding::Weight::error, setting.place + ": " + done.error().text});
+      loaded.findings.push_back(
+          {Finding::Weight::error, fmt::format("{}: {}", setting.place, done.error().text)});
     } else if (loaded.config.listeners.size() > files.size() && setting.key == "listener") {
       files.push_back(source_of(setting.place));
       drop_replaced(loaded.config.listeners, files);

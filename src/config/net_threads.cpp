@@ -19,8 +19,7 @@ Result<std::uint32_t> parse_net_threads(std::string_view text, std::uint32_t pro
     return std::min(processors - std::min(processors, kOtherThreads), kUsefulThreads);
   const auto count = parse_number<std::uint32_t>(text);
   if (!count || *count > kNetThreadsMax)
-    return failure("threads.net = '" + std::string(text) +
-                   "': expected auto, or a number from 0 to 128");
+    return failure("threads.net = '{}': expected auto, or a number from 0 to 128", text);
   return *count;
 }
 

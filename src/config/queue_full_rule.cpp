@@ -4,27 +4,27 @@
 
 #include <algorithm>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 
 Result<QueueFullRule> parse_queue_full_rule(std::string_view text) {
-  const auto refused = [text](const std::string& why) {
-    return failure("'" + std::string(text) + "': " + why);
-  };
+  const auto refused = [text](const std::string& why) { return failure("'{}': {}", text, why); };
   const RuleText parts = split_rule(text);
   const auto* found = std::find(kQueueFullNames.begin(), kQueueFullNames.end(), parts.word);
   if (found == kQueueFullNames.end())
     return refused("expected reject, drop_oldest, drop_newest or block before 'topic FILTER'");
   if (parts.about != "topic")
-    return refused("expected 'topic FILTER' behind '" + std::string(parts.word) +
-                   "'; for all topics set limits.queue_full");
+    return refused(fmt::format(
+        "expected 'topic FILTER' behind '{}'; for all topics set limits.queue_full", parts.word));
   if (!is_rule_filter(parts.name))
-    return refused("'" + std::string(parts.name) + "' is not a topic filter");
+    return refused(fmt::format("'{}' is not a topic filter", parts.name));
   return QueueFullRule{static_cast<QueueFull>(found - kQueueFullNames.begin()),
                        std::string(parts.name)};
 }
 
 std::string text_of(const QueueFullRule& rule) {
-  return std::string(name(rule.policy)) + " topic " + rule.filter;
+  return fmt::format("{} topic {}", name(rule.policy), rule.filter);
 }
 
 }  // namespace tandemq

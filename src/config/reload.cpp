@@ -2,6 +2,8 @@
 
 #include "config/options/options.hpp"
 
+#include <fmt/core.h>
+
 namespace tandemq {
 
 std::vector<ReloadChange> compare(const Config& running, const Config& wanted) {
@@ -23,8 +25,8 @@ Config merged(Config running, const Config& wanted) {
 }
 
 std::string sentence_of(const ReloadChange& change) {
-  return change.key + ": '" + change.running + "' to '" + change.wanted + "', " +
-         (change.live ? "in force" : "needs a restart");
+  return fmt::format("{}: '{}' to '{}', {}", change.key, change.running, change.wanted,
+                     change.live ? "in force" : "needs a restart");
 }
 
 }  // namespace tandemq

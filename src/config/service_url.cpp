@@ -6,6 +6,8 @@
 #include <string_view>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 
 Result<EtcdUrl> parse_etcd_url(const std::string& text) {
@@ -15,13 +17,13 @@ Result<EtcdUrl> parse_etcd_url(const std::string& text) {
   url.text = text;
   url.tls = text.starts_with(kTls);
   if (!url.tls && !text.starts_with(kPlain))
-    return failure("witness.etcd: '" + text + "' does not begin with http:// or https://");
+    return failure("witness.etcd: '{}' does not begin with http:// or https://", text);
   std::string_view rest(text);
   rest.remove_prefix((url.tls ? kTls : kPlain).size());
   if (rest.ends_with('/')) rest.remove_suffix(1);
   const auto address = parse_host_port(rest);
   if (!address) return failure("witness.etcd: " + address.error().text);
-  if (address->port == 0) return failure("witness.etcd: '" + text + "': port 0 is not valid");
+  if (address->port == 0) return failure("witness.etcd: '{}': port 0 is not valid", text);
   url.host = address->host;
   url.port = address->port;
   return url;
@@ -32,20 +34,21 @@ Result<HttpLoginUrl> parse_http_login_url(const std::string& text) {
   const std::size_t mark = text.find(kMark);
   const std::string scheme = text.substr(0, mark);
   if (mark == std::string::npos || (scheme != "http" && scheme != "https"))
-    return failure("auth.http_url = '" + text + "': expected http://HOST:PORT/PATH or https://…");
+    return failure("auth.http_url = '{}': expected http://HOST:PORT/PATH or https://…", text);
   for (const char c : text)
     if (static_cast<unsigned char>(c) <= ' ' || c == '#' || c == '@' || c == '\x7F')
-      return failure("auth.http_url = '" + text +
-                     "': no blanks, no '#', and no user name before '@' may stand there");
+      return failure(
+          "auth.http_url = '{}': no blanks, no '#', and no user name before '@' may stand there",
+          text);
   const std::size_t host = mark + kMark.size();
   const std::size_t slash = std::min(text.find('/', host), text.size());
   std::string authority = text.substr(host, slash - host);
   const std::size_t colon = authority.rfind(':');
   if (colon == std::string::npos || authority.ends_with(']'))
     authority += scheme == "http" ? ":80" : ":443";
-  auto server = parse_etcd_url(scheme + "://" + authority);
+  auto server = parse_etcd_url(fmt::format("{}://{}", scheme, authority));
   if (!server)
-    return failure("auth.http_url = '" + text + "': expected http://HOST:PORT/PATH or https://…");
+    return failure("auth.http_url = '{}': expected http://HOST:PORT/PATH or https://…", text);
   const std::string path = text.substr(slash);
   return HttpLoginUrl{std::move(*server), path.empty() ? "/" : path};
 }

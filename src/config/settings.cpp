@@ -9,6 +9,7 @@
 #include <utility>
 
 #include <boost/program_options.hpp>
+#include <fmt/core.h>
 
 namespace tandemq {
 namespace {
@@ -35,12 +36,12 @@ po::options_description known_options(const std::vector<CommandSwitch>& switches
 }
 
 Finding error_at(std::string_view place, const std::string& text) {
-  return {Finding::Weight::error, std::string(place) + ": " + text};
+  return {Finding::Weight::error, fmt::format("{}: {}", place, text)};
 }
 
 std::string unknown_key(const std::string& key) {
   const std::string_view nearest = nearest_key(key);
-  std::string text = "unknown key '" + key + "'";
+  std::string text = fmt::format("unknown key '{}'", key);
   if (key == "port") return text + "; a port belongs to a listener: listener = mqtt://0.0.0.0:1883";
   if (!nearest.empty()) text.append(", did you mean '").append(nearest).append("'?");
   return text;
@@ -80,7 +81,7 @@ class LineParser {
   void include(const std::string& pattern) {
     if (!read_included_) return complain("an included file cannot include another one");
     Result<SettingList> included = read_included_(pattern);
-    if (!included) return complain("include " + pattern + ": " + included.error().text);
+    if (!included) return complain(fmt::format("include {}: {}", pattern, included.error().text));
     list_.append(std::move(*included));
   }
 
@@ -102,15 +103,16 @@ class LineParser {
       const std::string first = text.substr(0, text.find(' '));
       const bool is_mosquitto = std::find(std::begin(kMosquittoKeys), std::end(kMosquittoKeys),
                                           first) != std::end(kMosquittoKeys);
-      complain("'" + text + "' is neither key = value nor [section]" +
-               (is_mosquitto ? "; this looks like a mosquitto.conf: 'tandemqctl import mosquitto' "
-                               "translates it"
-                             : ""));
+      complain(fmt::format(
+          "'{}' is neither key = value nor [section]{}", text,
+          is_mosquitto ? "; this looks like a mosquitto.conf: 'tandemqctl import mosquitto' "
+                         "translates it"
+                       : ""));
     }
   }
 
   void complain(const std::string& text) { list_.findings.push_back(error_at(place(), text)); }
-  std::string place() const { return std::string(source_) + ":" + std::to_string(line_index_); }
+  std::string place() const { return fmt::format("{}:{}", source_, line_index_); }
 
   std::string_view source_;
   const ReadIncluded& read_included_;
@@ -138,8 +140,8 @@ void take_option(const po::option& option, const std::vector<CommandSwitch>& swi
       std::any_of(switches.begin(), switches.end(),
                   [&](const CommandSwitch& extra) { return extra.name == option.string_key; });
   if (option.position_key >= 0)
-    list.findings.push_back(
-        error_at(kCommandLine, "'" + value + "' is not an option" + advice_for_word(value)));
+    list.findings.push_back(error_at(
+        kCommandLine, fmt::format("'{}' is not an option{}", value, advice_for_word(value))));
   else if (option.unregistered)
     list.findings.push_back(error_at(kCommandLine, unknown_key(option.string_key)));
   else if (is_switch)

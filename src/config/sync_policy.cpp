@@ -19,8 +19,8 @@ Result<SyncPolicy> parse_sync_policy(std::string_view text) {
   if (text.starts_with(kInterval))
     ms = parse_number<std::uint32_t>(text.substr(kInterval.size())).value_or(0);
   if (ms == 0 || Milliseconds(ms) > kIntervalMax)
-    return failure("store.sync = '" + std::string(text) +
-                   "': expected commit, interval:MS with 1 to 60000, or never");
+    return failure("store.sync = '{}': expected commit, interval:MS with 1 to 60000, or never",
+                   text);
   return SyncPolicy{SyncPolicy::Mode::interval, Milliseconds(ms)};
 }
 
@@ -29,8 +29,8 @@ Result<CommitWindow> parse_commit_window(std::string_view text) {
   constexpr Milliseconds kWindowMax = 1s;
   const Milliseconds window(parse_number<std::uint32_t>(text).value_or(UINT32_MAX));
   if (window > kWindowMax)
-    return failure("store.commit_window_ms = '" + std::string(text) +
-                   "': expected auto, or a number from 0 to 1000");
+    return failure("store.commit_window_ms = '{}': expected auto, or a number from 0 to 1000",
+                   text);
   return CommitWindow{window, window};
 }
 

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include <fcntl.h>
+#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {
@@ -27,8 +28,8 @@ std::string take_line(std::string_view& text) {
 }
 
 std::string chown_remedy(const std::string& path, const ServiceUser& user) {
-  return std::string("; give it to the user of ") + user.program + ": chown " + user.name + " " +
-         shell_argument(path);
+  return fmt::format("; give it to the user of {}: chown {} {}", user.program, user.name,
+                     shell_argument(path));
 }
 
 }  // namespace
@@ -39,7 +40,8 @@ Result<std::string> read_text_file(const std::string& path) {
 
 std::string secret_remedy(const std::string& path, bool denied) {
   return denied ? chown_remedy(path, {})
-                : "; make it with 'openssl rand -hex 32 > " + path + "' and copy it to both nodes";
+                : fmt::format(
+                      "; make it with 'openssl rand -hex 32 > {}' and copy it to both nodes", path);
 }
 
 std::string denied_remedy(const std::string& path, const ServiceUser& user) {
@@ -47,7 +49,7 @@ std::string denied_remedy(const std::string& path, const ServiceUser& user) {
     return ::faccessat(AT_FDCWD, path.c_str(), what, AT_EACCESS) == 0;
   };
   if (may(R_OK) || errno != EACCES) return {};
-  if (!may(F_OK)) return std::string("; let the user of ") + user.program + " enter its directory";
+  if (!may(F_OK)) return fmt::format("; let the user of {} enter its directory", user.program);
   return chown_remedy(path, user);
 }
 
@@ -68,9 +70,8 @@ Result<std::vector<std::string>> read_secrets(const std::string& path) {
   if (std::string old = take_line(rest); !old.empty()) secrets.push_back(std::move(old));
   for (std::size_t i = 0; i < secrets.size(); ++i)
     if (secrets[i].size() < kSecretSizeMin)
-      return failure("line " + std::to_string(i + 1) + " of '" + path + "' has " +
-                     std::to_string(secrets[i].size()) + " bytes, a secret has 16 or more" +
-                     secret_remedy(path, false));
+      return failure("line {} of '{}' has {} bytes, a secret has 16 or more{}", i + 1, path,
+                     secrets[i].size(), secret_remedy(path, false));
   return secrets;
 }
 
@@ -89,9 +90,10 @@ Result<std::vector<std::string>> read_follower_keys(const std::string& path) {
   for (std::string& key : keys) {
     key = decode_base64(key).value_or("");
     if (key.size() != kFollowerKeySize)
-      return failure("'" + path +
-                     "' does not hold a follower key: run 'tandemqctl pair follower-key' on a node "
-                     "of the pair and copy its output");
+      return failure(
+          "'{}' does not hold a follower key: run 'tandemqctl pair follower-key' on a node of the "
+          "pair and copy its output",
+          path);
   }
   return keys;
 }
@@ -103,7 +105,7 @@ Result<std::string> read_first_line(const std::string& path, const ServiceUser& 
   std::string line = take_line(rest);
   // The line is a password, and MQTT encodes its length in two bytes.
   if (line.size() > UINT16_MAX)
-    return failure("the first line of '" + path + "' has more than 65,535 bytes");
+    return failure("the first line of '{}' has more than 65,535 bytes", path);
   return line;
 }
 

@@ -5,18 +5,17 @@
 
 #include <algorithm>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 
 Result<TrustRule> parse_trust_rule(std::string_view text) {
-  const auto refused = [text](const std::string& why) {
-    return failure("'" + std::string(text) + "': " + why);
-  };
+  const auto refused = [text](const std::string& why) { return failure("'{}': {}", text, why); };
   const RuleText parts = split_rule(text);
   if (parts.word != "bridge" && parts.word != "sink")
     return refused("expected bridge or sink before 'user NAME' or 'address NETWORK'");
   if ((parts.about != "user" && parts.about != "address") || parts.name.empty())
-    return refused("expected 'user NAME' or 'address NETWORK' after '" + std::string(parts.word) +
-                   "'");
+    return refused(fmt::format("expected 'user NAME' or 'address NETWORK' after '{}'", parts.word));
   TrustRule rule{parts.word == "sink" ? TrustRule::Role::sink : TrustRule::Role::bridge,
                  std::string(parts.name)};
   if (parts.about == "user") return rule;

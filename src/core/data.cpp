@@ -17,6 +17,8 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -41,8 +43,7 @@ bool is_present(const std::string& path) {
 }
 
 std::string new_quarantine(const std::string& data_dir) {
-  return data_dir + "/quarantine/" +
-         std::to_string(to_instant(std::chrono::system_clock::now()).ms);
+  return fmt::format("{}/quarantine/{}", data_dir, to_instant(std::chrono::system_clock::now()).ms);
 }
 
 Result<void> move_directory(const std::string& from, const std::string& to) {
@@ -50,14 +51,14 @@ Result<void> move_directory(const std::string& from, const std::string& to) {
   fs::remove_all(to, error);
   if (!error) fs::create_directories(fs::path(to).parent_path(), error);
   if (!error) fs::rename(from, to, error);
-  if (error) return failure(from + " cannot be moved to " + to + ": " + error.message());
+  if (error) return failure("{} cannot be moved to {}: {}", from, to, error.message());
   return sync_directory(fs::path(to).parent_path());
 }
 
 // If the repaired store is damaged in turn, the original one stays where it is.
 std::string aside_for(const Config& config) {
   if (!is_linked(config)) return new_quarantine(config.data_dir);
-  const bool is_taken = is_present(config.data_dir + kDamaged + "/store");
+  const bool is_taken = is_present(fmt::format("{}{}/store", config.data_dir, kDamaged));
   return config.data_dir + (is_taken ? kRefilled : kDamaged);
 }
 
@@ -105,8 +106,9 @@ class Opener {
       return failure("the data are damaged:\n" + report_of(recovery), Error::Cause::damage);
     if (!recovery.damage.empty()) {
       if (!tolerant)
-        return failure("a part of the data cannot be read:\n" + report_of(recovery) + kAdvice,
-                       Error::Cause::damage);
+        return failure(
+            fmt::format("a part of the data cannot be read:\n{}{}", report_of(recovery), kAdvice),
+            Error::Cause::damage);
       if (auto replaced = set_aside(data, recovery); !replaced)
         return tl::unexpected(std::move(replaced.error()));
     } else if (tolerant) {
@@ -122,7 +124,7 @@ class Opener {
 
  private:
   [[nodiscard]] std::string directory(const std::string& name) const {
-    return config_.data_dir + "/" + name;
+    return fmt::format("{}/{}", config_.data_dir, name);
   }
 
   // Only whole files of the log are deleted: a small log needs small ones.
@@ -148,12 +150,13 @@ class Opener {
     fs::remove_all(aside, error);
     if (!error) fs::create_directories(aside, error);
     if (!error) fs::remove_all(fresh_directory, error);
-    if (error) return failure(aside + " cannot be prepared: " + error.message());
+    if (error) return failure("{} cannot be prepared: {}", aside, error.message());
     if (auto kept = write_quarantine(aside + "/damage.jsonl", recovery.damage); !kept) return kept;
     log_.warn("damage was set aside in {}", aside);
     const std::string report = report_of(recovery);
     for (LinesView lines(report); lines.next();) log_.warn("{}", lines.line());
-    data.missing = recovery.damage.front().where + ": " + recovery.damage.front().what;
+    data.missing =
+        fmt::format("{}: {}", recovery.damage.front().where, recovery.damage.front().what);
     if (is_linked(config_)) data.state->forget_terms();
     {
       auto fresh = RocksStore::open(options_of("store.new"));
@@ -221,8 +224,8 @@ Result<void> put_snapshot_in_place(const std::string& data_dir, NodeState& node)
     note_installed(node);
   }
   if (error)
-    return failure("the snapshot of a full sync in " + snapshot +
-                   " cannot be put in the place of " + store + ": " + error.message());
+    return failure("the snapshot of a full sync in {} cannot be put in the place of {}: {}",
+                   snapshot, store, error.message());
   if (auto synced = sync_directory(data_dir); !synced) return synced;
   return write_node_state(data_dir, node);
 }
@@ -247,7 +250,7 @@ Result<NodeState> take_unused(const Config& config, const NodeState& old, spdlog
       config.data_dir, old.node, old.cluster, config.node_id, config.cluster_id);
   std::error_code error;
   fs::remove_all(config.data_dir + "/store", error);
-  if (error) return failure(config.data_dir + "/store cannot be removed: " + error.message());
+  if (error) return failure("{}/store cannot be removed: {}", config.data_dir, error.message());
   NodeState fresh;
   fresh.cluster = config.cluster_id;
   fresh.node = config.node_id;
@@ -291,11 +294,9 @@ Result<NodeState> open_node_state(const Config& config, spdlog::logger& log,
   if (!belongs_to(state, config)) {
     if (is_unused(config, state, log, progress)) return take_unused(config, state, log);
     return failure(
-        "data.dir = " + config.data_dir + " belongs to node.id = " + state.node +
-        " of cluster.id = " + state.cluster + ", not to " + config.node_id + " of " +
-        config.cluster_id +
-        "; choose the data.dir of this node, or, if it has been renamed, remove node.state "
-        "there");
+        "data.dir = {} belongs to node.id = {} of cluster.id = {}, not to {} of {}; choose the "
+        "data.dir of this node, or, if it has been renamed, remove node.state there",
+        config.data_dir, state.node, state.cluster, config.node_id, config.cluster_id);
   }
   if (auto placed = put_snapshot_in_place(config.data_dir, state); !placed)
     return tl::unexpected(placed.error());
@@ -383,7 +384,7 @@ Result<Data> open_linked(const Config& config, NodeState& node, bool tolerant, s
   if (node.damage == NodeState::Damage::found)
     data->store->damage().report("damage was found before the last start; see the log");
   if (node.damage != NodeState::Damage::incomplete) return data;
-  const std::string damaged = config.data_dir + kDamaged + "/store";
+  const std::string damaged = fmt::format("{}{}/store", config.data_dir, kDamaged);
   const bool is_aside = is_present(damaged);
   if (is_aside && data->missing.empty()) data->missing = "see data.dir/store.damaged";
   data->rescue = std::make_unique<LogRescue>(is_aside ? log_in(damaged) : log_of(*data->store));

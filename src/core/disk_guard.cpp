@@ -38,9 +38,10 @@ std::uint64_t free_disk_bytes(const std::string& directory) {
 Result<void> check_disk_floor(const Config& config) {
   const std::uint64_t free_bytes = free_disk_bytes(config.data_dir);
   if (free_bytes >= config.store.min_free_bytes) return {};
-  return failure("the disk of data.dir = " + config.data_dir + " has " + format_bytes(free_bytes) +
-                 " free, store.min_free_bytes is " + format_bytes(config.store.min_free_bytes) +
-                 ": make room (data.dir/quarantine, old backups), or move data.dir");
+  return failure(
+      "the disk of data.dir = {} has {} free, store.min_free_bytes is {}: make room "
+      "(data.dir/quarantine, old backups), or move data.dir",
+      config.data_dir, format_bytes(free_bytes), format_bytes(config.store.min_free_bytes));
 }
 
 DiskGuard::DiskGuard(asio::io_context& io, const Config& config, const CommitTimings& writes,

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <string>
 
+#include <fmt/core.h>
 #include <unistd.h>
 
 // Of jemalloc, where the process has it.
@@ -35,8 +36,8 @@ void set_allocator_decay(std::uint64_t max_bytes) {
   std::size_t size = sizeof count;
   mallctl("arenas.narenas", &count, &size, nullptr, 0);
   for (unsigned arena = 0; arena < count; ++arena)
-    mallctl(("arena." + std::to_string(arena) + ".dirty_decay_ms").c_str(), nullptr, nullptr,
-            &decay_ms, sizeof decay_ms);
+    mallctl((fmt::format("arena.{}.dirty_decay_ms", arena)).c_str(), nullptr, nullptr, &decay_ms,
+            sizeof decay_ms);
 }
 
 }  // namespace
@@ -48,7 +49,7 @@ std::uint64_t cgroup_memory_max(const std::string& directory, const std::string&
     if (line.starts_with(kVersion2)) path = line.substr(kVersion2.size());
   std::uint64_t least = 0;
   for (;;) {
-    const std::uint64_t bytes = bytes_in(directory + path + "/memory.max");
+    const std::uint64_t bytes = bytes_in(fmt::format("{}{}/memory.max", directory, path));
     if (bytes > 0) least = least == 0 ? bytes : std::min(least, bytes);
     if (path.empty()) return least;
     path.resize(path.rfind('/') == std::string::npos ? 0 : path.rfind('/'));

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include <asio/post.hpp>
+#include <fmt/core.h>
 
 namespace tandemq {
 namespace {
@@ -32,8 +33,7 @@ Lsn first_held(const Gate& gate) {
 void report_absent(const std::vector<MessageId>& absent, const State& state, DamageReport& damage) {
   for (const MessageId id : absent)
     if (state.holds(id) && !state.body(id))
-      damage.report_permanent("message " + std::to_string(number(id)) +
-                              " is missing from the tables");
+      damage.report_permanent(fmt::format("message {} is missing from the tables", number(id)));
 }
 
 }  // namespace

@@ -12,6 +12,8 @@
 #include <system_error>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -82,7 +84,8 @@ bool Scrubber::verify_node_state() const {
     return false;
   }
   const Result<NodeState> state = decode_node_state(*bytes);
-  if (!state) store_.damage().report(path + " cannot be used: " + state.error().text);
+  if (!state)
+    store_.damage().report(fmt::format("{} cannot be used: {}", path, state.error().text));
   return state.has_value();
 }
 

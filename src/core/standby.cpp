@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -85,10 +87,11 @@ void Standby::on(Welcome&& welcome) {
   if (phase_ != Phase::greeting) return hang_up("a second welcome");
   primary_end_ = welcome.end;
   if (welcome.feature_level > kFeatureLevel)
-    return hang_up("the primary is at feature level " + std::to_string(welcome.feature_level) +
-                       ", this node can follow " + std::to_string(kFeatureLevel) +
-                       ": upgrade this node",
-                   true);
+    return hang_up(
+        fmt::format(
+            "the primary is at feature level {}, this node can follow {}: upgrade this node",
+            welcome.feature_level, kFeatureLevel),
+        true);
   if (welcome.term < term_seen_)
     return hang_up("it leads in a term that is over: a newer one is known here", true);
   // Each time: it may not have been possible to write it down at the last one.
@@ -159,8 +162,8 @@ void Standby::on(const StateDigest& digest) {
   if (!ours) return differ(ours.error().text);
   frames_.emplace_back(*ours);
   if (*ours != digest)
-    differ("the digest of the sessions from " + std::to_string(digest.first_session) + " to " +
-           std::to_string(digest.last_session) + " is another one");
+    differ(fmt::format("the digest of the sessions from {} to {} is another one",
+                       digest.first_session, digest.last_session));
 }
 
 void Standby::on(const HandOver& said) {
@@ -170,8 +173,8 @@ void Standby::on(const HandOver& said) {
   } else if (said.say != HandOver::Say::offered) {
     hang_up("the primary says what is the standby's to say");
   } else if (!in_sync_ || said.end != replay_.end()) {
-    decline("its log ends at " + std::to_string(replay_.end().lsn) + ", not at " +
-            std::to_string(said.end.lsn) + ", or it is not in sync");
+    decline(fmt::format("its log ends at {}, not at {}, or it is not in sync", replay_.end().lsn,
+                        said.end.lsn));
   } else {
     demands_.emplace_back(TakeOver{said.text});
   }
@@ -202,7 +205,7 @@ void Standby::tick(Instant now) {
   now_ = now;
   if (phase_ == Phase::absent) return;
   if (now - heard_at_ >= timeout_)
-    hang_up("the primary has said nothing for " + std::to_string(timeout_.count()) + " ms");
+    hang_up(fmt::format("the primary has said nothing for {} ms", timeout_.count()));
 }
 
 Instant Standby::next_due() const {

@@ -17,6 +17,8 @@
 #include <string_view>
 #include <vector>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -53,7 +55,7 @@ std::vector<CommandSwitch> command_switches() {
 
 std::string help_line(std::string name, std::string_view about) {
   name.resize(std::max(name.size() + 1, kNameWidth), ' ');
-  return "  " + name + wrap(about, kHelpWidth, name.size() + 2) + "\n";
+  return fmt::format("  {}{}\n", name, wrap(about, kHelpWidth, name.size() + 2));
 }
 
 std::string help_text() {
@@ -73,7 +75,8 @@ void check_parts(const Config& config, std::vector<Finding>& findings) {
   };
   const auto take_file = [&](const std::string& key, const std::string& path, auto parse) {
     if (path.empty()) return;
-    if (const auto text = read_text_file(path)) take(key + " = " + path + ": ", parse(*text));
+    if (const auto text = read_text_file(path))
+      take(fmt::format("{} = {}: ", key, path), parse(*text));
   };
   const auto take_command = [&](const std::string& key, const std::string& text) {
     if (!text.empty()) take(key + ": ", parse_command(text));
@@ -81,7 +84,7 @@ void check_parts(const Config& config, std::vector<Finding>& findings) {
   take_file("auth.password_file", config.auth.password_file, PasswordFile::parse);
   take_file("auth.acl_file", config.auth.acl_file, Acl::parse);
   for (const ListenerConfig& listener : config.listeners) {
-    const std::string place = "listener = '" + listener.url + "': ";
+    const std::string place = fmt::format("listener = '{}': ", listener.url);
     take_file(place + "auth.password_file", listener.auth.password_file.value_or(""),
               PasswordFile::parse);
     take_file(place + "auth.acl_file", listener.auth.acl_file.value_or(""), Acl::parse);
@@ -109,7 +112,7 @@ Answer check_everything(const Arguments& arguments) {
 void take_switch(const Setting& used, Arguments& arguments) {
   const auto complain = [&](const std::string& text) {
     arguments.command_line.findings.push_back(
-        {Finding::Weight::error, used.place + ": --" + used.key + text});
+        {Finding::Weight::error, fmt::format("{}: --{}{}", used.place, used.key, text)});
   };
   if (used.key == kVerboseSwitch) {
     arguments.verbose = true;
@@ -151,7 +154,7 @@ std::optional<Answer> answer(const Arguments& arguments) {
     case Asked::help:
       return Answer{0, help_text(), {}};
     case Asked::version:
-      return Answer{0, "tandemqd " + std::string(kVersion) + "\n", {}};
+      return Answer{0, fmt::format("tandemqd {}\n", kVersion), {}};
     case Asked::check_config:
       return check_everything(arguments);
     case Asked::print_config_sample:

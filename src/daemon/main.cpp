@@ -25,6 +25,7 @@
 
 #include <asio/io_context.hpp>
 #include <asio/signal_set.hpp>
+#include <fmt/core.h>
 #include <spdlog/sinks/stdout_color_sinks.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
@@ -42,8 +43,10 @@ Result<void> make_data_dir(const std::string& path) {
   std::error_code error;
   std::filesystem::create_directories(path, error);
   if (!error) return {};
-  return failure("data.dir = " + path + " cannot be created: " + error.message() +
-                 "; create it for this user, or choose another with --data.dir");
+  return failure(
+      "data.dir = {} cannot be created: {}; create it for this user, or choose another with "
+      "--data.dir",
+      path, error.message());
 }
 
 void raise_file_limit(std::uint32_t wanted, spdlog::logger& log) {
@@ -88,7 +91,7 @@ bool writes_to_journal() {
   const char* stream = std::getenv("JOURNAL_STREAM");
   struct stat error {};
   return stream != nullptr && ::fstat(STDERR_FILENO, &error) == 0 &&
-         stream == std::to_string(error.st_dev) + ":" + std::to_string(error.st_ino);
+         stream == fmt::format("{}:{}", error.st_dev, error.st_ino);
 }
 
 int serve(const Arguments& arguments) {

@@ -9,6 +9,8 @@
 #include <tuple>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -250,7 +252,7 @@ std::string detail_of(const HistoryRow& row) {
              (reason == mqtt::ReasonCode::success ? "" : ": " + std::string(name(reason)));
     case HistoryKind::publish_in:
     case HistoryKind::publish_out:
-      if (row.more > 0) return "and " + std::to_string(row.more) + " more";
+      if (row.more > 0) return fmt::format("and {} more", row.more);
       return row.detail != 0 ? "again, with DUP" : "";
     case HistoryKind::queued:
       return std::string(sentence_of(static_cast<Wait>(row.detail)));
@@ -258,7 +260,7 @@ std::string detail_of(const HistoryRow& row) {
       return "QoS 0, and the client was not connected; mqtt.queue_qos0 is off";
     case HistoryKind::dropped:
       return std::string(name(static_cast<DropReason>(row.detail))) +
-             (row.number == 0 ? "" : ", and " + std::to_string(row.number) + " more");
+             (row.number == 0 ? "" : fmt::format(", and {} more", row.number));
     case HistoryKind::discarded:
       return "expired, dropped from a full queue, purged, or given to another of its group";
     case HistoryKind::repeated:

@@ -8,6 +8,8 @@
 #include <array>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -40,44 +42,48 @@ std::string topic_of(const DeliveryReport& delivery, const std::vector<HistoryRo
 
 std::string quoted_topic(const DeliveryReport& delivery, const std::vector<HistoryRow>& rows) {
   const std::string topic = topic_of(delivery, rows);
-  return topic.empty() ? "" : ", topic '" + topic + "'";
+  return topic.empty() ? "" : fmt::format(", topic '{}'", topic);
 }
 
 std::string presence(const Present& present, const std::vector<HistoryRow>& rows, ShowTime show) {
-  const std::string client = "The client '" + present.client_id + "' ";
+  const std::string client = fmt::format("The client '{}' ", present.client_id);
   if (!present.session && rows.empty() && !present.problems.empty())  // An address, for example.
-    return "'" + present.client_id + "' has no session, but it is in the list of problems.";
+    return fmt::format("'{}' has no session, but it is in the list of problems.",
+                       present.client_id);
   if (!present.session && rows.empty())
-    return client +
-           "has no session, and neither the log nor the events have it: it has never connected, or "
-           "it was long ago." +
-           (present.similar.empty() ? "" : " Did you mean '" + present.similar + "'?") +
-           (present.client_id.find('/') == std::string::npos
-                ? ""
-                : " For a topic: tandemqctl explain --topic=" + shell_word(present.client_id));
+    return fmt::format(
+        "{}has no session, and neither the log nor the events have it: it has never connected, or "
+        "it was long ago.{}{}",
+        client, present.similar.empty() ? "" : fmt::format(" Did you mean '{}'?", present.similar),
+        present.client_id.find('/') == std::string::npos
+            ? ""
+            : " For a topic: tandemqctl explain --topic=" + shell_word(present.client_id));
   if (!present.session) {
     const HistoryRow* ended = last_of(rows, HistoryKind::ended);
     const HistoryRow* refused = last_of(rows, HistoryKind::refused);
     if (refused != nullptr && (ended == nullptr || refused->at > ended->at))
-      return client + "has no session: its CONNECT was refused at " + show(refused->at.ms) + ", " +
-             detail_of(*refused) + ".";
+      return fmt::format("{}has no session: its CONNECT was refused at {}, {}.", client,
+                         show(refused->at.ms), detail_of(*refused));
     if (ended == nullptr) return client + "has no session: nothing is kept for it.";
     const HistoryRow* left = last_of(rows, HistoryKind::suspended);
     if (left != nullptr && left->at == ended->at)
-      return client + "left at " + show(ended->at.ms) + " (" + left->text +
-             "), and its session ended with the connection, because it asks for a new one each "
-             "time (Clean Session, or Session Expiry 0): nothing is kept while it is away. " +
-             kKeepSession;
-    return client + "has no session: it ended at " + show(ended->at.ms) +
-           "; what is published now is not kept for it.";
+      return fmt::format(
+          "{}left at {} ({}), and its session ended with the connection, because it asks for a new "
+          "one each time (Clean Session, or Session Expiry 0): nothing is kept while it is away. "
+          "{}",
+          client, show(ended->at.ms), left->text, kKeepSession);
+    return fmt::format(
+        "{}has no session: it ended at {}; what is published now is not kept for it.", client,
+        show(ended->at.ms));
   }
   if (present.client)
-    return client + "has been connected since " + show(present.client->connected_at.ms) + " from " +
-           present.client->address + " (MQTT " + std::string(present.client->protocol) + ").";
+    return fmt::format("{}has been connected since {} from {} (MQTT {}).", client,
+                       show(present.client->connected_at.ms), present.client->address,
+                       present.client->protocol);
   const Instant expires = present.session->expires_at;
-  return client + "has been offline since " + show(present.session->suspended_at.ms) +
-         "; its session waits for it" +
-         (expires.is_never() ? "." : " until " + show(expires.ms) + ".");
+  return fmt::format("{}has been offline since {}; its session waits for it{}", client,
+                     show(present.session->suspended_at.ms),
+                     expires.is_never() ? "." : fmt::format(" until {}.", show(expires.ms)));
 }
 
 // Of a client that is back: why it has missed messages.
@@ -87,11 +93,11 @@ std::optional<std::string> not_kept(const Present& present, const std::vector<Hi
   const HistoryRow* const ended = last_of(rows, HistoryKind::ended);
   if (ended == nullptr || present.session->subscriptions == 0) return std::nullopt;
   if (ended->at >= present.client->connected_at) return std::nullopt;  // It was not away.
-  return "It was away from " + show(ended->at.ms) + " to " + show(present.client->connected_at.ms) +
-         ". Messages published meanwhile were not kept, because it asks for a new session each "
-         "time (Clean Session, or Session Expiry 0). Switch that off in the device if it needs "
-         "them. " +
-         kKeepSession;
+  return fmt::format(
+      "It was away from {} to {}. Messages published meanwhile were not kept, because it asks for "
+      "a new session each time (Clean Session, or Session Expiry 0). Switch that off in the device "
+      "if it needs them. {}",
+      show(ended->at.ms), show(present.client->connected_at.ms), kKeepSession);
 }
 
 // "a, b and 3 more"
@@ -99,9 +105,8 @@ std::string listed(const SharedWith& shared) {
   constexpr std::size_t kNamed = 3;
   std::string text;
   for (std::size_t i = 0; i < std::min(shared.clients.size(), kNamed); ++i)
-    text += (i == 0 ? "'" : ", '") + shared.clients[i] + "'";
-  return shared.count > kNamed ? text + " and " + std::to_string(shared.count - kNamed) + " more"
-                               : text;
+    text += fmt::format("{}{}'", i == 0 ? "'" : ", '", shared.clients[i]);
+  return shared.count > kNamed ? fmt::format("{} and {} more", text, shared.count - kNamed) : text;
 }
 
 std::string inflight_sentence(const DeliveryReport& delivery, const std::vector<HistoryRow>& rows,
@@ -111,9 +116,8 @@ std::string inflight_sentence(const DeliveryReport& delivery, const std::vector<
   const auto sent = std::find_if(rows.rbegin(), rows.rend(), [&](const HistoryRow& row) {
     return row.what == since && row.number == delivery.packet_id;
   });
-  std::string text = "Packet id " + std::to_string(delivery.packet_id) + " (QoS " +
-                     std::to_string(static_cast<int>(delivery.qos)) + quoted_topic(delivery, rows) +
-                     ") ";
+  std::string text = fmt::format("Packet id {} (QoS {}{}) ", delivery.packet_id,
+                                 static_cast<int>(delivery.qos), quoted_topic(delivery, rows));
   text += released ? "was received by it" : "was sent";
   if (sent != rows.rend()) text += " at " + show(sent->at.ms);
   text += released                                   ? " and waits for PUBCOMP"
@@ -130,8 +134,8 @@ std::string why_it_waits(const Present& present, ShowTime show) {
     const std::string limit = present.receive_maximum <= present.inflight_max
                                   ? "its Receive Maximum is "
                                   : "limits.max_inflight is ";
-    return plural(present.outstanding, "message") + are(present.outstanding) + " in flight and " +
-           limit + std::to_string(window);
+    return fmt::format("{}{} in flight and {}{}", plural(present.outstanding, "message"),
+                       are(present.outstanding), limit, window);
   }
   if (present.oldest_fills_outbox)
     return plural(present.outstanding, "message") +
@@ -155,7 +159,7 @@ std::string queue_sentence(const Present& present, const std::vector<HistoryRow>
     text += ", the oldest since " + show(queued->at.ms);
   }
   text += quoted_topic(oldest, rows);
-  return text + ": " + why_it_waits(present, show) + ".";
+  return fmt::format("{}: {}.", text, why_it_waits(present, show));
 }
 
 std::string_view meaning(DropReason reason) {
@@ -210,30 +214,27 @@ void add_losses(const std::vector<HistoryRow>& rows, ShowTime show,
     if (drops[i] == 0) continue;
     const auto reason = static_cast<DropReason>(i);
     // Only the last events are remembered.
-    sentences.push_back("At least " + plural(drops[i], "message") +
-                        (drops[i] == 1 ? " was" : " were") + " dropped (" +
-                        std::string(name(reason)) + "), the last at " + show(last[i].ms) + ": " +
-                        std::string(meaning(reason)) + ".");
+    sentences.push_back(fmt::format("At least {}{} dropped ({}), the last at {}: {}.",
+                                    plural(drops[i], "message"), drops[i] == 1 ? " was" : " were",
+                                    name(reason), show(last[i].ms), meaning(reason)));
   }
   if (passed_over > 0)
-    sentences.push_back(plural(passed_over, "message") +
-                        " of QoS 0 came while it was not "
-                        "connected and " +
-                        (passed_over == 1 ? "was" : "were") +
-                        " not kept: mqtt.queue_qos0 is off, or the session does not outlive its "
-                        "connection.");
+    sentences.push_back(
+        fmt::format("{} of QoS 0 came while it was not connected and {} not kept: mqtt.queue_qos0 "
+                    "is off, or the session does not outlive its connection.",
+                    plural(passed_over, "message"), passed_over == 1 ? "was" : "were"));
 }
 
 }  // namespace
 
 std::string sentence_of(const StoppedTopic& stopped) {
   const std::size_t others = stopped.clients.size() - 1;
-  return "Publishers of '" + stopped.topic + "' are blocked, because the queue of '" +
-         stopped.clients.front() + "' is full" +
-         (others == 0 ? "" : ", as is that of " + plural(others, "other client")) +
-         ". Until it has room, no client gets a new message of QoS 1 or 2. See what to do: "
-         "tandemqctl explain " +
-         shell_argument(stopped.clients.front());
+  return fmt::format(
+      "Publishers of '{}' are blocked, because the queue of '{}' is full{}. Until it has room, no "
+      "client gets a new message of QoS 1 or 2. See what to do: tandemqctl explain {}",
+      stopped.topic, stopped.clients.front(),
+      others == 0 ? "" : ", as is that of " + plural(others, "other client"),
+      shell_argument(stopped.clients.front()));
 }
 
 std::vector<std::string> conclude(const Present& present, const std::vector<HistoryRow>& rows,
@@ -241,18 +242,18 @@ std::vector<std::string> conclude(const Present& present, const std::vector<Hist
   std::vector<std::string> sentences{presence(present, rows, show)};
   for (const Problem& problem : present.problems) {
     if (problem.kind == ProblemKind::publisher_blocked && !problem.over) continue;  // See held_by.
-    sentences.push_back((problem.over ? "Problem until " : "Problem since ") +
-                        show(problem.over ? problem.last.ms : problem.since.ms) + ", " +
-                        plural(problem.count, "time") + ": " + finding_of(problem) +
-                        (problem.over ? "" : " " + remedy_of(problem)));
+    sentences.push_back(fmt::format(
+        "{}{}, {}: {}{}", problem.over ? "Problem until " : "Problem since ",
+        show(problem.over ? problem.last.ms : problem.since.ms), plural(problem.count, "time"),
+        finding_of(problem), problem.over ? "" : " " + remedy_of(problem)));
   }
   if (!present.held_by.empty())
     sentences.push_back(
-        "Its message to '" + present.blocked_topic + "' has to wait, because the queue of '" +
-        present.held_by.front() + "'" +
-        (present.held_by.size() == 1
-             ? " is full."
-             : " and of " + std::to_string(present.held_by.size() - 1) + " more is full."));
+        fmt::format("Its message to '{}' has to wait, because the queue of '{}'{}",
+                    present.blocked_topic, present.held_by.front(),
+                    present.held_by.size() == 1
+                        ? " is full."
+                        : fmt::format(" and of {} more is full.", present.held_by.size() - 1)));
   for (const StoppedTopic& stopped : present.stopped)
     if (stopped.clients.front() != present.client_id) sentences.push_back(sentence_of(stopped));
   add_losses(rows, show, sentences);
@@ -262,15 +263,14 @@ std::vector<std::string> conclude(const Present& present, const std::vector<Hist
     sentences.push_back("It has no subscriptions: nothing is sent to it.");
   if (auto lost = not_kept(present, rows, show)) sentences.push_back(std::move(*lost));
   for (const SharedWith& shared : present.shared)
-    sentences.push_back(
-        "It gets only a part of '" +
-        shared.filter.substr(shared.filter.find('/', std::string_view("$share/").size()) + 1) +
-        "': it shares this subscription ('" + shared.filter + "') with " + listed(shared) +
-        ", and each message goes to one of them. If it "
-        "should get all, give it a subscription of its own.");
+    sentences.push_back(fmt::format(
+        "It gets only a part of '{}': it shares this subscription ('{}') with {}, and each message "
+        "goes to one of them. If it should get all, give it a subscription of its own.",
+        shared.filter.substr(shared.filter.find('/', std::string_view("$share/").size()) + 1),
+        shared.filter, listed(shared)));
   if (session.inflight_count > 0) {
-    sentences.push_back(plural(session.inflight_count, "message") + are(session.inflight_count) +
-                        " in flight.");
+    sentences.push_back(fmt::format("{}{} in flight.", plural(session.inflight_count, "message"),
+                                    are(session.inflight_count)));
     for (const DeliveryReport& delivery : present.inflight)
       sentences.push_back(inflight_sentence(delivery, rows, !present.client, show));
   }
@@ -294,26 +294,28 @@ std::vector<std::string> conclude_topic(const Present& present, const std::strin
   if (matching.empty()) {
     const std::size_t count = present.session->subscriptions;
     std::vector<std::string> none{
-        (count == 1 ? "Its only subscription does not match '"
-                    : "None of its " + std::to_string(count) + " subscriptions matches '") +
-        topic + "', so it does not get this topic."};
+        fmt::format("{}{}', so it does not get this topic.",
+                    count == 1 ? "Its only subscription does not match '"
+                               : fmt::format("None of its {} subscriptions matches '", count),
+                    topic)};
     if (!near.empty())
-      none.push_back("The closest one: '" + near.front().filter + "' " +
-                     std::string(sentence_of(near.front().miss)) + ".");
+      none.push_back(fmt::format("The closest one: '{}' {}.", near.front().filter,
+                                 sentence_of(near.front().miss)));
     return none;
   }
   std::vector<std::string> sentences;
   std::uint8_t qos = 0;
   for (const SubscriptionReport& one : matching) {
     if (one.granted) qos = std::max(qos, one.options.qos);
-    std::string text = "'" + one.filter + "' (QoS " + std::to_string(one.options.qos) +
-                       ") matches '" + topic + "'";
+    std::string text =
+        fmt::format("'{}' (QoS {}) matches '{}'", one.filter, one.options.qos, topic);
     if (one.options.no_local) text += "; No Local: not what the client itself publishes";
     if (!one.granted) text += "; the ACL does not grant it any more: it gives nothing";
     sentences.push_back(text + ".");
   }
   if (present.may_receive == false)
-    sentences.push_back("But the ACL denies '" + topic + "' to the client: it is dropped.");
+    sentences.push_back(
+        fmt::format("But the ACL denies '{}' to the client: it is dropped.", topic));
   if (!present.client && qos == 0 && !present.queue_qos0)
     sentences.push_back("The client is away, and QoS 0 is not kept: mqtt.queue_qos0 is off.");
   return sentences;
@@ -336,9 +338,10 @@ std::optional<std::string> came_too_early(const Present& present,
     first = std::min(first, row->at);
   }
   if (published_at >= first) return std::nullopt;
-  return "The last message of '" + topic + "' came at " + show(published_at.ms) +
-         ", before the client subscribed at " + show(first.ms) +
-         ". Publish it with the retain flag, so that later subscribers get it.";
+  return fmt::format(
+      "The last message of '{}' came at {}, before the client subscribed at {}. Publish it with "
+      "the retain flag, so that later subscribers get it.",
+      topic, show(published_at.ms), show(first.ms));
 }
 
 }  // namespace tandemq

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -122,7 +124,7 @@ StatusReport inspect_status(const BrokerContext& context, Instant now) {
   report.level = context.policy.level;
   for (const ListenerConfig& listener : context.policy.config.listeners)
     if (listener.ack)
-      report.ack_rules.push_back(std::string(name(*listener.ack)) + " listener " + listener.url);
+      report.ack_rules.push_back(fmt::format("{} listener {}", name(*listener.ack), listener.url));
   for (const AckRule& rule : context.policy.config.acks) report.ack_rules.push_back(text_of(rule));
   report.queue_full = context.policy.config.limits.queue_full;
   for (const QueueFullRule& rule : context.policy.config.queue_full_rules)

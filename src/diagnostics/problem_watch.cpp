@@ -14,6 +14,8 @@
 #include <utility>
 #include <variant>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -42,15 +44,16 @@ std::string_view loss_of(const QueueReport& report) {
 std::string sentence_of(const std::set<std::string_view>& publishers) {
   if (publishers.empty()) return {};
   const std::size_t others = publishers.size() - 1;
-  return "; " + std::string(*publishers.begin()) +
-         (others == 0 ? "" : " and " + std::to_string(others) + " more") + " cannot publish";
+  return fmt::format("; {}{} cannot publish", *publishers.begin(),
+                     others == 0 ? "" : fmt::format(" and {} more", others));
 }
 
 std::string limit_text(const BrokerContext& context, Limit limit) {
   std::string text(key(limit));
   const ConfigOption* option = find_option(text);
   const std::string value = option == nullptr ? "0" : value_of(context.policy.config, *option);
-  return value == "0" ? text : text + " = " + value;  // 0: the listener has one of its own.
+  return value == "0" ? text
+                      : fmt::format("{} = {}", text, value);  // 0: the listener has one of its own.
 }
 
 void look_at_limits(BrokerContext& context, Instant now) {
@@ -185,7 +188,7 @@ std::size_t note_near_misses(Problems& problems, const Session& session,
     if (found[i].matched || found[i].miss == NearMiss::none) continue;
     budget.spend(kSightingCost);
     const std::string text =
-        excerpt(found[i].filter) + "' " + std::string(sentence_of(found[i].miss));
+        fmt::format("{}' {}", excerpt(found[i].filter), sentence_of(found[i].miss));
     problems.see({ProblemKind::filter_mismatch, session.client_id, {}, topics[i], text}, now);
   }
   return budget.spent();
@@ -271,9 +274,8 @@ std::size_t ProblemWatch::look_at_queues(BrokerContext& context, HeldUp& held_up
     std::string text = report.away_since.is_never()
                            ? "connected, but too slow"
                            : "away for " + format_duration_roughly(now - report.away_since);
-    text += ", " + std::to_string(report.messages) + " messages wait";
-    if (report.percent < QueueReport::kFullPercent)
-      text += " (" + std::to_string(report.percent) + " %)";
+    text += fmt::format(", {} messages wait", report.messages);
+    if (report.percent < QueueReport::kFullPercent) text += fmt::format(" ({} %)", report.percent);
     const std::string harm = sentence_of(held_up[id]);
     const bool full = report.percent >= QueueReport::kFullPercent;
     if (full) text += harm.empty() ? std::string(loss_of(report)) : harm;

@@ -6,6 +6,8 @@
 
 #include <algorithm>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -123,8 +125,9 @@ std::vector<SparkplugReport> list_sparkplug(const BrokerContext& context, Sparkp
     for (auto one = node.devices.upper_bound(cursor.device); one != node.devices.end(); ++one) {
       if (rows.size() >= kEntriesOfPage) return rows;
       const SparkplugDevice& device = one->second;
-      rows.push_back({"device", name + "/" + one->first, state_of(device, state), node.client_id,
-                      std::max(device.since, node.since), device.birth_at, device.data_at});
+      rows.push_back({"device", fmt::format("{}/{}", name, one->first), state_of(device, state),
+                      node.client_id, std::max(device.since, node.since), device.birth_at,
+                      device.data_at});
       cursor.device = one->first;
     }
   }
@@ -134,15 +137,15 @@ std::vector<SparkplugReport> list_sparkplug(const BrokerContext& context, Sparkp
 
 std::string takeover_summary(const SparkplugView& view) {
   if (view.lost_count == 0) return {};
-  std::string text = std::to_string(view.lost_count - view.missing.size()) + " of " +
-                     std::to_string(view.lost_count) + " nodes are back";
+  std::string text = fmt::format("{} of {} nodes are back", view.lost_count - view.missing.size(),
+                                 view.lost_count);
   if (const std::string hosts = online_hosts(view); !hosts.empty())
     text += " and known to " + hosts;
   auto name = view.missing.begin();
   for (std::size_t i = 0; i < std::min(view.missing.size(), kMissingNamed); ++i)
     text.append(i == 0 ? "; missing: " : ", ").append(*name++);
   if (view.missing.size() > kMissingNamed)
-    text += " and " + std::to_string(view.missing.size() - kMissingNamed) + " more";
+    text += fmt::format(" and {} more", view.missing.size() - kMissingNamed);
   return text + ".";
 }
 

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -12,7 +14,7 @@ constexpr std::size_t kChecksumSize = 8;
 constexpr std::uint64_t kMutationsExpectedMax = 16'384;  // A wrong count reserves no more.
 
 std::string at(Lsn lsn) {
-  return "record " + std::to_string(lsn) + ": ";
+  return fmt::format("record {}: ", lsn);
 }
 
 }  // namespace
@@ -50,7 +52,7 @@ Result<OpenedRecord> open_record(ByteView bytes, const Position& previous) {
   auto record = open_record(bytes);
   if (!record) return failure(at(expected) + record.error().text, record.error().cause);
   if (record->position.lsn != expected)
-    return failure(at(expected) + "found " + std::to_string(record->position.lsn) + " instead");
+    return failure("{}found {} instead", at(expected), record->position.lsn);
   if (record->previous_chain != previous.chain)
     return failure(at(expected) + "does not follow the one before it");
   return record;
@@ -66,8 +68,7 @@ Result<OpenedRecord> open_record(ByteView bytes) {
   record.at.ms = static_cast<std::int64_t>(reader.u64());
   if (!reader.ok()) return failure("shorter than its header");
   if (format != kRecordFormat)
-    return failure("format " + std::to_string(format) + " is not supported, only format " +
-                       std::to_string(kRecordFormat),
+    return failure(fmt::format("format {} is not supported, only format {}", format, kRecordFormat),
                    Error::Cause::other_format);
   if (reader.size() < kChecksumSize) return failure("cut short");
   const std::size_t body_size = bytes.size() - kChecksumSize;
@@ -81,8 +82,7 @@ Result<OpenedRecord> open_record(ByteView bytes) {
   record.mutations.reserve(std::min(count, kMutationsExpectedMax));
   for (std::uint64_t i = 0; body.ok() && i < count; ++i) {
     if (const std::size_t kind = Reader(body).u8(); kind > kLastMutationKind)
-      return failure("mutation " + std::to_string(kind) + " is not known",
-                     Error::Cause::other_format);
+      return failure(fmt::format("mutation {} is not known", kind), Error::Cause::other_format);
     record.mutations.push_back(read_mutation(body));
   }
   if (!body.done()) return failure("mutations do not fit their frame");

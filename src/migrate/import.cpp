@@ -12,6 +12,8 @@
 #include <memory>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -61,8 +63,8 @@ std::string objection_to(const Step& step, const Message& message) {
   if (!config.mqtt.retain_available) return "mqtt.retain_available is off.";
   if (message.payload.empty()) return "An empty message cannot be a retained one.";
   if (has_newer(step, message))
-    return "The retained message that " + tandemq::in_quotes(message.topic) +
-           " has here is newer; it stays.";
+    return fmt::format("The retained message that {} has here is newer; it stays.",
+                       tandemq::in_quotes(message.topic));
   const Limit limit = retain_blocker(step.context, message.topic, message.size());
   if (limit != Limit::count) return std::string(full_text(limit)) + ".";
   return {};
@@ -137,15 +139,14 @@ Result<void> Importer::make_room(Step& step, const SessionLine& line) {
     return failure(client_of(line.client) + std::string(kConnected));
   if (is_imported(*session)) return failure(client_of(line.client) + " has two session lines.");
   if (here_ != SessionHere::replace)
-    return failure(client_of(line.client) + " has a session here." + std::string(kReplace));
+    return failure("{} has a session here.{}", client_of(line.client), kReplace);
   end_session_at_once(step, session->id, DropReason::session_ended);
   return {};
 }
 
 Result<Importer::Taken> Importer::take_line(Step& step, const SessionLine& line) {
   if (line.expiry_s == 0)
-    return failure("The session of " + tandemq::in_quotes(line.client) +
-                   " ends with its connection.");
+    return failure("The session of {} ends with its connection.", tandemq::in_quotes(line.client));
   const Session* here = step.state.find_session(line.client);
   if (here != nullptr && here_ == SessionHere::merge) return merge(*here);
   if (auto made = make_room(step, line); !made) return tl::unexpected(std::move(made.error()));
@@ -198,7 +199,7 @@ Result<Importer::Taken> Importer::take_line(Step& step, const MessageLine& line)
   if (is_reserved(topic) && birth_of_certificate(topic).empty())
     return failure(std::string(kReservedWhy) + ".");
   if (messages_.contains(line.message->id))
-    return failure("The message " + std::to_string(number(line.message->id)) + " has two lines.");
+    return failure("The message {} has two lines.", number(line.message->id));
   keep(line.message);
   return Taken::yes;
 }
@@ -218,8 +219,7 @@ void Importer::keep(const MessageRef& message) {
 Result<Importer::Known*> Importer::find(MessageId id) {
   const auto found = messages_.find(id);
   if (found != messages_.end()) return &found->second;
-  return failure("The message " + std::to_string(number(id)) +
-                 " has no line before this one, or it was refused.");
+  return failure("The message {} has no line before this one, or it was refused.", number(id));
 }
 
 Result<MessageId> Importer::store(Step& step, Known& known, bool with_body) {
@@ -236,8 +236,9 @@ Result<MessageId> Importer::store(Step& step, Known& known, bool with_body) {
 
 std::string Importer::limit_reached(const Step& step, const Session& session, const Known& known) {
   if (!is_full(step.context, session, known.size)) return {};
-  return "The queue of " + tandemq::in_quotes(session.client_id) +
-         " is full, see limits.max_queued_messages and limits.max_queued_bytes.";
+  return fmt::format(
+      "The queue of {} is full, see limits.max_queued_messages and limits.max_queued_bytes.",
+      tandemq::in_quotes(session.client_id));
 }
 
 Result<Importer::Taken> Importer::take_line(Step& step, const QueuedLine& of_file) {
@@ -309,7 +310,7 @@ Result<Importer::Taken> Importer::take_line(Step& step, const WillLine& line) {
   if (session != nullptr && !is_imported(*session))
     return failure(client_of(client) + " has a session here that is not of this import.");
   if (step.state.wills().contains(client) && here_ != SessionHere::replace)
-    return failure(client_of(client) + " has a will here." + std::string(kReplace));
+    return failure("{} has a will here.{}", client_of(client), kReplace);
   mqtt::Will will;
   will.topic = line.will.message->topic;
   will.qos = line.will.message->qos;
@@ -317,7 +318,7 @@ Result<Importer::Taken> Importer::take_line(Step& step, const WillLine& line) {
   const mqtt::ReasonCode problem =
       will_problem(step.context, step.context.policy.config.limits, will);
   if (problem != mqtt::ReasonCode::success)
-    return failure("The will cannot be accepted: " + std::string(name(problem)) + ".");
+    return failure("The will cannot be accepted: {}.", name(problem));
   if (step.state.wills().contains(client)) clear_will(step, client);
   step.apply(line.will);
   // Connected clients have lost the connection now, as after a crash.

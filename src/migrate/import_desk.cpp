@@ -58,7 +58,7 @@ Result<ImportPage> read_import_page(const Json& arguments, Milliseconds ahead) {
 Result<ImportAnswer> ImportDesk::take(Step& step, const ImportPage& page) {
   const bool forgotten = used_at_ + kImportIdleTimeout < step.now;
   if (page.import != 0 && (!importer_ || number_ != page.import))
-    return failure("Import " + std::to_string(page.import) + " is not under way.");
+    return failure("Import {} is not under way.", page.import);
   if (page.import == 0 && importer_ && !forgotten)
     return failure(
         "Another import is under way. One that has stopped is forgotten after a minute.");

@@ -233,7 +233,7 @@ Result<Line> parse_line(std::string_view text) {
   const auto json = parse_json(text);
   auto line = json ? parse_object(*json) : Result<Line>(failure("it is not JSON"));
   if (line) return line;
-  return failure("The line " + in_quotes(text) + " cannot be imported: " + line.error().text + ".");
+  return failure("The line {} cannot be imported: {}.", in_quotes(text), line.error().text);
 }
 
 Json line_json(const Line& line) {

@@ -13,12 +13,12 @@ Result<void> LineCheck::take(const Line& line) {
 Result<LineCheck::Queue*> LineCheck::queue_of(std::string_view client) {
   const auto found = queues_.find(client);
   if (found != queues_.end()) return &found->second;
-  return failure("The client " + in_quotes(client) + " has no session line before this one.");
+  return failure("The client {} has no session line before this one.", in_quotes(client));
 }
 
 Result<void> LineCheck::find(MessageId id) const {
   if (messages_.contains(id)) return {};
-  return failure("The message " + std::to_string(number(id)) + " has no line before this one.");
+  return failure("The message {} has no line before this one.", number(id));
 }
 
 Result<void> LineCheck::take_line(const HeaderLine&) {
@@ -28,10 +28,9 @@ Result<void> LineCheck::take_line(const HeaderLine&) {
 
 Result<void> LineCheck::take_line(const SessionLine& line) {
   if (line.expiry_s == 0)
-    return failure("The session of " + tandemq::in_quotes(line.client) +
-                   " ends with its connection.");
+    return failure("The session of {} ends with its connection.", tandemq::in_quotes(line.client));
   if (queues_.try_emplace(line.client).second) return {};
-  return failure("The client " + tandemq::in_quotes(line.client) + " has two session lines.");
+  return failure("The client {} has two session lines.", tandemq::in_quotes(line.client));
 }
 
 Result<void> LineCheck::take_line(const SubscriptionLine& line) {
@@ -42,7 +41,7 @@ Result<void> LineCheck::take_line(const SubscriptionLine& line) {
 
 Result<void> LineCheck::take_line(const MessageLine& line) {
   if (messages_.insert(line.message->id).second) return {};
-  return failure("The message " + std::to_string(number(line.message->id)) + " has two lines.");
+  return failure("The message {} has two lines.", number(line.message->id));
 }
 
 Result<void> LineCheck::take_line(const QueuedLine& line) {
@@ -57,8 +56,8 @@ Result<void> LineCheck::take_line(const QueuedLine& line) {
   }
   if ((*queue)->waits) return failure("What is in flight stands before what waits.");
   if ((*queue)->packet_ids.insert(line.packet_id).second) return {};
-  return failure("The client " + tandemq::in_quotes(line.client) +
-                 " has a delivery with this packet id already.");
+  return failure("The client {} has a delivery with this packet id already.",
+                 tandemq::in_quotes(line.client));
 }
 
 Result<void> LineCheck::take_line(const RetainedLine& line) {

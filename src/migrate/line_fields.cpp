@@ -8,6 +8,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -18,7 +20,7 @@ constexpr TopicLimits kAnyLevels{kTextSizeMax, kTextSizeMax};
 constexpr std::string_view kBase64 = "_base64";
 
 std::string between(std::uint64_t min, std::uint64_t max) {
-  return "a number from " + std::to_string(min) + " to " + std::to_string(max);
+  return fmt::format("a number from {} to {}", min, max);
 }
 
 bool is_text(const Json& value) {
@@ -129,7 +131,7 @@ LineFields::LineFields(const Json& object) : object_(object) {
 
 void LineFields::fail(std::string_view key, std::string_view expected) {
   if (!error_.empty()) return;
-  error_ = std::string(key) + ": expected is " + std::string(expected);
+  error_ = fmt::format("{}: expected is {}", key, expected);
 }
 
 Result<void> LineFields::end() {

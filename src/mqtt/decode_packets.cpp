@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq::mqtt {
 namespace {
 
@@ -81,7 +83,7 @@ Fault read_packet(PacketBody& body, Publish& out) {
     if (has_wildcard_character(topic)) {                                   // [MQTT-3.3.2-2]
       return malformed(topic.size() > kNamedTopicMax
                            ? "the topic of a PUBLISH has a wildcard"
-                           : "the topic '" + std::string(topic) + "' of a PUBLISH has a wildcard");
+                           : fmt::format("the topic '{}' of a PUBLISH has a wildcard", topic));
     }
   }
   out.topic = std::string(topic);

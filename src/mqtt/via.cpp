@@ -2,6 +2,8 @@
 
 #include "base/text.hpp"
 
+#include <fmt/core.h>
+
 namespace tandemq::mqtt {
 
 std::optional<Via> read_via(std::string_view text) {
@@ -25,7 +27,7 @@ bool has_been_at(const Via& via, std::string_view site) {
 }
 
 std::string first_via(std::int64_t published_ms, std::uint64_t id, std::string_view site) {
-  return std::to_string(published_ms) + " " + std::to_string(id) + " " + std::string(site);
+  return fmt::format("{} {} {}", published_ms, id, site);
 }
 
 std::string renewed_via(std::int64_t now_ms, std::uint64_t id, std::string_view site,

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -47,8 +49,9 @@ void Acceptor::refuse_unlisted(Descriptor socket, const Origin& origin, Instant 
   take_budget(origin.listener_number);
   unlisted_.fetch_add(1, std::memory_order_relaxed);
   socket.reset();
-  report_full("a connection from " + origin.address + " to " + origin.listener.text() +
-                  " is refused: only the addresses of its parameter 'proxy' may connect",
+  report_full(fmt::format("a connection from {} to {} is refused: only the addresses of its "
+                          "parameter 'proxy' may connect",
+                          origin.address, origin.listener.text()),
               now);
 }
 

@@ -10,11 +10,13 @@
 #include <string>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
 tl::unexpected<Error> in_file(const std::string& key, const std::string& path, Error error) {
-  return failure(key + " = " + path + ": " + std::move(error.text));
+  return failure("{} = {}: {}", key, path, error.text);
 }
 
 // Salts of users that do not exist come from it. Those of real users stay when the password file
@@ -72,7 +74,7 @@ class Loader {
 };
 
 Result<ListenerPolicy> load_listener(Loader& loader, const ListenerConfig& listener) {
-  const std::string place = "listener = '" + listener.url + "': ";
+  const std::string place = fmt::format("listener = '{}': ", listener.url);
   ListenerPolicy policy;
   if (const auto& own = listener.auth.anonymous) {
     const auto anonymous = parse_anonymous(*own);

@@ -10,6 +10,8 @@
 #include <sstream>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -43,7 +45,7 @@ void add_difference(std::vector<std::string>& lines, const char* sign, const std
                     const std::string& other) {
   std::istringstream rest(text.substr(text.find('\n') + 1));
   for (std::string line; std::getline(rest, line);)
-    if (other.find("\n" + line + "\n") == std::string::npos) lines.push_back(sign + line);
+    if (other.find(fmt::format("\n{}\n", line)) == std::string::npos) lines.push_back(sign + line);
 }
 
 // "12", or "up to 12" if some are on the disk only, or too many to look at now. Empty: none.
@@ -57,7 +59,7 @@ std::string count_without_line(const Outgoing& queue, const BridgeSettings& next
     if (delivery.on_disk()) ++unknown;
     if (delivery.message() && !topic_there(next.topics, delivery.message()->topic)) ++count;
   }
-  if (unknown > 0) return "up to " + std::to_string(count + unknown);
+  if (unknown > 0) return fmt::format("up to {}", count + unknown);
   return count > 0 ? std::to_string(count) : "";
 }
 
@@ -73,17 +75,22 @@ void add_losses(std::vector<std::string>& lines, const State& state, const Bridg
   for (const BridgeTopic& old : before.topics) {
     less_goes_out |= is_gone(old, goes_out, &BridgeTopic::here);
     if (is_gone(old, comes_in, &BridgeTopic::there))
-      lines.push_back("! Messages to '" + old.there + old.filter +
-                      "' that wait at the other site are dropped, unless another line takes them.");
+      lines.push_back(
+          fmt::format("! Messages to '{}{}' that wait at the other site are dropped, unless "
+                      "another line takes them.",
+                      old.there, old.filter));
   }
   const Session* const session = state.find_session(client_of(next));
   if (less_goes_out && session != nullptr)
     if (const std::string count = count_without_line(session->outgoing, next); !count.empty())
-      lines.push_back("! No line carries " + count +
-                      " of the waiting messages. They are kept for 'bridge retry'.");
+      lines.push_back(fmt::format(
+          "! No line carries {} of the waiting messages. They are kept for 'bridge retry'.",
+          count));
   if (before.client_id != next.client_id)
-    lines.push_back("! What waits at the other site for '" + before.client_id +
-                    "' does not arrive, and that session stays there until it expires.");
+    lines.push_back(
+        fmt::format("! What waits at the other site for '{}' does not arrive, and that session "
+                    "stays there until it expires.",
+                    before.client_id));
 }
 
 }  // namespace
@@ -118,15 +125,17 @@ std::vector<std::string> bridge_changes(const BrokerContext& context,
   for (const BridgeSettings& bridge : wanted) {
     const std::string before = text_in_force(state, bridge.name);
     if (before == bridge.text) continue;
-    lines.push_back("bridge '" + bridge.name + "': " + (before.empty() ? "added" : "changed"));
+    lines.push_back(
+        fmt::format("bridge '{}': {}", bridge.name, before.empty() ? "added" : "changed"));
     add_difference(lines, "- ", before, bridge.text);
     add_difference(lines, "+ ", bridge.text, before);
     const auto old = parse_bridges(before, bridge.name, context.policy.config.cluster_id);
     if (old && !old->empty()) add_losses(lines, state, old->front(), bridge);
   }
   for (const BridgeSet& bridge : unwanted(state, wanted))
-    lines.push_back("bridge '" + bridge.name + "': stopped; messages wait for it until you run: " +
-                    "tandemqctl bridge remove " + shell_argument(bridge.name));
+    lines.push_back(fmt::format(
+        "bridge '{}': stopped; messages wait for it until you run: tandemqctl bridge remove {}",
+        bridge.name, shell_argument(bridge.name)));
   return lines;
 }
 

@@ -13,6 +13,8 @@
 #include <set>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -255,10 +257,10 @@ void Bridges::report_orphans(const State& state) const {
   for (const auto& [name, bridge] : state.bridges()) {
     const Session* const session = state.find_session(std::string(kBridgePrefix) + name);
     if (!bridge.settings.empty() || session == nullptr) continue;
-    callbacks_.warn("this broker no longer has the bridge '" + name + "', and " +
-                    std::to_string(session->outgoing.size()) + " messages wait for it. " +
-                    "To delete them, run: tandemqctl bridge remove --force " +
-                    shell_argument(name));
+    callbacks_.warn(
+        fmt::format("this broker no longer has the bridge '{}', and {} messages wait for it. To "
+                    "delete them, run: tandemqctl bridge remove --force {}",
+                    name, session->outgoing.size(), shell_argument(name)));
   }
 }
 

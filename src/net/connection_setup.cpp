@@ -11,6 +11,7 @@
 #include <cstring>
 #include <utility>
 
+#include <fmt/core.h>
 #include <sys/socket.h>
 
 namespace tandemq {
@@ -109,7 +110,7 @@ void ConnectionSetup::log_refusal(const std::string& what, const Origin& origin,
   const TimePoint now = SetupClock::now();
   if (!callbacks_.log || now - refusal_logged_at_ < kRefusalLogInterval) return;
   refusal_logged_at_ = now;
-  callbacks_.log(what + origin.address + ": " + why);
+  callbacks_.log(fmt::format("{}{}: {}", what, origin.address, why));
 }
 
 void ConnectionSetup::begin_end(ClientSocket& socket, Phase phase, const std::string& why) {

@@ -17,8 +17,8 @@ Result<std::unique_ptr<HttpLogins>> HttpLogins::make(const AuthConfig& config,
   if (url->server.tls) {
     auto made = make_client_context({"auth.http_", config.http_ca, "", ""});
     if (!made)
-      return failure("auth.http_ca = '" + config.http_ca +
-                     "' holds no certificates that can be read, PEM");
+      return failure("auth.http_ca = '{}' holds no certificates that can be read, PEM",
+                     config.http_ca);
     tls = std::move(*made);
   }
   return std::unique_ptr<HttpLogins>(

@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -106,8 +108,8 @@ std::size_t Inbox::cut(ByteView bytes, ConnectionId from, std::uint32_t packet_s
 
 std::size_t Inbox::cut_too_large(ByteView rest, const mqtt::Frame& frame, std::uint32_t size_max,
                                  ConnectionId from, std::vector<Event>& events, PublishGate* gate) {
-  const std::string why = "a packet of " + std::to_string(frame.size) + " bytes, at most " +
-                          std::to_string(size_max) + " are taken (limits.max_packet_size)";
+  const std::string why = fmt::format(
+      "a packet of {} bytes, at most {} are taken (limits.max_packet_size)", frame.size, size_max);
   const ByteView come = rest.substr(0, frame.size);
   const bool may_skip = has_connect() && version() != mqtt::Version::v5 && is_publish(rest);
   const std::size_t head_size = may_skip ? publish_head_size(come, frame.header_size) : 0;

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include <asio/ip/v6_only.hpp>
+#include <fmt/core.h>
 #include <sys/socket.h>
 
 namespace tandemq {
@@ -59,8 +60,8 @@ Result<void> Listener::open() {
       resolver.resolve(config_.host, std::to_string(config_.port),
                        tcp::resolver::passive | tcp::resolver::numeric_service, error);
   if (error) {
-    return failure("listener " + config_.url + ": the name '" + config_.host +
-                   "' has no address: " + error.message());
+    return failure("listener {}: the name '{}' has no address: {}", config_.url, config_.host,
+                   error.message());
   }
   for (const auto& entry : found) {
     ListenSocket& listen_socket = listen_sockets_.emplace_back(io_, entry.endpoint());
@@ -73,8 +74,8 @@ Result<void> Listener::open() {
     listen_sockets_.pop_back();
   }
   if (listen_sockets_.empty()) {
-    return failure("listener " + config_.url + ": no address of '" + config_.host +
-                   "' belongs to this machine");
+    return failure("listener {}: no address of '{}' belongs to this machine", config_.url,
+                   config_.host);
   }
   return {};
 }
@@ -82,18 +83,18 @@ Result<void> Listener::open() {
 Result<void> Listener::open_socket_file() {
   socket_file_ = std::make_unique<UnixSocketFile>(config_.unix_path, config_.unix_mode);
   auto socket = socket_file_->open(kBacklog);
-  if (!socket) return failure("listener " + config_.url + ": " + socket.error().text);
+  if (!socket) return failure("listener {}: {}", config_.url, socket.error().text);
   asio::error_code error;
   ListenSocket& listen_socket = listen_sockets_.emplace_back(io_, tcp::endpoint());
   listen_socket.acceptor.assign(asio::generic::stream_protocol(AF_UNIX, 0), socket->release(),
                                 error);
-  return error ? failure("listener " + config_.url + ": " + error.message()) : Result<void>();
+  return error ? failure("listener {}: {}", config_.url, error.message()) : Result<void>();
 }
 
 Result<void> Listener::try_to_open() {
   if (!config_.unix_path.empty()) {
     const auto cleared = UnixSocketFile(config_.unix_path, config_.unix_mode).clear_way();
-    return cleared ? cleared : failure("listener " + config_.url + ": " + cleared.error().text);
+    return cleared ? cleared : failure("listener {}: {}", config_.url, cleared.error().text);
   }
   asio::error_code error;
   const auto address = asio::ip::make_address(config_.host, error);
@@ -129,20 +130,23 @@ asio::error_code Listener::open(ListenSocket& listen_socket) {
 }
 
 Error Listener::explain(const ListenSocket& listen_socket, const asio::error_code& error) const {
-  const std::string start = "listener " + config_.url + ": ";
+  const std::string start = fmt::format("listener {}: ", config_.url);
   const std::string at = text_of(listen_socket.endpoint);
   if (error == asio::error::address_in_use) {
-    return {start + at + " is in use by another process; stop that one ('ss -ltnp' shows it), or " +
-            "choose another port in 'listener'"};
+    return {
+        fmt::format("{}{} is in use by another process; stop that one ('ss -ltnp' shows it), or "
+                    "choose another port in 'listener'",
+                    start, at)};
   }
   if (error == asio::error::access_denied) {
-    return {start + "no right to listen on " + at + "; ports below 1024 need CAP_NET_BIND_SERVICE"};
+    return {fmt::format("{}no right to listen on {}; ports below 1024 need CAP_NET_BIND_SERVICE",
+                        start, at)};
   }
   if (error.value() == EADDRNOTAVAIL) {
-    return {start + "no interface of this machine has the address " +
-            listen_socket.endpoint.address().to_string()};
+    return {fmt::format("{}no interface of this machine has the address {}", start,
+                        listen_socket.endpoint.address().to_string())};
   }
-  return {start + "cannot listen on " + at + ": " + error.message()};
+  return {fmt::format("{}cannot listen on {}: {}", start, at, error.message())};
 }
 
 void Listener::start() {
@@ -160,10 +164,10 @@ void Listener::close() {
 
 std::vector<std::string> Listener::bound_urls() const {
   std::vector<std::string> urls;
-  if (socket_file_) return {config_.scheme + "://" + config_.unix_path};
+  if (socket_file_) return {fmt::format("{}://{}", config_.scheme, config_.unix_path)};
   const std::string path = transport_.websocket ? transport_.websocket->path : "";
   for (const ListenSocket& listen_socket : listen_sockets_)
-    urls.push_back(config_.scheme + "://" + text_of(listen_socket.endpoint) + path);
+    urls.push_back(fmt::format("{}://{}{}", config_.scheme, text_of(listen_socket.endpoint), path));
   return urls;
 }
 

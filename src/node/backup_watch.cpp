@@ -5,6 +5,8 @@
 
 #include <memory>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -16,7 +18,7 @@ std::string backup_problem(const std::string& data_dir, Instant wall_time) {
   if (!status) return "has an unknown result: " + status.error().text;
   if (!*status) return {};
   const std::string at = format_time((*status)->at);
-  if (!(*status)->error.empty()) return "failed at " + at + ": " + (*status)->error;
+  if (!(*status)->error.empty()) return fmt::format("failed at {}: {}", at, (*status)->error);
   return (*status)->at < wall_time - kBackupOverdue ? "has not run since " + at : "";
 }
 

@@ -11,6 +11,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -40,8 +42,7 @@ std::string describe_edits(const ConfigHistory& history, ConfigProposal& proposa
     for (const std::string& line : diff.lines) lines.push_back("  " + line);
     proposal.removed_users.merge(diff.removed_users);
   }
-  if (count > kSummaryLinesMax)
-    summary += "; and " + std::to_string(count - kSummaryLinesMax) + " more";
+  if (count > kSummaryLinesMax) summary += fmt::format("; and {} more", count - kSummaryLinesMax);
   return summary;
 }
 

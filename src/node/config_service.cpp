@@ -15,6 +15,7 @@
 
 #include <asio/executor_work_guard.hpp>
 #include <asio/post.hpp>
+#include <fmt/core.h>
 
 namespace tandemq {
 namespace {
@@ -46,8 +47,9 @@ bool has_caught_up(const PairService* pair, const Config& config) {
 std::string holders(const PairService* pair, const Config& config) {
   if (config.replication.peer.empty()) return {};
   const PeerStatus peer = pair->status().peer;
-  return " on " + config.node_id +
-         (peer.in_sync ? " and " + peer.node : "; the other node gets it when it is back");
+  return fmt::format(
+      " on {}{}", config.node_id,
+      peer.in_sync ? " and " + peer.node : "; the other node gets it when it is back");
 }
 
 }  // namespace
@@ -309,7 +311,7 @@ Result<ConfigService::Outcome> ConfigService::send_to_primary(const View& view,
       pair != nullptr ? forward_for_all_rows(pair->forwarder(), "config commit", arguments)
                       : failure("This node does not lead.");
   if (!rows)
-    return failure("Only the primary changes " + edits.front().name + ". " + rows.error().text);
+    return failure("Only the primary changes {}. {}", edits.front().name, rows.error().text);
   if (rows->empty()) return failure("The primary's answer is empty.");
   return Outcome{{text_of(rows->back(), "change")},
                  rows->back().value("version", std::uint64_t{0})};
@@ -345,12 +347,12 @@ Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
           for (const ConfigPut& put : puts) step.apply(put);
           swap(&primary);
           if (const std::size_t count = users.empty() ? 0 : kick_users(step, users); count > 0)
-            swapped->second.push_back("clients of removed users disconnected: " +
-                                      std::to_string(count));
+            swapped->second.push_back(
+                fmt::format("clients of removed users disconnected: {}", count));
           const auto report = [=, this, version = parts_.entries.version()] {
             swapped->second.push_back(
-                "version " + std::to_string(version) + " is in force" +
-                holders(parts_.node.pair(), configuration_.in_force.settings.config));
+                fmt::format("version {} is in force{}", version,
+                            holders(parts_.node.pair(), configuration_.in_force.settings.config)));
             answer();
           };
           parts_.node.streams().when_committed(primary, report, CommitLevel::flushed);

@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -20,9 +22,8 @@ Result<const ConfigVersion*> version_named(const ConfigHistory& history, const J
   const std::uint64_t number =
       arguments.value("version", arguments.value("at_version", history.number()));
   if (const ConfigVersion* const version = history.find(number)) return version;
-  return failure("There is no version " + std::to_string(number) + ". The history has " +
-                 std::to_string(history.versions().front().number) + " to " +
-                 std::to_string(history.number()) + ".");
+  return failure("There is no version {}. The history has {} to {}.", number,
+                 history.versions().front().number, history.number());
 }
 
 ConfigRows list_versions(const ConfigHistory& history, const Json& arguments) {
@@ -82,8 +83,8 @@ ConfigRows list_differences(const std::vector<LocalCopy>& reviewed, const Config
     }
   }
   if (rows.empty())
-    rows.push_back({{"note", "The files of this node equal version " +
-                                 std::to_string(history.number()) + "."}});
+    rows.push_back(
+        {{"note", fmt::format("The files of this node equal version {}.", history.number())}});
   return rows;
 }
 
@@ -129,9 +130,9 @@ Result<ConfigRows> ConfigService::execute(const View& view, const std::string& c
 // The last row has the number of the version in force.
 Result<ConfigRows> ConfigService::change(const View& view, std::vector<ItemEdit> edits,
                                          const Json& arguments) {
-  const std::string in_force = "version " + std::to_string(view.history.number());
+  const std::string in_force = fmt::format("version {}", view.history.number());
   if (arguments.value("if_version", view.history.number()) != view.history.number())
-    return failure("Nothing was changed: " + in_force + " is in force, not the expected one.");
+    return failure("Nothing was changed: {} is in force, not the expected one.", in_force);
   const auto refused = [](const Error& error) {
     return failure(std::string(kUnchanged) + error.text);
   };
@@ -144,8 +145,9 @@ Result<ConfigRows> ConfigService::change(const View& view, std::vector<ItemEdit>
   const bool differs = !proposal->edits.empty();
   Lines lines = proposal->setting_lines;
   lines.insert(lines.end(), proposal->file_lines.begin(), proposal->file_lines.end());
-  Outcome outcome{{(differs ? "dry run: " : "unchanged: ") + in_force + " stays in force"},
-                  view.history.number()};
+  Outcome outcome{
+      {fmt::format("{}{} stays in force", differs ? "dry run: " : "unchanged: ", in_force)},
+      view.history.number()};
   if (differs && !arguments.value("dry_run", false)) {
     auto committed = commit(view, std::move(*proposal));
     review_later();
@@ -164,7 +166,7 @@ Result<ConfigRows> ConfigService::change_password(const View& view, const Json& 
   const std::string name = text_of(arguments, "name");
   const ItemContent file = view.history.content(name);
   if (kind_of_item(name) != ItemKind::users || !file)
-    return failure("No password file '" + name + "' is in force.");
+    return failure("No password file '{}' is in force.", name);
   auto edit = change_user(*file, text_of(arguments, "user"), text_of(arguments, "payload"));
   if (!edit) return tl::unexpected(std::move(edit.error()));
   auto rows = change(view, {{name, make_content(std::move(edit->file))}}, arguments);

@@ -6,6 +6,8 @@
 #include <system_error>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 
 Result<void> Configuration::open(const Config& config, const ConfigEntries& entries,
@@ -68,18 +70,21 @@ Result<void> Configuration::save() {
 std::string outdated_note(const LocalCopy& reviewed, const ConfigHistory& history) {
   if (reviewed.state != LocalCopy::State::outdated) return {};
   const ItemKind kind = kind_of_item(reviewed.name);
-  const std::string version = "version " + std::to_string(history.number());
+  const std::string version = fmt::format("version {}", history.number());
   if (kind == ItemKind::value)
-    return reviewed.name + " = " + *reviewed.content + " of this node is outdated; " + version +
-           " has " + *history.content(reviewed.name);
+    return fmt::format("{} = {} of this node is outdated; {} has {}", reviewed.name,
+                       *reviewed.content, version, *history.content(reviewed.name));
   if (kind == ItemKind::list)
-    return reviewed.name + " of this node is outdated; 'tandemqctl config show' shows " + version;
+    return fmt::format("{} of this node is outdated; 'tandemqctl config show' shows {}",
+                       reviewed.name, version);
   if (reviewed.path.empty())
-    return reviewed.name + " of " + version + " is in force, though this node names no such file";
+    return fmt::format("{} of {} is in force, though this node names no such file", reviewed.name,
+                       version);
   if (!needs_pull(reviewed, history))
-    return reviewed.path + " is not used: " + version + " has no " + reviewed.name;
-  return reviewed.path + " is outdated, and " + version +
-         " is in force; 'tandemqctl config pull' updates the file";
+    return fmt::format("{} is not used: {} has no {}", reviewed.path, version, reviewed.name);
+  return fmt::format(
+      "{} is outdated, and {} is in force; 'tandemqctl config pull' updates the file",
+      reviewed.path, version);
 }
 
 }  // namespace tandemq

@@ -1,5 +1,7 @@
 #include "node/limit_log.hpp"
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -42,10 +44,9 @@ void LimitLog::look(const LimitHits& hits, Instant now) {
     const std::uint64_t count = hits.count(limit);
     if (count == logged_[i]) continue;
     if (logged_[i] > 0 && now - logged_at_[i] < kLimitLineInterval) continue;
-    std::string text =
-        std::string(key(limit)) + " was reached, " + std::string(what_happens(limit)) + ": " +
-        std::to_string(count - logged_[i]) + (logged_[i] > 0 ? " times more" : " times");
-    if (!hits.last(limit).empty()) text += ", last '" + hits.last(limit) + "'";
+    std::string text = fmt::format("{} was reached, {}: {}{}", key(limit), what_happens(limit),
+                                   count - logged_[i], logged_[i] > 0 ? " times more" : " times");
+    if (!hits.last(limit).empty()) text += fmt::format(", last '{}'", hits.last(limit));
     warn_(text);
     logged_[i] = count;
     logged_at_[i] = now;

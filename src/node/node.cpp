@@ -13,6 +13,8 @@
 #include <cstdlib>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -233,8 +235,8 @@ void Node::check_as_standby() {
 }
 
 void Node::log_memory_pressure(Pressure pressure, std::uint64_t resident_bytes) const {
-  const std::string has = format_bytes(resident_bytes) + " of " +
-                          format_bytes(memory_guard_.max_bytes()) + " (memory.max_bytes)";
+  const std::string has = fmt::format("{} of {} (memory.max_bytes)", format_bytes(resident_bytes),
+                                      format_bytes(memory_guard_.max_bytes()));
   switch (pressure) {
     case Pressure::none:
       return log_->info("memory use is {}: the broker reads from all publishers again", has);

@@ -8,6 +8,8 @@
 
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 
 // A log that never had a bridge has no settings that the file could replace.
@@ -43,10 +45,11 @@ void Node::reload_bridges(std::vector<std::string> lines, Reloaded reloaded) {
   const auto answer = [this, leads, reloaded = std::move(reloaded)](std::vector<std::string> all) {
     if (bridge_file_differs())
       all.push_back(
-          std::string("bridge.file differs from the bridges in force, and was not applied: ") +
-          (leads ? "it has not changed since this node last read it. Run"
-                 : "this node does not lead. On the primary, run") +
-          ": tandemqctl bridge apply " + shell_argument(config_.bridge_file));
+          fmt::format("bridge.file differs from the bridges in force, and was not applied: {}: "
+                      "tandemqctl bridge apply {}",
+                      leads ? "it has not changed since this node last read it. Run"
+                            : "this node does not lead. On the primary, run",
+                      shell_argument(config_.bridge_file)));
     reloaded(all);
   };
   if (!leads) {

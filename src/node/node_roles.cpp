@@ -8,6 +8,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -17,8 +19,8 @@ constexpr std::string_view kStarted = "started";
 std::string differences_line(const NodeStatus& status) {
   std::string keys = status.pair ? join(status.pair->peer.different_settings) : "";
   if (keys.empty()) return keys;
-  return "the other node has other values of " + keys +
-         ": make them the same in the files of both nodes";
+  return fmt::format(
+      "the other node has other values of {}: make them the same in the files of both nodes", keys);
 }
 
 }  // namespace

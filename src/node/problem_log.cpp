@@ -7,6 +7,8 @@
 #include <algorithm>
 #include <cstddef>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -20,7 +22,7 @@ constexpr std::int64_t kRenewedShare = 4;  // The last quarter of a certificate 
 
 void note_standby(Problems& problems, const PeerStatus& peer, Instant now) {
   if (peer.connected) return;
-  const std::string prefix = "'" + peer.address + "' cannot be reached: ";
+  const std::string prefix = fmt::format("'{}' cannot be reached: ", peer.address);
   std::string why = peer.problem.empty() ? "it does not answer" : peer.problem;
   // The row has the address already.
   for (const std::string& named : {prefix, peer.address + ": "})
@@ -36,7 +38,7 @@ void note_followers(Problems& problems, const PairStatus& pair, Instant now) {
       problems.see({ProblemKind::two_primary_sites, one.node, {}, one.address}, now);
     } else if (one.lag_time >= kFollowerBehind) {
       const std::string lacks =
-          std::to_string(one.lag_records) + " records of the last " + format_duration(one.lag_time);
+          fmt::format("{} records of the last {}", one.lag_records, format_duration(one.lag_time));
       problems.see({ProblemKind::follower_lagging, one.node, {}, lacks}, now);
     }
   }
@@ -51,14 +53,14 @@ void note_followers(Problems& problems, const PairStatus& pair, Instant now) {
   problems.see({ProblemKind::follower_disconnected,
                 last.node,
                 {},
-                "it was here " + format_duration(last.heard_ago) + " ago"},
+                fmt::format("it was here {} ago", format_duration(last.heard_ago))},
                now);
 }
 
 }  // namespace
 
 std::string line_of(const Problem& problem) {
-  return problem.subject + ": " + finding_of(problem) + " " + remedy_of(problem);
+  return fmt::format("{}: {} {}", problem.subject, finding_of(problem), remedy_of(problem));
 }
 
 void note_disk(Problems& problems, const Config& config, Instant now) {
@@ -167,11 +169,11 @@ void ProblemLog::look_at_commits(BrokerContext& context, const CommitTimings& ti
   const Milliseconds fsync_time = std::chrono::floor<Milliseconds>(Nanoseconds(
       (fsyncs.sum - was.fsync_ns) / std::max<std::uint64_t>(1, fsyncs.count - was.fsyncs)));
   const bool disk = fsync_time * 2 > commit_time;
-  const std::string took = std::to_string(commit_time.count()) + " ms";
+  const std::string took = fmt::format("{} ms", commit_time.count());
   const std::string why =
-      disk ? "the disk of this node needs " + std::to_string(fsync_time.count()) + " ms of them"
-           : "the standby confirms late; the disk of this node needs " +
-                 std::to_string(fsync_time.count()) + " ms of them";
+      disk ? fmt::format("the disk of this node needs {} ms of them", fsync_time.count())
+           : fmt::format("the standby confirms late; the disk of this node needs {} ms of them",
+                         fsync_time.count());
   context.telemetry.notes.problems.see(
       {ProblemKind::slow_commit, disk ? context.policy.config.node_id : "standby", {}, took, why},
       now);
@@ -186,17 +188,18 @@ void ProblemLog::report(const std::vector<Problems::News>& news) {
         warn_("problem: " + line_of(problem));
         break;
       case Problems::Change::goes_on:
-        warn_("problem goes on, " + count + " so far: " + line_of(problem));
+        warn_(fmt::format("problem goes on, {} so far: {}", count, line_of(problem)));
         break;
       case Problems::Change::ended:
-        inform_("problem over, " + count + " in " + format_duration(problem.last - problem.since) +
-                ": " + problem.subject + ": " + finding_of(problem));
+        inform_(fmt::format("problem over, {} in {}: {}: {}", count,
+                            format_duration(problem.last - problem.since), problem.subject,
+                            finding_of(problem)));
         break;
     }
   }
   if (news.size() > kNewsMax)
-    warn_(std::to_string(news.size() - kNewsMax) +
-          " more problems have begun or ended: see 'tandemqctl problems'");
+    warn_(fmt::format("{} more problems have begun or ended: see 'tandemqctl problems'",
+                      news.size() - kNewsMax));
 }
 
 }  // namespace tandemq

@@ -6,6 +6,8 @@
 #include <cstddef>
 #include <vector>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -21,9 +23,9 @@ void log_queues(BrokerContext& context, Instant now,
   const bool may_be_more = context.telemetry.queue_levels.counts()[0] > risen.size() &&
                            risen.size() >= QueueLevels::kRisenMax / QueueLevels::kPercent.size();
   if (risen.size() > kNamedMax)
-    warn((may_be_more ? "the queues of at least " : "the queues of ") +
-         std::to_string(risen.size() - kNamedMax) +
-         " more sessions fill up: see 'tandemqctl doctor' and 'tandemqctl sessions list'");
+    warn(fmt::format(
+        "{}{} more sessions fill up: see 'tandemqctl doctor' and 'tandemqctl sessions list'",
+        may_be_more ? "the queues of at least " : "the queues of ", risen.size() - kNamedMax));
 }
 
 }  // namespace tandemq

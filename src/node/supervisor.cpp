@@ -4,6 +4,7 @@
 
 #include <cstdint>
 
+#include <fmt/core.h>
 #include <systemd/sd-daemon.h>
 
 namespace tandemq {
@@ -30,18 +31,19 @@ void Supervisor::tell_progress(const std::string& status) {
 
 void Supervisor::ready(const std::string& status) {
   const std::string limit = std::to_string(limit_.count());
-  tell("READY=1\nSTATUS=" + status + (limit_.count() == 0 ? "" : "\nWATCHDOG_USEC=" + limit));
+  tell(fmt::format("READY=1\nSTATUS={}{}", status,
+                   limit_.count() == 0 ? "" : "\nWATCHDOG_USEC=" + limit));
   feed_watchdog();
 }
 
 void Supervisor::restarting() {
   tell("STATUS=restarting with its new role");
-  if (limit_.count() > 0) tell("WATCHDOG_USEC=" + std::to_string(kRestartMax.count()));
+  if (limit_.count() > 0) tell(fmt::format("WATCHDOG_USEC={}", kRestartMax.count()));
 }
 
 void Supervisor::reloading() {
   const auto now = std::chrono::steady_clock::now().time_since_epoch();
-  tell("RELOADING=1\nMONOTONIC_USEC=" + std::to_string(now / 1us));
+  tell(fmt::format("RELOADING=1\nMONOTONIC_USEC={}", now / 1us));
 }
 
 void Supervisor::stopping() {

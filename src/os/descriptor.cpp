@@ -6,7 +6,6 @@
 #include <cstring>
 
 #include <fcntl.h>
-#include <fmt/core.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -49,7 +48,7 @@ Result<std::string> Descriptor::read_all(std::size_t size_max) const {
     if (count < 0 && errno != EINTR) return failure(std::strerror(errno));
     if (count > 0) bytes.append(part.data(), static_cast<std::size_t>(count));
   }
-  return failure(fmt::format("it is larger than {} MB", size_max >> 20U));
+  return failure("it is larger than {} MB", size_max >> 20U);
 }
 
 }  // namespace tandemq

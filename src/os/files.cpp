@@ -57,13 +57,13 @@ Result<void> copy_file(const std::string& from, const std::string& to, const Uni
 
 tl::unexpected<Error> file_failure(const std::string& path, const char* action) {
   const char* const reason = std::strerror(errno);
-  return failure(fmt::format("{} cannot be {}: {}", path, action, reason));
+  return failure("{} cannot be {}: {}", path, action, reason);
 }
 
 Result<std::string> read_file(const std::string& path, std::size_t size_max) {
   const auto file = Descriptor::open(path, O_RDONLY);
   Result<std::string> bytes = file ? file.read_all(size_max) : failure(std::strerror(errno));
-  if (!bytes) return failure(fmt::format("'{}' cannot be read: {}", path, bytes.error().text));
+  if (!bytes) return failure("'{}' cannot be read: {}", path, bytes.error().text);
   return bytes;
 }
 
@@ -101,7 +101,7 @@ Result<FileNames> list_directory(const std::string& path) {
   for (fs::directory_iterator entry(path, error), end; !error && entry != end;
        entry.increment(error))
     names.push_back(entry->path().filename());
-  if (error) return failure(fmt::format("'{}' cannot be read: {}", path, error.message()));
+  if (error) return failure("'{}' cannot be read: {}", path, error.message());
   std::ranges::sort(names);
   return names;
 }
@@ -110,7 +110,7 @@ std::uint64_t directory_bytes(const std::string& path, std::string_view suffix) 
   std::uint64_t total = 0;
   for (const std::string& name : list_directory(path).value_or(FileNames())) {
     std::error_code error;
-    const std::uint64_t bytes = fs::file_size(path + "/" + name, error);
+    const std::uint64_t bytes = fs::file_size(fmt::format("{}/{}", path, name), error);
     if (!error && name.ends_with(suffix)) total += bytes;
   }
   return total;
@@ -130,15 +130,16 @@ Result<void> copy_directory(const std::string& from, const std::string& to, cons
   const std::uint64_t total = directory_bytes(from);
   std::uint64_t done = 0;
   for (const std::string& name : *names) {
-    const std::string source = from + "/" + name;
+    const std::string source = fmt::format("{}/{}", from, name);
     std::error_code error;
     const bool is_regular = fs::is_regular_file(source, error);
-    if (error) return failure(from + " cannot be copied to " + to + ": " + error.message());
+    if (error) return failure("{} cannot be copied to {}: {}", from, to, error.message());
     if (!is_regular) continue;
-    const auto copied = copy_file(source, to + "/" + name, writer, [&](std::uint64_t bytes) {
-      done += bytes;
-      progress(done, total);
-    });
+    const auto copied =
+        copy_file(source, fmt::format("{}/{}", to, name), writer, [&](std::uint64_t bytes) {
+          done += bytes;
+          progress(done, total);
+        });
     if (!copied) return copied;
   }
   return {};
@@ -148,7 +149,7 @@ Result<void> make_private_directory(const std::string& path) {
   std::error_code error;
   const fs::path parent = fs::path(path).parent_path();
   if (!parent.empty()) fs::create_directories(parent, error);
-  if (error) return failure(path + " cannot be made: " + error.message());
+  if (error) return failure("{} cannot be made: {}", path, error.message());
   if (::mkdir(path.c_str(), kDirectoryMode) == 0 || fs::is_directory(path, error)) return {};
   return file_failure(path, "made");
 }
@@ -157,7 +158,7 @@ Result<void> make_empty_directory(const std::string& path) {
   if (auto made = make_private_directory(path); !made) return made;
   std::error_code error;
   const bool empty = fs::is_empty(path, error);
-  if (error) return failure(path + " cannot be read: " + error.message());
+  if (error) return failure("{} cannot be read: {}", path, error.message());
   if (!empty) return failure(path + " is not empty: choose a directory that does not exist yet");
   return {};
 }
@@ -165,8 +166,8 @@ Result<void> make_empty_directory(const std::string& path) {
 Result<void> check_no_links(const std::string& directory) {
   // Opening the store reports a directory that cannot be read.
   for (const std::string& name : list_directory(directory).value_or(FileNames()))
-    if (std::error_code ignored; fs::is_symlink(directory + "/" + name, ignored))
-      return failure(directory + "/" + name + " is a symbolic link, and a store has none");
+    if (std::error_code ignored; fs::is_symlink(fmt::format("{}/{}", directory, name), ignored))
+      return failure("{}/{} is a symbolic link, and a store has none", directory, name);
   return {};
 }
 

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include <fcntl.h>
+#include <fmt/core.h>
 #include <grp.h>
 #include <pwd.h>
 #include <sys/stat.h>
@@ -143,7 +144,7 @@ void OwnedPath::resolve() {
 }
 
 std::string OwnedPath::pinned() const {
-  return "/proc/self/fd/" + std::to_string(descriptor_.number()) + rest_;
+  return fmt::format("/proc/self/fd/{}{}", descriptor_.number(), rest_);
 }
 
 std::string OwnedPath::for_owner() const {
@@ -157,10 +158,11 @@ std::string OwnedPath::for_owner() const {
 Result<std::string> OwnedPath::for_root() const {
   if (!is_exposed_) return path_;
   if (has_user_link_)
-    return failure("'" + path_ + "' leads through a symbolic link of user " +
-                   std::to_string(owner_.uid) +
-                   ", and root does not follow it. If you trust the link, name its target.");
-  if (!rest_.empty()) return failure("'" + path_ + "' does not exist.");
+    return failure(
+        "'{}' leads through a symbolic link of user {}, and root does not follow it. If you trust "
+        "the link, name its target.",
+        path_, owner_.uid);
+  if (!rest_.empty()) return failure("'{}' does not exist.", path_);
   return pinned();
 }
 

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <utility>
 
+#include <fmt/core.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -45,15 +46,15 @@ UnixSocketFile::~UnixSocketFile() {
 Result<void> UnixSocketFile::clear_way() const {
   struct stat status = {};
   if (::lstat(path_.c_str(), &status) != 0) return {};  // bind() finds what else is wrong.
-  if (!S_ISSOCK(status.st_mode)) return failure("'" + path_ + "' is there and is not a socket");
+  if (!S_ISSOCK(status.st_mode)) return failure("'{}' is there and is not a socket", path_);
   const int error = try_to_connect(path_);
-  if (error == 0) return failure("another process listens on '" + path_ + "' ('ss -lxp' shows it)");
+  if (error == 0) return failure("another process listens on '{}' ('ss -lxp' shows it)", path_);
   if (error != ECONNREFUSED)
-    return failure("'" + path_ + "' is there, and it is unknown whether a process listens on it: " +
+    return failure("'{}' is there, and it is unknown whether a process listens on it: {}", path_,
                    std::strerror(error));
   if (::unlink(path_.c_str()) == 0) return {};
-  return failure("'" + path_ +
-                 "', on which no process listens, cannot be removed: " + std::strerror(errno));
+  return failure("'{}', on which no process listens, cannot be removed: {}", path_,
+                 std::strerror(errno));
 }
 
 Result<Descriptor> UnixSocketFile::open(int backlog) {
@@ -68,7 +69,7 @@ Result<Descriptor> UnixSocketFile::open(int backlog) {
     return socket;
   const int error = errno;
   remove();
-  return failure("cannot listen on '" + path_ + "': " + std::strerror(error));
+  return failure("cannot listen on '{}': {}", path_, std::strerror(error));
 }
 
 void UnixSocketFile::remove() {
@@ -82,7 +83,7 @@ std::string unix_peer_text(int socket) {
   ucred peer{};
   socklen_t size = sizeof peer;
   if (::getsockopt(socket, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0) return "unix";
-  return "unix:uid=" + std::to_string(peer.uid) + ",pid=" + std::to_string(peer.pid);
+  return fmt::format("unix:uid={},pid={}", peer.uid, peer.pid);
 }
 
 }  // namespace tandemq

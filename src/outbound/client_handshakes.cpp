@@ -6,6 +6,8 @@
 #include "outbound/http_message.hpp"
 #include "outbound/websocket_wire.hpp"
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -31,8 +33,9 @@ std::string_view websocket_advice(int status) {
 
 std::string proxy_request(const HostPort& server, std::string_view login) {
   const std::string authority = format_host_port(server.host, server.port);
-  std::string text = "CONNECT " + authority + " HTTP/1.1\r\nHost: " + authority + "\r\n";
-  if (!login.empty()) text += "Proxy-Authorization: Basic " + encode_base64(login) + "\r\n";
+  std::string text = fmt::format("CONNECT {} HTTP/1.1\r\nHost: {}\r\n", authority, authority);
+  if (!login.empty())
+    text += fmt::format("Proxy-Authorization: Basic {}\r\n", encode_base64(login));
   return text + "\r\n";
 }
 
@@ -40,17 +43,19 @@ Result<void> check_proxy_response(std::string_view head, bool sent_login) {
   const auto response = split_response_head(head);
   if (!response) return failure("it sends no valid HTTP response; check that it is an HTTP proxy");
   if (response->status / 100 == 2) return {};
-  return failure("it responds with HTTP " + std::to_string(response->status) + ": " +
-                 std::string(proxy_advice(response->status, sent_login)));
+  return failure("it responds with HTTP {}: {}", response->status,
+                 proxy_advice(response->status, sent_login));
 }
 
 std::string websocket_request(const HostPort& server, bool tls, const std::string& path,
                               const std::string& key) {
   std::string host = format_host_port(server.host, server.port);
   if (server.port == (tls ? 443 : 80)) host.erase(host.rfind(':'));
-  return "GET " + path + " HTTP/1.1\r\nHost: " + host +
-         "\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Key: " + key +
-         "\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: mqtt\r\n\r\n";  // [MQTT-6.0.0-3]
+  return fmt::format(
+      "GET {} HTTP/1.1\r\nHost: {}\r\nUpgrade: websocket\r\nConnection: "
+      "Upgrade\r\nSec-WebSocket-Key: {}\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: "
+      "mqtt\r\n\r\n",
+      path, host, key);  // [MQTT-6.0.0-3]
 }
 
 Result<void> check_websocket_response(std::string_view head, std::string_view key) {
@@ -60,8 +65,8 @@ Result<void> check_websocket_response(std::string_view head, std::string_view ke
         "the server sends no valid HTTP response: this is not a WebSocket; check the scheme and "
         "port of the address");
   if (response->status != 101)
-    return failure("the server responds with HTTP " + std::to_string(response->status) + ": " +
-                   std::string(websocket_advice(response->status)));
+    return failure("the server responds with HTTP {}: {}", response->status,
+                   websocket_advice(response->status));
   const auto field = [&](std::string_view wanted) {
     std::string values;  // A repeated field is a list, and so matches nothing below.
     for (const auto& [name, value] : response->fields)

@@ -8,6 +8,7 @@
 
 #include <asio/post.hpp>
 #include <asio/write.hpp>
+#include <fmt/core.h>
 #include <netinet/tcp.h>
 #include <openssl/rand.h>
 
@@ -22,7 +23,7 @@ class WebSocketErrors final : public std::error_category {
  public:
   [[nodiscard]] const char* name() const noexcept override { return "websocket"; }
   [[nodiscard]] std::string message(int code) const override {
-    if (code > 0) return "WebSocket close code " + std::to_string(code);
+    if (code > 0) return fmt::format("WebSocket close code {}", code);
     return -code == kWebSocketUnsupportedData ? "a WebSocket text frame, but MQTT is binary"
                                               : "an invalid WebSocket frame";
   }

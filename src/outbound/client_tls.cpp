@@ -8,6 +8,7 @@
 #include <memory>
 
 #include <asio/ssl/error.hpp>
+#include <fmt/core.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
@@ -19,7 +20,7 @@ namespace {
 
 Result<void> load(SSL_CTX* context, const ClientTlsFiles& files) {
   const auto file = [&](const char* key, const std::string& path) {
-    return TlsFile{files.keys + key + " = '" + path + "'", path, {}, files.user};
+    return TlsFile{fmt::format("{}{} = '{}'", files.keys, key, path), path, {}, files.user};
   };
   if (files.ca.empty()) {
     SSL_CTX_set_default_verify_paths(context);
@@ -34,7 +35,7 @@ Result<void> load(SSL_CTX* context, const ClientTlsFiles& files) {
 
 Result<std::shared_ptr<asio::ssl::context>> make_client_context(const ClientTlsFiles& files) {
   if (files.cert.empty() != files.key.empty())
-    return failure(files.keys + "cert and " + files.keys + "key: one needs the other");
+    return failure("{}cert and {}key: one needs the other", files.keys, files.keys);
   auto context = std::make_shared<asio::ssl::context>(asio::ssl::context::tls_client);
   SSL_CTX* const native = context->native_handle();
   SSL_CTX_set_min_proto_version(native, TLS1_2_VERSION);
@@ -70,9 +71,8 @@ std::string client_tls_finding(const SSL* connection) {
   const CPtr<X509, X509_free> certificate(SSL_get1_peer_certificate(connection));
   std::string found = SSL_get_version(connection);
   if (certificate)
-    found += ", its certificate is valid for " +
-             std::to_string(Seconds(expiry_s(certificate.get()) - std::time(nullptr)) / Days(1)) +
-             " days";
+    found += fmt::format(", its certificate is valid for {} days",
+                         Seconds(expiry_s(certificate.get()) - std::time(nullptr)) / Days(1));
   return found;
 }
 

@@ -13,6 +13,7 @@
 #include <asio/ssl/error.hpp>
 #include <asio/write.hpp>
 #include <fcntl.h>
+#include <fmt/core.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <openssl/ssl.h>
@@ -97,8 +98,8 @@ void Dialer::connect(const std::vector<tcp::endpoint>& endpoints) {
                         tcp::socket& socket = self.stream_->socket;
                         asio::error_code gone;  // Reading finds it.
                         const tcp::endpoint end = socket.remote_endpoint(gone);
-                        self.pass(end.address().to_string() + " port " +
-                                  std::to_string(self.first_hop_.port) + " answers");
+                        self.pass(fmt::format("{} port {} answers", end.address().to_string(),
+                                              self.first_hop_.port));
                         ::fcntl(socket.native_handle(), F_SETFD, FD_CLOEXEC);
                         socket.set_option(tcp::no_delay(true), gone);
                         look_when_silent(socket);
@@ -183,7 +184,7 @@ void Dialer::pass(const std::string& found) {
 // Names the proxy in the steps that concern it: the operator sees only the address of the server.
 std::string Dialer::about_step(const std::string& clause) const {
   if (!address_.proxy || step_ == kDialTls || step_ == kDialWebSocket) return clause;
-  return "proxy " + format_host_port(first_hop_.host, first_hop_.port) + ": " + clause;
+  return fmt::format("proxy {}: {}", format_host_port(first_hop_.host, first_hop_.port), clause);
 }
 
 void Dialer::fail(const std::string& why) {

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -135,11 +137,11 @@ std::string_view split_head(std::string_view text, HttpFields& fields) {
 
 std::string http_text(const HttpRequest& request, const std::string& host,
                       const std::string& token) {
-  std::string text = "POST " + request.path + " HTTP/1.1\r\nHost: " + host +
-                     "\r\nContent-Type: application/json\r\nContent-Length: " +
-                     std::to_string(request.body.size()) + "\r\n";
-  if (!token.empty()) text += "Authorization: " + token + "\r\n";
-  return text + "\r\n" + request.body;
+  std::string text = fmt::format(
+      "POST {} HTTP/1.1\r\nHost: {}\r\nContent-Type: application/json\r\nContent-Length: {}\r\n",
+      request.path, host, request.body.size());
+  if (!token.empty()) text += fmt::format("Authorization: {}\r\n", token);
+  return fmt::format("{}\r\n{}", text, request.body);
 }
 
 Result<std::optional<HttpAnswer>> parse_http_answer(std::string_view bytes, bool ended) {

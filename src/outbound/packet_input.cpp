@@ -85,8 +85,8 @@ Result<std::optional<mqtt::Packet>> PacketInput::skip_too_large(ByteView rest,
   const std::size_t head_size = 2 + topic_size + (has_id ? 2 : 0);
   if (packet_type_of(rest) != mqtt::PacketType::publish ||
       frame.header_size + head_size > packet_size_max_)
-    return failure("sends a packet of " + std::to_string(frame.size) +
-                   " bytes, and limits.max_packet_size is " + std::to_string(packet_size_max_));
+    return failure("sends a packet of {} bytes, and limits.max_packet_size is {}", frame.size,
+                   packet_size_max_);
   if (rest.size() < frame.header_size + head_size) return std::nullopt;
 
   std::string head(1, rest.front());  // The topic and the packet id, as a PUBLISH of MQTT 3.1.1.

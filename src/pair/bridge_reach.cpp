@@ -4,6 +4,8 @@
 
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -11,8 +13,8 @@ constexpr Milliseconds kReachInterval = 1h;
 constexpr Milliseconds kCompareEvery = 1s;
 
 std::string sentence_of(const BridgeTrials::Step& step) {
-  return "the standby does not reach " + step.address + " of bridge '" + step.bridge +
-         "': " + step.step + ": " + step.found;
+  return fmt::format("the standby does not reach {} of bridge '{}': {}: {}", step.address,
+                     step.bridge, step.step, step.found);
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <asio/post.hpp>
+#include <fmt/core.h>
 
 namespace tandemq {
 namespace {
@@ -47,8 +48,8 @@ Result<Json> CommandForwarder::fetch(std::uint64_t number, PartedText request) {
     if (const std::uint64_t frames = waiter->frames; std::exchange(seen, frames) != frames)
       deadline = Clock::now() + kForwardTimeout;
     if (Clock::now() >= deadline)
-      return unknown_outcome("The primary has not answered for " +
-                             std::to_string(kForwardTimeout.count()) + " s.");
+      return unknown_outcome(
+          fmt::format("The primary has not answered for {} s.", kForwardTimeout.count()));
   }
   return parse_page(page.get());
 }

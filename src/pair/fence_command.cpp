@@ -6,6 +6,8 @@
 
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -25,9 +27,10 @@ Result<void> FenceCommand::start() {
 void FenceCommand::ask(bool force, Answered answered) {
   if (words_.empty()) return answered(failure("failover.fence_command is not set."));
   if (pair_.links().is_in_sync() && !force)
-    return answered(failure("The node " + controller_.peer().node +
-                            " is connected and in sync: 'tandemqctl switchover' moves the "
-                            "leadership without ending it, 'fence --force' ends it."));
+    return answered(
+        failure("The node {} is connected and in sync: 'tandemqctl switchover' moves the "
+                "leadership without ending it, 'fence --force' ends it.",
+                controller_.peer().node));
   const auto begun = controller_.fence();
   pair_.act_later();
   if (!begun) return answered(tl::unexpected(begun.error()));
@@ -40,7 +43,7 @@ void FenceCommand::run() {
 
 void FenceCommand::end(const CommandEnd& done) {
   pair_.log({done.succeeded ? failover::Severity::info : failover::Severity::error,
-             "failover.fence_command: " + done.what + " " + done.output});
+             fmt::format("failover.fence_command: {} {}", done.what, done.output)});
   if (const Answered answered = std::exchange(answered_, nullptr)) {
     const std::string role(name_of(controller_.machine().role()));
     pair_.note_role(role, failover::kFenced, role, "the operator ordered it: " + done.what);

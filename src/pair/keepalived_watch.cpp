@@ -11,6 +11,7 @@
 #include <utility>
 
 #include <fcntl.h>
+#include <fmt/core.h>
 #include <sys/inotify.h>
 #include <unistd.h>
 
@@ -83,7 +84,8 @@ std::string fault_of(const VrrpInstance& instance, const std::string& vip,
   if (const std::string missing = missing_address(instance, vip); !missing.empty())
     return "its keepalived is not configured for vip.address " + missing;
   if (instance.interface.empty()) return {};
-  const std::string uses = "its keepalived uses the interface " + instance.interface + ", which ";
+  const std::string uses =
+      fmt::format("its keepalived uses the interface {}, which ", instance.interface);
   const auto used = std::find_if(interfaces.begin(), interfaces.end(),
                                  [&](const auto& one) { return one.name == instance.interface; });
   if (used == interfaces.end()) return uses + "does not exist";
@@ -93,7 +95,7 @@ std::string fault_of(const VrrpInstance& instance, const std::string& vip,
   if (lists_address(used->addresses, instance.source)) return {};
   for (const InterfaceFacts& other : interfaces)
     if (lists_address(other.addresses, instance.source))
-      return uses + "is the wrong one: unicast_src_ip is on " + other.name;
+      return fmt::format("{}is the wrong one: unicast_src_ip is on {}", uses, other.name);
   return {};
 }
 
@@ -104,8 +106,9 @@ Result<void> KeepalivedWatch::start() {
   inotify_.reset(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC));
   if (inotify_) return {};
   return failure(
-      std::string("a keepalived that hangs will not be noticed, because inotify fails (") +
-      std::strerror(errno) + "): raise fs.inotify.max_user_instances");
+      "a keepalived that hangs will not be noticed, because inotify fails ({}): raise "
+      "fs.inotify.max_user_instances",
+      std::strerror(errno));
 }
 
 bool KeepalivedWatch::poll(bool leads, Instant now) {

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include <asio/post.hpp>
+#include <fmt/core.h>
 
 namespace tandemq {
 namespace {
@@ -256,8 +257,8 @@ void LogReceiver::note_in_sync() {
 Result<void> LogReceiver::export_tail(Lsn from, const Position& end) {
   const auto exported = export_diverged(*data_.store, from, end, config_.data_dir + "/diverged");
   if (!exported)
-    return failure("the records that " + peer_ +
-                   " lacks cannot be exported: " + exported.error().text);
+    return failure("the records that {} lacks cannot be exported: {}", peer_,
+                   exported.error().text);
   log_->error(
       "replication: records {} to {} of term {} are not in the log of {}: they are exported and "
       "cut off",
@@ -347,9 +348,11 @@ bool LogReceiver::has_room(const SnapshotBegin& snapshot) {
   }
   sync_again_at_ = clock_.now() + kSyncAgain;
   const bool is_new = trouble_.empty();
-  trouble_ = "it waits for room for a full sync beside its own data: " + format_bytes(wanted) +
-             " have to be free on the disk of data.dir, and " + format_bytes(free) +
-             " are: make room ('tandemqctl diverged list', data.dir/quarantine, old backups)";
+  trouble_ = fmt::format(
+      "it waits for room for a full sync beside its own data: {} have to be free on the disk of "
+      "data.dir, and {} are: make room ('tandemqctl diverged list', data.dir/quarantine, old "
+      "backups)",
+      format_bytes(wanted), format_bytes(free));
   if (is_new) log_->error("replication: this node does not follow yet: {}", trouble_);
   drop_link("there is no room for a full sync");
   return false;

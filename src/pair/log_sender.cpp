@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <asio/post.hpp>
+#include <fmt/core.h>
 
 namespace tandemq {
 namespace {
@@ -104,7 +105,8 @@ void LogSender::replicate(Instant now) {
     log_->warn("replication: the link to the standby {} is closed: {}", peer_, *why);
     drop_link();
   }
-  if (feed_.superseded_by()) report_superseded("the node " + peer_ + " has seen a newer term");
+  if (feed_.superseded_by())
+    report_superseded(fmt::format("the node {} has seen a newer term", peer_));
 }
 
 void LogSender::look_later() {
@@ -177,7 +179,7 @@ void LogSender::call(const PeerConnector::Link& link, Hello&& about_us) {
     peer_end_ = refused->end;
     pair_.sites().meet(peer_);
     if (refused->why == Refused::Why::superseded)
-      report_superseded("the node " + peer_ + " leads in a newer term");
+      report_superseded(fmt::format("the node {} leads in a newer term", peer_));
   };
   handlers.closed = [this](const std::string&, bool) { call_.reset(); };
   call_->set_handlers(std::move(handlers));

@@ -13,6 +13,8 @@
 #include <cstddef>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -31,7 +33,7 @@ std::string content_of(const std::string& path, const Config& config, const File
 std::string text_of(const ListenerConfig& listener, const Config& config,
                     const FileContents& files) {
   const auto content = [&](const std::string& path) { return content_of(path, config, files); };
-  std::string text = listener.scheme + " " + std::to_string(listener.port);
+  std::string text = fmt::format("{} {}", listener.scheme, listener.port);
   if (listener.websocket) text += listener.websocket->path;
   const MqttVersions& versions = listener.versions;
   if (!(versions.v31 && versions.v311 && versions.v5))
@@ -53,7 +55,8 @@ Readiness::Digests keyed_digests(const Config& config, const FileContents& files
                                  const std::string& secret) {
   Readiness::Digests digests;
   const auto add = [&](const std::string& key, const std::string& value) {
-    digests.emplace_back(key, hmac_sha256(secret, key + "\n" + value).substr(0, kDigestSize));
+    digests.emplace_back(
+        key, hmac_sha256(secret, fmt::format("{}\n{}", key, value)).substr(0, kDigestSize));
   };
   add(kSecretKey, "");
   for (const ConfigOption& option : config_options()) {

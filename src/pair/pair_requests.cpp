@@ -3,6 +3,8 @@
 #include "pair/node_witness.hpp"
 #include "pair/pair_service.hpp"
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -10,7 +12,7 @@ constexpr Milliseconds kPromotionTimeout = 4s;  // The command gives up after 5 
 constexpr Milliseconds kPromotionEvery = 20ms;
 
 std::string shown(const Position& end) {
-  return std::to_string(end.lsn) + " of term " + std::to_string(end.term.counter);
+  return fmt::format("{} of term {}", end.lsn, end.term.counter);
 }
 
 }  // namespace
@@ -21,10 +23,11 @@ std::string shown(const Position& end) {
 std::string PairRequests::known_data() const {
   const Standby& standby = links_.receiver().standby();
   const State& state = *node_.data.state;
-  std::string known = "Here the log ends at " + shown(standby.end()) + ", with " +
-                      std::to_string(state.durable_count()) + " sessions and " +
-                      std::to_string(state.retained_topics().size()) + " retained messages (" +
-                      std::to_string(state.message_count()) + " stored messages in all)";
+  std::string known = fmt::format(
+      "Here the log ends at {}, with {} sessions and {} retained messages ({} stored messages in "
+      "all)",
+      shown(standby.end()), state.durable_count(), state.retained_topics().size(),
+      state.message_count());
   std::optional<Position> peer = controller_.peer().end;
   if (standby.primary_end().lsn > 0) peer = standby.primary_end();
   if (peer && peer->lsn == LogRescue::kUnknownEnd) {
@@ -34,7 +37,7 @@ std::string PairRequests::known_data() const {
                   : "; of the peer's data nothing is known";
   }
   if (standby.heard_at().ms > 0)
-    known += ", " + std::to_string((node_.clock.now() - standby.heard_at()) / 1s) + " s ago";
+    known += fmt::format(", {} s ago", (node_.clock.now() - standby.heard_at()) / 1s);
   return known + ".";
 }
 
@@ -87,9 +90,9 @@ std::optional<Result<Json>> PairRequests::promoted() {
   }
   if (step.kind == Kind::wait) return std::nullopt;
   if (step.kind == Kind::refuse)
-    return failure(step.by_force
-                       ? step.why + " " + known_data() + " 'promote --force' leads nevertheless."
-                       : step.why);
+    return failure(step.by_force ? fmt::format("{} {} 'promote --force' leads nevertheless.",
+                                               step.why, known_data())
+                                 : step.why);
   Json status = to_json(pair_.callbacks().status());
   status["found"] = promotion_->found;
   if (node_.is_follower()) status["next"] = parts_.sites.next_steps();
@@ -130,7 +133,7 @@ Result<Json> PairRequests::witness(bool establish) {
         links_.leads() ? failover::Objection::none
                        : failover::establish_blocker(controller_.facts().standing);
     if (objection != failover::Objection::none)
-      return failure(std::string(failover::sentence_of(objection)) + " " + known_data());
+      return failure("{} {}", failover::sentence_of(objection), known_data());
     const auto begun = controller_.establish();
     pair_.act_later();
     if (!begun) return tl::unexpected(begun.error());

@@ -13,6 +13,7 @@
 #include <utility>
 
 #include <asio/post.hpp>
+#include <fmt/core.h>
 
 namespace tandemq {
 namespace {
@@ -179,7 +180,7 @@ void PairService::look() {
 std::string PairService::waits_for() const {
   // The primary is alive, so the advice to promote this node would be wrong.
   if (!links_.leads() && links_.receiver().is_paused())
-    return "This node cannot follow its primary: " + links_.receiver().trouble() + ".";
+    return fmt::format("This node cannot follow its primary: {}.", links_.receiver().trouble());
   return failover::waits_for(controller_.machine().role(), controller_.facts(),
                              controller_.settings(), node_.clock.now());
 }
@@ -321,8 +322,8 @@ void PairService::follow_time(Milliseconds ahead) {
   const auto written =
       node_.file.change([log_ahead](NodeState& state) { state.log_ahead = log_ahead; });
   if (!written) node_.log->error("{}", written.error().text);
-  restart("its clock is " + std::to_string(std::chrono::abs(ahead) / 1s) +
-          " s from that of the primary, by which it goes now");
+  restart(fmt::format("its clock is {} s from that of the primary, by which it goes now",
+                      std::chrono::abs(ahead) / 1s));
 }
 
 // The records that go to the tables may not be committed yet. So the term has to be written first:

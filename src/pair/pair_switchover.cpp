@@ -39,7 +39,7 @@ void PairSwitchover::take_wish() {
 Result<void> PairSwitchover::begin_if_fit() {
   const failover::Verdict verdict = pair_.status().failover.verdict;
   if (verdict.state == failover::Verdict::State::blocked && !verdict.may_switch)
-    return failure("The standby could not serve clients: " + verdict.text() + ".");
+    return failure("The standby could not serve clients: {}.", verdict.text());
   return begin();
 }
 

@@ -11,6 +11,8 @@
 #include <cstdlib>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -73,9 +75,10 @@ void PeerAbout::take_readiness(const Readiness& readiness, const std::string& no
   callbacks_.follow_time(Instant{static_cast<std::int64_t>(readiness.log_ms)} - now);
   const std::string keys = join(differences());
   if (std::exchange(logged_differences_, keys) == keys || keys.empty()) return;
-  callbacks_.complain("these settings, or the files that they name, differ from those of " + node +
-                      ", and a failover would change them for all clients: " + keys +
-                      "; make them the same in the files of both nodes");
+  callbacks_.complain(fmt::format(
+      "these settings, or the files that they name, differ from those of {}, and a failover would "
+      "change them for all clients: {}; make them the same in the files of both nodes",
+      node, keys));
 }
 
 std::vector<std::string> PeerAbout::differences() const {
@@ -96,10 +99,10 @@ void PeerAbout::look_at_clock(const std::string& node) {
   if (apart < kClocksTogether) clocks_apart_ = false;
   if (apart < kClocksApart || std::exchange(clocks_apart_, true)) return;
   callbacks_.complain(
-      "the clock of " + node + " is " + std::to_string(apart.count()) + " ms " +
-      (clock_offset_ > 0ms ? "ahead of" : "behind") +
-      " the clock here, so messages and sessions would expire at the wrong time after a failover: "
-      "set both with NTP (chrony), then restart tandemqd on the node whose clock was wrong");
+      fmt::format("the clock of {} is {} ms {} the clock here, so messages and sessions would "
+                  "expire at the wrong time after a failover: set both with NTP (chrony), then "
+                  "restart tandemqd on the node whose clock was wrong",
+                  node, apart.count(), clock_offset_ > 0ms ? "ahead of" : "behind"));
 }
 
 void PeerAbout::look_at_address(Instant now) {
@@ -108,9 +111,9 @@ void PeerAbout::look_at_address(Instant now) {
   const bool stays = both && now - address_on_both_since_ >= kAddressMoves;
   if (std::exchange(address_on_both_, stays) || !stays) return;
   callbacks_.complain(
-      "vip.address is on this machine and on that of " + node_ +
-      ": run 'tandemqctl doctor' on both, and 'systemctl restart keepalived' on the one "
-      "that does not lead");
+      fmt::format("vip.address is on this machine and on that of {}: run 'tandemqctl doctor' on "
+                  "both, and 'systemctl restart keepalived' on the one that does not lead",
+                  node_));
 }
 
 }  // namespace tandemq

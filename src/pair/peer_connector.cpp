@@ -8,6 +8,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -110,8 +112,8 @@ bool PeerConnector::admit(const asio::ip::tcp::socket& socket) {
   const bool admitted = budget.has_any();
   if (admitted) budget.take(1);
   if (!admitted)
-    report("replication: too many connections from " + caller.address().to_string() +
-           ": some are closed");
+    report(fmt::format("replication: too many connections from {}: some are closed",
+                       caller.address().to_string()));
   return admitted;
 }
 
@@ -137,7 +139,8 @@ void PeerConnector::await_hello(const Link& link) {
     const Link one = weak.lock();
     if (!one || !forget(one)) return;
     if (auto* hello = std::get_if<Hello>(&frame)) return links_.take_call(one, std::move(*hello));
-    report("replication: " + one->address() + " has not said Hello first: refused", one->address());
+    report(fmt::format("replication: {} has not said Hello first: refused", one->address()),
+           one->address());
     one->close();
   };
   handlers.closed = [this, weak](const std::string& why, bool) {

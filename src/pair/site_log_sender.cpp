@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -130,7 +132,7 @@ void SiteLogSender::take(const Link& link, const Hello& hello) {
                             [&](const auto& one) { return one->node == node; });
   if (found == remotes_.end()) {
     if (remotes_.size() >= kRemotesMax) {
-      refuse(node + ": there are " + std::to_string(kRemotesMax) + " followers already");
+      refuse(fmt::format("{}: there are {} followers already", node, kRemotesMax));
       return link->close();
     }
     remotes_.push_back(std::make_unique<Remote>(node, SiteFeed(store_, lead_)));

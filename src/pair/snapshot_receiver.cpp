@@ -6,6 +6,8 @@
 #include <system_error>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 
 SnapshotReceiver::SnapshotReceiver(std::string directory, const BufferSizes& buffers,
@@ -26,7 +28,7 @@ void SnapshotReceiver::open(const SnapshotBegin& begin) {
   store_.reset();
   std::error_code error;
   std::filesystem::remove_all(directory_, error);
-  if (error) return fail(directory_ + " cannot be removed: " + error.message());
+  if (error) return fail(fmt::format("{} cannot be removed: {}", directory_, error.message()));
   RocksOptions options;
   options.directory = directory_;
   options.cache_bytes = buffers_.cache_bytes;

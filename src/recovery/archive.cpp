@@ -8,6 +8,8 @@
 #include <system_error>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -107,13 +109,11 @@ Result<void> Archive::begin_timeline(const std::vector<Segment>& segments, const
   if (!common) return tl::unexpected(common.error());
   begin_at(*common + 1);
   const std::string why = last.lsn + 1 < store_.first_lsn()
-                              ? "lacks the records " + std::to_string(last.lsn + 1) + " to " +
-                                    std::to_string(store_.first_lsn() - 1) +
-                                    ", which are not in the log"
+                              ? fmt::format("lacks the records {} to {}, which are not in the log",
+                                            last.lsn + 1, store_.first_lsn() - 1)
                               : "ends with records that are not in the log";
-  callbacks_.news("timeline " + std::to_string(timeline_) + " of the archive " + why +
-                  ": timeline " + std::to_string(timeline_ + 1) + " begins with record " +
-                  std::to_string(next_));
+  callbacks_.news(fmt::format("timeline {} of the archive {}: timeline {} begins with record {}",
+                              timeline_, why, timeline_ + 1, next_));
   ++timeline_;
   return {};
 }
@@ -169,11 +169,11 @@ void Archive::begin_at(Lsn lsn) {
 
 // A segment without one whole record.
 Result<void> Archive::set_aside(const Segment& segment) {
-  const std::string aside = directory_ + "/damaged-" + wall_time_text();
+  const std::string aside = fmt::format("{}/damaged-{}", directory_, wall_time_text());
   std::error_code error;
   fs::create_directories(aside, error);
   if (!error) fs::rename(segment.path, fs::path(aside) / fs::path(segment.path).filename(), error);
-  if (error) return failure(aside + " cannot take a damaged segment: " + error.message());
+  if (error) return failure("{} cannot take a damaged segment: {}", aside, error.message());
   callbacks_.news("a segment of the archive without a whole record was moved to " + aside);
   return sync_directory(directory_);
 }

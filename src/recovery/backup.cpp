@@ -83,7 +83,7 @@ Result<Backup> create_backup(const RocksStore& store, const std::string& directo
 Result<Backup> read_backup(const std::string& directory) {
   const std::string path = directory + "/backup.json";
   const Result<std::string> text = read_file(path);
-  if (!text) return failure(directory + " holds no backup: " + text.error().text);
+  if (!text) return failure("{} holds no backup: {}", directory, text.error().text);
   return parse_backup(*text, path);
 }
 
@@ -91,8 +91,7 @@ Result<Backup> parse_backup(const std::string& text, const std::string& path) {
   const Json json = parse_json(text).value_or(Json());
   if (!json.is_object()) return failure(path + " cannot be understood: it is not a JSON object");
   if (const std::uint64_t format = number_of(json, "format"); format != kBackupFormat)
-    return failure(path + " is of format " + std::to_string(format) + ", which is not known; " +
-                   std::to_string(kBackupFormat) + " is");
+    return failure("{} is of format {}, which is not known; {} is", path, format, kBackupFormat);
   const Json position = json.value("position", Json::object());
   Backup backup;
   backup.created_at.ms = static_cast<std::int64_t>(number_of(json, "created_at"));

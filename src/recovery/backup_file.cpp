@@ -11,6 +11,7 @@
 #include <set>
 #include <utility>
 
+#include <fmt/core.h>
 #include <openssl/evp.h>
 #include <unistd.h>
 
@@ -29,7 +30,7 @@ Result<void> check_entry_name(const TarEntry& entry) {
           ? entry.name == "store" || is_config_name(entry.name)
           : is_data_name(entry.name) || (is_config_name(entry.name) && entry.name != kSavedConfig);
   if (is_allowed) return {};
-  return failure("the name '" + entry.name + "' is not allowed in a backup");
+  return failure("the name '{}' is not allowed in a backup", entry.name);
 }
 
 class BackupReader {
@@ -45,7 +46,7 @@ class BackupReader {
       const bool is_last = entry->name == kSumsName;
       if (auto named = check_entry_name(*entry); !named && !is_last)
         return tl::unexpected(named.error());
-      if (!names_.insert(entry->name).second) return failure("'" + entry->name + "' occurs twice");
+      if (!names_.insert(entry->name).second) return failure("'{}' occurs twice", entry->name);
       auto content = read_content(*entry);
       if (!content) return tl::unexpected(content.error());
       if (is_last) return finish(*content);
@@ -71,7 +72,8 @@ class BackupReader {
     GrowingFile file;
     Result<void> done;
     if (unpacks)
-      done = file.open(store_directory_ + "/" + entry.name.substr(kStorePrefix.size()), 0);
+      done = file.open(
+          fmt::format("{}/{}", store_directory_, entry.name.substr(kStorePrefix.size())), 0);
     std::string content;
     for (std::uint64_t left = entry.size; done && left > 0;) {
       const auto bytes = read(std::min<std::uint64_t>(left, kReadBytes));
@@ -89,7 +91,7 @@ class BackupReader {
 
   Result<BackupContents> finish(const std::string& sums) {
     const auto mismatch = [](const std::string& line) {
-      return failure("the checksum of '" + line.substr(line.find("  ") + 2) + "' does not match");
+      return failure("the checksum of '{}' does not match", line.substr(line.find("  ") + 2));
     };
     for (const std::string_view each : split_lines(sums))
       if (const std::string line(each); sums_.erase(line) == 0) return mismatch(line);
@@ -138,7 +140,7 @@ std::string FileDigest::finish(const std::string& name) {
   std::array<unsigned char, 32> digest{};
   EVP_DigestFinal_ex(context_.get(), digest.data(), nullptr);
   *this = FileDigest();
-  return encode_hex(digest) + "  " + name;
+  return fmt::format("{}  {}", encode_hex(digest), name);
 }
 
 Result<void> BackupWriter::begin(const TarEntry& entry) {
@@ -152,7 +154,7 @@ Result<void> BackupWriter::begin(const TarEntry& entry) {
 }
 
 Result<void> BackupWriter::write(std::string_view bytes) {
-  if (bytes.size() > left_) return failure("'" + entry_.name + "' is longer than announced");
+  if (bytes.size() > left_) return failure("'{}' is longer than announced", entry_.name);
   left_ -= bytes.size();
   digest_.add(bytes);
   return put(bytes);
@@ -172,7 +174,7 @@ Result<void> BackupWriter::finish() {
 }
 
 Result<void> BackupWriter::end_entry() {
-  if (left_ > 0) return failure("'" + entry_.name + "' is shorter than announced");
+  if (left_ > 0) return failure("'{}' is shorter than announced", entry_.name);
   if (!entry_.name.empty() && !entry_.is_directory) sums_ += digest_.finish(entry_.name) + "\n";
   return put(std::string(tar_padding(entry_.size), '\0'));
 }

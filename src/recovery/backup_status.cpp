@@ -7,6 +7,8 @@
 #include <sstream>
 #include <system_error>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -32,11 +34,10 @@ Result<void> write_backup_status(const std::string& data_dir,
                                  const std::optional<BackupStatus>& status) {
   const ActingAs owner(owner_of(data_dir));
   const std::string path = data_dir + kBackupStatusFile;
-  if (status)
-    return replace_file(path, std::to_string(status->at.ms) + " " + status->error + "\n", {});
+  if (status) return replace_file(path, fmt::format("{} {}\n", status->at.ms, status->error), {});
   std::error_code error;
   std::filesystem::remove(path, error);
-  if (error) return failure(path + " cannot be removed: " + error.message());
+  if (error) return failure("{} cannot be removed: {}", path, error.message());
   return sync_directory(data_dir);
 }
 

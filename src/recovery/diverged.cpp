@@ -14,6 +14,8 @@
 #include <utility>
 #include <variant>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -24,7 +26,7 @@ constexpr std::string_view kDataPrefix = "data-";
 constexpr std::string_view kUnfinished = ".part";
 
 std::string name_of(std::uint64_t term, Lsn lsn, std::string_view prefix = kDivergedPrefix) {
-  return std::string(prefix) + std::to_string(term) + "-" + std::to_string(lsn);
+  return fmt::format("{}{}-{}", prefix, term, lsn);
 }
 
 bool is_data(std::string_view name) {
@@ -51,7 +53,7 @@ void count(const OpenedRecord& record, DivergedTail& tail) {
 }
 
 DivergedTail read_data(const std::string& directory, DivergedTail tail) {
-  const std::string path = directory + "/" + tail.name;
+  const std::string path = fmt::format("{}/{}", directory, tail.name);
   tail.whole = true;
   tail.last = std::exchange(tail.first, 1);
   tail.bytes += directory_bytes(path + "/store");
@@ -69,7 +71,7 @@ DivergedTail read_data(const std::string& directory, DivergedTail tail) {
 DivergedTail read_tail(const std::string& directory, DivergedTail tail) {
   if (is_data(tail.name)) return read_data(directory, std::move(tail));
   DivergedReader reader;
-  const auto opened = reader.open(directory + "/" + tail.name);
+  const auto opened = reader.open(fmt::format("{}/{}", directory, tail.name));
   tail.bytes = reader.bytes();
   if (!opened) {
     tail.damage = opened.error().text;
@@ -93,7 +95,7 @@ Result<std::string> export_diverged(const Store& store, Lsn from, const Position
 Result<std::string> export_diverged(const LogReading& read_log, Lsn from, const Position& end,
                                     const std::string& directory) {
   if (auto made = make_private_directory(directory); !made) return tl::unexpected(made.error());
-  const std::string path = directory + "/" + name_of(end.term.counter, from);
+  const std::string path = fmt::format("{}/{}", directory, name_of(end.term.counter, from));
   const std::string unfinished = path + std::string(kUnfinished);
   std::string bytes = segment_header(from);
   GrowingFile file;
@@ -112,12 +114,13 @@ Result<std::string> export_diverged(const LogReading& read_log, Lsn from, const 
 
 Result<void> keep_data(const RocksStore& store, const Position& end, const std::string& directory,
                        const std::string& node, Instant now) {
-  const std::string path = directory + "/" + name_of(end.term.counter, end.lsn, kDataPrefix);
+  const std::string path =
+      fmt::format("{}/{}", directory, name_of(end.term.counter, end.lsn, kDataPrefix));
   if (const auto kept = read_backup(path); kept && kept->position == end) return {};
   if (auto made = make_private_directory(directory); !made) return made;
   std::error_code error;
   std::filesystem::remove_all(path, error);  // The process ended before it was whole.
-  if (error) return failure(path + " cannot be removed: " + error.message());
+  if (error) return failure("{} cannot be removed: {}", path, error.message());
   const auto kept = create_backup(store, path, node, now, [](const std::string&) {});
   if (!kept) return tl::unexpected(kept.error());
   if (kept->position == end) return {};
@@ -147,11 +150,11 @@ Result<std::vector<DivergedTail>> list_diverged(const std::string& directory) {
 
 Result<std::string> diverged_path(const std::string& directory, const std::string& name) {
   if (!parse_name(name))
-    return failure("'" + name + "' is not a name that 'tandemqctl diverged list' shows.");
-  std::string path = directory + "/" + name;
+    return failure("'{}' is not a name that 'tandemqctl diverged list' shows.", name);
+  std::string path = fmt::format("{}/{}", directory, name);
   std::error_code error;
   if (!std::filesystem::exists(path, error))
-    return failure("There is no '" + name + "' here: see 'tandemqctl diverged list'.");
+    return failure("There is no '{}' here: see 'tandemqctl diverged list'.", name);
   return path;
 }
 
@@ -160,7 +163,7 @@ Result<void> delete_diverged(const std::string& directory, const std::string& na
   if (!path) return tl::unexpected(path.error());
   std::error_code error;
   std::filesystem::remove_all(*path, error);
-  if (error) return failure(*path + " cannot be deleted: " + error.message());
+  if (error) return failure("{} cannot be deleted: {}", *path, error.message());
   return sync_directory(directory);
 }
 
@@ -193,7 +196,7 @@ Result<void> DivergedReader::open_data() {
   how.message_cache_bytes = 0;  // Those of retained messages stay in memory.
   const Recovery recovery = recover(**store, state, how);
   if (const std::string bad = report_of(recovery); !bad.empty())
-    return failure(path_ + " is damaged: " + bad);
+    return failure("{} is damaged: {}", path_, bad);
   state.retained_topics().for_each([&](std::string_view, std::uint32_t slot) {
     const MessageRef& message = state.retained(slot);
     retained_.push_back({recovery.position, 0, message->published_at, {MessageStored{message}}});
@@ -213,7 +216,7 @@ Result<std::optional<OpenedRecord>> DivergedReader::next() {
   const auto bytes = read_bytes(Reader(*frame).u32());
   if (!bytes) return tl::unexpected(bytes.error());
   auto record = previous_ ? open_record(*bytes, *previous_) : open_record(*bytes);
-  if (!record) return failure(path_ + " is damaged: " + record.error().text + ".");
+  if (!record) return failure("{} is damaged: {}.", path_, record.error().text);
   if (!previous_ && record->position.lsn != first_)
     return failure(path_ + " is damaged: it does not begin with the record of its header.");
   previous_ = record->position;
@@ -221,11 +224,11 @@ Result<std::optional<OpenedRecord>> DivergedReader::next() {
 }
 
 Result<std::string> DivergedReader::read_bytes(std::uint64_t size) {
-  const std::string after = previous_ ? " behind record " + std::to_string(previous_->lsn) : "";
-  if (size > left_) return failure(path_ + " is damaged: it is cut short" + after + ".");
+  const std::string after = previous_ ? fmt::format(" behind record {}", previous_->lsn) : "";
+  if (size > left_) return failure("{} is damaged: it is cut short{}.", path_, after);
   std::string bytes(size, '\0');
   file_.read(bytes.data(), static_cast<std::streamsize>(size));
-  if (!file_) return failure(path_ + " cannot be read" + after + ".");
+  if (!file_) return failure("{} cannot be read{}.", path_, after);
   left_ -= size;
   return bytes;
 }

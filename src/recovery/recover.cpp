@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -65,7 +67,7 @@ class Recoverer {
       } else {
         restore(table, key, value);
       }
-      if (++count % kProgressEvery == 0) tell("loading " + title + ": " + std::to_string(count));
+      if (++count % kProgressEvery == 0) tell(fmt::format("loading {}: {}", title, count));
       return true;
     });
     if (!read) add({"table " + title, read.error().text, {}, read.error().cause});
@@ -80,7 +82,7 @@ class Recoverer {
     const auto restored =
         full ? state_.restore_without_bodies(key, value) : state_.restore(table, key, value);
     if (restored) return;
-    const std::string where = std::string(name(table)) + " row " + shown(key);
+    const std::string where = fmt::format("{} row {}", name(table), shown(key));
     add({where, restored.error().text, std::string(value), restored.error().cause});
   }
 
@@ -116,14 +118,15 @@ class Recoverer {
     const Lsn last = store_.last_lsn();
     if (last == 0 || (first <= from && from <= last + 1)) return;
     add({"the log",
-         (first > from ? "it begins with record " + std::to_string(first)
-                       : "it ends with record " + std::to_string(last)) +
-             ", but the tables end with record " + std::to_string(from - 1),
+         fmt::format("{}, but the tables end with record {}",
+                     first > from ? fmt::format("it begins with record {}", first)
+                                  : fmt::format("it ends with record {}", last),
+                     from - 1),
          {}});
   }
 
   void replay_record(Lsn lsn, ByteView bytes) {
-    const std::string where = "record " + std::to_string(lsn);
+    const std::string where = fmt::format("record {}", lsn);
     auto record = open_record(bytes, result_.position);
     if (!record) {
       add({where, record.error().text, std::string(bytes), record.error().cause});
@@ -133,8 +136,8 @@ class Recoverer {
     for (const Mutation& mutation : record->mutations) apply(where, mutation);
     result_.position = record->position;
     if (++result_.records % kProgressEvery == 0)
-      tell("replaying the log: " + std::to_string(result_.records) + " of " +
-           std::to_string(store_.last_lsn() - result_.tables_at));
+      tell(fmt::format("replaying the log: {} of {}", result_.records,
+                       store_.last_lsn() - result_.tables_at));
     if (result_.records % kEvictEvery == 0) state_.keep_bodies_within(options_.message_cache_bytes);
   }
 
@@ -166,12 +169,13 @@ Recovery recover(const Store& store, State& state, const RecoverOptions& options
 
 Result<void> check_repairable(const Recovery& recovery) {
   for (const Damage& one : recovery.damage) {
-    const std::string text = one.where + ": " + one.what;
+    const std::string text = fmt::format("{}: {}", one.where, one.what);
     if (one.cause == Error::Cause::system)
       return failure(text.substr(0, text.find("; start tandemqd")), one.cause);
     if (one.cause == Error::Cause::other_format)
-      return failure("the data were written by another version of tandemq (" + text +
-                         "). Install that version again",
+      return failure(fmt::format("the data were written by another version of tandemq ({}). "
+                                 "Install that version again",
+                                 text),
                      one.cause);
   }
   return {};
@@ -187,11 +191,11 @@ void write_whole(Store& fresh, State& state, const Position& at) {
 std::string report_of(const Recovery& recovery) {
   std::string text;
   for (std::size_t i = 0; i < recovery.damage.size() && i < kReportedMax; ++i)
-    text += recovery.damage[i].where + ": " + recovery.damage[i].what + "\n";
+    text += fmt::format("{}: {}\n", recovery.damage[i].where, recovery.damage[i].what);
   if (recovery.damage.size() > kReportedMax)
-    text += "and " + std::to_string(recovery.damage.size() - kReportedMax) + " more\n";
+    text += fmt::format("and {} more\n", recovery.damage.size() - kReportedMax);
   for (std::size_t i = 0; i < recovery.broken.size() && i < kReportedMax; ++i)
-    text += "broken invariant: " + recovery.broken[i] + "\n";
+    text += fmt::format("broken invariant: {}\n", recovery.broken[i]);
   return text;
 }
 

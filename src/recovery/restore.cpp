@@ -12,6 +12,7 @@
 #include <vector>
 
 #include <fcntl.h>
+#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {
@@ -85,14 +86,16 @@ class Restorer {
     return result_;
   }
 
-  [[nodiscard]] std::string path(const char* name) const { return data_dir_ + "/" + name; }
+  [[nodiscard]] std::string path(const char* name) const {
+    return fmt::format("{}/{}", data_dir_, name);
+  }
 
   [[nodiscard]] Result<void> check_place() const {
     std::error_code error;
     fs::create_directories(data_dir_, error);
-    if (error) return failure(order_.data_dir + " cannot be made: " + error.message());
+    if (error) return failure("{} cannot be made: {}", order_.data_dir, error.message());
     if (is_in_use(path("store")))
-      return failure("a node runs on " + order_.data_dir + ": stop it first");
+      return failure("a node runs on {}: stop it first", order_.data_dir);
     const bool taken = exists(path("store")) || exists(path("store.new"));
     if (taken && !order_.replace)
       return failure(order_.data_dir +
@@ -103,7 +106,7 @@ class Restorer {
   Result<void> copy() {
     std::error_code error;
     fs::remove_all(fresh_, error);  // Of a restore that was interrupted.
-    if (error) return failure(fresh_ + " cannot be removed: " + error.message());
+    if (error) return failure("{} cannot be removed: {}", fresh_, error.message());
     if (auto made = make_private_directory(fresh_); !made) return made;
     if (order_.unpack) {
       progress_("unpacking the backup");
@@ -117,7 +120,8 @@ class Restorer {
         source, fresh_, target_.owner(), [&](std::uint64_t done, std::uint64_t total) {
           if (done < reported + kTellEveryBytes) return;
           reported = done;
-          progress_("copying the backup: " + format_bytes(done) + " of " + format_bytes(total));
+          progress_(
+              fmt::format("copying the backup: {} of {}", format_bytes(done), format_bytes(total)));
         });
   }
 
@@ -147,7 +151,7 @@ class Restorer {
       bytes += sealed.size();
       if (bytes >= kAppendBytes) append();
       if (++result_.archived % kTellEveryRecords == 0)
-        progress_("appending from the archive: " + std::to_string(result_.archived) + " records");
+        progress_(fmt::format("appending from the archive: {} records", result_.archived));
       return at.lsn < history->last.lsn;
     });
     if (!read) return tl::unexpected(read.error());
@@ -180,7 +184,7 @@ class Restorer {
     auto history = find_history(archive_.for_owner(), request);
     if (history)
       for (const std::uint32_t timeline : history->unrelated)
-        progress_("timeline " + std::to_string(timeline) + " does not continue this backup");
+        progress_(fmt::format("timeline {} does not continue this backup", timeline));
     return history;
   }
 
@@ -201,15 +205,15 @@ class Restorer {
 
   // store.new takes the place of store when there is none, here or at the next start of a node.
   Result<void> put_in_place() {
-    Result<void> done = write_file(fresh_ + "/" + kMark, "");
+    Result<void> done = write_file(fmt::format("{}/{}", fresh_, kMark), "");
     if (done) done = sync_directory(fresh_);
     if (!done) return done;
-    const std::string aside = path("quarantine") + "/" + std::to_string(order_.now.ms);
+    const std::string aside = fmt::format("{}/{}", path("quarantine"), order_.now.ms);
     const bool old = exists(path("store"));
     const bool old_new = exists(path("store.new"));
     std::error_code error;
     if (old || old_new) fs::create_directories(aside, error);
-    if (error) done = failure(aside + " cannot be made: " + error.message());
+    if (error) done = failure("{} cannot be made: {}", aside, error.message());
     // Without its bases, no file of this node counts as an edit of the restored configuration.
     const std::string bases = path("config.bases");
     if (done && exists(bases)) done = move(bases, bases + ".old");
@@ -221,7 +225,7 @@ class Restorer {
     if (!done) {
       const std::string rest = undo_moves();
       fs::remove(aside, error);  // Only if it is empty.
-      return failure("the restored store cannot be put in place: " + done.error().text + rest);
+      return failure("the restored store cannot be put in place: {}{}", done.error().text, rest);
     }
     fs::remove(bases + ".old", error);
     if (old || old_new) result_.moved_to = target_.shown(aside);
@@ -231,7 +235,7 @@ class Restorer {
   Result<void> move(const std::string& from, const std::string& to) {
     std::error_code error;
     fs::rename(from, to, error);
-    if (error) return failure(from + " cannot be moved to " + to + ": " + error.message());
+    if (error) return failure("{} cannot be moved to {}: {}", from, to, error.message());
     moves_.emplace_back(from, to);
     return {};
   }
@@ -247,10 +251,12 @@ class Restorer {
     const Result<void> synced = sync_directory(data_dir_);
     left_changed_ = error || !synced;
     if (!error) return synced ? "" : ". The files were moved back, but " + synced.error().text;
-    std::string text = ". Undoing that has failed too: " + error.message() +
-                       ". Run, in this order, as the owner of data.dir (not as root):";
+    std::string text = fmt::format(
+        ". Undoing that has failed too: {}. Run, in this order, as the owner of data.dir (not as "
+        "root):",
+        error.message());
     for (auto one = moves_.rbegin(); one != moves_.rend(); ++one)
-      text += "\n  mv -T " + one->second + " " + one->first;
+      text += fmt::format("\n  mv -T {} {}", one->second, one->first);
     return text;
   }
 
@@ -268,7 +274,7 @@ class Restorer {
 };
 
 std::string mark_of(const std::string& data_dir) {
-  return data_dir + "/store/" + kMark;
+  return fmt::format("{}/store/{}", data_dir, kMark);
 }
 
 }  // namespace
@@ -280,7 +286,7 @@ bool is_restored(const std::string& data_dir) {
 Result<void> forget_restored(const std::string& data_dir) {
   std::error_code error;
   fs::remove(mark_of(data_dir), error);
-  if (error) return failure(mark_of(data_dir) + " cannot be removed: " + error.message());
+  if (error) return failure("{} cannot be removed: {}", mark_of(data_dir), error.message());
   return sync_directory(data_dir + "/store");
 }
 

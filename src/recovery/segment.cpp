@@ -37,7 +37,7 @@ std::optional<Segment> segment_at(const std::filesystem::path& path) {
 }  // namespace
 
 std::string segment_path(const std::string& directory, Lsn first, std::uint32_t timeline) {
-  const std::string branch = timeline == 1 ? "" : "-" + std::to_string(timeline);
+  const std::string branch = timeline == 1 ? "" : fmt::format("-{}", timeline);
   return fmt::format("{}/{}{:0{}}{}{}", directory, kPrefix, first, kDigits, branch, kSuffix);
 }
 
@@ -76,8 +76,7 @@ Result<Lsn> read_segment_header(const std::string& path, ByteView header) {
   const Lsn first = reader.u64();
   if (!ours || !reader.ok()) return failure(path + " is not part of an archive");
   if (format != kSegmentFormat)
-    return failure(path + " is of format " + std::to_string(format) + ", which is not known; " +
-                   std::to_string(kSegmentFormat) + " is");
+    return failure("{} is of format {}, which is not known; {} is", path, format, kSegmentFormat);
   return first;
 }
 
@@ -111,8 +110,7 @@ Result<bool> read_history(const std::vector<Segment>& segments, const Position& 
   bool follows = true;
   for (; segment != segments.end() && !stopped; ++segment) {
     if (segment->first > at.lsn + 1)
-      return failure("the archive lacks the records " + std::to_string(at.lsn + 1) + " to " +
-                     std::to_string(segment->first - 1));
+      return failure("the archive lacks the records {} to {}", at.lsn + 1, segment->first - 1);
     const Lsn end = segment + 1 == segments.end() ? UINT64_MAX : segment[1].first;
     Lsn next = segment->first;
     const auto read = read_segment(*segment, [&](const OpenedRecord& record, ByteView bytes) {
@@ -131,10 +129,9 @@ Result<bool> read_history(const std::vector<Segment>& segments, const Position& 
     });
     if (!read) return tl::unexpected(read.error());
     if (!follows && !contains) return false;
-    if (!follows)
-      return failure(segment->path + " does not continue record " + std::to_string(at.lsn));
+    if (!follows) return failure("{} does not continue record {}", segment->path, at.lsn);
     if (!read->clean && next < end)
-      return failure(segment->path + " is damaged or incomplete at record " + std::to_string(next));
+      return failure("{} is damaged or incomplete at record {}", segment->path, next);
   }
   return contains;
 }

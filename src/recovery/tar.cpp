@@ -76,9 +76,10 @@ Result<std::string> encode_tar_header(const TarEntry& entry) {
       put_tar_text(block, kTarMagic, "ustar") && put_tar_text(block, kTarVersion, "00") &&
       put_tar_text(block, kTarUser, entry.user) && put_tar_text(block, kTarGroup, entry.group);
   if (!fits || !put_tar_number(block, kTarChecksum, tar_checksum(block)))
-    return failure("'" + entry.name +
-                   "' does not fit into a tar file: a name may have 100 bytes, the name of its "
-                   "owner 32, and a file less than 8 GB");
+    return failure(
+        "'{}' does not fit into a tar file: a name may have 100 bytes, the name of its owner 32, "
+        "and a file less than 8 GB",
+        entry.name);
   return block;
 }
 
@@ -93,7 +94,7 @@ Result<TarEntry> decode_tar_header(std::string_view block) {
   if (entry.is_directory && entry.name.ends_with('/')) entry.name.pop_back();
   const auto size = tar_number(block, kTarSize);
   if (!size || (entry.is_directory ? *size != 0 : tar_text(block, kTarType) != "0"))
-    return failure("'" + entry.name + "' is neither a regular file nor a directory");
+    return failure("'{}' is neither a regular file nor a directory", entry.name);
   entry.size = *size;
   entry.mode = static_cast<std::uint32_t>(tar_number(block, kTarMode).value_or(0));
   entry.user = tar_text(block, kTarUser);

@@ -6,6 +6,8 @@
 #include <map>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -118,8 +120,8 @@ class HistoryFinder {
           holder_of({{}, front.first - 1, (*first)->previous_chain}, front.timeline);
       if (!parent) return tl::unexpected(parent.error());
       if (parent->empty())
-        return failure("the archive lacks the records before " + std::to_string(front.first) +
-                       ", where timeline " + std::to_string(front.timeline) + " begins");
+        return failure("the archive lacks the records before {}, where timeline {} begins",
+                       front.first, front.timeline);
       segments.insert(segments.begin(), parent->begin(), parent->end());
     }
     return {};
@@ -168,12 +170,14 @@ class HistoryFinder {
     const std::string timeline = std::to_string(best.history.timeline);
     std::string text = best.error;
     if (text.empty())
-      text = "timeline " + timeline + " ends before --until, with record " +
-             std::to_string(best.history.last.lsn) + ", and later changes may be missing from it";
+      text = fmt::format(
+          "timeline {} ends before --until, with record {}, and later changes may be missing from "
+          "it",
+          timeline, best.history.last.lsn);
     const bool is_one = timelines_.size() == 1;
     if (best.at)
-      text += ". To restore as far as possible, use --until=" + format_rfc3339(*best.at) +
-              (is_one ? "" : " --timeline=" + timeline);
+      text += fmt::format(". To restore as far as possible, use --until={}{}",
+                          format_rfc3339(*best.at), is_one ? "" : " --timeline=" + timeline);
     if (!is_one && !best.at)
       text += ". Use a later backup, or an earlier --until, or another --timeline than " + timeline;
     return text;
@@ -191,8 +195,8 @@ Result<ArchivedHistory> find_history(const std::string& directory, const History
   if (!segments) return tl::unexpected(segments.error());
   if (segments->empty()) return failure(directory + " holds no archive: it has no log-*.tqlog");
   if (request.timeline > segments->back().timeline)
-    return failure("the archive has no timeline " + std::to_string(request.timeline) +
-                   ": its newest is " + std::to_string(segments->back().timeline));
+    return failure("the archive has no timeline {}: its newest is {}", request.timeline,
+                   segments->back().timeline);
   return HistoryFinder(*segments, request).run();
 }
 

@@ -5,6 +5,8 @@
 #include <set>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -42,7 +44,7 @@ class Verifier {
     const auto read = store_.read(store_.first_lsn(), [this](Lsn lsn, ByteView bytes) {
       check_record(lsn, bytes);
       if (++result_.records % kVerifiedEvery == 0)
-        progress_("reading the log: " + std::to_string(result_.records));
+        progress_(fmt::format("reading the log: {}", result_.records));
       return true;
     });
     if (!read) result_.damage.push_back({"the log", read.error().text, {}});
@@ -54,7 +56,7 @@ class Verifier {
     if (!record) {
       if (lsn <= result_.tables_at)
         result_.damage.push_back(
-            {"record " + std::to_string(lsn), record.error().text, std::string(bytes)});
+            {fmt::format("record {}", lsn), record.error().text, std::string(bytes)});
       record = open_record(bytes);
     }
     before_.reset();

@@ -10,6 +10,8 @@
 #include <numeric>
 #include <string>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -241,7 +243,7 @@ std::uint64_t check_messages(Broken& broken, MessageTable& messages, std::uint64
   std::size_t tabled = 0;
   std::size_t packed_count = 0;
   const auto report = [&broken](MessageId id) {
-    broken.add({"message " + std::to_string(number(id)) + ": references"});
+    broken.add({fmt::format("message {}: references", number(id))});
   };
   messages.for_each_unpacked([&](const StoredMessage& stored) {
     if (stored.tabled) ++tabled;

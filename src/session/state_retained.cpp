@@ -88,14 +88,11 @@ Result<void> State::restore_retained(ByteView key, ByteView value) {
     marks_.retained.erase(number(ids->front()) / kRetainedBlockIds);
     return {};
   }
-  return failure(std::to_string(lost) + " of its " + std::to_string(ids->size()) +
-                 " retained messages are lost: " + why);
+  return failure("{} of its {} retained messages are lost: {}", lost, ids->size(), why);
 }
 
 Result<void> State::restore_retained(MessageId id) {
-  const auto refuse = [id](const char* why) {
-    return failure("message " + std::to_string(number(id)) + why);
-  };
+  const auto refuse = [id](const char* why) { return failure("message {}{}", number(id), why); };
   const StoredMessage* const found = messages_->find_unpacked(id);
   if (found == nullptr || !found->body) return refuse(" is missing");
   if (found->body->topic.empty()) return refuse(" has no topic");

@@ -367,8 +367,8 @@ Result<void> State::restore_queue(ByteView key, ByteView value) {
     ++lost;
   }
   if (lost == 0) return {};
-  return failure(std::to_string(lost) + " of its " + std::to_string(row->deliveries.size()) +
-                 " messages cannot be delivered: " + why);
+  return failure("{} of its {} messages cannot be delivered: {}", lost, row->deliveries.size(),
+                 why);
 }
 
 Result<void> State::restore_delivery(Session& session, RowDelivery&& row) {
@@ -378,7 +378,7 @@ Result<void> State::restore_delivery(Session& session, RowDelivery&& row) {
     return misfit();
   if (!queued && outgoing.find_inflight(row.delivery.packet_id)) return misfit();
   if (row.message != MessageId::none && !holds(row.message))
-    return failure("message " + std::to_string(number(row.message)) + " is missing");
+    return failure("message {} is missing", number(row.message));
   row.delivery.tabled = true;
   if (queued && session.packs_next(false)) {
     outgoing.add_packed(std::move(row.delivery), row.message, *messages_);

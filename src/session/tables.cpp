@@ -7,6 +7,8 @@
 #include <bit>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -48,8 +50,7 @@ Result<ByteView> open_row(Table table, ByteView key, ByteView value) {
   if (tail.u32() != row_checksum(table, key, sealed)) return failure("checksum does not match");
   const auto format = static_cast<std::uint8_t>(sealed.front());
   if (format != row_format(table))
-    return failure("format " + std::to_string(format) + " is not known; " +
-                       std::to_string(row_format(table)) + " is",
+    return failure(fmt::format("format {} is not known; {} is", format, row_format(table)),
                    Error::Cause::other_format);
   return sealed.substr(1);
 }

@@ -98,7 +98,7 @@ Result<std::vector<ItemEdit>> decode_edits(std::string_view bytes) {
     if (reader.u8() != 0) edit.based_on = {std::string(reader.varint_bytes()), reader.varint()};
     if (!reader.ok()) return failure("The changes cannot be decoded.");
     if (kind_of_item(edit.name) == ItemKind::unknown)
-      return failure("'" + harmless(edit.name) + "' is not part of the shared configuration.");
+      return failure("'{}' is not part of the shared configuration.", harmless(edit.name));
     edits.push_back(std::move(edit));
   }
   return edits;
@@ -188,8 +188,10 @@ Result<std::vector<ItemEdit>> ConfigHistory::effective(std::vector<ItemEdit> edi
     const StoredItem* const now = item(edit.name);
     if (now != nullptr && now->hash == hash_of(edit.content)) continue;
     if (edit.based_on && !is_unchanged(edit.name, *edit.based_on))
-      return failure(edit.name + " has just been changed by another command. Run 'tandemqctl " +
-                     "config diff' to see both changes.");
+      return failure(
+          "{} has just been changed by another command. Run 'tandemqctl config diff' to see both "
+          "changes.",
+          edit.name);
     changing.push_back(std::move(edit));
   }
   return changing;

@@ -9,6 +9,8 @@
 #include <sstream>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -28,18 +30,20 @@ bool can_pull(const LocalCopy& copy, const ConfigHistory& history) {
 std::string conflict_text(const LocalCopy& copy, const ConfigHistory& history) {
   std::string text = copy.path.empty() ? copy.name : copy.path;
   if (const ConfigVersion* const passed = history.last_with(copy.name, copy.hash)) {
-    text += " was set to its content of version " + std::to_string(passed->number) +
-            ", which has been replaced since";
+    text += fmt::format(" was set to its content of version {}, which has been replaced since",
+                        passed->number);
   } else {
     text += " was edited, but the version in force has changed too";
     if (const auto before = history.content_with(copy.name, copy.base))
-      text += " (" + diff_of(copy.name, *before, history.content(copy.name)).summary + ")";
+      text += fmt::format(" ({})", diff_of(copy.name, *before, history.content(copy.name)).summary);
   }
-  return text + ". 'tandemqctl config diff' shows both changes. " +
-         (can_pull(copy, history)
-              ? "Run 'tandemqctl config pull' and repeat the edit"
-              : "Set what 'tandemqctl config show' shows, reload, and repeat the edit") +
-         ", or overwrite the version in force with 'tandemqctl config reload --force'.";
+  return fmt::format(
+      "{}. 'tandemqctl config diff' shows both changes. {}, or overwrite the version in force with "
+      "'tandemqctl config reload --force'.",
+      text,
+      can_pull(copy, history)
+          ? "Run 'tandemqctl config pull' and repeat the edit"
+          : "Set what 'tandemqctl config show' shows, reload, and repeat the edit");
 }
 
 // A renewal may keep the key of this node's last certificate, which is not the key in the log.
@@ -66,7 +70,7 @@ Result<std::vector<ItemEdit>> edits_of(const std::vector<LocalCopy>& reviewed,
                                        const ConfigHistory& history, bool force) {
   std::vector<ItemEdit> edits;
   for (const LocalCopy& copy : reviewed) {
-    if (copy.state == CopyState::unreadable) return failure(copy.name + ": " + copy.error);
+    if (copy.state == CopyState::unreadable) return failure("{}: {}", copy.name, copy.error);
     if (copy.state == CopyState::conflict && !force) return failure(conflict_text(copy, history));
     if (copy.state != CopyState::edited && copy.state != CopyState::conflict &&
         !belongs_to_new_certificate(copy, reviewed))
@@ -104,8 +108,8 @@ LocalCopies::LocalCopies(std::string_view text) {
 std::string LocalCopies::to_text() const {
   std::string text;
   for (const auto& [name, base] : bases_)
-    text += name + " " + std::to_string(base.first) + " " + std::to_string(base.last) + " " +
-            word_of_hash(base.hash) + " " + word_of_hash(base.offered) + "\n";
+    text += fmt::format("{} {} {} {} {}\n", name, base.first, base.last, word_of_hash(base.hash),
+                        word_of_hash(base.offered));
   return text;
 }
 

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
 #include <postgresql/libpq-fe.h>
 
 namespace tandemq {
@@ -109,7 +110,7 @@ Result<void> Database::create_if_missing(const std::string& table, const std::st
   if (PQresultStatus(made.get()) == PGRES_COMMAND_OK) return {};
   const std::string why = judge(made, connection_.get()).explained();
   close_if_lost();
-  return failure("the table " + table + " cannot be created: " + why);
+  return failure("the table {} cannot be created: {}", table, why);
 }
 
 Result<void> Database::check() {
@@ -142,8 +143,9 @@ void Database::count_refused() {
   const auto found = exists(refused_table_);
   if (found && !*found) refused_count_ = 0;
   if (!found || !*found) return;
-  const std::string query = "SELECT count(*) FROM (SELECT FROM " + quoted_table(refused_table_) +
-                            " LIMIT " + std::to_string(kCountMax) + ") AS first_rows";
+  const std::string query =
+      fmt::format("SELECT count(*) FROM (SELECT FROM {} LIMIT {}) AS first_rows",
+                  quoted_table(refused_table_), kCountMax);
   const Answer counted(PQexec(connection_.get(), query.c_str()));
   if (PQresultStatus(counted.get()) == PGRES_TUPLES_OK)
     refused_count_ = parse_number<std::uint64_t>(PQgetvalue(counted.get(), 0, 0)).value_or(0);

@@ -18,6 +18,7 @@
 
 #include <asio/io_context.hpp>
 #include <asio/signal_set.hpp>
+#include <fmt/core.h>
 #include <systemd/sd-daemon.h>
 
 namespace tandemq {
@@ -81,7 +82,7 @@ int run(int argc, char** argv) {
                                   word == "--version" || word == "--help")) {
       action = word;
     } else {
-      return fail("'" + std::string(word) + "' is not expected; try --help");
+      return fail(fmt::format("'{}' is not expected; try --help", word));
     }
   }
   if (verbose && action != "--version") return fail("--verbose needs --version");

@@ -6,6 +6,8 @@
 #include <bit>
 #include <cstdint>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -103,24 +105,26 @@ ColumnArrays make_columns(const RefusedRows& refused) {
 std::string quoted_table(std::string_view table) {
   const std::size_t dot = table.find('.');
   if (dot == std::string_view::npos) return quote_identifier(table);
-  return quote_identifier(table.substr(0, dot)) + "." + quote_identifier(table.substr(dot + 1));
+  return fmt::format("{}.{}", quote_identifier(table.substr(0, dot)),
+                     quote_identifier(table.substr(dot + 1)));
 }
 
 std::string insert_statement(std::string_view table) {
   const std::string columns(kColumnNames);
-  return "INSERT INTO " + quoted_table(table) + " (" + columns +
-         ") SELECT m.time, topic, value, m.json::jsonb, payload, cluster, id FROM unnest(" +
-         std::string(kColumnArrays) + ") AS m (" + columns + ")" + std::string(kOnlyOnce);
+  return fmt::format(
+      "INSERT INTO {} ({}) SELECT m.time, topic, value, m.json::jsonb, payload, cluster, id FROM "
+      "unnest({}) AS m ({}){}",
+      quoted_table(table), columns, kColumnArrays, columns, kOnlyOnce);
 }
 
 std::string probe_statement(std::string_view table, std::int64_t time_ms) {
   const std::string name = quoted_table(table);
   const std::string columns(kColumnNames);
-  return "BEGIN; SET CONSTRAINTS ALL IMMEDIATE; WITH newest_row AS (SELECT " + columns + " FROM " +
-         name + " ORDER BY time DESC LIMIT 1), probe AS (INSERT INTO " + name + " (" + columns +
-         ") SELECT greatest(now(), to_timestamp(" + std::to_string(time_ms) +
-         " / 1000.0)), topic, value, json, payload, cluster, " + std::to_string(INT64_MAX) +
-         " FROM newest_row) SELECT FROM newest_row";
+  return fmt::format(
+      "BEGIN; SET CONSTRAINTS ALL IMMEDIATE; WITH newest_row AS (SELECT {} FROM {} ORDER BY time "
+      "DESC LIMIT 1), probe AS (INSERT INTO {} ({}) SELECT greatest(now(), to_timestamp({} / "
+      "1000.0)), topic, value, json, payload, cluster, {} FROM newest_row) SELECT FROM newest_row",
+      columns, name, name, columns, time_ms, INT64_MAX);
 }
 
 std::string refused_table(std::string_view table) {
@@ -128,41 +132,29 @@ std::string refused_table(std::string_view table) {
 }
 
 std::string keep_statement(std::string_view refused) {
-  return "INSERT INTO " + quoted_table(refused) + " (" + std::string(kColumnNames) +
-         ", reason) SELECT * FROM unnest(" + std::string(kColumnArrays) + ", $8::text[])" +
-         std::string(kOnlyOnce);
+  return fmt::format("INSERT INTO {} ({}, reason) SELECT * FROM unnest({}, $8::text[]){}",
+                     quoted_table(refused), kColumnNames, kColumnArrays, kOnlyOnce);
 }
 
 // It must accept every row, so json is text, and topic has no index.
 std::string create_refused_statement(std::string_view refused) {
-  return "CREATE TABLE " + quoted_table(refused) +
-         " (\n"
-         "  time timestamptz NOT NULL,\n"
-         "  topic text NOT NULL,\n"
-         "  value double precision,\n"
-         "  json text,\n"
-         "  payload bytea NOT NULL,\n"
-         "  cluster text NOT NULL,\n"
-         "  id bigint NOT NULL,\n"
-         "  reason text NOT NULL,       -- why the first table has refused the row\n"
-         "  UNIQUE (time, cluster, id)\n"
-         ");\n";
+  return fmt::format(
+      "CREATE TABLE {} (\n  time timestamptz NOT NULL,\n  topic text NOT NULL,\n  value double "
+      "precision,\n  json text,\n  payload bytea NOT NULL,\n  cluster text NOT NULL,\n  id bigint "
+      "NOT NULL,\n  reason text NOT NULL,       -- why the first table has refused the row\n  "
+      "UNIQUE (time, cluster, id)\n);\n",
+      quoted_table(refused));
 }
 
 std::string create_statement(std::string_view table) {
-  return "CREATE TABLE " + quoted_table(table) +
-         " (\n"
-         "  time timestamptz NOT NULL,  -- of publication\n"
-         "  topic text NOT NULL,\n"
-         "  value double precision,     -- the payload, if it is a number, true or false\n"
-         "  json jsonb,                 -- the payload, if it is JSON\n"
-         "  payload bytea NOT NULL,     -- the payload as it came\n"
-         "  cluster text NOT NULL,      -- cluster.id of the broker\n"
-         "  id bigint NOT NULL,         -- rises in the order of publication\n"
-         "  UNIQUE (time, cluster, id)  -- so each message is here once\n"
-         ");\n"
-         "CREATE INDEX ON " +
-         quoted_table(table) + " (topic, time DESC);\n";
+  return fmt::format(
+      "CREATE TABLE {} (\n  time timestamptz NOT NULL,  -- of publication\n  topic text NOT "
+      "NULL,\n  value double precision,     -- the payload, if it is a number, true or false\n  "
+      "json jsonb,                 -- the payload, if it is JSON\n  payload bytea NOT NULL,     -- "
+      "the payload as it came\n  cluster text NOT NULL,      -- cluster.id of the broker\n  id "
+      "bigint NOT NULL,         -- rises in the order of publication\n  UNIQUE (time, cluster, id) "
+      " -- so each message is here once\n);\nCREATE INDEX ON {} (topic, time DESC);\n",
+      quoted_table(table), quoted_table(table));
 }
 
 }  // namespace tandemq

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -72,7 +74,8 @@ void SinkProtocol::take_connack(const mqtt::Connack& packet) {
   refused_ = is_error(packet.reason) || !announces(packet, mqtt::kIdentityProperty);
   if (is_error(packet.reason)) return fail(refusal(packet.reason));
   if (refused_)
-    return fail("the server at " + settings_.broker + " is not a tandemq that identifies messages");
+    return fail(fmt::format("the server at {} is not a tandemq that identifies messages",
+                            settings_.broker));
   mqtt::Unsubscribe old;
   old.packet_id = kUnsubscribeId;
   for (const mqtt::Property& one : packet.properties.list()) {
@@ -111,15 +114,17 @@ void SinkProtocol::take_suback(const mqtt::SubscriptionAck& packet) {
     if (reason == ReasonCode::granted_qos1) continue;
     ungranted_.push_back(requested[i]);
     if (!problem.empty()) continue;
-    problem = "'" + excerpt(requested[i], 80) + "' (" +
-              std::string(is_error(reason) ? name(reason) : "only QoS 0 is granted") + ")";
+    problem = fmt::format("'{}' ({})", excerpt(requested[i], 80),
+                          is_error(reason) ? name(reason) : "only QoS 0 is granted");
   }
-  if (ungranted_.size() > 1) problem += " and " + std::to_string(ungranted_.size() - 1) + " more";
+  if (ungranted_.size() > 1) problem += fmt::format(" and {} more", ungranted_.size() - 1);
   if (!ungranted_.empty())
     subscribe_in_ = subscribe_pause_ = std::clamp(2 * subscribe_pause_, 1U, kSubscribePauseMax);
   if (!problem.empty() && problem != unsubscribed())
-    warnings_.push_back("The broker refuses the subscription to " + problem +
-                        ". These messages are missing until it is granted.");
+    warnings_.push_back(
+        fmt::format("The broker refuses the subscription to {}. These messages are missing until "
+                    "it is granted.",
+                    problem));
   report(mqtt::SinkReport::unsubscribed, problem);
   // All reports, because an earlier connection may have left a problem that is over.
   if (std::exchange(phase_, Phase::serving) != Phase::serving)
@@ -167,7 +172,7 @@ void SinkProtocol::tick(Instant now, bool reads) {
     return fail("the broker does not answer CONNECT and SUBSCRIBE in time");
   constexpr Milliseconds kSilenceMax = kKeepAlive_s * 1'500ms;
   if (now - received_at_ > kSilenceMax)
-    return fail("the broker has sent nothing for " + std::to_string(kSilenceMax / 1s) + " s");
+    return fail(fmt::format("the broker has sent nothing for {} s", kSilenceMax / 1s));
   if (subscribe_in_ > 0 && --subscribe_in_ == 0) subscribe();
   if (++ticks_ % kReportInterval == 0)
     for (std::size_t kind = 0; kind < reports_.size(); ++kind)

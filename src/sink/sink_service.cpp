@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <asio/post.hpp>
+#include <fmt/core.h>
 
 namespace tandemq {
 namespace {
@@ -64,8 +65,9 @@ void SinkService::write(std::vector<SinkRow>&& batch) {
   slow_timer_.async_wait([this](const asio::error_code& error) {
     if (error || !writing_ || slow_timer_.expiry() > std::chrono::steady_clock::now()) return;
     if (database_why_.value_or("") != "") return;  // That reason is more precise.
-    set_database_state("a write has not finished within " + std::to_string(kSlowWrite.count()) +
-                       " s; look for a lock on the table in pg_stat_activity");
+    set_database_state(fmt::format(
+        "a write has not finished within {} s; look for a lock on the table in pg_stat_activity",
+        kSlowWrite.count()));
   });
   worker_.post([this, rows = std::move(batch)]() mutable {
     StoredRows result = database_.write(rows);
@@ -80,7 +82,8 @@ void SinkService::take_result(std::vector<SinkRow>&& batch, const StoredRows& re
                               std::uint64_t refused_count) {
   rows_ += result.rows;
   if (!result.refused.empty())
-    callbacks_.warn(result.refused + ". They are kept in " + refused_table(settings_.table) + ".");
+    callbacks_.warn(
+        fmt::format("{}. They are kept in {}.", result.refused, refused_table(settings_.table)));
   // While writing_ is set, a report cannot start the next batch.
   set_refused_count(refused_count);
   set_database_state(result.failure);
@@ -94,10 +97,10 @@ void SinkService::take_result(std::vector<SinkRow>&& batch, const StoredRows& re
 }
 
 void SinkService::set_refused_count(std::uint64_t count) {
-  const std::string text = count == 0 ? ""
-                                      : "the table " + refused_table(settings_.table) + " holds " +
-                                            std::to_string(count) +
-                                            (count == Database::kCountMax ? " or more" : "");
+  const std::string text =
+      count == 0 ? ""
+                 : fmt::format("the table {} holds {}{}", refused_table(settings_.table), count,
+                               count == Database::kCountMax ? " or more" : "");
   if (std::exchange(refused_, text) == text) return;
   link_.report(mqtt::SinkReport::refused_rows, text);
   look_in(poll_interval());
@@ -112,7 +115,7 @@ void SinkService::set_database_state(const std::string& why) {
   const bool is_new = why != database_why_;
   database_why_ = why;
   if (is_new && why.empty())
-    callbacks_.inform("The database takes rows for " + settings_.table + ".");
+    callbacks_.inform(fmt::format("The database takes rows for {}.", settings_.table));
   if (is_new && !why.empty())
     callbacks_.warn("The database takes no rows, so messages wait in the broker: " + why);
   pause_ = why.empty() ? 0ms : std::clamp(pause_ * 2, kPauseMin, kPauseMax);
@@ -134,19 +137,19 @@ void SinkService::look_in(Milliseconds pause) {
 
 void SinkService::tell_broker_state() {
   if (link_.connected()) {
-    callbacks_.inform("Connected to the broker at " + settings_.broker + ".");
+    callbacks_.inform(fmt::format("Connected to the broker at {}.", settings_.broker));
   } else {
-    callbacks_.inform("Waits for the broker at " + settings_.broker +
-                      ", as on the standby of a pair: " + link_.why());
+    callbacks_.inform(fmt::format("Waits for the broker at {}, as on the standby of a pair: {}",
+                                  settings_.broker, link_.why()));
   }
   tell_status();
 }
 
 void SinkService::tell_status() {
-  std::string status = "Writes to " + settings_.table + ": " + std::to_string(rows_) + " rows.";
-  if (!refused_.empty()) status += " Refused rows: " + refused_ + ".";
+  std::string status = fmt::format("Writes to {}: {} rows.", settings_.table, rows_);
+  if (!refused_.empty()) status += fmt::format(" Refused rows: {}.", refused_);
   if (const std::string filter = link_.unsubscribed(); !filter.empty())
-    status += " Cannot subscribe to " + filter + ".";
+    status += fmt::format(" Cannot subscribe to {}.", filter);
   if (!link_.connected()) status = "Waits for the broker: " + link_.why();
   if (database_why_.value_or("") != "")
     status = "Messages wait, the database takes none: " + *database_why_;

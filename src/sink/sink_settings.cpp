@@ -10,6 +10,8 @@
 #include <array>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -58,7 +60,7 @@ Result<void> take_table(SinkSettings& settings, std::string_view value) {
 Result<void> take_batch(SinkSettings& settings, std::string_view value) {
   const std::uint32_t number = parse_number<std::uint32_t>(value).value_or(0);
   if (number == 0 || number > kBatchMax)
-    return failure(quote(value) + ": expected a number from 1 to " + std::to_string(kBatchMax));
+    return failure("{}: expected a number from 1 to {}", quote(value), kBatchMax);
   settings.batch = number;
   return {};
 }
@@ -99,7 +101,7 @@ std::string unknown(std::string_view name) {
   }
   constexpr std::size_t kSimilar = 3;
   if (edit_distance(name, nearest->name) > kSimilar) return text;
-  return "the key is not known; did you mean " + quote(nearest->name) + "?";
+  return fmt::format("the key is not known; did you mean {}?", quote(nearest->name));
 }
 
 Result<void> take_line(SinkSettings& settings, std::string_view line) {
@@ -123,7 +125,7 @@ Result<SinkSettings> parse_sink_settings(std::string_view text, const std::strin
     const std::string_view line = trim(take_until(text, '\n'), kBlanksAndCr);
     if (line.empty() || line.front() == '#') continue;
     if (const auto taken = take_line(settings, line); !taken)
-      errors += path + ":" + std::to_string(number) + ": " + taken.error().text + "\n";
+      errors += fmt::format("{}:{}: {}\n", path, number, taken.error().text);
   }
   if (!settings.broker_tls && !(settings.ca + settings.cert + settings.key).empty())
     errors += path + ": broker.ca, broker.cert and broker.key need broker = mqtts://HOST:PORT\n";

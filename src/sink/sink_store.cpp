@@ -92,13 +92,13 @@ StoredRows store_rows(std::span<SinkRow> rows, const SinkTables& tables, std::si
   // The table may have begun to refuse everything in the meantime.
   if (!accepts_rows(rows, tables, attempt, whole, all)) return all;
   if (const Insertion kept = tables.keep(refused); kept.kind != Outcome::done) {
-    all.failure = "a refused row (" + excerpt(refused.reasons.front(), 200) +
-                  ") cannot be kept: " + kept.explained();
+    all.failure = fmt::format("a refused row ({}) cannot be kept: {}",
+                              excerpt(refused.reasons.front(), 200), kept.explained());
     return all;
   }
-  all.refused = "The database refuses " + std::to_string(refused.rows.size()) +
-                " of the messages, such as one to '" + excerpt(refused.rows.front().topic) +
-                "': " + excerpt(refused.reasons.front());
+  all.refused = fmt::format("The database refuses {} of the messages, such as one to '{}': {}",
+                            refused.rows.size(), excerpt(refused.rows.front().topic),
+                            excerpt(refused.reasons.front()));
   return all;
 }
 

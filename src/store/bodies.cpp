@@ -6,6 +6,8 @@
 #include <set>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -19,7 +21,7 @@ Result<std::vector<MessageRef>> read_row_of(const Store& store, MessageId id) {
   auto messages = read_message_row(row->key, row->value);
   if (messages) return messages;
   const std::string why =
-      "the row of message " + std::to_string(number(id)) + " is damaged: " + messages.error().text;
+      fmt::format("the row of message {} is damaged: {}", number(id), messages.error().text);
   store.damage().report_permanent(why);
   return failure(why);
 }

@@ -86,9 +86,10 @@ Result<std::optional<LogFileHeader>> LogFileReader::header(Lsn first) {
   // If the checksum fits our format, the format byte itself is damaged.
   const bool is_ours = reader.ok() && bytes.ends_with(expected.substr(kLogFileMagic.size() + 1));
   if (!is_log || format == 0 || format == kLogFileFormat || is_ours) return std::nullopt;
-  return failure(path_ + " was written by another version of tandemq: its format is " +
-                 std::to_string(format) + ", and this version reads format " +
-                 std::to_string(kLogFileFormat) + ". Install that version again");
+  return failure(
+      "{} was written by another version of tandemq: its format is {}, and this version reads "
+      "format {}. Install that version again",
+      path_, format, kLogFileFormat);
 }
 
 std::optional<ByteView> LogFileReader::next() {

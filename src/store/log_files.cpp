@@ -14,6 +14,7 @@
 #include <utility>
 
 #include <fcntl.h>
+#include <fmt/core.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -55,7 +56,7 @@ std::string unreadable_record(const std::string& path, Lsn lsn, const LogFileRea
   const char* const why = reader.error() != 0        ? std::strerror(reader.error())
                           : reader.at_invalid_data() ? "its checksum does not match"
                                                      : "the file ends before it";
-  return "record " + std::to_string(lsn) + " of the log cannot be read (" + why + ") in " + path;
+  return fmt::format("record {} of the log cannot be read ({}) in {}", lsn, why, path);
 }
 
 }  // namespace
@@ -68,7 +69,7 @@ LogFiles::~LogFiles() {
 }
 
 std::string LogFiles::missing_records(Lsn first, Lsn end) {
-  return "the log lacks its records " + std::to_string(first) + " to " + std::to_string(end - 1);
+  return fmt::format("the log lacks its records {} to {}", first, end - 1);
 }
 
 Result<void> LogFiles::damage_found(const std::string& sentence) const {
@@ -297,7 +298,7 @@ Result<void> LogFiles::shorten_newest(Lsn from) {
   fs::copy_file(place.path, copy, fs::copy_options::overwrite_existing, error);
   if (is_disk_damage(error.value())) {
     ::unlink(copy.c_str());
-    return failure(place.path + " cannot be read: " + error.message());
+    return failure("{} cannot be read: {}", place.path, error.message());
   }
   if (!error) fs::resize_file(copy, reader.end_offset(), error);
   if (error) end_for_disk(error.message());
@@ -328,7 +329,8 @@ Result<void> LogFiles::copy_to(const std::string& directory) const {
   }
   std::error_code error;
   for (std::size_t i = 0; i < paths.size() && !error; ++i) {
-    const std::string copy = directory + "/" + fs::path(paths[i]).filename().string();
+    const std::string copy =
+        fmt::format("{}/{}", directory, fs::path(paths[i]).filename().string());
     const bool grows = i + 1 == paths.size();
     if (!grows) fs::create_hard_link(paths[i], copy, error);
     if (!grows && !error) continue;
@@ -337,8 +339,8 @@ Result<void> LogFiles::copy_to(const std::string& directory) const {
     if (!error && grows) fs::resize_file(copy, newest_size, error);
     if (!error) sync_path(copy);
   }
-  if (error) return failure("the log cannot be copied to " + directory + ": " + error.message());
-  return replace_file(directory + "/" + kLogEndFile, encode_log_end(end));
+  if (error) return failure("the log cannot be copied to {}: {}", directory, error.message());
+  return replace_file(fmt::format("{}/{}", directory, kLogEndFile), encode_log_end(end));
 }
 
 // ---------------------------------------------------------------- reading
@@ -348,8 +350,7 @@ Result<void> LogFiles::read(Lsn from, const Visit& visit) const {
   Result<bool> more = true;
   for (Lsn next = from; more && *more;) {
     if (next < first_lsn())
-      return failure("record " + std::to_string(next) +
-                     " is no longer in the log, which begins at " + std::to_string(first_lsn()));
+      return failure("record {} is no longer in the log, which begins at {}", next, first_lsn());
     if (next >= end) return {};
     more = read_file_from(next, end, visit);
   }
@@ -379,7 +380,7 @@ Result<bool> LogFiles::read_file_from(Lsn& next, Lsn end, const Visit& visit) co
   const bool at_start = next == place.begin.lsn && place.begin.offset == kLogHeaderBytes;
   if (at_start && !options_.skipped && !reader.header(next).value_or(std::nullopt) &&
       reader.error() == 0)
-    return damage_found("the header of " + path + " is damaged").map([] { return true; });
+    return damage_found(fmt::format("the header of {} is damaged", path)).map([] { return true; });
   while (next < stop) {
     const auto bytes = reader.next();
     if (!bytes) {
@@ -389,7 +390,7 @@ Result<bool> LogFiles::read_file_from(Lsn& next, Lsn end, const Visit& visit) co
     const Lsn lsn = reader.lsn() - 1;
     if (lsn < next) continue;
     if (lsn >= stop) break;
-    if (lsn > next) options_.skipped(missing_records(next, lsn) + " in " + path);
+    if (lsn > next) options_.skipped(fmt::format("{} in {}", missing_records(next, lsn), path));
     next = lsn + 1;
     if (!visit(lsn, *bytes)) return false;
   }
@@ -401,8 +402,8 @@ Result<bool> LogFiles::read_file_from(Lsn& next, Lsn end, const Visit& visit) co
     if (lacks) return damage_found(unreadable_record(path, next, reader)).map([] { return true; });
   } else {
     if (reader.error() != 0)
-      options_.skipped(path + " cannot be read: " + std::strerror(reader.error()));
-    if (lacks) options_.skipped(missing_records(next, stop) + " in " + path);
+      options_.skipped(fmt::format("{} cannot be read: {}", path, std::strerror(reader.error())));
+    if (lacks) options_.skipped(fmt::format("{} in {}", missing_records(next, stop), path));
   }
   next = stop;
   return true;

@@ -41,7 +41,7 @@ struct LogFiles::Findings {
 
   void add_error(const std::string& path, int error) {
     if (error == 0) return;
-    const std::string text = path + " cannot be read: " + std::strerror(error);
+    const std::string text = fmt::format("{} cannot be read: {}", path, std::strerror(error));
     if (!is_disk_damage(error)) {
       blocker = text;
     } else if (std::find(damage.begin(), damage.end(), text) == damage.end()) {
@@ -128,7 +128,7 @@ void LogFiles::read_headers(const std::optional<LogEnd>& end, Findings& findings
       return;
     }
     if (!*header) {
-      findings.damage.push_back("the header of " + path + " is damaged");
+      findings.damage.push_back(fmt::format("the header of {} is damaged", path));
       file->salt = copy;
       copy = kLostSalt;
       continue;
@@ -146,8 +146,9 @@ void LogFiles::read_headers(const std::optional<LogEnd>& end, Findings& findings
 Lsn LogFiles::scan_newest(Lsn required, Findings& findings) {
   if (files_.empty()) {
     if (required > 0)
-      findings.damage.push_back("all files of the log in " + options_.directory +
-                                " are missing; its last record was " + std::to_string(required));
+      findings.damage.push_back(
+          fmt::format("all files of the log in {} are missing; its last record was {}",
+                      options_.directory, required));
     return 0;
   }
   sizes_.start(files_.front().first);
@@ -182,12 +183,12 @@ Lsn LogFiles::scan_newest(Lsn required, Findings& findings) {
   findings.add_error(path, reader.error());
   // If only zeros follow, the next message says what is missing.
   if (invalid && reader.data_bytes_from(invalid->offset) > 0)
-    findings.damage.push_back(path + " is damaged behind record " +
-                              std::to_string(invalid->lsn - 1));
+    findings.damage.push_back(
+        fmt::format("{} is damaged behind record {}", path, invalid->lsn - 1));
   lacks_tail_ = end.lsn <= required;
   if (lacks_tail_)
-    findings.damage.push_back(missing_records(end.lsn, required + 1) + ", which belong at the " +
-                              "end of " + path + " or in a later file");
+    findings.damage.push_back(fmt::format("{}, which belong at the end of {} or in a later file",
+                                          missing_records(end.lsn, required + 1), path));
   if (findings.damage.empty()) torn_bytes_ = torn_bytes;
   while (!newest.marks.empty() && newest.marks.back().lsn >= end.lsn) newest.marks.pop_back();
   sizes_.forget_from(end.lsn);

@@ -102,7 +102,7 @@ Result<void> RocksStore::checkpoint(const std::string& directory) const {
   const std::unique_ptr<rocksdb::Checkpoint> checkpoint(made);
   if (status.ok()) status = checkpoint->CreateCheckpoint(directory);
   if (status.ok()) return log_->copy_to(directory);
-  return failure("the store cannot be copied to " + directory + ": " + status.ToString());
+  return failure("the store cannot be copied to {}: {}", directory, status.ToString());
 }
 
 StoreInfo RocksStore::info() const {

@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <utility>
 
+#include <fmt/core.h>
 #include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
 #include <rocksdb/listener.h>
@@ -97,14 +98,16 @@ std::vector<std::string> live_table_files(rocksdb::DB& db) {
   std::vector<rocksdb::LiveFileMetaData> files;
   db.GetLiveFilesMetaData(&files);
   std::vector<std::string> paths(files.size());
-  std::transform(files.begin(), files.end(), paths.begin(),
-                 [](const auto& file) { return file.directory + "/" + file.relative_filename; });
+  std::transform(files.begin(), files.end(), paths.begin(), [](const auto& file) {
+    return fmt::format("{}/{}", file.directory, file.relative_filename);
+  });
   return paths;
 }
 
 void evict_files(const std::string& directory, bool (*matches)(const std::string& path)) {
   for (const std::string& name : list_directory(directory).value_or(FileNames()))
-    if (const std::string path = directory + "/" + name; matches(path)) evict_from_page_cache(path);
+    if (const std::string path = fmt::format("{}/{}", directory, name); matches(path))
+      evict_from_page_cache(path);
 }
 
 bool is_manifest_file(const std::string& path) {
@@ -144,8 +147,8 @@ bool RocksStore::scrub_manifest() const {
   if (verify().ok()) return true;
   const rocksdb::Status status = verify();  // RocksDB may have replaced the MANIFEST meanwhile.
   if (!status.ok())
-    report_read_failure(
-        damage_, "the MANIFEST in " + options_.directory + " cannot be read: " + status.ToString());
+    report_read_failure(damage_, fmt::format("the MANIFEST in {} cannot be read: {}",
+                                             options_.directory, status.ToString()));
   return status.ok();
 }
 
@@ -180,7 +183,7 @@ bool RocksStore::scrub_tables(const ScrubPace& pace) const {
     if (status.ok()) continue;
     const std::vector<std::string> live = live_table_files(*db_);
     if (std::find(live.begin(), live.end(), path) == live.end()) continue;
-    report_read_failure(damage_, path + " cannot be read: " + status.ToString());
+    report_read_failure(damage_, fmt::format("{} cannot be read: {}", path, status.ToString()));
     return false;
   }
   return true;

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include <fcntl.h>
+#include <fmt/core.h>
 #include <rocksdb/db.h>
 
 namespace tandemq {
@@ -27,12 +28,13 @@ bool is_damage(const rocksdb::Status& status) {
 tl::unexpected<Error> open_failure(const rocksdb::Status& status, const std::string& directory) {
   const std::string text = status.ToString();
   const auto with = [&](const std::string& sentence, Error::Cause cause) {
-    return failure(sentence + " (" + text + ")", cause);
+    return failure(fmt::format("{} ({})", sentence, text), cause);
   };
   std::error_code ignored;
   if (!fs::exists(directory, ignored) && !status.IsInvalidArgument())
     return with(
-        "the directory " + directory + " cannot be made; its parent has to exist and be writable",
+        fmt::format("the directory {} cannot be made; its parent has to exist and be writable",
+                    directory),
         Error::Cause::system);
   const auto says = [&](std::string_view words) { return text.find(words) != std::string::npos; };
   const std::string store = "the store in " + directory;
@@ -79,9 +81,10 @@ rocksdb::Status open_or_rebuild(const RocksOptions& options, const rocksdb::DBOp
   rocksdb::Status status = open_database(options, settings, db, families);
   if (!is_damage(status) || !options.skipped || !options.may_rebuild) return status;
 
-  options.skipped("the store in " + options.directory +
-                  " is rebuilt from the files that can be read; what it drops is moved to " +
-                  options.directory + "/lost: " + status.ToString());
+  options.skipped(
+      fmt::format("the store in {} is rebuilt from the files that can be read; what it drops is "
+                  "moved to {}/lost: {}",
+                  options.directory, options.directory, status.ToString()));
   const rocksdb::Status repaired =
       rocksdb::RepairDB(options.directory, settings, column_families(options));
   return repaired.ok() ? open_database(options, settings, db, families) : repaired;
@@ -96,7 +99,7 @@ bool has_file_of_log(const std::string& directory) {
 // them.
 Result<void> check_log_exists(const RocksOptions& options, bool is_new) {
   if (has_file_of_log(options.directory)) return {};
-  const std::string lost = "all files of the log in " + options.directory + " are missing";
+  const std::string lost = fmt::format("all files of the log in {} are missing", options.directory);
   if (!is_new && !options.skipped)
     return failure(lost + "; start tandemqd once with --repair, which keeps all that can be read",
                    Error::Cause::damage);
@@ -104,7 +107,7 @@ Result<void> check_log_exists(const RocksOptions& options, bool is_new) {
     options.skipped(lost);
     return {};
   }
-  return write_file(options.directory + "/" + kLogEndFile, encode_log_end({}));
+  return write_file(fmt::format("{}/{}", options.directory, kLogEndFile), encode_log_end({}));
 }
 
 }  // namespace

@@ -12,6 +12,7 @@
 #include <optional>
 #include <utility>
 
+#include <fmt/core.h>
 #include <rocksdb/db.h>
 
 namespace tandemq {
@@ -84,7 +85,8 @@ tl::unexpected<Error> table_failure(DamageReport& damage, const std::string& sen
 }
 
 std::string unreadable(const std::string& family, ByteView from, const rocksdb::Status& status) {
-  return family + " cannot be read behind key " + encode_hex(from) + ": " + status.ToString();
+  return fmt::format("{} cannot be read behind key {}: {}", family, encode_hex(from),
+                     status.ToString());
 }
 
 // Bytes of the rows for each byte that their compressed files have.
@@ -174,9 +176,9 @@ Result<void> RocksStore::read_table(
       return table_failure(damage_, unreadable(family->GetName(), from, status));
     if (!last.empty()) from = last + '\0';
     const std::optional<std::string> next = next_readable(new_rows, from);
-    options_.skipped("rows of table " + std::string(name(of)) + " cannot be read, from key " +
-                     encode_hex(from) + (next ? " to " + encode_hex(*next) : " to the end") + " (" +
-                     status.ToString() + ")");
+    options_.skipped(fmt::format(
+        "rows of table {} cannot be read, from key {}{} ({})", name(of), encode_hex(from),
+        next ? " to " + encode_hex(*next) : " to the end", status.ToString()));
     if (!next) return {};
     from = *next;
   }
@@ -191,7 +193,7 @@ Result<TableRow> RocksStore::find(Table of, ByteView key) const {
   rows->SeekForPrev(slice(key));
   if (!rows->status().ok()) {
     const std::string why =
-        "table " + std::string(name(of)) + " cannot be read: " + rows->status().ToString();
+        fmt::format("table {} cannot be read: {}", name(of), rows->status().ToString());
     report_read_failure(damage_, why);
     return failure(why);
   }

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -16,8 +18,8 @@ Result<void> check_text(const CommandArgument& argument, const Json& value) {
   if (argument.allowed.empty()) return {};
   if (std::find(argument.allowed.begin(), argument.allowed.end(), text) != argument.allowed.end())
     return {};
-  return failure(quote(argument.name) + " is '" + text + "' and must be one of " +
-                 join(argument.allowed) + ".");
+  return failure("{} is '{}' and must be one of {}.", quote(argument.name), text,
+                 join(argument.allowed));
 }
 
 Result<void> check_value(const CommandArgument& argument, const Json& value) {
@@ -40,8 +42,7 @@ Result<void> check_value(const CommandArgument& argument, const Json& value) {
   }
   const bool fits = value.is_number_unsigned() && value.get<std::uint64_t>() <= argument.max;
   if (!fits)
-    return failure(quote(argument.name) + " must be a number from 0 to " +
-                   std::to_string(argument.max) + ".");
+    return failure("{} must be a number from 0 to {}.", quote(argument.name), argument.max);
   return {};
 }
 
@@ -50,7 +51,7 @@ std::string usage_of(const CommandArgument& argument) {
   if (argument.kind == Kind::words) text += "...";
   if (argument.kind == Kind::option)
     text += argument.type == Type::number ? "=NUMBER" : "=" + to_upper(argument.name);
-  return argument.required ? text : "[" + text + "]";
+  return argument.required ? text : fmt::format("[{}]", text);
 }
 
 }  // namespace
@@ -81,12 +82,12 @@ Result<void> check_arguments(const Command& command, const Json& arguments) {
   for (const auto& [name, value] : arguments.items()) {
     const CommandArgument* argument = find_argument(command, name);
     if (argument == nullptr || argument->local)
-      return failure("'" + std::string(command.name) + "' has no argument " + quote(name) + ".");
+      return failure("'{}' has no argument {}.", command.name, quote(name));
     if (auto checked = check_value(*argument, value); !checked) return checked;
   }
   for (const CommandArgument& argument : command.arguments)
     if (argument.required && !arguments.contains(std::string(argument.name)))
-      return failure("'" + std::string(command.name) + "' needs " + to_upper(argument.name) + ".");
+      return failure("'{}' needs {}.", command.name, to_upper(argument.name));
   return {};
 }
 

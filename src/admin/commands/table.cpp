@@ -6,6 +6,8 @@
 #include <cstdint>
 #include <cstring>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -185,7 +187,8 @@ std::string RowTable::line(const Cells& cells) const {
   }
   if (cells.empty()) return "\n";
   const bool has_room = begin + kWrappedMin <= screen_.columns;
-  return text + (has_room ? wrap(cells.back(), screen_.columns, begin) : cells.back()) + "\n";
+  return fmt::format("{}{}\n", text,
+                     has_room ? wrap(cells.back(), screen_.columns, begin) : cells.back());
 }
 
 std::string RowTable::coloured(std::size_t column, const std::string& cell) const {

@@ -47,8 +47,10 @@ Result<Json> ask_rules(const BrokerContext& context, AclQuestion question) {
   if (!question.listener.empty()) {
     const ListenerConfig* named = find_listener(context.policy.config, question.listener);
     if (named == nullptr)
-      return failure("No listener is '" + question.listener +
-                     "'. Name one by its port or its URL, as 'tandemqctl config show' lists them.");
+      return failure(
+          "No listener is '{}'. Name one by its port or its URL, as 'tandemqctl config show' lists "
+          "them.",
+          question.listener);
     client.listener = static_cast<std::uint16_t>(named - listeners.data() + 1);
   }
   if (client.listener == 0 && context.policy.access->rules_differ())
@@ -92,8 +94,7 @@ Result<Json> test_acl(const AdminContext& admin, const Json& arguments) {
   const auto shared = split_shared(question.topic);
   const bool sound = is_filter ? is_valid_filter(shared ? shared->filter : question.topic)
                                : is_valid_name(question.topic);
-  if (!sound)
-    return failure("'" + question.topic + "' is not a topic" + (is_filter ? " filter." : "."));
+  if (!sound) return failure("'{}' is not a topic{}", question.topic, is_filter ? " filter." : ".");
   question.client_id = text_of(arguments, "client");
   question.user = text_of(arguments, "user");
   question.roles = split_words(text_of(arguments, "roles"), ",");

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -43,7 +45,7 @@ void AdminStreams::when_committed(Primary& primary, std::function<void()> done,
 std::string AdminStreams::free_client_id(const State& state) {
   std::string id;
   do {
-    id = "tandemqctl-" + std::to_string(++last_client_);
+    id = fmt::format("tandemqctl-{}", ++last_client_);
   } while (state.find_session(id) != nullptr);
   return id;
 }
@@ -136,7 +138,7 @@ void AdminStreams::take_packet(StreamBuffer& buffer, const mqtt::Packet& packet)
   if (ack == nullptr) return;
   for (const mqtt::ReasonCode reason : ack->reasons)
     if (is_error(reason))
-      buffer.put(StreamEnd{"A filter was refused: " + std::string(name(reason)) + "."});
+      buffer.put(StreamEnd{fmt::format("A filter was refused: {}.", name(reason))});
 }
 
 // The broker gets the event with the next batch. Until then the id stays in use.

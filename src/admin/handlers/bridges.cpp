@@ -20,6 +20,8 @@
 #include <thread>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -81,7 +83,7 @@ Result<BridgeSettings> find_bridge(const AdminContext& admin, const std::string&
   if (found != all->end()) return std::move(*found);
   std::string names;
   for (const BridgeSettings& one : *all) names += (names.empty() ? " It has " : ", ") + one.name;
-  return failure("This broker has no bridge '" + name + "'." + (names.empty() ? "" : names + "."));
+  return failure("This broker has no bridge '{}'.{}", name, names.empty() ? "" : names + ".");
 }
 
 // Starts the trial of the standby, whose steps arrive later. Without a peer there are none.
@@ -145,8 +147,8 @@ class BridgeTest {
                                                            : "failed"},
                         {"found", found}});
     if (!passed && failed_.empty())
-      failed_ = "Bridge '" + name_ + "', node " + node + ": the step '" + step +
-                "' has failed: " + found + ".";
+      failed_ = fmt::format("Bridge '{}', node {}: the step '{}' has failed: {}.", name_, node,
+                            step, found);
   }
 
   const std::string name_;
@@ -167,8 +169,9 @@ Result<RowSource> test_bridge(const AdminContext& admin, const Json& arguments) 
   const std::string test_topic = text_of(arguments, "publish");
   if (arguments.contains("publish") &&
       (test_topic.empty() || !is_valid_name(test_topic + "/retained")))
-    return failure("--publish needs a topic name without wildcards, such as --publish=test/" +
-                   settings->name + ", not '" + excerpt(test_topic) + "'.");
+    return failure(
+        "--publish needs a topic name without wildcards, such as --publish=test/{}, not '{}'.",
+        settings->name, excerpt(test_topic));
   const auto config = current_config(admin);
   if (!config) return tl::unexpected(config.error());
   const auto test =
@@ -262,10 +265,12 @@ Result<Json> retry_bridge(const AdminContext& admin, const Json& arguments) {
     page = *next;
     moved += page;
   }
-  Json json{{"name", name}, {"result", "sent again: " + std::to_string(moved)}};
+  Json json{{"name", name}, {"result", fmt::format("sent again: {}", moved)}};
   if (moved < *kept)
-    json["next"] = "the queue of the bridge has no room for the other " +
-                   std::to_string(*kept - moved) + "; repeat this command when it is shorter";
+    json["next"] = fmt::format(
+        "the queue of the bridge has no room for the other {}; repeat this command when it is "
+        "shorter",
+        *kept - moved);
   return json;
 }
 
@@ -281,11 +286,11 @@ std::string end_session_there(BridgeSettings settings) {
     io.run_for(kRowsWait);
     io.restart();
     for (const BridgeStep& step : farewell.take_steps())
-      if (!step.passed) failed = step.step + ": " + step.found;
+      if (!step.passed) failed = fmt::format("{}: {}", step.step, step.found);
   }
-  if (failed.empty()) return "its session '" + id + "' is deleted";
-  return "its session '" + id + "' could not be deleted (" + failed +
-         "); it ends by itself after " + std::to_string(expiry_s / 3'600) + " hours";
+  if (failed.empty()) return fmt::format("its session '{}' is deleted", id);
+  return fmt::format("its session '{}' could not be deleted ({}); it ends by itself after {} hours",
+                     id, failed, expiry_s / 3'600);
 }
 
 Result<Json> remove_bridge(const AdminContext& admin, const Json& arguments) {
@@ -303,9 +308,9 @@ Result<Json> remove_bridge(const AdminContext& admin, const Json& arguments) {
   if (!*waiting && !settings) return tl::unexpected(settings.error());
   const std::size_t count = waiting->value_or(0);
   if (count > 0 && !arguments.value("force", false))
-    return failure(std::to_string(count) + " messages wait for '" + name +
-                   "'. To delete them, run: tandemqctl bridge remove --force " +
-                   shell_argument(name));
+    return failure(
+        "{} messages wait for '{}'. To delete them, run: tandemqctl bridge remove --force {}",
+        count, name, shell_argument(name));
   const auto has_file = change_settings(admin, [client_id, name](Step& step) {
     delete_session(step, refused_session_of(client_id));
     delete_session(step, client_id);
@@ -317,7 +322,8 @@ Result<Json> remove_bridge(const AdminContext& admin, const Json& arguments) {
   answer["remote"] = settings ? end_session_there(*settings)
                               : "its session ends by itself: the address is no longer known";
   if (settings && *has_file)
-    answer["next"] = "take [" + name + "] out of bridge.file, then run: tandemqctl config reload";
+    answer["next"] =
+        fmt::format("take [{}] out of bridge.file, then run: tandemqctl config reload", name);
   return answer;
 }
 
@@ -381,7 +387,7 @@ Result<Json> show_bridge(const AdminContext& admin, const Json& arguments) {
   json["refused_kept"] = report->refused_kept;
   if (const auto replication = node_status(admin))
     for (const Json& one : replication->value("unreachable_sites", Json::array()))
-      if (one.get<std::string>().find("bridge '" + name + "'") != std::string::npos)
+      if (one.get<std::string>().find(fmt::format("bridge '{}'", name)) != std::string::npos)
         json["standby"] = one;
   if (!status.denied.empty()) json["denied"] = join(status.denied);
   if (!status.last_error.empty()) {

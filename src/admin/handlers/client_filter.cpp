@@ -41,7 +41,7 @@ Result<ClientFilter> ClientFilter::from(const Json& arguments) {
   filter.topic = arguments.value("topic", std::string());
   filter.without_will = arguments.value("without_will", false);
   if (!filter.topic.empty() && !is_valid_name(filter.topic))
-    return failure("'" + filter.topic + "' is not a topic name.");
+    return failure("'{}' is not a topic name.", filter.topic);
   const std::string& address = filter.address;
   if (!address.empty() && address != "unix" && !address.ends_with('.') && !address.ends_with(':')) {
     const auto network = parse_ip_network(address);

@@ -13,11 +13,11 @@ namespace tandemq {
 namespace {
 
 tl::unexpected<Error> no_session(const std::string& client_id) {
-  return failure("There is no session of a client '" + client_id + "'.");
+  return failure("There is no session of a client '{}'.", client_id);
 }
 
 tl::unexpected<Error> not_connected(const std::string& client_id) {
-  return failure("No client '" + client_id + "' is connected.");
+  return failure("No client '{}' is connected.", client_id);
 }
 
 Result<Json> show_client(const AdminContext& admin, const Json& arguments) {
@@ -63,7 +63,7 @@ Result<Json> get_retained(const AdminContext& admin, const Json& arguments) {
     return primary.broker().state().find_retained(topic);
   });
   if (!message) return tl::unexpected(message.error());
-  if (!*message) return failure("No message is retained under '" + topic + "'.");
+  if (!*message) return failure("No message is retained under '{}'.", topic);
   Json json = retained_json(**message);
   put_payload(json, "payload", (*message)->payload);
   return json;
@@ -71,7 +71,7 @@ Result<Json> get_retained(const AdminContext& admin, const Json& arguments) {
 
 Result<Json> clear_retained(const AdminContext& admin, const Json& arguments) {
   const std::string filter = text_of(arguments, "filter");
-  if (!is_valid_filter(filter)) return failure("'" + filter + "' is not a topic filter.");
+  if (!is_valid_filter(filter)) return failure("'{}' is not a topic filter.", filter);
   struct Page {
     TopicCursor cursor;
     std::size_t count = 0;

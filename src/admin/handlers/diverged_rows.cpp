@@ -7,6 +7,8 @@
 #include <utility>
 #include <variant>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -14,15 +16,15 @@ constexpr std::uint32_t kNeverExpires_s = 0xFFFFFFFF;
 
 std::string expiry(std::uint32_t expiry_s) {
   return expiry_s == kNeverExpires_s ? "never expires"
-                                     : "expires after " + std::to_string(expiry_s) + " s";
+                                     : fmt::format("expires after {} s", expiry_s);
 }
 
 std::string user(const std::string& user_name) {
-  return user_name.empty() ? "" : "user " + user_name + ", ";
+  return user_name.empty() ? "" : fmt::format("user {}, ", user_name);
 }
 
 std::string under(std::uint16_t packet_id) {
-  return "packet id " + std::to_string(packet_id);
+  return fmt::format("packet id {}", packet_id);
 }
 
 Json what(const char* text) {
@@ -57,7 +59,7 @@ Json describe(const Subscribed& m) {
   Json row = what("subscribed");
   row["topic"] = m.filter;
   row["qos"] = decode_options(m.options).value_or(SubscriptionOptions{}).qos;
-  if (m.identifier != 0) row["detail"] = "identifier " + std::to_string(m.identifier);
+  if (m.identifier != 0) row["detail"] = fmt::format("identifier {}", m.identifier);
   return row;
 }
 Json describe(const Unsubscribed& m) {
@@ -89,7 +91,7 @@ Json describe(const Acknowledged& m) {
   return what("acknowledged", under(m.packet_id));
 }
 Json describe(const Discarded& m) {
-  return what("discarded", "delivery " + std::to_string(m.sequence));
+  return what("discarded", fmt::format("delivery {}", m.sequence));
 }
 Json describe(const IncomingAccepted& m) {
   return what("QoS 2 taken", under(m.packet_id));
@@ -114,7 +116,7 @@ Json describe(const RetainedProgress& m) {
   return row;
 }
 Json describe(const WillSet& m) {
-  Json row = what("will set", "delay " + std::to_string(m.delay_s) + " s");
+  Json row = what("will set", fmt::format("delay {} s", m.delay_s));
   row["client"] = m.client_id;
   put_message(row, *m.message);
   return row;
@@ -131,7 +133,7 @@ Json describe(const WillCleared& m) {
   return row;
 }
 Json describe(const TermStart& m) {
-  return what("term begun", "term " + std::to_string(m.term.counter));
+  return what("term begun", fmt::format("term {}", m.term.counter));
 }
 Json describe(const SiteMessageTaken&) {
   return what("message of another site taken");
@@ -149,7 +151,7 @@ Json describe(const ConfigPut& m) {
   if (m.value.empty()) return what("old configuration deleted");
   const std::uint64_t version = config_version_of(m.key);
   if (version == 0) return what("part of a configuration file");
-  return what("configuration changed", "version " + std::to_string(version));
+  return what("configuration changed", fmt::format("version {}", version));
 }
 Json describe(const SiteNamed&) {
   return what("site named");
@@ -184,7 +186,7 @@ void DivergedRows::take(const OpenedRecord& record, std::vector<Json>& rows) {
 
 std::string DivergedRows::client_of(SessionId session) const {
   const auto found = clients_.find(session);
-  return found == clients_.end() ? "session " + std::to_string(index(session)) : found->second;
+  return found == clients_.end() ? fmt::format("session {}", index(session)) : found->second;
 }
 
 }  // namespace tandemq

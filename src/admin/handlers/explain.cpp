@@ -20,6 +20,8 @@
 #include <optional>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -52,7 +54,7 @@ Result<Question> question_of(const Json& arguments) {
   // The sentences need rows, even if none is shown.
   question.rows_max = static_cast<std::size_t>(limit == 0 ? kRowsUsual : std::min(limit, kRowsMax));
   if (!question.topic.empty() && !is_valid_name(question.topic))
-    return failure("'" + question.topic + "' is not a topic name.");
+    return failure("'{}' is not a topic name.", question.topic);
   if (question.client_id.empty() && question.topic.empty())
     return failure("Name a client, or a topic with --topic, or both.");
   if (!arguments.contains("since")) return question;
@@ -282,11 +284,11 @@ Result<TopicSubscriptions> subscriptions_of(Runner& runner, const std::string& t
       const std::string_view filter = inner_filter(one.filter);
       const NearMiss miss = near_miss(filter, topic);
       if (miss != NearMiss::none)
-        found.near.push_back("'" + excerpt(one.client_id) + "': '" + excerpt(one.filter) + "' " +
-                             std::string(sentence_of(miss)));
+        found.near.push_back(fmt::format("'{}': '{}' {}", excerpt(one.client_id),
+                                         excerpt(one.filter), sentence_of(miss)));
       else if (one.granted && matches(filter, topic))
-        found.getting.push_back("'" + excerpt(one.client_id) + "' by '" + excerpt(one.filter) +
-                                "'");
+        found.getting.push_back(
+            fmt::format("'{}' by '{}'", excerpt(one.client_id), excerpt(one.filter)));
     }
   }
   found.whole = cursor.session.done;
@@ -318,9 +320,9 @@ Result<std::vector<Json>> answer_topic(const AdminContext& admin, const Question
     Json json = row_json(one.row);
     const std::string detail = json.value("detail", std::string());
     json["client"] = one.client;
-    json["detail"] =
-        (one.client.empty() ? "a client whose session has ended" : "client '" + one.client + "'") +
-        (detail.empty() ? "" : ", " + detail);
+    json["detail"] = (one.client.empty() ? "a client whose session has ended"
+                                         : fmt::format("client '{}'", one.client)) +
+                     (detail.empty() ? "" : ", " + detail);
     lines.push_back(std::move(json));
   }
   const auto subscribed = subscriptions_of(admin.runner, question.topic);
@@ -329,17 +331,16 @@ Result<std::vector<Json>> answer_topic(const AdminContext& admin, const Question
   const auto wills = about_wills(admin.runner, question);
   if (!wills) return tl::unexpected(wills.error());
   if (last != nullptr) {
-    say("Published last at " + show_log_time(last->row.at.ms) + ", by " +
-        (last->client.empty() ? "a client that has no session any more"
-                              : "'" + last->client + "'") +
-        ".");
+    say(fmt::format("Published last at {}, by {}.", show_log_time(last->row.at.ms),
+                    last->client.empty() ? "a client that has no session any more"
+                                         : fmt::format("'{}'", last->client)));
   } else if (wills->empty()) {
-    say("No message of '" + question.topic + "' is among the remembered events.");
+    say(fmt::format("No message of '{}' is among the remembered events.", question.topic));
   }
   for (const std::string& sentence : *wills) say(sentence);
   say(subscribed->getting.empty()
           ? "No client gets it."
-          : "These clients get its next message: " + listed(subscribed->getting) + ".");
+          : fmt::format("These clients get its next message: {}.", listed(subscribed->getting)));
   const auto full = ask(admin.runner, [topic = question.topic](Primary& primary, Instant) {
     return full_receivers(std::as_const(primary.broker()).context(), topic);
   });
@@ -351,14 +352,14 @@ Result<std::vector<Json>> answer_topic(const AdminContext& admin, const Question
          std::as_const(primary.broker()).context().telemetry.notes.problems.list())
       if (one.kind == ProblemKind::denied && one.other == kSubscribeTo &&
           matches(inner_filter(one.detail), topic))
-        clients.push_back("'" + one.subject + "' has no right to subscribe to '" + one.detail +
-                          "'");
+        clients.push_back(
+            fmt::format("'{}' has no right to subscribe to '{}'", one.subject, one.detail));
     return clients;
   });
   if (!denied) return tl::unexpected(denied.error());
-  if (!denied->empty()) say("These subscriptions were refused: " + listed(*denied) + ".");
+  if (!denied->empty()) say(fmt::format("These subscriptions were refused: {}.", listed(*denied)));
   if (!subscribed->near.empty())
-    say("These subscriptions nearly match: " + listed(subscribed->near) + ".");
+    say(fmt::format("These subscriptions nearly match: {}.", listed(subscribed->near)));
   if (!subscribed->whole) say("Only a part of the subscriptions was looked at.");
   return lines;
 }
@@ -380,10 +381,10 @@ Json row_json(const HistoryRow& row) {
 std::string reach_sentence(const Reach& reach) {
   std::string text = "Searched: ";
   if (!reach.events_since.is_never())
-    text += "the events since " + show_log_time(reach.events_since.ms) + ", and ";
+    text += fmt::format("the events since {}, and ", show_log_time(reach.events_since.ms));
   return text + (reach.first_record == 0
                      ? "an empty log."
-                     : "the log since " + show_log_time(reach.records_since.ms) + ".");
+                     : fmt::format("the log since {}.", show_log_time(reach.records_since.ms)));
 }
 
 Result<std::vector<std::string>> about_topic(Runner& runner, const Question& question,
@@ -423,11 +424,12 @@ Result<std::vector<std::string>> missed_topics(Runner& runner, const Question& q
 
 std::string address_sentence(Runner& runner, const std::string& address) {
   std::vector<std::string> clients = clients_at(runner, address);
-  for (std::string& id : clients) id = "'" + id + "'";
-  return "'" + address + "' is an address, not a client id. " +
-         (clients.empty() ? "No client is connected from it now"
-                          : "These clients are connected from it: " + listed(clients)) +
-         ". See its problems: tandemqctl problems " + address;
+  for (std::string& id : clients) id = fmt::format("'{}'", id);
+  return fmt::format(
+      "'{}' is an address, not a client id. {}. See its problems: tandemqctl problems {}", address,
+      clients.empty() ? "No client is connected from it now"
+                      : "These clients are connected from it: " + listed(clients),
+      address);
 }
 
 Result<std::vector<Json>> answer(const AdminContext& admin, const Question& question) {

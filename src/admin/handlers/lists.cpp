@@ -16,6 +16,8 @@
 #include <thread>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -193,7 +195,7 @@ Result<RowSource> list_queues(const AdminContext& admin, const Json& arguments) 
 
 Result<RowSource> list_retained(const AdminContext& admin, const Json& arguments) {
   const std::string filter = arguments.value("filter", std::string("#"));
-  if (!is_valid_filter(filter)) return failure("'" + filter + "' is not a topic filter.");
+  if (!is_valid_filter(filter)) return failure("'{}' is not a topic filter.", filter);
   return pages<TopicCursor>(admin.runner, limit_of(arguments),
                             [filter](const BrokerContext& context, TopicCursor& cursor) {
                               return tandemq::list_retained(context, filter, cursor);
@@ -207,8 +209,9 @@ std::vector<std::string> sparkplug_sentences(const SparkplugView& view) {
   if (view.lost_count > 0)
     sentences.push_back("Since the takeover or restart, " + takeover_summary(view));
   if (view.is_full)
-    sentences.push_back("The list is incomplete: it holds at most " +
-                        std::to_string(SparkplugView::kEntriesMax) + " nodes and devices.");
+    sentences.push_back(
+        fmt::format("The list is incomplete: it holds at most {} nodes and devices.",
+                    SparkplugView::kEntriesMax));
   return sentences;
 }
 
@@ -308,7 +311,7 @@ Result<RowSource> peek(const AdminContext& admin, const Json& arguments) {
     return primary.broker().state().find_session(client_id) != nullptr;
   });
   if (!known) return tl::unexpected(known.error());
-  if (!*known) return failure("There is no session of a client '" + client_id + "'.");
+  if (!*known) return failure("There is no session of a client '{}'.", client_id);
   return RowSource([&admin, client_id, skip = arguments.value("skip", std::size_t{0}),
                     left = arguments.value("limit", kUsual)](std::vector<Json>& rows) mutable {
     const std::size_t count = std::min<std::uint64_t>(left, kPeekPage);
@@ -356,8 +359,8 @@ Result<RowSource> list_drops(const AdminContext& admin, const Json& arguments) {
       --left;
     }
     if (none && seen->all && !follow)
-      rows.push_back(Json{
-          {"note", "No message was dropped since " + show_log_time(seen->started_at.ms) + "."}});
+      rows.push_back(Json{{"note", fmt::format("No message was dropped since {}.",
+                                               show_log_time(seen->started_at.ms))}});
     return left > 0 && (follow || !seen->all);
   });
 }

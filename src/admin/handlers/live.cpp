@@ -84,7 +84,7 @@ bool is_filter(const std::string& filter) {
 Result<RowSource> subscribe(const AdminContext& admin, const Json& arguments) {
   const auto filters = arguments["filter"].get<std::vector<std::string>>();
   for (const std::string& filter : filters)
-    if (!is_filter(filter)) return failure("'" + filter + "' is not a topic filter.");
+    if (!is_filter(filter)) return failure("'{}' is not a topic filter.", filter);
   const auto qos = static_cast<mqtt::QoS>(arguments.value("qos", 0));
   const auto buffer = std::make_shared<StreamBuffer>();
   AdminStreams& streams = admin.streams;
@@ -112,7 +112,7 @@ Result<RowSource> trace(const AdminContext& admin, const Json& arguments) {
   const Trace::Subject subject = subject_of(arguments["subject"].get<std::string>());
   const auto value = arguments["value"].get<std::string>();
   if (subject == Trace::Subject::topic && !is_valid_filter(value))
-    return failure("'" + value + "' is not a topic filter.");
+    return failure("'{}' is not a topic filter.", value);
   const auto buffer = std::make_shared<StreamBuffer>();
   AdminStreams& streams = admin.streams;
   const auto watch = std::make_shared<std::uint64_t>();

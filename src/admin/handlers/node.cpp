@@ -14,6 +14,8 @@
 #include <thread>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -24,9 +26,9 @@ constexpr Seconds kWatchEvery = 1s;
 std::string listeners_of(const Config& config) {
   std::string text;
   for (const ListenerConfig& one : config.listeners)
-    append_item(text,
-                one.scheme + " on " +
-                    (one.unix_path.empty() ? "port " + std::to_string(one.port) : one.unix_path));
+    append_item(text, fmt::format("{} on {}", one.scheme,
+                                  one.unix_path.empty() ? fmt::format("port {}", one.port)
+                                                        : one.unix_path));
   return text;
 }
 

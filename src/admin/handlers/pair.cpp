@@ -7,6 +7,8 @@
 #include <chrono>
 #include <thread>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -31,7 +33,7 @@ Json to_json(const Comparison& seen) {
 Result<Json> verify(const AdminContext& admin, const Json&) {
   const auto begun = ask(admin.runner, [&admin](Primary&, Instant) {
     return admin.runner.feed().begin_comparison().map_error(
-        [](const Error& why) { return Error{"Nothing was compared: " + why.text + "."}; });
+        [](const Error& why) { return Error{fmt::format("Nothing was compared: {}.", why.text)}; });
   });
   if (!begun) return tl::unexpected(begun.error());
   const auto until = std::chrono::steady_clock::now() + kVerifyTimeout;
@@ -40,7 +42,7 @@ Result<Json> verify(const AdminContext& admin, const Json&) {
         ask(admin.runner, [&admin](Primary&, Instant) { return admin.runner.feed().comparison(); });
     if (!seen) return tl::unexpected(seen.error());
     if (seen->phase() == Comparison::Phase::broken)
-      return failure("The comparison came to no end: " + seen->why() + ".");
+      return failure("The comparison came to no end: {}.", seen->why());
     if (seen->phase() != Comparison::Phase::under_way) return to_json(*seen);
     std::this_thread::sleep_for(kVerifyPollInterval);
   }

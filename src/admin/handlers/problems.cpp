@@ -13,6 +13,8 @@
 #include <thread>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -35,8 +37,9 @@ Json to_json(const Problem& problem) {
   std::string text = (problem.over ? "Resolved: " : "") + finding_of(problem);
   if (problem.others > 0) {
     json["others"] = problem.others;
-    text += " Others with this kind of problem: " + std::to_string(problem.others) +
-            ". 'tandemqctl problems --all' lists them.";
+    text += fmt::format(
+        " Others with this kind of problem: {}. 'tandemqctl problems --all' lists them.",
+        problem.others);
   }
   if (!problem.over) text += " " + remedy_of(problem);  // It may end with a command.
   json["text"] = std::move(text);
@@ -65,9 +68,10 @@ void add_hint_of_standby(const AdminContext& admin, std::vector<Json>& rows) {
     return status->value(Json::json_pointer(pointer), std::string());
   };
   if (text_at("/peer/role") == "primary")
-    rows.push_back(
-        Json{{"note", "This node is the standby and takes no clients: they connect to node '" +
-                          text_at("/peer/node") + "'."}});
+    rows.push_back(Json{
+        {"note",
+         fmt::format("This node is the standby and takes no clients: they connect to node '{}'.",
+                     text_at("/peer/node"))}});
 }
 
 // With --follow each problem comes again when it begins or ends.

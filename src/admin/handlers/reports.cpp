@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -86,7 +88,7 @@ Json to_json(const StatusReport& report) {
       limits[std::string(name(static_cast<Limit>(i)))] = report.limit_hits[i];
   Json queues{{"when_full", name(report.queue_full)}, {"rules", report.queue_full_rules}};
   for (std::size_t i = 0; i < report.queue_levels.size(); ++i)
-    queues["at_" + std::to_string(QueueLevels::kPercent[i])] = report.queue_levels[i];
+    queues[fmt::format("at_{}", QueueLevels::kPercent[i])] = report.queue_levels[i];
   queues["fullest"] = Json::array();
   for (const QueueReport& queue : report.fullest_queues)
     queues["fullest"].push_back({{"client", queue.client_id},

@@ -17,6 +17,8 @@
 #include <thread>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -69,7 +71,7 @@ class BackupStream {
       rows.push_back({{"done", true}});
       return false;
     }
-    path_ = directory_ + "/" + names_.back();
+    path_ = fmt::format("{}/{}", directory_, names_.back());
     std::error_code error;
     left_ = std::filesystem::file_size(path_, error);
     if (error) return fail(rows);
@@ -136,7 +138,7 @@ std::string backup_copies_directory(const AdminContext& admin) {
 Result<RowSource> stream_backup(const AdminContext& admin, const Json&) {
   static std::atomic<std::uint64_t> count{0};
   const auto stream = std::make_shared<BackupStream>(
-      admin, backup_copies_directory(admin) + "/" + std::to_string(++count));
+      admin, fmt::format("{}/{}", backup_copies_directory(admin), ++count));
   return RowSource([stream](std::vector<Json>& rows) { return stream->next(rows); });
 }
 

@@ -10,6 +10,8 @@
 #include <memory>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -44,7 +46,7 @@ class ExportRows {
     BodiesRead read;
     if (!wanted.empty()) read = read_bodies(*admin_.data.store, wanted);
     if (!read.error.empty()) {
-      rows.push_back(Json{{"error", "The export is incomplete: " + read.error + "."}});
+      rows.push_back(Json{{"error", fmt::format("The export is incomplete: {}.", read.error)}});
       return false;
     }
     for (const Line& line : text_->lines(std::move(page->lines), read.bodies))

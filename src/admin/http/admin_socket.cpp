@@ -26,12 +26,12 @@ Result<int> AdminSocket::listen() {
   descriptor_.reset(opened ? opened->release() : -1);
   if (descriptor_) return descriptor_.number();
   return failure(
-      "admin.socket: " + opened.error().text + "." +
-      (lacks_directory(path_)
-           ? " The directory of the socket does not exist. The service of the package "
-             "makes /run/tandemq; without it create the directory, or set admin.socket to "
-             "another path."
-           : ""));
+      "admin.socket: {}.{}", opened.error().text,
+      lacks_directory(path_)
+          ? " The directory of the socket does not exist. The service of the package "
+            "makes /run/tandemq; without it create the directory, or set admin.socket to "
+            "another path."
+          : "");
 }
 
 }  // namespace tandemq

@@ -9,6 +9,8 @@
 #include <string_view>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -83,12 +85,11 @@ std::string CommandCalls::execute(HttpConnection& connection, AdminCall& call,
   const Command* command = command_at(request.path);
   call.command = command == nullptr ? request.path : std::string(command->name);
   if (command == nullptr || !is_for_broker(*command))
-    return refuse(response, 404, "Unknown command '" + request.path + "'.");
+    return refuse(response, 404, fmt::format("Unknown command '{}'.", request.path));
   if (const Result<void> allowed = rights.may ? rights.may(*command) : Result<void>(); !allowed)
     return refuse(response, 403, allowed.error().text);
   if (request.content_length > rights.body_max)
-    return refuse(response, 413,
-                  "The body is longer than " + std::to_string(rights.body_max) + " bytes.");
+    return refuse(response, 413, fmt::format("The body is longer than {} bytes.", rights.body_max));
   if (!connection.read_body())
     return refuse(response, 400, "The body is shorter than its Content-Length.");
   // The session may have ended while a long body arrived.
@@ -119,7 +120,7 @@ std::string CommandCalls::start_rows(const RowsHandler& handler, const Json& arg
   const std::shared_ptr<StreamPlace> place = StreamPlace::take(streams_, terms_.streams_max);
   if (!place)
     return refuse(response, 503,
-                  std::to_string(terms_.streams_max) + " lists and streams are open already.");
+                  fmt::format("{} lists and streams are open already.", terms_.streams_max));
   Result<RowSource> source = handler(arguments);
   if (!source) return refuse(response, 409, source.error().text);
   response.set_chunked_content_provider(

@@ -6,6 +6,8 @@
 #include <array>
 #include <iterator>
 
+#include <fmt/core.h>
+
 // Of console_files.S.
 extern "C" {
 extern const char tandemq_console_index[];
@@ -34,7 +36,7 @@ const ConsoleFile* find_console_file(std::string_view path) {
 }
 
 std::string tag_of(const ConsoleFile& file) {
-  return "\"" + std::to_string(checksum(file.bytes)) + "\"";
+  return fmt::format("\"{}\"", checksum(file.bytes));
 }
 
 }  // namespace tandemq

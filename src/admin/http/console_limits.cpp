@@ -8,8 +8,8 @@ namespace tandemq {
 
 Result<std::shared_ptr<void>> ConsoleLimits::admit(const ConsoleSession& session) {
   const auto too_many = [](const std::string& subject, std::size_t count) {
-    return failure(subject + " " + std::to_string(count) +
-                   " requests and streams open already. Close some tabs or scripts.");
+    return failure("{} {} requests and streams open already. Close some tabs or scripts.", subject,
+                   count);
   };
   const std::size_t viewer = session.may_change ? 0 : 1;
   {

@@ -7,6 +7,8 @@
 #include <chrono>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -117,7 +119,8 @@ void ConsoleVisit::route(httplib::Response& response) {
   const bool is_api = request_.path.starts_with(kApi);
   if (!connection_.is_secure() && (!parts_.is_local || parts_.has_tls)) {
     const bool moves = parts_.has_tls && reads && !is_api;
-    if (moves) response.set_header("Location", "https://" + request_.host + request_.path);
+    if (moves)
+      response.set_header("Location", fmt::format("https://{}{}", request_.host, request_.path));
     return refuse_console(response, moves ? 308 : 403,
                           "The web console needs TLS: open it with https://, or set admin.http to "
                           "https://HOST:PORT?cert=FILE&key=FILE.");
@@ -163,7 +166,7 @@ void ConsoleVisit::answer_file(httplib::Response& response) {
 void ConsoleVisit::log_in(httplib::Response& response) {
   if (request_.content_length > kSmallBodyMax)
     return refuse_console(response, 413,
-                          "A login has at most " + std::to_string(kSmallBodyMax) + " bytes.");
+                          fmt::format("A login has at most {} bytes.", kSmallBodyMax));
   const Result<Json> body = parse_json(request_.body);
   if (!body || !body->contains("code") || !body->at("code").is_string() ||
       text_of(*body, "code").empty())
@@ -197,10 +200,9 @@ void ConsoleVisit::run_command(httplib::Response& response) {
   rights.body_max = session_.may_change ? kOperatorBodyMax : kViewerBodyMax;
   rights.may = [this](const Command& command) -> Result<void> {
     const std::string name(command.name);
-    if (!is_on_console(command))
-      return failure("Run 'tandemqctl " + name + "' on the node instead.");
+    if (!is_on_console(command)) return failure("Run 'tandemqctl {}' on the node instead.", name);
     if (!session_.may_change && command.effect != Command::Effect::shows)
-      return failure("This session may only look, and '" + name + "' needs an operator.");
+      return failure("This session may only look, and '{}' needs an operator.", name);
     return {};
   };
   rights.lasts = [this] {

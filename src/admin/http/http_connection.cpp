@@ -11,6 +11,7 @@
 #include <string_view>
 #include <utility>
 
+#include <fmt/core.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <openssl/err.h>
@@ -62,9 +63,9 @@ class HttpConnection::ResponseStream : public httplib::Stream {
   // Brotli is not offered: it takes 20 times as long as gzip, 29 ms for 17 KB of metrics.
   explicit ResponseStream(HttpConnection& connection)
       : connection_(connection),
-        unread_(std::string(connection.request_.method == "HEAD" ? "HEAD" : "GET") +
-                " / HTTP/1.1\r\n" +
-                (connection.request_.accepts_gzip ? "Accept-Encoding: gzip\r\n\r\n" : "\r\n")) {}
+        unread_(fmt::format(
+            "{} / HTTP/1.1\r\n{}", connection.request_.method == "HEAD" ? "HEAD" : "GET",
+            connection.request_.accepts_gzip ? "Accept-Encoding: gzip\r\n\r\n" : "\r\n")) {}
 
   ssize_t read(char* to, std::size_t size) override {
     const std::size_t count = unread_.copy(to, size);

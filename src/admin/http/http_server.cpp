@@ -14,6 +14,7 @@
 #include <string_view>
 #include <utility>
 
+#include <fmt/core.h>
 #include <httplib.h>
 #include <openssl/crypto.h>
 #include <sys/socket.h>
@@ -37,7 +38,7 @@ Result<SocketAddress> resolve(const std::string& text) {
   if (!parsed) return tl::unexpected(std::move(parsed.error()));
   if (parsed->host == "localhost") parsed->host = "127.0.0.1";
   const auto address = parse_ip_address(parsed->host);
-  if (!address) return failure("'" + text + "': HOST is not an IP address");
+  if (!address) return failure("'{}': HOST is not an IP address", text);
   return SocketAddress({*address, parsed->port});
 }
 
@@ -126,9 +127,11 @@ void HttpServer::Http::route(const IncomingRequest& request, httplib::Response& 
   const std::string& host = request.host;
   response.set_header("Cache-Control", "no-store");
   if (is_local && token.empty() && !path.starts_with("/health/") && is_name_of_page(host))
-    return refuse(response, 403,
-                  "Without admin.http_token_file this is for 'localhost' or an address, not for '" +
-                      host + "'.");
+    return refuse(
+        response, 403,
+        fmt::format(
+            "Without admin.http_token_file this is for 'localhost' or an address, not for '{}'.",
+            host));
   if (!token.empty() && !path.starts_with("/health/") && !is_token(request.bearer, token)) {
     response.set_header("WWW-Authenticate", "Bearer");
     return refuse(response, 401, "Send the token of admin.http_token_file as a Bearer token.");
@@ -172,9 +175,9 @@ Result<void> HttpServer::open() {
   if (!listening) {
     const std::string what =
         errno == EADDRINUSE ? "in use by another process; stop that one ('ss -ltnp' shows it), or"
-                            : "not to be had (" + std::string(std::strerror(errno)) + ");";
-    return failure("admin.http: " + config_.address + " is " + what +
-                   " choose another port in 'admin.http', or none at all");
+                            : fmt::format("not to be had ({});", std::strerror(errno));
+    return failure("admin.http: {} is {} choose another port in 'admin.http', or none at all",
+                   config_.address, what);
   }
   http_ = std::make_unique<Http>(listening.release(), config_);
   if (!http_->loop.is_open()) return failure(std::string("admin.http: ") + std::strerror(errno));

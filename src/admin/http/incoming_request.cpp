@@ -5,6 +5,8 @@
 
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -37,8 +39,9 @@ IncomingRequest parse_request_head(std::string_view text) {
   const auto head = text.size() <= kRequestHeadMax ? split_request_head(text) : std::nullopt;
   if (!head || (head->version != "HTTP/1.1" && head->version != "HTTP/1.0")) {
     set_error(request, 400,
-              "This is not a valid HTTP request, or its head is longer than " +
-                  std::to_string(kRequestHeadMax) + " bytes, or it took too long.");
+              fmt::format("This is not a valid HTTP request, or its head is longer than {} bytes, "
+                          "or it took too long.",
+                          kRequestHeadMax));
     return request;
   }
   request.method = head->method;

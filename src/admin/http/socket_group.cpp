@@ -19,11 +19,14 @@ Result<void> give_to_group(const std::string& socket_path, const std::string& gr
   ::getgrnam_r(group.c_str(), &entry, buffer.data(), buffer.size(), &found);
   if (found == nullptr && is_default) return {};
   if (found == nullptr)
-    return failure("admin.group = '" + group + "': there is no such group; " + socket_path +
-                   " stays with the group of the process");
+    return failure(
+        "admin.group = '{}': there is no such group; {} stays with the group of the process", group,
+        socket_path);
   if (::chown(socket_path.c_str(), static_cast<uid_t>(-1), found->gr_gid) == 0) return {};
-  return failure("admin.group = '" + group + "': " + socket_path + " cannot be given to it: " +
-                 std::strerror(errno) + "; the user of the broker has to be in this group");
+  return failure(
+      "admin.group = '{}': {} cannot be given to it: {}; the user of the broker has to be in this "
+      "group",
+      group, socket_path, std::strerror(errno));
 }
 
 }  // namespace tandemq

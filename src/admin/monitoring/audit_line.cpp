@@ -8,6 +8,8 @@
 
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -93,8 +95,8 @@ std::string audit_json(const Json& fields) {
 }
 
 std::string audit_text(const Json& fields) {
-  return fields.at("time").get<std::string>() + " " + fields.at("node").get<std::string>() + " " +
-         pairs_of(fields);
+  return fmt::format("{} {} {}", fields.at("time").get<std::string>(),
+                     fields.at("node").get<std::string>(), pairs_of(fields));
 }
 
 std::vector<std::string> audit_journal(const Json& fields) {

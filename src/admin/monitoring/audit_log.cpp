@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <fcntl.h>
+#include <fmt/core.h>
 #include <sys/uio.h>
 #include <systemd/sd-journal.h>
 #include <unistd.h>
@@ -37,8 +38,10 @@ AuditLog::~AuditLog() {
 Result<void> AuditLog::open() {
   if (!active()) return {};
   if (config_.to.starts_with('/') && !open_file())
-    return failure("audit.destination = " + config_.to + " cannot be opened: " + errno_words() +
-                   "; it has to be a file that this user may write, in a directory that is there");
+    return failure(
+        "audit.destination = {} cannot be opened: {}; it has to be a file that this user may "
+        "write, in a directory that is there",
+        config_.to, errno_words());
   worker_.start("audit");
   put_entry(Mark{"audit_started", callbacks_.now()});
   return {};
@@ -154,8 +157,8 @@ void AuditLog::lose(std::uint64_t count, const std::string& why) {
   unwritten_ += count;
   lost_ += count;
   if (std::exchange(failing_, true)) return;
-  callbacks_.warn("audit.destination = " + config_.to + ": " + why +
-                  "; lines are lost, and counted");
+  callbacks_.warn(
+      fmt::format("audit.destination = {}: {}; lines are lost, and counted", config_.to, why));
 }
 
 }  // namespace tandemq

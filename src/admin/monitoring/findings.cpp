@@ -5,6 +5,8 @@
 #include <string_view>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -37,8 +39,8 @@ void add_rows(const Json& report, const std::string& node, std::vector<Json>& ro
   if (findings.empty())
     rows.push_back({{"node", text_of(report, "node")},
                     {"state", "ok"},
-                    {"finding", "All " + std::to_string(report.value("checks", std::size_t{0})) +
-                                    " checks are in order."},
+                    {"finding", fmt::format("All {} checks are in order.",
+                                            report.value("checks", std::size_t{0}))},
                     {"checked_at", report["checked_at"]}});
 }
 
@@ -55,8 +57,8 @@ Result<void> Findings::take(const std::string& node, const std::string& report, 
                        {"check", text_of(one, "check")},
                        {"finding", text_of(one, "finding")}};
     if (urgency_of(finding) == kStates.size())
-      return failure("A finding has the state '" + text_of(one, "state") +
-                     "'; expected ok, warning or error.");
+      return failure("A finding has the state '{}'; expected ok, warning or error.",
+                     text_of(one, "state"));
     if (text_of(one, "state") != "ok") findings.push_back(finding);
   }
   ours_ = {{"node", node},

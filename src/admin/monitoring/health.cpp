@@ -2,6 +2,8 @@
 
 #include <string>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -9,7 +11,7 @@ std::string about_primary(const NodeStatus& status) {
   if (!status.pair) return "It serves the clients; it has no peer.";
   const failover::Verdict& verdict = status.pair->failover.verdict;
   if (verdict.is_standby_fit()) return "It serves the clients, its standby is in sync.";
-  return "It serves the clients, its standby could not take over: " + verdict.text() + ".";
+  return fmt::format("It serves the clients, its standby could not take over: {}.", verdict.text());
 }
 
 std::string about_memory(const NodeStatus& status) {
@@ -24,7 +26,7 @@ std::string about_standby(const PairStatus& pair) {
   if (verdict.is_standby_fit()) return "It follows the primary and is in sync.";
   if (pair.replication.phase == "no primary")
     return "Neither node leads: see 'tandemqctl status' on both.";
-  return "It could not take over: " + verdict.text() + ".";
+  return fmt::format("It could not take over: {}.", verdict.text());
 }
 
 }  // namespace
@@ -38,8 +40,8 @@ HealthReport health_of(const Result<NodeStatus>& status, bool stopping) {
     health.why = "It is stopping.";
   } else if (status->pair && !status->pair->other_site.empty()) {
     health.primary = status->leads;  // A load balancer must not cut off the clients of this site.
-    health.why = "Two sites lead: clients here do not see the messages of those of " +
-                 status->pair->other_site + ".";
+    health.why = fmt::format("Two sites lead: clients here do not see the messages of those of {}.",
+                             status->pair->other_site);
   } else if (status->leads && status->pair && !status->pair->failover.verdict.unreachable.empty()) {
     health.primary = true;  // A keepalived that tracks this must be able to add the address.
     health.why =

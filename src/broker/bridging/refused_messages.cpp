@@ -5,6 +5,8 @@
 #include "broker/operate.hpp"
 #include "broker/telemetry/queue_levels.hpp"
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -61,7 +63,7 @@ void report_refused(BrokerContext& context, const std::string& bridge, Instant n
   const MessageRef newest = kept->outgoing[kept->outgoing.size() - 1].message();
   const std::string topic = newest ? newest->topic : "(a topic on the disk)";
   const std::string why =
-      std::to_string(kept->outgoing.size()) + " are kept until you send them again or delete them";
+      fmt::format("{} are kept until you send them again or delete them", kept->outgoing.size());
   context.telemetry.notes.problems.see({ProblemKind::not_bridged, kept->client_id, {}, why, topic},
                                        now);
 }

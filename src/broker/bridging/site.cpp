@@ -13,6 +13,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -107,13 +109,15 @@ bool is_sendable_via(std::string_view via) {
 // The other site may have an older message already, under the former name of this one.
 std::string via_of(BrokerContext& context, const MessageRef& message) {
   const Sites& sites = context.sites;
-  if (message->via && is_sendable_via(*message->via)) return *message->via + " " + sites.own;
+  if (message->via && is_sendable_via(*message->via))
+    return fmt::format("{} {}", *message->via, sites.own);
   const std::uint64_t id = id_of(context, message);
   const std::optional<SiteNamed>& site = context.state.site();
   const bool is_older = site && id < number(site->renamed_at);
   return mqtt::first_via(
       message->published_at.ms, id,
-      is_older ? format_hex(site->former, kSiteNameDigits) + " " + sites.own : sites.own);
+      is_older ? fmt::format("{} {}", format_hex(site->former, kSiteNameDigits), sites.own)
+               : sites.own);
 }
 
 }  // namespace

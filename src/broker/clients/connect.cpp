@@ -29,6 +29,8 @@
 #include <string>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -230,8 +232,8 @@ void connect(Step& step, Connection& connection, mqtt::Connect packet) {
                   "this listener does not take this version of MQTT (versions=)");
   if (!connection.client_id.starts_with(connection.limits->client_id_prefix))
     return refuse(step, connection, ReasonCode::not_authorized,
-                  "client ids begin with '" + connection.limits->client_id_prefix +
-                      "' on this listener (client_id_prefix=)");
+                  fmt::format("client ids begin with '{}' on this listener (client_id_prefix=)",
+                              connection.limits->client_id_prefix));
   if (connection.client_id.starts_with(kBridgePrefix) != connection.origin->bridge)
     return refuse(step, connection, ReasonCode::client_identifier_not_valid,
                   "client ids that begin with $bridge/ are those of this broker's bridges");
@@ -249,7 +251,7 @@ void connect(Step& step, Connection& connection, mqtt::Connect packet) {
   connection.connect = std::make_unique<mqtt::Connect>(std::move(packet));
   if (step.context.telemetry.trace.active())
     step.trace(connection, {},
-               "CONNECT version=" + std::to_string(static_cast<int>(connection.version)));
+               fmt::format("CONNECT version={}", static_cast<int>(connection.version)));
   const std::string* method =
       connection.connect->properties.text(PropertyId::authentication_method);
   if (method != nullptr) return begin_authentication(step, connection);

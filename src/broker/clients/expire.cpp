@@ -16,6 +16,8 @@
 #include <algorithm>
 #include <string>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -42,8 +44,8 @@ void check_keep_alive(Step& step, Connection& connection, const Due& due) {
   const Milliseconds silence = step.now - active_at;
   note_silence(step, connection, silence);
   refuse(step, connection, ReasonCode::keep_alive_timeout,
-         "nothing came for " + std::to_string(silence / 1s) + " s, and its Keep Alive is " +
-             std::to_string(connection.keep_alive_s) + " s");
+         fmt::format("nothing came for {} s, and its Keep Alive is {} s", silence / 1s,
+                     connection.keep_alive_s));
 }
 
 void check_login(Step& step, Connection& connection) {

@@ -10,6 +10,8 @@
 #include <string>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 
 LoginCheck* LoginDesk::find(const LoginDigest& digest) {
@@ -131,9 +133,9 @@ void note_repeated(Step& step, const Connection& connection, const LoginDigest& 
   std::uint64_t reported = 10;
   while (reported < event.count) reported *= 10;
   if (event.count != reported) return;
-  event.why = "client '" + event.client_id + "' from " + event.address +
-              " keeps trying the same wrong password of user '" + event.user_name + "', " +
-              std::to_string(event.count) + " times so far";
+  event.why = fmt::format(
+      "client '{}' from {} keeps trying the same wrong password of user '{}', {} times so far",
+      event.client_id, event.address, event.user_name, event.count);
   step.context.telemetry.audit.report(std::move(event));
 }
 
@@ -270,9 +272,9 @@ Milliseconds count_wrong_guess(Step& step, const LoginBrake::Pass& pass,
   event.what = AuditEvent::What::login_throttled;
   event.at = step.now;
   if (connection == nullptr) event.address = pass.network;
-  event.why = "too many different wrong logins from " + pass.network +
-              ": the answer to this one waits for " +
-              std::to_string(std::chrono::ceil<Seconds>(pause).count()) + " s";
+  event.why =
+      fmt::format("too many different wrong logins from {}: the answer to this one waits for {} s",
+                  pass.network, std::chrono::ceil<Seconds>(pause).count());
   step.context.telemetry.audit.report(std::move(event));
   return pause;
 }

@@ -4,6 +4,8 @@
 #include "config/trust_rule.hpp"
 #include "topic/name.hpp"
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -42,9 +44,10 @@ std::string sink_refusal(const Step& step, const Connection& connection,
     return {};
   // Never proposes an address: it may be that of a proxy.
   const bool anonymous = connection.user_name.empty();
-  return "a $sink/ id needs the Unix user " + std::string(kSinkUser) + " on this machine, or " +
-         (anonymous ? "a login and " : "") + "the setting 'auth.trust = sink user " +
-         (anonymous ? "NAME" : connection.user_name) + "'";
+  return fmt::format(
+      "a $sink/ id needs the Unix user {} on this machine, or {}the setting 'auth.trust = sink "
+      "user {}'",
+      kSinkUser, anonymous ? "a login and " : "", anonymous ? "NAME" : connection.user_name);
 }
 
 }  // namespace tandemq

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -42,8 +44,8 @@ std::vector<std::string> explain_wills(const WillOutcomes& outcomes, std::string
     if (one->at < since || sentences.size() == kSentencesMax) break;
     if ((client_id.empty() || one->client_id == kept_id) &&
         (topic.empty() || one->topic == kept_topic))
-      sentences.push_back("At " + show_time(one->at.ms) + " the will of '" + one->client_id +
-                          "' on '" + one->topic + "' " + std::string(text_of(one->fate)) + ".");
+      sentences.push_back(fmt::format("At {} the will of '{}' on '{}' {}.", show_time(one->at.ms),
+                                      one->client_id, one->topic, text_of(one->fate)));
   }
   std::reverse(sentences.begin(), sentences.end());
   return sentences;

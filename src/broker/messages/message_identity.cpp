@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <memory>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -32,8 +34,8 @@ void announce_identity(const Step& step, const Connection& connection, mqtt::Pro
 
 MessageRef with_identity(const Message& message, const std::string& cluster) {
   auto copy = std::make_shared<Message>(message);
-  const std::string value = std::to_string(message.published_at.ms) + " " +
-                            std::to_string(number(message.id)) + " " + cluster;
+  const std::string value =
+      fmt::format("{} {} {}", message.published_at.ms, number(message.id), cluster);
   Writer writer(copy->forwarded);
   mqtt::write_property(
       writer, {mqtt::PropertyId::user_property, 0, std::string(mqtt::kIdentityProperty), value});

@@ -16,6 +16,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -203,8 +205,8 @@ void count(Step& step, Connection& connection, const Message& message, std::uint
   connection.received_bytes += message.payload.size();
   if (step.context.telemetry.trace.active())
     step.trace(connection, message.topic,
-               "PUBLISH in qos=" + std::to_string(static_cast<int>(message.qos)) + " id=" +
-                   std::to_string(packet_id) + " bytes=" + std::to_string(message.payload.size()));
+               fmt::format("PUBLISH in qos={} id={} bytes={}", static_cast<int>(message.qos),
+                           packet_id, message.payload.size()));
 }
 
 // The message has no room in the queue of a receiver or on the disk.

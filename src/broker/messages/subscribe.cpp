@@ -17,6 +17,8 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -53,7 +55,7 @@ bool ends_connection(Step& step, Connection& connection, std::string_view filter
   if (is_well_formed(filter)) return false;
   refuse(step, connection,
          is_shared(filter) ? ReasonCode::protocol_error : ReasonCode::malformed_packet,
-         "the topic filter " + in_quotes(filter) + " is not valid");
+         fmt::format("the topic filter {} is not valid", in_quotes(filter)));
   return true;
 }
 
@@ -138,7 +140,7 @@ void subscribe_to(Step& step, Connection& connection, Subscribing& all,
                   const mqtt::SubscribeEntry& entry) {
   const auto [reason, text] = blocker(step, connection, entry);
   if (step.context.telemetry.trace.active())
-    step.trace(connection, {}, "SUBSCRIBE " + entry.filter + ": " + std::string(name(reason)));
+    step.trace(connection, {}, fmt::format("SUBSCRIBE {}: {}", entry.filter, name(reason)));
   step.record_event(HistoryKind::subscribed, connection.session, reason, entry.filter);
   if (reason != ReasonCode::success) {
     if (all.why.empty()) all.why = text;

@@ -8,6 +8,8 @@
 #include <string_view>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 
 using mqtt::ReasonCode;
@@ -100,8 +102,8 @@ void audit_unknown_roles(const Step& step, const Connection& connection) {
   event.roles =
       step.context.policy.access->unknown_roles(roles, connection.origin->listener_number);
   if (event.roles.empty()) return;
-  event.why = "client '" + event.client_id + "' brings a role that auth.acl_file does not have: '" +
-              event.roles.front() + "'";
+  event.why = fmt::format("client '{}' brings a role that auth.acl_file does not have: '{}'",
+                          event.client_id, event.roles.front());
   step.context.telemetry.audit.report(std::move(event));
 }
 
@@ -144,12 +146,11 @@ void audit_refused(Step& step, const Connection& connection, std::string_view to
   event.topic = excerpt(topic);
   event.reason = reason;
   event.count = count;
-  event.why = "client '" + event.client_id + "' from " + event.address +
-              (is_will ? " left a will for '" : " published to '") + event.topic +
-              "': " + std::string(why) +
-              (is_will ? ". The will was dropped" : ". The message was acknowledged and dropped") +
-              " (mqtt.refused_publish)";
-  if (count > 1) event.why += ", " + std::to_string(count) + " messages since the last such line";
+  event.why = fmt::format(
+      "client '{}' from {}{}{}': {}{} (mqtt.refused_publish)", event.client_id, event.address,
+      is_will ? " left a will for '" : " published to '", event.topic, why,
+      is_will ? ". The will was dropped" : ". The message was acknowledged and dropped");
+  if (count > 1) event.why += fmt::format(", {} messages since the last such line", count);
   step.context.telemetry.audit.report(std::move(event));
 }
 

@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <string>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -35,9 +37,9 @@ std::string port_for(const BrokerContext& context, bool tls, bool websocket) {
   for (const ListenerConfig& one : context.policy.config.listeners)
     if (one.tls.has_value() == tls && one.websocket.has_value() == websocket &&
         one.unix_path.empty())
-      return "port " + std::to_string(one.port);
+      return fmt::format("port {}", one.port);
   const std::string scheme = websocket ? (tls ? "wss" : "ws") : (tls ? "mqtts" : "mqtt");
-  return "a new port: add 'listener = " + scheme + "://...' to tandemq.conf first";
+  return fmt::format("a new port: add 'listener = {}://...' to tandemq.conf first", scheme);
 }
 
 // The client gets the same answer for all three, so that it cannot find out which users exist.
@@ -47,8 +49,8 @@ std::string login_detail(const Step& step, const Connection& connection, std::st
   const PasswordFile* file =
       step.context.policy.access->passwords(connection.origin->listener_number);
   const bool unknown = file != nullptr && file->find(*user) == nullptr;
-  return unknown ? "the user '" + *user + "' does not exist"
-                 : "the password of user '" + *user + "' is wrong";
+  return unknown ? fmt::format("the user '{}' does not exist", *user)
+                 : fmt::format("the password of user '{}' is wrong", *user);
 }
 
 void note_refused_connect(Step& step, const Connection& connection, ReasonCode reason,
@@ -132,8 +134,8 @@ bool note_takeover(Step& step, const Connection& earlier, const Connection& next
 void note_silence(Step& step, const Connection& connection, Milliseconds silence) {
   const std::string promised = std::to_string(connection.keep_alive_s);
   const std::string silent =
-      std::to_string(silence / 1s) + " s" +
-      (connection.will_set ? "" : "; it has no will, so no other client was notified");
+      fmt::format("{} s{}", silence / 1s,
+                  connection.will_set ? "" : "; it has no will, so no other client was notified");
   step.context.telemetry.notes.problems.see({ProblemKind::keep_alive_timeout, connection.client_id,
                                              connection.origin->address, promised, silent},
                                             step.now);

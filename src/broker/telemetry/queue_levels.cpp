@@ -9,6 +9,8 @@
 #include <string_view>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -151,30 +153,29 @@ std::vector<QueueReport> list_fullest_queues(const BrokerContext& context, Insta
 
 std::string sentence_of(const QueueReport& report, std::string (*show)(std::int64_t ms)) {
   constexpr std::uint64_t kSecondsAnHour = 3'600;
-  std::string text = "the queue of '" + excerpt(report.client_id) + "' is " +
-                     std::to_string(report.percent) + " % full (" +
-                     std::to_string(report.messages) + " messages, " +
-                     std::to_string(report.bytes) + " bytes)";
+  std::string text =
+      fmt::format("the queue of '{}' is {} % full ({} messages, {} bytes)",
+                  excerpt(report.client_id), report.percent, report.messages, report.bytes);
   text += report.away_since.is_never()
               ? "; the client is connected and takes them too slowly"
               : "; the client has been offline since " + show(report.away_since.ms);
   if (report.per_hour >= kSecondsAnHour) {
-    text +=
-        "; it grows by " + std::to_string(report.per_hour / kSecondsAnHour) + " messages a second";
+    text += fmt::format("; it grows by {} messages a second", report.per_hour / kSecondsAnHour);
   } else if (report.per_hour > 0) {
-    text += "; it grows by " + std::to_string(report.per_hour) + " messages an hour";
+    text += fmt::format("; it grows by {} messages an hour", report.per_hour);
   }
   if (report.full_in > 0ms)
     text += " and is full in about " +
             format_duration_roughly(std::max<Milliseconds>(report.full_in, 1s), 2);
   if (report.bridge) return text.append("; ").append(what_follows(report.policy));
   if (report.topic_policy != report.policy)
-    return text.append("; ").append(what_follows(report.topic_policy)) +
-           " (queue_full = " + std::string(name(report.topic_policy)) + " for '" + report.topic +
-           "')";
-  return text.append("; ").append(what_follows(report.policy)) +
-         " (limits.queue_full = " + std::string(name(report.policy)) + ")" +
-         (report.has_rules ? ", except for topics with a rule of their own (queue_full)" : "");
+    return fmt::format("{} (queue_full = {} for '{}')",
+                       text.append("; ").append(what_follows(report.topic_policy)),
+                       name(report.topic_policy), report.topic);
+  return fmt::format(
+      "{} (limits.queue_full = {}){}", text.append("; ").append(what_follows(report.policy)),
+      name(report.policy),
+      report.has_rules ? ", except for topics with a rule of their own (queue_full)" : "");
 }
 
 }  // namespace tandemq

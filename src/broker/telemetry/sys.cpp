@@ -11,6 +11,8 @@
 #include <numeric>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -134,13 +136,13 @@ std::vector<std::pair<std::string, std::string>> values(const Step& step) {
                                       ? context.telemetry.sys.loads[i]
                                       : SysState::Load{};
       for (std::size_t k = 0; k < SysState::kMinutes.size(); ++k)
-        values.emplace_back(name + "/" + std::to_string(SysState::kMinutes[k]) + "min",
+        values.emplace_back(fmt::format("{}/{}min", name, SysState::kMinutes[k]),
                             two_decimals(load.per_minute[k]));
     } else if (topic.name == "version") {
       values.emplace_back(name, "tandemq " + std::string(kVersion));
     } else {
       const Milliseconds uptime = step.now - context.telemetry.started_at;
-      values.emplace_back(name, std::to_string(uptime / 1s) + " seconds");
+      values.emplace_back(name, fmt::format("{} seconds", uptime / 1s));
     }
   }
   return values;

@@ -15,6 +15,7 @@
 #include <system_error>
 
 #include <fcntl.h>
+#include <fmt/core.h>
 #include <grp.h>
 #include <pwd.h>
 #include <sys/stat.h>
@@ -39,13 +40,13 @@ TarEntry entry_of(const std::string& name, const struct stat& file) {
 
 Result<void> save_path(const std::string& name, int depth, SavedFiles& files) {
   const std::string path = "/" + name;
-  if (depth > kConfigDepthMax) return failure("'" + path + "' is nested too deeply.");
+  if (depth > kConfigDepthMax) return failure("'{}' is nested too deeply.", path);
   const OwnedPath owned(path);
   const auto pinned = owned.for_root();
   if (!pinned) return tl::unexpected(pinned.error());
   struct stat file = {};
   if (::stat(pinned->c_str(), &file) != 0)
-    return failure(path + " cannot be read: " + std::strerror(errno));
+    return failure("{} cannot be read: {}", path, std::strerror(errno));
   if (S_ISREG(file.st_mode)) {
     auto content = read_file(*pinned);
     if (!content) return failure(owned.shown(content.error().text));
@@ -64,7 +65,8 @@ Result<void> save_path(const std::string& name, int depth, SavedFiles& files) {
   const auto entries = list_directory(*pinned);
   if (!entries) return failure(owned.shown(entries.error().text));
   for (const std::string& entry : *entries)
-    if (auto saved = save_path(name + "/" + entry, depth + 1, files); !saved) return saved;
+    if (auto saved = save_path(fmt::format("{}/{}", name, entry), depth + 1, files); !saved)
+      return saved;
   return {};
 }
 
@@ -72,8 +74,8 @@ Result<void> set_rights(const std::string& path, const TarEntry& entry) {
   const passwd* const user = ::getpwnam(entry.user.c_str());
   const group* const members = ::getgrnam(entry.group.c_str());
   if (user == nullptr || members == nullptr)
-    inform("This machine lacks the owner of /" + entry.name + ", " + entry.user + ":" +
-           entry.group + ". Root takes its place.");
+    inform(fmt::format("This machine lacks the owner of /{}, {}:{}. Root takes its place.",
+                       entry.name, entry.user, entry.group));
   uid_t uid = user == nullptr ? 0 : user->pw_uid;
   gid_t gid = members == nullptr ? 0 : members->gr_gid;
   mode_t mode = entry.mode & 0755U;
@@ -83,7 +85,7 @@ Result<void> set_rights(const std::string& path, const TarEntry& entry) {
     mode |= (mode & 0500U) >> 3U;  // The former owner may still read.
   }
   if (::chown(path.c_str(), uid, gid) == 0 && ::chmod(path.c_str(), mode) == 0) return {};
-  return failure("The owner and mode of " + path + " cannot be set: " + std::strerror(errno));
+  return failure("The owner and mode of {} cannot be set: {}", path, std::strerror(errno));
 }
 
 Result<void> build_directory(const std::string& top, const SavedFiles& files) {
@@ -93,7 +95,7 @@ Result<void> build_directory(const std::string& top, const SavedFiles& files) {
   for (const auto& [name, file] : files) {
     const std::string path = path_in_top(name);
     if (file.entry.is_directory && ::mkdir(path.c_str(), 0700) != 0)
-      return failure(path + " cannot be made: " + std::strerror(errno));
+      return failure("{} cannot be made: {}", path, std::strerror(errno));
     Result<void> done = file.entry.is_directory ? Result<void>() : write_file(path, file.content);
     if (done) done = set_rights(path, file.entry);
     if (!done) return done;
@@ -107,8 +109,8 @@ Result<void> build_directory(const std::string& top, const SavedFiles& files) {
 Result<void> exchange_config(const std::string& other) {
   if (::renameat2(AT_FDCWD, other.c_str(), AT_FDCWD, kConfigDirectory, RENAME_EXCHANGE) == 0)
     return {};
-  return failure(std::string(kConfigDirectory) + " cannot be exchanged with " + other + ": " +
-                 std::strerror(errno) + ".");
+  return failure("{} cannot be exchanged with {}: {}.", kConfigDirectory, other,
+                 std::strerror(errno));
 }
 
 }  // namespace
@@ -143,7 +145,7 @@ std::vector<std::string> differing_files(const SavedFiles& one, const SavedFiles
 }
 
 Result<std::string> replace_config_directory(const SavedFiles& files, Instant now) {
-  const std::string beside = kConfigDirectory + (".before-restore-" + std::to_string(now.ms));
+  const std::string beside = kConfigDirectory + (fmt::format(".before-restore-{}", now.ms));
   Result<void> done = build_directory(beside, files);
   if (done) done = exchange_config(beside);
   if (!done) {
@@ -161,7 +163,7 @@ Result<void> put_config_back(const std::string& old_directory) {
   if (auto exchanged = exchange_config(old_directory); !exchanged) return exchanged;
   std::error_code error;
   fs::remove_all(old_directory, error);
-  if (error) return failure(old_directory + " cannot be removed: " + error.message());
+  if (error) return failure("{} cannot be removed: {}", old_directory, error.message());
   return sync_directory(parent_directory(kConfigDirectory));
 }
 

@@ -16,6 +16,7 @@
 #include <system_error>
 
 #include <fcntl.h>
+#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {
@@ -85,7 +86,7 @@ class StoreReceiver {
  private:
   Result<void> begin(const std::string& name, std::uint64_t size) {
     if (!is_data_name(name))
-      return failure("the broker has sent the name '" + name + "', which is not allowed");
+      return failure("the broker has sent the name '{}', which is not allowed", name);
     TarEntry entry{name, size};
     entry.modified_s = static_cast<std::uint64_t>(now_.ms / 1'000);
     return writer_.begin(entry);
@@ -129,8 +130,8 @@ Result<void> check_backup_place(const std::string& path) {
   for (const std::string own :
        {kConfigDirectory, "/var/lib/tandemq", "/var/log/tandemq", "/run/tandemq"})
     if (real.starts_with(own + "/"))
-      return failure("'apt purge' deletes " + own +
-                     "; choose another directory, best on another machine");
+      return failure("'apt purge' deletes {}; choose another directory, best on another machine",
+                     own);
   return {};
 }
 
@@ -139,12 +140,13 @@ Result<Json> create_backup_file(const AdminClient& client, const std::string& pa
                                 const std::function<void(const std::string&)>& progress) {
   const OwnedPath directory(parent_directory(path));
   const auto refused = [&](const Error& error) {
-    std::string text = "No backup was written to " + path + ": " + directory.shown(error.text);
+    std::string text =
+        fmt::format("No backup was written to {}: {}", path, directory.shown(error.text));
     return failure(text.ends_with('.') ? text : text + ".");
   };
   const auto pinned = check_backup_place(path).and_then([&] { return directory.for_root(); });
   if (!pinned) return refused(pinned.error());
-  const std::string target = *pinned + "/" + fs::path(path).filename().string();
+  const std::string target = fmt::format("{}/{}", *pinned, fs::path(path).filename().string());
   catch_interruptions();
   UnfinishedBackup output;
   Result<void> done = output.open(target);

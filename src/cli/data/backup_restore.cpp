@@ -23,6 +23,7 @@
 #include <system_error>
 
 #include <fcntl.h>
+#include <fmt/core.h>
 #include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -36,7 +37,7 @@ struct OpenedBackup {
   [[nodiscard]] Result<BackupContents> read(const std::string& store_directory) const {
     auto contents = read_backup_file(file.get(), store_directory);
     if (contents) return contents;
-    return failure(path + " cannot be restored: " + contents.error().text + ".");
+    return failure("{} cannot be restored: {}.", path, contents.error().text);
   }
 
   std::string path;
@@ -52,7 +53,7 @@ Result<OpenedBackup> open_backup(const std::string& path) {
   if (!pinned) return tl::unexpected(pinned.error());
   const int descriptor = ::open(pinned->c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
   std::FILE* const file = descriptor < 0 ? nullptr : ::fdopen(descriptor, "rb");
-  if (file == nullptr) return failure(path + " cannot be read: " + std::strerror(errno) + ".");
+  if (file == nullptr) return failure("{} cannot be read: {}.", path, std::strerror(errno));
   OpenedBackup opened{path, {file, [](std::FILE* one) { std::fclose(one); }}};
   struct stat status = {};
   if (::fstat(descriptor, &status) != 0 || !S_ISREG(status.st_mode))
@@ -98,10 +99,9 @@ Result<void> prepare_data_dir(const std::string& data_dir, const UnixUser& broke
   // systemd would create the default one at the first start.
   if (data_dir == Config().data_dir && ::mkdir(data_dir.c_str(), 0750) == 0 &&
       ::chown(data_dir.c_str(), broker.uid, broker.gid) != 0)
-    return failure(data_dir + " cannot be given to the broker: " + std::strerror(errno) + ".");
+    return failure("{} cannot be given to the broker: {}.", data_dir, std::strerror(errno));
   if (owner_of(data_dir).uid == broker.uid) return {};
-  return failure("data.dir = " + data_dir + " must exist and belong to the user " + kBrokerUser +
-                 ".");
+  return failure("data.dir = {} must exist and belong to the user {}.", data_dir, kBrokerUser);
 }
 
 Result<void> check_own_address(const Config& config) {
@@ -113,9 +113,10 @@ Result<void> check_own_address(const Config& config) {
   if (!addresses) return tl::unexpected(addresses.error());
   for (const NetworkAddress& one : *addresses)
     if (same_address(one.address, listen->host)) return {};
-  return failure("Node " + config.node_id + " has the address " + listen->host +
-                 ", which this machine lacks. Give the machine that address, or restore with "
-                 "--config=current and then run 'tandemqctl pair create'.");
+  return failure(
+      "Node {} has the address {}, which this machine lacks. Give the machine that address, or "
+      "restore with --config=current and then run 'tandemqctl pair create'.",
+      config.node_id, listen->host);
 }
 
 // Removes node.state unless it describes the restored node. The broker then writes a new one.
@@ -127,7 +128,8 @@ Result<void> forget_other_node(const Config& config, bool was_unused) {
                          (*state)->cluster != config.cluster_id);
   std::error_code error;
   if (was_unused || is_other) fs::remove(config.data_dir + "/node.state", error);
-  if (error) return failure(config.data_dir + "/node.state cannot be removed: " + error.message());
+  if (error)
+    return failure("{}/node.state cannot be removed: {}", config.data_dir, error.message());
   return {};
 }
 
@@ -183,9 +185,10 @@ class MachineRestore {
       return {};
     }
     if (backup_.owner == broker_.uid)
-      return failure(backup_.path + " belongs to the user " + kBrokerUser +
-                     ", so the broker could have changed the configuration in it, which root "
-                     "trusts. Check the file and give it to root, or add --config=current.");
+      return failure(
+          "{} belongs to the user {}, so the broker could have changed the configuration in it, "
+          "which root trusts. Check the file and give it to root, or add --config=current.",
+          backup_.path, kBrokerUser);
     const auto current = read_config_directory();
     if (!current && choice_.empty())
       return failure(current.error().text + " Add --config=backup or --config=current.");
@@ -193,7 +196,7 @@ class MachineRestore {
     keeps_old_ = !current || (is_configured(*current) && !differing.empty());
     if (!keeps_old_ || !choice_.empty()) return {};
     std::string text = "The configuration of this machine differs from that in the backup:\n";
-    for (const std::string& path : differing) text += "  " + path + "\n";
+    for (const std::string& path : differing) text += fmt::format("  {}\n", path);
     return failure(text +
                    "Add --config=backup to replace it, or --config=current to keep it. Either way "
                    "the backup's users and rules return, including those deleted since.");

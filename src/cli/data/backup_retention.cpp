@@ -8,13 +8,15 @@
 #include <optional>
 #include <set>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
 constexpr std::size_t kStampSize = 18;  // 2026-11-21T020000Z
 
 std::string backup_prefix(const std::string& node) {
-  return "tandemq-" + node + "-";
+  return fmt::format("tandemq-{}-", node);
 }
 
 std::optional<Instant> time_of_backup(const std::string& name, const std::string& node) {
@@ -41,8 +43,9 @@ Result<Retention> parse_retention(std::string_view text) {
                                : unit == "m" ? &retention.months
                                              : nullptr;
     if (count == 0 || field == nullptr || *field != 0)
-      return failure("--keep=" + std::string(text) +
-                     ": expected numbers of days, weeks or months from 1 up, such as 7d,4w,12m.");
+      return failure(
+          "--keep={}: expected numbers of days, weeks or months from 1 up, such as 7d,4w,12m.",
+          text);
     *field = count;
   }
   return retention;
@@ -52,7 +55,7 @@ std::string backup_name(const std::string& node, Instant at) {
   std::string stamp = format_rfc3339(at);
   stamp.erase(stamp.find('.'));
   std::erase(stamp, ':');
-  return backup_prefix(node) + stamp + "Z.tar";
+  return fmt::format("{}{}Z.tar", backup_prefix(node), stamp);
 }
 
 std::vector<std::string> expired_backups(std::vector<std::string> names, const std::string& node,

@@ -12,6 +12,7 @@
 #include <system_error>
 #include <vector>
 
+#include <fmt/core.h>
 #include <pwd.h>
 #include <unistd.h>
 
@@ -54,10 +55,11 @@ Result<void> mark_directory(const std::string& path) {
   if (const passwd* const broker = ::getpwnam(kBrokerUser);
       broker != nullptr && directory.owner().uid == broker->pw_uid)
     return failure(
-        "The user " + std::string(kBrokerUser) + " may write to " + path +
-        ", so the broker could change or delete its backups. Give the directory to root.");
+        "The user {} may write to {}, so the broker could change or delete its backups. Give the "
+        "directory to root.",
+        kBrokerUser, path);
   const auto marked = directory.for_root().and_then([&](const std::string& pinned) {
-    const std::string marker = pinned + "/" + kBackupMarker;
+    const std::string marker = fmt::format("{}/{}", pinned, kBackupMarker);
     if (fs::exists(fs::symlink_status(marker, ignored))) return Result<void>();
     return write_file(marker, "tandemq writes nightly backups here only while this file exists.\n");
   });
@@ -100,14 +102,14 @@ Result<std::size_t> prune(const std::string& path, const std::string& node,
   const auto pinned = directory.for_root();
   if (!pinned) return tl::unexpected(pinned.error());
   const auto failed = [&](const std::string& why) {
-    return failure(newest + " is complete, but old backups in " + path +
-                   " cannot be deleted: " + why);
+    return failure("{} is complete, but old backups in {} cannot be deleted: {}", newest, path,
+                   why);
   };
   const auto names = list_directory(*pinned);
   if (!names) return failed(directory.shown(names.error().text));
   const std::vector<std::string> expired = expired_backups(*names, node, newest, retention);
   for (const std::string& name : expired)
-    if (std::error_code error; !fs::remove(*pinned + "/" + name, error) && error)
+    if (std::error_code error; !fs::remove(fmt::format("{}/{}", *pinned, name), error) && error)
       return failed(error.message());
   return expired.size();
 }
@@ -118,12 +120,15 @@ Result<Json> back_up_and_prune(const AdminClient& client, const Json& schedule,
   const auto retention = parse_retention(text_of(schedule, "keep"));
   if (!retention) return tl::unexpected(retention.error());
   const std::string directory = text_of(schedule, "directory");
-  if (::access((directory + "/" + kBackupMarker).c_str(), F_OK) != 0)
-    return failure(directory + " lacks the file " + kBackupMarker +
-                   ": mount the directory, or run 'tandemqctl backup schedule' with it again.");
+  if (::access((fmt::format("{}/{}", directory, kBackupMarker)).c_str(), F_OK) != 0)
+    return failure(
+        "{} lacks the file {}: mount the directory, or run 'tandemqctl backup schedule' with it "
+        "again.",
+        directory, kBackupMarker);
   if (auto current = check_current(client); !current) return tl::unexpected(current.error());
   const std::string name = backup_name(node, now);
-  auto record = create_backup_file(client, directory + "/" + name, true, now, progress);
+  auto record =
+      create_backup_file(client, fmt::format("{}/{}", directory, name), true, now, progress);
   if (!record) return failure(record.error().text);
   const auto deleted = prune(directory, node, name, *retention);
   if (!deleted) return tl::unexpected(deleted.error());
@@ -162,8 +167,8 @@ Result<Json> run_scheduled_backup(const AdminClient& client, Instant now,
   if (status.error.ends_with('.')) status.error.pop_back();
   const auto noted = write_backup_status(config.data_dir, status);
   if (noted) return record;
-  return failure((record ? "The backup is complete." : record.error().text) +
-                 " 'problems' cannot show this result: " + noted.error().text);
+  return failure("{} 'problems' cannot show this result: {}",
+                 record ? "The backup is complete." : record.error().text, noted.error().text);
 }
 
 Result<void> apply_backup_schedule(const std::string& data_dir, Instant now) {

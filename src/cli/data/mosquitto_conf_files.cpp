@@ -78,7 +78,7 @@ Result<void> write_mosquitto_conf(const MosquittoConf& conf, const std::string& 
   using Readers = ConfigFile::Readers;
   std::error_code ignored;
   if (fs::exists(out, ignored))
-    return failure("'" + out + "' is there already; it is not overwritten.");
+    return failure("'{}' is there already; it is not overwritten.", out);
   const Readers broker = ::getpwnam(kBrokerUser) == nullptr ? Readers::owner : Readers::broker;
   std::vector<ConfigFile> files = {{out, text, Readers::all}};
   for (const MosquittoCopy& copy : conf.files)

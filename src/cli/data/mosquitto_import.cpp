@@ -22,6 +22,7 @@
 #include <vector>
 
 #include <fcntl.h>
+#include <fmt/core.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 
@@ -76,8 +77,7 @@ Instant written_at(const std::string& path, Instant now) {
 Result<std::vector<std::string>> read_db(const std::string& path, const MosquittoFile& about,
                                          const MosquittoSinks& sinks) {
   const MappedFile file(path);
-  if (!file.is_open())
-    return failure("'" + path + "' cannot be read: " + std::strerror(errno) + ".");
+  if (!file.is_open()) return failure("'{}' cannot be read: {}.", path, std::strerror(errno));
   const bool is_sqlite = file.bytes().starts_with("SQLite format 3");
   std::uint64_t lines = 0;
   const auto take = [&](Line&& line) {
@@ -88,7 +88,7 @@ Result<std::vector<std::string>> read_db(const std::string& path, const Mosquitt
                           : read_mosquitto_db(file.bytes(), about,
                                               {take, sinks.bridges, [&] { file.release(); }});
   if (report) return report;
-  return failure("'" + path + "' cannot be imported: " + report.error().text);
+  return failure("'{}' cannot be imported: {}", path, report.error().text);
 }
 
 // Where the lines go: a running broker, or the store of one that does not run.
@@ -189,7 +189,7 @@ int import_mosquitto_db(const AdminClient& client, const Request& request, const
   if (sent) sent = sender.finish();
   if (!sent) return complain(sent.error());
   if (bridges.is_open() ? !bridges.flush() : bridges.fail())
-    return complain(kRefused, "'" + target->bridges_path() + "' cannot be written.");
+    return complain(kRefused, fmt::format("'{}' cannot be written.", target->bridges_path()));
   if (const auto kept = target->keep(); !kept) return complain(kept.error());
   print_report(*report);
   if (bridges.is_open())

@@ -8,6 +8,8 @@
 #include <system_error>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -32,7 +34,7 @@ Result<StoreReport> verify(const std::string& directory, const Say& progress) {
   if (!verified) return tl::unexpected(verified.error());
   StoreReport answer{to_json(*verified), {}};
   for (const Damage& damage : verified->damage)
-    answer.findings.push_back("damaged: " + damage.where + ": " + damage.what);
+    answer.findings.push_back(fmt::format("damaged: {}: {}", damage.where, damage.what));
   for (const std::string& sentence : verified->broken)
     answer.findings.push_back("broken invariant: " + sentence);
   return answer;

@@ -27,9 +27,10 @@ Result<NodeState> lone_node_state(const std::string& data_dir) {
   const bool is_lone = node.role == NodeState::Role::solo && node.sync == NodeState::Sync::none &&
                        node.damage != NodeState::Damage::incomplete;
   if ((!is_new && !is_lone) || is_restored(data_dir))
-    return failure("The data in " + data_dir +
-                   " belong to a pair, or come from a backup. Start the broker and run this "
-                   "command again: then both nodes get the data.");
+    return failure(
+        "The data in {} belong to a pair, or come from a backup. Start the broker and run this "
+        "command again: then both nodes get the data.",
+        data_dir);
   return node;
 }
 
@@ -59,7 +60,7 @@ Result<std::unique_ptr<OfflineBroker>> OfflineBroker::open(const Config& config)
   const ActingAs acting(owner_of(config.data_dir));
   std::error_code error;
   fs::create_directories(config.data_dir, error);
-  if (error) return failure(config.data_dir + " cannot be made: " + error.message() + ".");
+  if (error) return failure("{} cannot be made: {}.", config.data_dir, error.message());
   const auto node = lone_node_state(config.data_dir);
   if (!node) return tl::unexpected(node.error());
   std::unique_ptr<OfflineBroker> broker(new OfflineBroker(config));
@@ -73,7 +74,7 @@ Result<std::unique_ptr<OfflineBroker>> OfflineBroker::open(const Config& config)
 Result<void> OfflineBroker::copy_store() const {
   std::error_code error;
   fs::remove_all(copy_directory_, error);  // Of an import that was interrupted.
-  if (error) return failure(copy_directory_ + " cannot be removed: " + error.message() + ".");
+  if (error) return failure("{} cannot be removed: {}.", copy_directory_, error.message());
   if (!fs::exists(store_directory_, error)) return {};
   RocksOptions options;
   options.directory = store_directory_;
@@ -147,7 +148,7 @@ Result<void> OfflineBroker::keep() {
   fs::rename(copy_directory_, fresh, error);
   if (!error && fs::exists(store_directory_)) fs::rename(store_directory_, old, error);
   if (!error) fs::rename(fresh, store_directory_, error);
-  if (error) return failure("The store cannot be put in place: " + error.message() + ".");
+  if (error) return failure("The store cannot be put in place: {}.", error.message());
   fs::remove_all(old, error);
   return sync_directory(config_.data_dir);
 }

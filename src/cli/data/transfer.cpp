@@ -14,6 +14,7 @@
 #include <utility>
 #include <variant>
 
+#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {
@@ -31,9 +32,9 @@ class ExportCount {
   }
   [[nodiscard]] std::uint64_t lines() const { return lines_; }
   [[nodiscard]] std::string sentence() const {
-    std::string text = std::to_string(lines_) + " lines exported";
+    std::string text = fmt::format("{} lines exported", lines_);
     for (std::size_t i = 1; i < counts_.size(); ++i)  // Without the header.
-      text += (i == 1 ? ": " : ", ") + std::string(line_type(i)) + " " + std::to_string(counts_[i]);
+      text += fmt::format("{}{} {}", i == 1 ? ": " : ", ", line_type(i), counts_[i]);
     return text + ".";
   }
 
@@ -50,8 +51,8 @@ bool take_remark(std::string_view line, std::string& error) {
   if (error_line) {
     error = remark ? remark->value("error", std::string("?")) : std::string(line);
   } else if (remark) {
-    inform(std::to_string(remark->value("omitted", std::uint64_t{0})) +
-           " deliveries left out: they were over before they could be read.");
+    inform(fmt::format("{} deliveries left out: they were over before they could be read.",
+                       remark->value("omitted", std::uint64_t{0})));
   }
   return true;
 }
@@ -67,9 +68,9 @@ int check_lines(std::istream& input) {
     const auto fits = line ? check.take(*line) : tl::unexpected(line.error());
     if (fits) continue;
     ++wrong;
-    inform("line " + std::to_string(number) + ": " + fits.error().text);
+    inform(fmt::format("line {}: {}", number, fits.error().text));
   }
-  inform(std::to_string(number) + " lines read, " + std::to_string(wrong) + " are wrong.");
+  inform(fmt::format("{} lines read, {} are wrong.", number, wrong));
   return wrong == 0 ? kDone : kRefused;
 }
 
@@ -79,7 +80,7 @@ void Progress::show(std::uint64_t count) {
   const auto now = std::chrono::steady_clock::now();
   if (now - said_ < kProgressInterval) return;
   said_ = now;
-  inform(std::to_string(count) + " " + what_);
+  inform(fmt::format("{} {}", count, what_));
 }
 
 Result<void> open_input(const std::string& path, std::ifstream& file) {
@@ -88,7 +89,7 @@ Result<void> open_input(const std::string& path, std::ifstream& file) {
   const auto safe = named.for_root();
   if (!safe) return tl::unexpected(safe.error());
   file.open(*safe, std::ios::binary);
-  return file ? Result<void>() : failure("'" + path + "' cannot be read.");
+  return file ? Result<void>() : failure("'{}' cannot be read.", path);
 }
 
 int run_export(const AdminClient& client, const Request& request) {
@@ -97,11 +98,13 @@ int run_export(const AdminClient& client, const Request& request) {
   const OwnedPath directory(parent_directory(request.file));
   const auto safe = to_file ? directory.for_root() : std::string();
   if (!safe) return complain(safe.error());
-  const std::string target = *safe + "/" + std::filesystem::path(request.file).filename().string();
+  const std::string target =
+      fmt::format("{}/{}", *safe, std::filesystem::path(request.file).filename().string());
   const std::string half = target + ".part";
   if (to_file) std::remove(half.c_str());  // It may be a link.
   std::FILE* out = to_file ? std::fopen(half.c_str(), "wxe") : stdout;
-  if (out == nullptr) return complain(kRefused, "'" + request.file + ".part' cannot be written.");
+  if (out == nullptr)
+    return complain(kRefused, fmt::format("'{}.part' cannot be written.", request.file));
   ExportCount count;
   Progress progress("lines exported");
   std::string error;
@@ -142,7 +145,7 @@ int run_import(const AdminClient& client, const Request& request) {
   const bool replace = request.arguments.value("replace", false);
   ImportSender sender(send_to(client), replace ? SessionHere::replace : SessionHere::keep,
                       [](std::uint64_t line, const std::string& why) {
-                        inform("line " + std::to_string(line) + " refused: " + why);
+                        inform(fmt::format("line {} refused: {}", line, why));
                       });
   Progress progress("lines sent");
   Result<void> sent;
@@ -150,7 +153,8 @@ int run_import(const AdminClient& client, const Request& request) {
     sent = sender.add(line);
     progress.show(sender.lines());
   }
-  if (sent && input.bad()) return complain(kRefused, "'" + path + "' cannot be read to its end.");
+  if (sent && input.bad())
+    return complain(kRefused, fmt::format("'{}' cannot be read to its end.", path));
   if (sent) sent = sender.finish();
   print_record(request, sender.totals());
   if (!sent) return complain(sent.error());

@@ -17,6 +17,8 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -52,7 +54,7 @@ Result<MosquittoConf> read_conf(const std::string& path, const MosquittoTarget& 
 }
 
 std::string translated_text(const MosquittoConf& conf, const std::string& path) {
-  std::string text = "# Translated from " + path + ".\n";
+  std::string text = fmt::format("# Translated from {}.\n", path);
   for (const std::string& line : conf.lines) text += line + "\n";
   return text;
 }
@@ -83,7 +85,7 @@ std::size_t queue_max_of(const MosquittoConf& conf) {
 // The process of the Mosquitto that uses this configuration; empty: it does not run.
 std::string running_mosquitto(const std::string& conf_path) {
   for (const std::string& pid : list_directory("/proc").value_or(FileNames())) {
-    std::ifstream file("/proc/" + pid + "/cmdline", std::ios::binary);
+    std::ifstream file(fmt::format("/proc/{}/cmdline", pid), std::ios::binary);
     std::vector<std::string> words;
     for (std::string word; std::getline(file, word, '\0');) words.push_back(word);
     if (words.empty() || !words[0].ends_with("mosquitto")) continue;
@@ -126,9 +128,11 @@ int run_import_mosquitto(const AdminClient& client, const Request& request) {
   const std::string process =
       is_dry || arguments.contains("db") ? std::string() : running_mosquitto(conf_path);
   if (!process.empty())
-    return complain(kRefused, "Mosquitto is running (process " + process +
-                                  "), so its database is not complete. Stop it and run this "
-                                  "command again: systemctl disable --now mosquitto");
+    return complain(
+        kRefused,
+        fmt::format("Mosquitto is running (process {}), so its database is not complete. Stop it "
+                    "and run this command again: systemctl disable --now mosquitto",
+                    process));
   return import_mosquitto_db(client, request, db_path, about);
 }
 

@@ -11,6 +11,8 @@
 #include <cstdlib>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq::doctor {
 namespace {
 
@@ -34,9 +36,10 @@ void check_daemon(const Facts& facts, Report& report) {
         " Start it with 'systemctl start tandemq'; 'journalctl -u tandemq' says why "
         "it ended.");
   if (facts.version != facts.own_version)
-    return report.warning("tandemqd is " + facts.version + ", tandemqctl is " + facts.own_version +
-                          ": restart tandemqd after an upgrade");
-  report.ok("tandemqd " + facts.version + " answers");
+    return report.warning(
+        fmt::format("tandemqd is {}, tandemqctl is {}: restart tandemqd after an upgrade",
+                    facts.version, facts.own_version));
+  report.ok(fmt::format("tandemqd {} answers", facts.version));
 }
 
 void check_configuration(const Facts& facts, Report& report) {
@@ -56,22 +59,26 @@ void check_data(const Facts& facts, Report& report) {
   const StoreConfig& store = facts.config->store;
   const std::string& directory = facts.config->data_dir;
   if (!facts.data_dir_exists)
-    return report.error("data.dir = " + directory +
-                        " does not exist or cannot be read: create it for the user of tandemqd, or "
-                        "run doctor as root");
-  const std::string room = "the disk of data.dir = " + directory + " has " +
-                           format_bytes(facts.disk_free_bytes) + " free";
+    return report.error(
+        fmt::format("data.dir = {} does not exist or cannot be read: create it for the user of "
+                    "tandemqd, or run doctor as root",
+                    directory));
+  const std::string room = fmt::format("the disk of data.dir = {} has {} free", directory,
+                                       format_bytes(facts.disk_free_bytes));
   if (facts.disk_free_bytes < store.min_free_bytes)
     return report.error(
-        room + ", store.min_free_bytes is " + format_bytes(store.min_free_bytes) +
-        ": tandemqd does not start; free some space (data.dir/quarantine, old backups)");
+        fmt::format("{}, store.min_free_bytes is {}: tandemqd does not start; free some space "
+                    "(data.dir/quarantine, old backups)",
+                    room, format_bytes(store.min_free_bytes)));
   if (facts.disk_free_bytes < store.low_bytes)
     return report.error(
-        room + ", store.low_bytes is " + format_bytes(store.low_bytes) +
-        ": new messages are refused; free some space (data.dir/quarantine, old backups)");
+        fmt::format("{}, store.low_bytes is {}: new messages are refused; free some space "
+                    "(data.dir/quarantine, old backups)",
+                    room, format_bytes(store.low_bytes)));
   if (facts.disk_free_bytes < 2 * store.low_bytes)
-    return report.warning(room + ", and below " + format_bytes(store.low_bytes) +
-                          " (store.low_bytes) new messages are refused: free some space");
+    return report.warning(
+        fmt::format("{}, and below {} (store.low_bytes) new messages are refused: free some space",
+                    room, format_bytes(store.low_bytes)));
   report.ok(room);
 }
 
@@ -79,11 +86,13 @@ void check_files_max(const Facts& facts, Report& report) {
   if (!facts.config || facts.files_max == 0) return;
   const std::uint32_t most = share_files(facts.files_max).clients;
   const std::uint32_t wanted = facts.config->limits.max_connections;
-  const std::string may = "tandemqd may open " + std::to_string(facts.files_max) +
-                          " files, enough for " + std::to_string(most) + " clients";
+  const std::string may =
+      fmt::format("tandemqd may open {} files, enough for {} clients", facts.files_max, most);
   if (most < wanted)
-    return report.warning(may + ", but limits.max_connections is " + std::to_string(wanted) +
-                          ": raise LimitNOFILE of the service, or lower limits.max_connections");
+    return report.warning(
+        fmt::format("{}, but limits.max_connections is {}: raise LimitNOFILE of the service, or "
+                    "lower limits.max_connections",
+                    may, wanted));
   report.ok(may);
 }
 
@@ -95,14 +104,15 @@ void check_kernel(const Facts& facts, Report& report) {
   const std::size_t before = report.count();
   if (*kernel.accept_queue < kAcceptQueue)
     report.warning(
-        "only " + std::to_string(*kernel.accept_queue) +
-        " clients can wait to be accepted: when all of them reconnect at once, some need "
-        "seconds. Set net.core.somaxconn = 4096 in /etc/sysctl.d");
+        fmt::format("only {} clients can wait to be accepted: when all of them reconnect at once, "
+                    "some need seconds. Set net.core.somaxconn = 4096 in /etc/sysctl.d",
+                    *kernel.accept_queue));
   if (kernel.tracked && kernel.tracked_max && *kernel.tracked_max > 0 &&
       *kernel.tracked * 100 >= *kernel.tracked_max * kFullPercent)
-    report.warning("the firewall tracks " + std::to_string(*kernel.tracked) + " of at most " +
-                   std::to_string(*kernel.tracked_max) +
-                   " connections, and then drops new ones: raise net.netfilter.nf_conntrack_max");
+    report.warning(
+        fmt::format("the firewall tracks {} of at most {} connections, and then drops new ones: "
+                    "raise net.netfilter.nf_conntrack_max",
+                    *kernel.tracked, *kernel.tracked_max));
   if (kernel.tracks_others == 0U && facts.config && !facts.config->replication.peer.empty())
     report.warning(
         "net.netfilter.nf_conntrack_tcp_loose is 0: if the firewall drops invalid packets, idle "
@@ -112,16 +122,16 @@ void check_kernel(const Facts& facts, Report& report) {
 
 void check_connections(const Facts& facts, Report& report) {
   if (facts.connections_max == 0) return;
-  const std::string are = std::to_string(facts.connections) + " of " +
-                          std::to_string(facts.connections_max) +
-                          " possible clients are connected (limits.max_connections)";
+  const std::string are =
+      fmt::format("{} of {} possible clients are connected (limits.max_connections)",
+                  facts.connections, facts.connections_max);
   constexpr const char* kMore =
       ": raise limits.max_connections, LimitNOFILE of the service or its memory, or find clients "
       "that connect without need ('tandemqctl clients list')";
   const std::string refused =
       facts.connections_refused == 0
           ? ""
-          : ", and " + std::to_string(facts.connections_refused) + " connections were refused";
+          : fmt::format(", and {} connections were refused", facts.connections_refused);
   if (facts.connections * 100 >= facts.connections_max * kFullPercent)
     return report.warning(are + refused + kMore);
   report.ok(are + refused);
@@ -135,19 +145,22 @@ void check_memory(const Facts& facts, Report& report) {
       "memory, or "
       "lower limits.max_queued_bytes and limits.message_rate";
   if (facts.memory_pressure == "connections")
-    return report.error("memory use is near " + most + ": new clients are refused" + kMore);
+    return report.error(
+        fmt::format("memory use is near {}: new clients are refused{}", most, kMore));
   if (facts.memory_pressure == "publishers")
-    return report.warning("memory use is near " + most +
-                          ": the broker does not read from the clients that publish most" + kMore);
+    return report.warning(fmt::format(
+        "memory use is near {}: the broker does not read from the clients that publish most{}",
+        most, kMore));
   report.ok("memory is well below " + most);
 }
 
 void check_secret_file(const char* key, const std::string& path, const FileFacts& file,
                        Report& report) {
   if (path.empty()) return;
-  const std::string named = std::string(key) + " = " + path;
+  const std::string named = fmt::format("{} = {}", key, path);
   if (!file.unreadable.empty())
-    return report.warning(named + " cannot be read: " + file.unreadable + "; run doctor as root");
+    return report.warning(
+        fmt::format("{} cannot be read: {}; run doctor as root", named, file.unreadable));
   if (!file.exists)
     return report.error(named +
                         " does not exist: copy it from the other node, or make one for both with "
@@ -176,10 +189,10 @@ void check_certificate(const CertificateFacts& facts, Report& report) {
     report.warning(facts.key + " can be read by every user of this machine: run 'chmod 640' on it");
   for (const std::string& note : facts.notes) report.warning(note);
   if (facts.expires_in <= 0s)
-    return report.error(named + " has expired, so clients refuse it" + kRenew);
+    return report.error(fmt::format("{} has expired, so clients refuse it{}", named, kRenew));
   if (days < kSoonDays)
-    return report.warning(named + " expires in " + std::to_string(days) + " days" + kRenew);
-  report.ok(named + " is valid for " + std::to_string(days) + " days");
+    return report.warning(fmt::format("{} expires in {} days{}", named, days, kRenew));
+  report.ok(fmt::format("{} is valid for {} days", named, days));
 }
 
 void check_certificates(const Facts& facts, Report& report) {
@@ -188,19 +201,20 @@ void check_certificates(const Facts& facts, Report& report) {
 }
 
 void check_bridge(const BridgeFacts& facts, Report& report) {
-  const std::string named = "bridge '" + facts.name + "' to " + facts.address;
+  const std::string named = fmt::format("bridge '{}' to {}", facts.name, facts.address);
   const std::int64_t days = facts.expires_in / Days(1);
   if (!facts.problem.empty())
-    return report.error(named + " could not connect from this node: " + facts.problem);
+    return report.error(
+        fmt::format("{} could not connect from this node: {}", named, facts.problem));
   if (facts.expires_in == 0s) return report.ok(named + " has the files that it needs");
   if (facts.expires_in < 0s)
     return report.error(named +
                         ": our certificate has expired: renew it. The bridge reads it again "
                         "when it connects");
   if (days < kSoonDays)
-    return report.warning(named + ": our certificate expires in " + std::to_string(days) +
-                          " days: renew it, on both nodes");
-  report.ok(named + ": our certificate is valid for " + std::to_string(days) + " days");
+    return report.warning(fmt::format(
+        "{}: our certificate expires in {} days: renew it, on both nodes", named, days));
+  report.ok(fmt::format("{}: our certificate is valid for {} days", named, days));
 }
 
 void check_bridges(const Facts& facts, Report& report) {
@@ -218,18 +232,21 @@ void check_peer(const Facts& facts, Report& report) {
     return report.ok(
         "this is a single node (replication.peer is not set): no other node can take over");
   if (facts.peer_is_self)
-    return report.error("replication.peer = " + peer +
-                        " is the address of this node: set the address of the other one");
+    return report.error(fmt::format(
+        "replication.peer = {} is the address of this node: set the address of the other one",
+        peer));
   if (!runs(facts)) return;
-  if (facts.peer_connected) return report.ok("the other node at " + peer + " is connected");
-  if (facts.phase == kNoPrimaryPhase) return report.ok("the other node at " + peer + " answers");
+  if (facts.peer_connected)
+    return report.ok(fmt::format("the other node at {} is connected", peer));
+  if (facts.phase == kNoPrimaryPhase)
+    return report.ok(fmt::format("the other node at {} answers", peer));
   const bool has_problem = !facts.peer_problem.empty();
-  report.error(
-      "the other node at " + peer + " is not connected" +
-      (has_problem
-           ? ": " + facts.peer_problem
-           : std::string(": check that tandemqd is running there, and that its firewall allows " +
-                         peer)));
+  report.error(fmt::format(
+      "the other node at {} is not connected{}", peer,
+      has_problem
+          ? ": " + facts.peer_problem
+          : std::string(": check that tandemqd is running there, and that its firewall allows " +
+                        peer)));
 }
 
 void check_pair(const Facts& facts, Report& report) {
@@ -241,7 +258,7 @@ void check_pair(const Facts& facts, Report& report) {
         "the one with the higher log position");
   const TakeoverFacts& takeover = facts.takeover;
   const std::string why_not =
-      "the standby could not take over: " + takeover.reason + ". " + takeover.remedy;
+      fmt::format("the standby could not take over: {}. {}", takeover.reason, takeover.remedy);
   if (takeover.state == "blocked") return report.error(why_not);
   if (facts.failover_role == "stalled")
     return report.error(
@@ -254,8 +271,9 @@ void check_pair(const Facts& facts, Report& report) {
 void check_versions(const Facts& facts, Report& report) {
   if (facts.peer_version.empty()) return;
   if (facts.peer_version != facts.version)
-    return report.warning("the other node runs " + facts.peer_version + ", this one " +
-                          facts.version + ": upgrade the older one, the standby first");
+    return report.warning(
+        fmt::format("the other node runs {}, this one {}: upgrade the older one, the standby first",
+                    facts.peer_version, facts.version));
   report.ok("both nodes run " + facts.version);
 }
 
@@ -264,11 +282,11 @@ void check_clocks(const Facts& facts, Report& report) {
   const Milliseconds apart = std::chrono::abs(*facts.clock_offset);
   if (apart < kClocksApart)
     return report.ok("the clocks of both nodes are within a second of each other");
-  const std::string text =
-      "the clock of the other node is " + std::to_string(apart.count()) + " ms " +
-      (*facts.clock_offset > 0ms ? "ahead of" : "behind") +
-      " the one here, so messages and sessions would expire at the wrong time after a failover: "
-      "set both with NTP (chrony), then restart tandemqd on the node whose clock was wrong";
+  const std::string text = fmt::format(
+      "the clock of the other node is {} ms {} the one here, so messages and sessions would expire "
+      "at the wrong time after a failover: set both with NTP (chrony), then restart tandemqd on "
+      "the node whose clock was wrong",
+      apart.count(), *facts.clock_offset > 0ms ? "ahead of" : "behind");
   if (apart < kClocksFarApart) return report.warning(text);
   report.error(text);
 }
@@ -319,8 +337,10 @@ void check_alike(const Facts& facts, Report& report) {
   const std::string keys = join(facts.different_settings);
   if (keys.empty())
     return report.ok("both nodes have the same users, listeners and failover settings");
-  report.warning("these settings, or the files that they name, are different on the other node: " +
-                 keys + ": make them the same in the files of both nodes");
+  report.warning(
+      fmt::format("these settings, or the files that they name, are different on the other node: "
+                  "{}: make them the same in the files of both nodes",
+                  keys));
 }
 
 void check_queues(const Facts& facts, Report& report) {
@@ -337,14 +357,16 @@ void check_sessions(const Facts& facts, Report& report) {
   if (!runs(facts) || !facts.leads) return;
   if (facts.idle_sessions == 0)
     return report.ok(std::string("every session has been used within ") + kIdle);
-  std::string text = std::to_string(facts.idle_sessions) + " sessions have not been used for " +
-                     kIdle + ", and " + std::to_string(facts.idle_messages) +
-                     " messages wait in them";
-  if (facts.idle_messages > 0) text += ", most for client '" + facts.idle_client + "'";
+  std::string text =
+      fmt::format("{} sessions have not been used for {}, and {} messages wait in them",
+                  facts.idle_sessions, kIdle, facts.idle_messages);
+  if (facts.idle_messages > 0) text += fmt::format(", most for client '{}'", facts.idle_client);
   if (facts.idle_messages == 0 && facts.idle_sessions < kMany) return report.ok(text);
-  report.warning(text + ": 'tandemqctl sessions list --idle=" + kIdle +
-                 "' lists them, 'tandemqctl sessions delete CLIENT' deletes one. They expire after "
-                 "limits.session_expiry_v3_s, or after the time that their client has asked for");
+  report.warning(
+      fmt::format("{}: 'tandemqctl sessions list --idle={}' lists them, 'tandemqctl sessions "
+                  "delete CLIENT' deletes one. They expire after limits.session_expiry_v3_s, or "
+                  "after the time that their client has asked for",
+                  text, kIdle));
 }
 
 void check_problems(const Facts& facts, Report& report) {
@@ -353,8 +375,8 @@ void check_problems(const Facts& facts, Report& report) {
   for (std::size_t i = 0; i < std::min(facts.problems->size(), kShown); ++i)
     report.warning((*facts.problems)[i]);
   if (facts.problems->size() > kShown)
-    report.warning(std::to_string(facts.problems->size() - kShown) +
-                   " more problems: 'tandemqctl problems' lists them");
+    report.warning(fmt::format("{} more problems: 'tandemqctl problems' lists them",
+                               facts.problems->size() - kShown));
   if (facts.problems->empty())
     report.ok(facts.full_queues.empty() ? "no client or address has a problem"
                                         : "no client or address has any other problem");
@@ -365,16 +387,15 @@ void check_logins(const Facts& facts, Report& report) {
   constexpr std::uint64_t kOften = 10;
   if (!facts.login_wait) return;
   if (facts.repeated_logins >= kOften)
-    report.warning("client '" + facts.repeated_client + "' from " + facts.repeated_address +
-                   " keeps trying the same wrong password of user '" + facts.repeated_user + "', " +
-                   std::to_string(facts.repeated_logins) +
-                   " times so far: give the device its new password, or set the old one again "
-                   "with 'tandemqctl passwd set'");
+    report.warning(fmt::format(
+        "client '{}' from {} keeps trying the same wrong password of user '{}', {} times so far: "
+        "give the device its new password, or set the old one again with 'tandemqctl passwd set'",
+        facts.repeated_client, facts.repeated_address, facts.repeated_user, facts.repeated_logins));
   if (*facts.login_wait >= kLongWait)
-    return report.warning(
-        "logins wait " + std::to_string(facts.login_wait->count()) +
-        " ms for a password check: after a reboot of both nodes this is normal for a while; "
-        "otherwise look for wrong logins in the log, or add processors");
+    return report.warning(fmt::format(
+        "logins wait {} ms for a password check: after a reboot of both nodes this is normal for a "
+        "while; otherwise look for wrong logins in the log, or add processors",
+        facts.login_wait->count()));
   report.ok("logins are checked without delay");
 }
 
@@ -384,9 +405,9 @@ void check_cold_start(const Facts& facts, Report& report) {
   if (cold.users == 0) return;
   const auto threads = static_cast<std::int64_t>(std::max<std::uint64_t>(cold.threads, 1));
   const Milliseconds time = cold.cpu_time / threads;
-  const std::string takes =
-      "after a power cut, checking the passwords of all users (" + std::to_string(cold.users) +
-      ") takes " + (time < 1s ? "less than a second" : "about " + std::to_string(time / 1s) + " s");
+  const std::string takes = fmt::format(
+      "after a power cut, checking the passwords of all users ({}) takes {}", cold.users,
+      time < 1s ? "less than a second" : fmt::format("about {} s", time / 1s));
   if (time < kLoginWaitMax) return report.ok(takes);
   report.warning(takes +
                  ", so some clients have to try again: give devices passwords that need no "
@@ -403,10 +424,11 @@ void check_anonymous(const Facts& facts, Report& report) {
   if (open == listeners.end()) return;
   const std::string url = open->url.substr(0, open->url.find('?'));
   if (facts.proxy.empty()) return report.ok("clients on this machine need no password at " + url);
-  report.warning(facts.proxy + " runs on this machine. If it forwards connections to " + url +
-                 ", all its clients get in without a password: add ?proxy=127.0.0.1 to that "
-                 "listener and let the proxy send the PROXY protocol, or set auth.anonymous = "
-                 "false");
+  report.warning(
+      fmt::format("{} runs on this machine. If it forwards connections to {}, all its clients get "
+                  "in without a password: add ?proxy=127.0.0.1 to that listener and let the proxy "
+                  "send the PROXY protocol, or set auth.anonymous = false",
+                  facts.proxy, url));
 }
 
 struct Check {

@@ -30,6 +30,7 @@
 #include <system_error>
 #include <utility>
 
+#include <fmt/core.h>
 #include <netdb.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -101,7 +102,7 @@ bool is_self(const ReplicationConfig& config) {
 // The first of `names` that a process of this machine has; empty: none.
 std::string running_one(std::initializer_list<std::string_view> names) {
   for (const std::string& pid : list_directory("/proc").value_or(FileNames())) {
-    const auto text = read_file("/proc/" + pid + "/comm");
+    const auto text = read_file(fmt::format("/proc/{}/comm", pid));
     for (const std::string_view name : names)
       if (text && *text == std::string(name) + "\n") return std::string(name);
   }
@@ -257,7 +258,7 @@ void take_problems(const AdminClient& client, const Json& status, doctor::Facts&
   std::vector<std::string> lines;
   for (const Json& row : *rows)
     if (row.contains("subject") && !row.value("resolved", true) && !is_among_fullest(row, status))
-      lines.push_back(text_of(row, "subject") + ": " + text_of(row, "text"));
+      lines.push_back(fmt::format("{}: {}", text_of(row, "subject"), text_of(row, "text")));
   facts.problems = std::move(lines);
 }
 
@@ -411,7 +412,7 @@ int run_doctor(const AdminClient& client, const Request& request) {
     static_cast<void>(client.ask("findings store", Json{{"findings", json_text(all)}}));
   const std::string count = std::to_string(all.size() - shown.size());
   const std::string rest = shown.empty()
-                               ? "All " + count + " checks are in order. To list them, run"
+                               ? fmt::format("All {} checks are in order. To list them, run", count)
                                : count + " more checks are in order. To list them, run";
   if (shown.size() < all.size()) shown.push_back({{"note", rest + ": tandemqctl doctor --all"}});
   print_rows(request, shown);

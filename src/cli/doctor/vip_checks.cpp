@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq::doctor {
 namespace {
 
@@ -14,11 +16,10 @@ constexpr const char* kPrint = "'tandemqctl keepalived-config' prints the right 
 void check_directory(const char* key, const std::string& path, const FileFacts& directory,
                      Report& report) {
   if (path.empty() || directory.exists) return;
-  report.error(
-      std::string(key) + " = " + path +
-      ": its directory does not exist, so tandemqd does not start and keepalived would take "
-      "the address unasked: make it, give it to the user of tandemqd, then " +
-      kRestart);
+  report.error(fmt::format(
+      "{} = {}: its directory does not exist, so tandemqd does not start and keepalived would take "
+      "the address unasked: make it, give it to the user of tandemqd, then {}",
+      key, path, kRestart));
 }
 
 // Where it is, as far as that is known.
@@ -27,20 +28,21 @@ void check_place(const Facts& facts, Report& report) {
   const bool here = *facts.vip_here;
   const bool there = facts.peer_vip_here == true;
   if (here && there)
-    return report.error(vip + " is on both nodes: " + kRestart +
-                        " on the one that does not lead, which removes it there");
+    return report.error(
+        fmt::format("{} is on both nodes: {} on the one that does not lead, which removes it there",
+                    vip, kRestart));
   if (!here && facts.peer_vip_here == false)
     return report.error(vip +
                         " is on neither node, so no client reaches the pair: on the primary see "
                         "that keepalived runs and reads vip.role_file");
   if (facts.leads && !here)
-    return report.error(vip +
-                        (there ? " is on the other node, which does not lead: "
-                               : " is not here although this node leads: ") +
-                        kRestart + " on both nodes");
+    return report.error(fmt::format("{}{}{} on both nodes", vip,
+                                    there ? " is on the other node, which does not lead: "
+                                          : " is not here although this node leads: ",
+                                    kRestart));
   if (!facts.leads && here)
-    return report.error(vip + " is here, and this node does not lead: " + kRestart +
-                        " removes it at once");
+    return report.error(fmt::format(
+        "{} is here, and this node does not lead: {} removes it at once", vip, kRestart));
   report.ok(vip + (here ? " is here, and this node leads" : " is not here, and this node follows"));
 }
 
@@ -65,7 +67,9 @@ struct Judged {
   const KeepalivedFile& file;
   Report& report;
 
-  void error(const std::string& text) const { report.error(path + ": " + text + "; " + kPrint); }
+  void error(const std::string& text) const {
+    report.error(fmt::format("{}: {}; {}", path, text, kPrint));
+  }
 
   [[nodiscard]] const KeepalivedFile::TrackFile* find(const std::string& role_file) const {
     const auto found = std::find_if(file.track_files.begin(), file.track_files.end(),
@@ -80,12 +84,14 @@ void check_role_track(const Judged& judged, const KeepalivedFile::TrackFile& tra
   for (const KeepalivedFile::Tracked& one : instance.tracked)
     if (one.name == track.name && one.weight) weight = *one.weight;
   if (weight != TrackWeight{0, true})
-    judged.error("track_file " + track.name +
-                 " needs 'weight 0 reverse': as it is, keepalived takes the address on a node that "
-                 "may not hold it");
+    judged.error(
+        fmt::format("track_file {} needs 'weight 0 reverse': as it is, keepalived takes the "
+                    "address on a node that may not hold it",
+                    track.name));
   if (track.init_file)
-    judged.error("track_file " + track.name +
-                 " must not have init_file: keepalived would write in tandemqd's place");
+    judged.error(fmt::format(
+        "track_file {} must not have init_file: keepalived would write in tandemqd's place",
+        track.name));
 }
 
 void check_instance(const FailoverConfig& config, const Judged& judged,
@@ -93,8 +99,9 @@ void check_instance(const FailoverConfig& config, const Judged& judged,
   const std::string named = "vrrp_instance " + instance.name;
   const KeepalivedFile::TrackFile* role = judged.find(config.vip_role_file);
   if (role == nullptr || !tracks(instance, role->name)) {
-    judged.error(named + " does not track vip.role_file = " + config.vip_role_file +
-                 ": it holds the address whatever tandemqd says");
+    judged.error(fmt::format(
+        "{} does not track vip.role_file = {}: it holds the address whatever tandemqd says", named,
+        config.vip_role_file));
   } else {
     check_role_track(judged, *role, instance);
   }
@@ -103,9 +110,9 @@ void check_instance(const FailoverConfig& config, const Judged& judged,
   if (config.vip_claim_file.empty()) return;
   const KeepalivedFile::TrackFile* claim = judged.find(config.vip_claim_file);
   if (claim == nullptr || !tracks(instance, claim->name))
-    judged.report.warning(judged.path + ": " + named +
-                          " does not track vip.claim_file = " + config.vip_claim_file +
-                          ": a primary that hangs keeps the address; " + kPrint);
+    judged.report.warning(fmt::format(
+        "{}: {} does not track vip.claim_file = {}: a primary that hangs keeps the address; {}",
+        judged.path, named, config.vip_claim_file, kPrint));
 }
 
 // Earlier examples made the directory of the role file so.
@@ -145,8 +152,9 @@ void check_vip(const Facts& facts, Report& report) {
   check_directory("vip.claim_file", config.vip_claim_file, facts.claim_directory, report);
   if (!is_used)
     return report.warning(
-        "vip.address = " + config.vip_address +
-        " is set, but nothing moves it: set vip.role_file for keepalived, or vip.command");
+        fmt::format("vip.address = {} is set, but nothing moves it: set vip.role_file for "
+                    "keepalived, or vip.command",
+                    config.vip_address));
   if (config.vip_address.empty())
     return report.warning(
         "vip.address is not set, so the broker cannot check where the address is: set it");
@@ -166,7 +174,7 @@ void check_keepalived(const Facts& facts, Report& report) {
   }
   check_file(facts.config->failover, {facts.keepalived_path, *facts.keepalived, report});
   if (report.count() == before)
-    report.ok("keepalived runs, and " + facts.keepalived_path + " follows tandemqd");
+    report.ok(fmt::format("keepalived runs, and {} follows tandemqd", facts.keepalived_path));
 }
 
 }  // namespace tandemq::doctor

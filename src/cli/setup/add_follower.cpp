@@ -18,6 +18,8 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -42,13 +44,13 @@ class FollowerPort {
   Result<void> open() {
     const std::string before = read_text_file(kPairConf).value_or("");
     const std::string line =
-        "follower.listen = " + format_host_port("0.0.0.0", kFollowerPort) + "\n";
+        fmt::format("follower.listen = {}\n", format_host_port("0.0.0.0", kFollowerPort));
     if (auto put = files_.put({{kPairConf, before + line}}); !put) return put;
     const LoadedConfig read = read_settings(kConfigFile);
     if (any_error(read.findings)) return failure(report_of(read.findings));
     if (read.config.follower.listen.empty())
-      return failure(std::string(kPairConf) +
-                     " is not read: add the line 'include conf.d/*.conf' to " + kConfigFile + ".");
+      return failure("{} is not read: add the line 'include conf.d/*.conf' to {}.", kPairConf,
+                     kConfigFile);
     changed_ = true;
     return reload();
   }
@@ -139,8 +141,10 @@ Result<std::string> AddFollower::add(PairWire& wire, const JoiningMachine& follo
   if (!listen_at) done = port.open();
   if (done) done = send_files(wire, follower, first, followed);
   if (done) done = await_sync(wire, node, wait);
-  const std::string text = node + " follows the pair and has all its data. If this site is lost, " +
-                           "run 'tandemqctl promote' on " + node + ".";
+  const std::string text = fmt::format(
+      "{} follows the pair and has all its data. If this site is lost, run 'tandemqctl promote' on "
+      "{}.",
+      node, node);
   if (done) done = wire.finish(text);
   if (!done) {
     // Tell the other side before this one is undone.

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -27,7 +29,7 @@ FollowerWait::FollowerWait(std::string node, const Json& status)
 
 Result<bool> FollowerWait::poll(const Json& status, Milliseconds elapsed) {
   const auto give_up = [this](const std::string& why) {
-    return failure(node_ + why + ": 'journalctl -u tandemq' on " + node_ + " says why.");
+    return failure("{}{}: 'journalctl -u tandemq' on {} says why.", node_, why, node_);
   };
   const Json follower = follower_row(status, node_);
   const std::uint64_t syncs = follower_count(follower, "full_syncs");
@@ -39,13 +41,12 @@ Result<bool> FollowerWait::poll(const Json& status, Milliseconds elapsed) {
     if (std::exchange(progress_, progress) != progress) progress_at_ = elapsed;
   }
   if (syncs > earlier_syncs_ + kFollowerFullSyncsMax)
-    return give_up(" is not in sync after " + std::to_string(kFollowerFullSyncsMax) +
-                   " full syncs");
+    return give_up(fmt::format(" is not in sync after {} full syncs", kFollowerFullSyncsMax));
   if (elapsed - connected_at_ > kFollowerConnectTimeout)
     return give_up(" does not connect to this pair");
   if (elapsed - progress_at_ > kFollowerProgressTimeout)
-    return give_up(" has made no progress for " + std::to_string(kFollowerProgressTimeout.count()) +
-                   " minutes");
+    return give_up(
+        fmt::format(" has made no progress for {} minutes", kFollowerProgressTimeout.count()));
   return false;
 }
 

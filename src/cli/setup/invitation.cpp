@@ -8,6 +8,7 @@
 #include <array>
 #include <set>
 
+#include <fmt/core.h>
 #include <openssl/rand.h>
 
 namespace tandemq {
@@ -47,7 +48,7 @@ Result<void> send_offer(PairWire& wire, const std::string& node, const Result<Js
   say(node + " has joined, and gets its configuration.");
   const auto ready = wire.receive(kStepTimeout);
   if (!ready) return tl::unexpected(ready.error());
-  if (!ready->value("ready", false)) return failure(node + ": " + text_of(*ready, "failed"));
+  if (!ready->value("ready", false)) return failure("{}: {}", node, text_of(*ready, "failed"));
   return {};
 }
 
@@ -72,8 +73,9 @@ int invite(const Invitation& invitation) {
       if (!fresh) return tl::unexpected(fresh.error());
       code = std::move(*fresh);
       const auto left = std::chrono::ceil<Minutes>(deadline - Clock::now());
-      invitation.print("On the other machine, within " + std::to_string(left.count()) +
-                       " minutes:   tandemqctl pair join " + place + " " + code);
+      invitation.print(
+          fmt::format("On the other machine, within {} minutes:   tandemqctl pair join {} {}",
+                      left.count(), place, code));
     }
     return PairWire::accept(*listener, code, deadline, on_wrong_code);
   };
@@ -95,9 +97,9 @@ int invite(const Invitation& invitation) {
                              "join' there, change them: see docs/REPLICATION.md.");
     if (is_interrupted()) return refuse({"Interrupted."});
     invitation.print(
-        std::string(
-            "Nothing was changed. When this is corrected, run 'tandemqctl pair join' again") +
-        (machine ? " with the new code" : "") + ". Ctrl-C ends this command.");
+        fmt::format("Nothing was changed. When this is corrected, run 'tandemqctl pair join' "
+                    "again{}. Ctrl-C ends this command.",
+                    machine ? " with the new code" : ""));
   }
 }
 

@@ -44,8 +44,8 @@ const NetworkAddress* find_own(const Config& config, const KeepalivedWords& word
 
 Result<void> check_keys(const FailoverConfig& config) {
   const auto missing = [](const char* key, const char* example) {
-    return failure(std::string(key) + " is not set: keepalived and tandemqd need it, such as " +
-                   key + " = " + example);
+    return failure("{} is not set: keepalived and tandemqd need it, such as {} = {}", key, key,
+                   example);
   };
   if (vip_addresses(config.vip_address).empty()) return missing("vip.address", "192.0.2.10/24");
   if (config.vip_role_file.empty()) return missing("vip.role_file", "/run/tandemq/role");
@@ -92,17 +92,20 @@ Result<KeepalivedConfig> keepalived_choice(const Config& config, const Keepalive
     choice.own_address = own->address;
   }
   if (choice.interface.empty() || choice.own_address.empty())
-    return failure("no address of this machine is in the network of vip.address = " + choice.vip +
-                   ": name where the clients are with --interface and --local-ip");
+    return failure(
+        "no address of this machine is in the network of vip.address = {}: name where the clients "
+        "are with --interface and --local-ip",
+        choice.vip);
   choice.peer_address = words.peer_ip;
   const std::string peer = configured_host(config.replication.peer);
   const bool is_near = own == nullptr || same_network(peer, own->address, own->prefix);
   if (choice.peer_address.empty() && is_near && same_network(peer, choice.own_address, 0))
     choice.peer_address = peer;
   if (choice.peer_address.empty())
-    return failure("the address of the other node beside " + choice.own_address +
-                   " is not known, for replication.peer = '" + config.replication.peer +
-                   "' is not one: name it with --peer-ip");
+    return failure(
+        "the address of the other node beside {} is not known, for replication.peer = '{}' is not "
+        "one: name it with --peer-ip",
+        choice.own_address, config.replication.peer);
   return choice;
 }
 

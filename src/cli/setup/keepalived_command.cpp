@@ -9,6 +9,7 @@
 #include <system_error>
 #include <vector>
 
+#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {
@@ -27,9 +28,10 @@ Result<Config> settings_of(const AdminClient& client, const std::string& file) {
   auto asked = ask_settings(client);
   if (!asked) return tl::unexpected(asked.error());
   if (are_files_confirmed(client, asked->config.failover)) return std::move(asked->config);
-  return failure(std::string("The broker's vip.role_file or vip.claim_file is not the one in ") +
-                 kConfigFile +
-                 ". Restart the broker, or name its configuration with --config=FILE.");
+  return failure(
+      "The broker's vip.role_file or vip.claim_file is not the one in {}. Restart the broker, or "
+      "name its configuration with --config=FILE.",
+      kConfigFile);
 }
 
 std::string keepalived_beside(const std::string& config_file) {
@@ -41,8 +43,10 @@ void warn_if_emptied(const std::string& config_file, std::uint32_t router_id) {
   const std::string path = keepalived_beside(config_file);
   std::error_code error;
   if (std::filesystem::file_size(path, error) != 0) return;
-  inform(path + " is empty, so virtual_router_id is the default, " + std::to_string(router_id) +
-         ". If the other node has another id, run this command again with --router-id.");
+  inform(
+      fmt::format("{} is empty, so virtual_router_id is the default, {}. If the other node has "
+                  "another id, run this command again with --router-id.",
+                  path, router_id));
 }
 
 }  // namespace

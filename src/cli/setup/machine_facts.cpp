@@ -20,6 +20,7 @@
 
 #include <arpa/inet.h>
 #include <asio/io_context.hpp>
+#include <fmt/core.h>
 #include <net/if_arp.h>
 #include <netinet/in.h>
 #include <sys/ioctl.h>
@@ -87,8 +88,8 @@ void look_at_broker(const AdminClient& client, const std::vector<std::uint16_t>&
   if (!settings->config.follower.of.empty()) facts.peer = settings->config.follower.of.front();
   for (const std::uint16_t port : ports)
     if (!listens(settings->config, port) && !is_port_free(port))
-      facts.blockers.push_back("another program has port " + std::to_string(port) +
-                               "; 'ss -ltnp' names it. Stop it first.");
+      facts.blockers.push_back(
+          fmt::format("another program has port {}; 'ss -ltnp' names it. Stop it first.", port));
 }
 
 }  // namespace

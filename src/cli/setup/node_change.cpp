@@ -66,8 +66,8 @@ Result<void> check_settings(const NodeFiles& next, const NodeChange& change) {
   const auto config = startable_config(make_config(list, {}));
   if (!config) return tl::unexpected(config.error());
   if (const std::string key = first_other_key(*config, change.settings); !key.empty())
-    return failure("Another file than " + std::string(kPairConf) + " sets " + key +
-                   ". Move that line there, and try again.");
+    return failure("Another file than {} sets {}. Move that line there, and try again.", kPairConf,
+                   key);
   return {};
 }
 

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <utility>
 
+#include <fmt/core.h>
 #include <openssl/bio.h>
 #include <openssl/bn.h>
 #include <openssl/ec.h>
@@ -97,8 +98,10 @@ Result<std::string> subject_alt_names(const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     const bool is_address = parse_ip_address(name).has_value();
     if (!is_address && !is_host_name(name))
-      return failure("'" + name + "' is not a name for a certificate: expected a host name or " +
-                     "an IP address, such as mqtt.example.com or 192.0.2.10.");
+      return failure(
+          "'{}' is not a name for a certificate: expected a host name or an IP address, such as "
+          "mqtt.example.com or 192.0.2.10.",
+          name);
     all += (all.empty() ? "DNS:" : ",DNS:") + name + (is_address ? ",IP:" + name : "");
   }
   return all;
@@ -131,7 +134,7 @@ Result<std::string> issue(const CertificatePair& ca, EVP_PKEY* key,
                     X509_sign(made, issuer_key.get(), EVP_sha256()) > 0 &&
                     PEM_write_bio_X509(pem.get(), made) == 1 &&
                     PEM_write_bio_X509(pem.get(), issuer.get()) == 1;
-  if (!done) return failure("OpenSSL cannot make a certificate for '" + names.front() + "'.");
+  if (!done) return failure("OpenSSL cannot make a certificate for '{}'.", names.front());
   return written_text(pem);
 }
 
@@ -146,7 +149,7 @@ Result<CertificatePair> make_pair_ca() {
   std::uint32_t number = 0;
   const bool done = key != nullptr && made != nullptr && pem != nullptr &&
                     RAND_bytes(reinterpret_cast<unsigned char*>(&number), sizeof number) == 1 &&
-                    fill(made, made, key.get(), "tandemq CA " + std::to_string(number)) &&
+                    fill(made, made, key.get(), fmt::format("tandemq CA {}", number)) &&
                     X509_gmtime_adj(X509_getm_notAfter(made), kValidity.count()) != nullptr &&
                     add(made, made, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") &&
                     add(made, made, NID_key_usage, "critical,keyCertSign,cRLSign") &&

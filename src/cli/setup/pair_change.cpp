@@ -13,6 +13,7 @@
 #include <utility>
 
 #include <asio/ip/address.hpp>
+#include <fmt/core.h>
 
 namespace tandemq {
 namespace {
@@ -54,19 +55,20 @@ bool renumber_after(std::string& keepalived_conf, std::string_view keyword,
 Result<unsigned> check_new_address(const Config& config, bool is_own, const std::string& address,
                                    const std::vector<NetworkAddress>& here) {
   if (!parse_ip_address(address))
-    return failure("'" + address + "' is not an IP address, such as 192.0.2.7.");
+    return failure("'{}' is not an IP address, such as 192.0.2.7.", address);
   if (lists_vip(config.failover.vip_address, address))
     return failure(address + " is a virtual address: each node needs an address of its own.");
   if (is_among(here, address) != is_own)
-    return failure(is_own ? "This machine does not have the address " + address + ": add it first."
-                          : address + " is an address of this machine, not of the other one.");
+    return failure(
+        is_own ? fmt::format("This machine does not have the address {}: add it first.", address)
+               : address + " is an address of this machine, not of the other one.");
   for (const NetworkAddress& one : here) {
     if (!same_network(one.address, address, one.prefix)) continue;
     for (const ListenerConfig& listener : config.listeners)
       if (is_own && same_network(listener.host, address, one.prefix) &&
           !same_address(listener.host, address) &&
           !lists_vip(config.failover.vip_address, listener.host))
-        return failure("The listener " + listener.url + " has the old address: change it first.");
+        return failure("The listener {} has the old address: change it first.", listener.url);
     return one.prefix;
   }
   return failure(address + " is in no network of this machine.");
@@ -100,7 +102,7 @@ std::string with_settings(const std::string& text, const SettingValues& values) 
   SettingValues unwritten = values;
   const auto write = [&](const std::string& key) {
     for (const std::string& value : std::exchange(unwritten.at(key), {}))
-      next += key + " = " + value + "\n";
+      next += fmt::format("{} = {}\n", key, value);
   };
   for (const std::string_view each : split_lines(text)) {
     const std::string line(each);
@@ -138,8 +140,10 @@ Result<AddressChange> plan_address(const Config& config, const std::string& keep
     }
   }
   if (!is_used)
-    return failure("The pair does not use the network of " + address +
-                   ". 'tandemqctl pair set network' moves replication there.");
+    return failure(
+        "The pair does not use the network of {}. 'tandemqctl pair set network' moves replication "
+        "there.",
+        address);
   if (is_own) keep_old_listeners(config, here, change.settings);
   return change;
 }
@@ -149,7 +153,7 @@ Result<SettingValues> plan_network(const Config& config, const std::string& netw
                                    const std::vector<NetworkAddress>& here) {
   const auto parsed = parse_ip_network(network);
   if (!parsed || network == without_prefix(network))
-    return failure("'" + network + "' is not a network, such as 10.9.0.0/24.");
+    return failure("'{}' is not a network, such as 10.9.0.0/24.", network);
   const auto is_inside = [&](const std::string& host) {
     const auto one = parse_ip_address(host);
     return one && parsed->contains(*one) && !lists_vip(config.failover.vip_address, host);
@@ -162,15 +166,17 @@ Result<SettingValues> plan_network(const Config& config, const std::string& netw
   std::vector<std::string> hosts = {host_in(old.listen), host_in(config.failover.heartbeat_listen)};
   for (const NetworkAddress& one : here) hosts.push_back(one.address);
   const std::string own = first_inside(hosts);
-  if (own.empty()) return failure("This machine has no address in " + network + ": add one first.");
+  if (own.empty()) return failure("This machine has no address in {}: add one first.", network);
   if (!is_among(here, host_in(old.listen)))
-    return failure("replication.listen = " + old.listen +
-                   " is not an IP address of this machine, so it cannot become the fallback.");
+    return failure(
+        "replication.listen = {} is not an IP address of this machine, so it cannot become the "
+        "fallback.",
+        old.listen);
   hosts = {host_in(old.peer), host_in(config.failover.heartbeat_peer)};
   for (const std::string& one : old.fallback_peer) hosts.push_back(host_in(one));
   const std::string other = peer.empty() ? first_inside(hosts) : peer;
   if (!is_inside(other) || is_among(here, other) || !is_one_remote_host(other))
-    return failure("Name the address of the other node in " + network + " with --peer=ADDRESS.");
+    return failure("Name the address of the other node in {} with --peer=ADDRESS.", network);
   SettingValues values = {{"replication.listen", {with_host(old.listen, own)}},
                           {"replication.peer", {with_host(old.peer, other)}}};
   if (is_inside(host_in(old.listen))) return values;

@@ -36,9 +36,10 @@ Result<std::string> read_pair_code(std::string_view typed) {
     numbers[size++] = static_cast<std::uint8_t>(number);
   }
   if (size == numbers.size()) return make_pair_code(numbers);
-  return failure("'" + std::string(typed) +
-                 "' is not a code of 'tandemqctl pair create': expected 15 letters and digits, "
-                 "such as K7QF2-MXP94-TAH3Z.");
+  return failure(
+      "'{}' is not a code of 'tandemqctl pair create': expected 15 letters and digits, such as "
+      "K7QF2-MXP94-TAH3Z.",
+      typed);
 }
 
 }  // namespace tandemq

@@ -20,6 +20,8 @@
 
 #include <algorithm>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -77,7 +79,7 @@ int Create::run() {
   std::vector<std::string> objections = machine_objections(vip_, first);
   const std::string address = without_prefix(vip_);
   if (!replaces_ && is_address_taken(address))
-    objections.push_back("Another machine has the address " + address + " already.");
+    objections.push_back(fmt::format("Another machine has the address {} already.", address));
   if (!objections.empty()) return refuse(objections);
 
   const auto check = [&](const JoiningMachine& second) {
@@ -121,9 +123,10 @@ Result<std::string> Create::form(PairWire& wire, PairNode& node, const MachineFa
   Result<void> done = node.put(files);
   if (done && !files.empty()) done = node.restart(false);
   if (done) done = node.await_pair(kSyncTimeout, [&] { return wire.check_waiting(); });
-  const std::string text = "The pair serves on " + plan->vip + ":1883. " + first.node + " leads, " +
-                           second.node + " takes over: at once if only " + first.node +
-                           "'s process dies, within 1.3 s if its machine does.";
+  const std::string text = fmt::format(
+      "The pair serves on {}:1883. {} leads, {} takes over: at once if only {}'s process dies, "
+      "within 1.3 s if its machine does.",
+      plan->vip, first.node, second.node, first.node);
   if (done) done = wire.finish(text);
   if (!done) return tl::unexpected(done.error());
   node.keep();
@@ -147,11 +150,12 @@ Result<std::string> await_end(PairWire& wire, PairNode& node) {
 std::string farewell(bool follows, bool in_sync, const std::string& other) {
   const std::string alone = "This machine is a broker of its own now, ";
   if (follows)
-    return alone + (in_sync ? "without data. It no longer follows the pair of " + other + "."
-                            : "with all data.");
-  return alone + (in_sync ? "without data. " + other +
-                                " serves the clients, and runs alone until 'tandemqctl pair "
-                                "replace'."
+    return alone + (in_sync
+                        ? fmt::format("without data. It no longer follows the pair of {}.", other)
+                        : "with all data.");
+  return alone + (in_sync ? fmt::format("without data. {} serves the clients, and runs alone until "
+                                        "'tandemqctl pair replace'.",
+                                        other)
                           : "with all data. No machine has the virtual IP address any more: "
                             "clients connect to the address of this machine.");
 }
@@ -162,8 +166,7 @@ Result<MachineFacts> described(const Json& arguments, const char* name) {
   const std::size_t equals = text.find('=');
   const std::size_t slash = text.find('/');
   if (equals == 0 || equals == std::string::npos || slash == std::string::npos || slash < equals)
-    return failure("--" + std::string(name) + "=" + text +
-                   ": expected NAME=ADDRESS/BITS, such as a=192.0.2.1/24.");
+    return failure("--{}={}: expected NAME=ADDRESS/BITS, such as a=192.0.2.1/24.", name, text);
   MachineFacts facts;
   facts.node = text.substr(0, equals);
   const std::string gateway = text_of(arguments, "gateway");
@@ -184,11 +187,12 @@ int run_pair_create(const AdminClient& client, const Request& request) {
   const bool replaces = request.command->name == "pair replace";
   const bool has_pair = !config.replication.peer.empty();
   if (has_pair != replaces)
-    return complain(kRefused, has_pair ? "This machine is a node of a pair already, with " +
-                                             config.replication.peer +
-                                             ". 'tandemqctl pair replace' gives it another one."
-                                       : "This machine is not a node of a pair: 'tandemqctl pair "
-                                         "create' makes one.");
+    return complain(kRefused,
+                    has_pair ? fmt::format("This machine is a node of a pair already, with {}. "
+                                           "'tandemqctl pair replace' gives it another one.",
+                                           config.replication.peer)
+                             : "This machine is not a node of a pair: 'tandemqctl pair "
+                               "create' makes one.");
   std::string vip = replaces ? config.failover.vip_address : text_of(request.arguments, "vip");
   const std::string node = replaces ? config.node_id : text_of(request.arguments, "node");
   return Create(client, std::move(vip), node, std::move(config)).run();
@@ -203,8 +207,9 @@ int run_pair_join(const AdminClient& client, const Request& request) {
   const std::string peer =
       config.follower.of.empty() ? config.replication.peer : config.follower.of.front();
   if (!peer.empty())
-    return complain(kRefused, "This machine is a node of a pair already, with " + peer +
-                                  ". To take it out, run 'tandemqctl pair leave'.");
+    return complain(kRefused, fmt::format("This machine is a node of a pair already, with {}. To "
+                                          "take it out, run 'tandemqctl pair leave'.",
+                                          peer));
   for (const NetworkAddress& own : network_addresses().value_or(std::vector<NetworkAddress>()))
     if (same_address(own.address, to.host))
       return complain(kRefused, host + " is this machine. Type the command on the other one.");
@@ -297,7 +302,7 @@ int run_pair_plan(const AdminClient&, const Request& request) {
   }
   for (const auto& [node, files] : all.items())
     for (const auto& [path, text] : files.items())
-      say("#### " + node + ": " + path + "\n" + text.get<std::string>());
+      say(fmt::format("#### {}: {}\n{}", node, path, text.get<std::string>()));
   return kDone;
 }
 

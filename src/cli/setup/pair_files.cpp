@@ -137,12 +137,12 @@ Result<std::vector<ConfigFile>> parse_offer(const Json& message, const MachineFa
   const auto offered = parse_offered_settings(text_of(message, "settings"));
   if (!offered) return tl::unexpected(offered.error());
   if (offered->config.node_id != own.node)
-    return failure("The other machine has sent no settings for " + own.node + ".");
+    return failure("The other machine has sent no settings for {}.", own.node);
   std::vector<ConfigFile> files;
   for (const Json& one : part_of(message, "files")) {
     const std::string path = text_of(one, "path");
     if (!has_path(offered->files, path))
-      return failure("The other machine may not write '" + path + "' on this one.");
+      return failure("The other machine may not write '{}' on this one.", path);
     auto content = take_payload(one, "content");
     if (!content) return tl::unexpected(content.error());
     files.push_back(pair_file(path, std::move(*content)));
@@ -151,8 +151,8 @@ Result<std::vector<ConfigFile>> parse_offer(const Json& message, const MachineFa
   if (!offered->config.follower.of.empty()) return files;
   const Json router_id = message.value("router_id", Json(0U));
   if (!router_id.is_number_unsigned() || router_id > UINT8_MAX)
-    return failure("The other machine has sent the router id " + json_text(router_id) +
-                   ": expected 1 to 255.");
+    return failure("The other machine has sent the router id {}: expected 1 to 255.",
+                   json_text(router_id));
   auto keepalived = offered_keepalived(offered->config, own, router_id.get<std::uint32_t>());
   if (!keepalived) return tl::unexpected(keepalived.error());
   files.push_back({kKeepalivedConf, std::move(*keepalived), ConfigFile::Readers::all});
@@ -168,8 +168,9 @@ Result<void> check_replaceable(const std::vector<ConfigFile>& files, const Confi
     std::error_code error;
     if (has_path(replaceable, one.path) || !std::filesystem::exists(one.path, error)) continue;
     if (const auto there = read_text_file(one.path); !there || *there != one.content)
-      return failure("The pair has another '" + one.path +
-                     "' than this machine: move that file away here, and join again.");
+      return failure(
+          "The pair has another '{}' than this machine: move that file away here, and join again.",
+          one.path);
   }
   return {};
 }

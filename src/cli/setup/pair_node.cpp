@@ -13,6 +13,8 @@
 #include <system_error>
 #include <thread>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -47,8 +49,8 @@ Result<void> PairNode::restart(bool empty) {
   if (any_error(read.findings))
     return failure("The new configuration is wrong:\n" + report_of(read.findings));
   if (read.config.admin_http_token_file != kPairToken)
-    return failure(std::string(kPairConf) +
-                   " is not read: add the line 'include conf.d/*.conf' to " + kConfigFile + ".");
+    return failure("{} is not read: add the line 'include conf.d/*.conf' to {}.", kPairConf,
+                   kConfigFile);
   if (empty) {
     data_dir_ = read.config.data_dir;
     if (auto stopped = systemctl({"stop", kBrokerUnit}); !stopped) return stopped;
@@ -65,9 +67,9 @@ Result<void> PairNode::set_data_aside() {
   std::error_code error;
   fs::create_directory(aside, error);
   for (const char* const name : kData)
-    if (!error && fs::exists(data_dir_ + "/" + name))
-      fs::rename(data_dir_ + "/" + name, aside + name, error);
-  if (error) return failure("The data of " + data_dir_ + " cannot be moved: " + error.message());
+    if (!error && fs::exists(fmt::format("{}/{}", data_dir_, name)))
+      fs::rename(fmt::format("{}/{}", data_dir_, name), aside + name, error);
+  if (error) return failure("The data of {} cannot be moved: {}", data_dir_, error.message());
   return {};
 }
 
@@ -76,8 +78,8 @@ void PairNode::put_data_back() {
   const ActingAs acting(owner_of(data_dir_));
   std::error_code ignored;  // Each is tried.
   for (const char* const name : kData) {
-    if (restarted_) fs::remove_all(data_dir_ + "/" + name, ignored);  // Of the pair.
-    fs::rename(data_dir_ + kDataAside + name, data_dir_ + "/" + name, ignored);
+    if (restarted_) fs::remove_all(fmt::format("{}/{}", data_dir_, name), ignored);  // Of the pair.
+    fs::rename(data_dir_ + kDataAside + name, fmt::format("{}/{}", data_dir_, name), ignored);
   }
   fs::remove(data_dir_ + kDataAside, ignored);
 }
@@ -92,10 +94,10 @@ Result<void> PairNode::await_pair(Milliseconds timeout,
     if (Clock::now() >= end) {
       if (!status) return failure(status.error().text);
       if (meets(*status, {"", true}))
-        return failure("keepalived does not take the virtual address: 'journalctl -u " +
-                       std::string(kVipUnit) + "' says why.");
+        return failure("keepalived does not take the virtual address: 'journalctl -u {}' says why.",
+                       kVipUnit);
       const std::string problem = text_of(part_of(*status, "peer"), "problem");
-      return failure("The nodes are not in sync" + (problem.empty() ? "" : ": " + problem) + ".");
+      return failure("The nodes are not in sync{}.", problem.empty() ? "" : ": " + problem);
     }
     std::this_thread::sleep_for(kSyncEvery);
   }

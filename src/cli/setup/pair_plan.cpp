@@ -17,6 +17,8 @@
 #include <string_view>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -47,7 +49,7 @@ std::string addresses_of(const MachineFacts& machine) {
   std::string text;
   for (const NetworkAddress& one : machine.addresses)
     if (!is_loopback(one.address))
-      append_item(text, one.address + "/" + std::to_string(one.prefix) + " on " + one.interface);
+      append_item(text, fmt::format("{}/{} on {}", one.address, one.prefix, one.interface));
   return text.empty() ? "none" : text;
 }
 
@@ -74,7 +76,7 @@ bool is_open(const Config& config, bool secure) {
 }
 
 std::string line_of(std::string_view key, const std::string& value) {
-  return std::string(key) + " = " + value + "\n";
+  return fmt::format("{} = {}\n", key, value);
 }
 
 // What the pair needs and the settings of the first node do not have.
@@ -83,8 +85,9 @@ std::string additions(const Config& config) {
   if (!is_open(config, false))
     text += line_of("listener", "mqtt://" + format_host_port("0.0.0.0", kClients));
   if (!is_open(config, true))
-    text += line_of("listener", "mqtts://" + format_host_port("0.0.0.0", kSecureClients) +
-                                    "?cert=" + kPairCert + "&key=" + kPairKey);
+    text += line_of("listener",
+                    fmt::format("mqtts://{}?cert={}&key={}",
+                                format_host_port("0.0.0.0", kSecureClients), kPairCert, kPairKey));
   const AuthConfig& auth = config.auth;
   if (auth.password_file.empty() && auth.jwt_keys.empty() && auth.http_url.empty())
     text += line_of("auth.password_file", kPairUsers);
@@ -142,8 +145,9 @@ constexpr const char* kHeader =
 
 // Of monitoring and the web console.
 std::string metrics_lines() {
-  return line_of("admin.http", "https://" + format_host_port("0.0.0.0", kMetrics) +
-                                   "?cert=" + kPairCert + "&key=" + kPairKey) +
+  return line_of("admin.http",
+                 fmt::format("https://{}?cert={}&key={}", format_host_port("0.0.0.0", kMetrics),
+                             kPairCert, kPairKey)) +
          line_of("admin.http_token_file", kPairToken);
 }
 
@@ -205,12 +209,15 @@ bool is_free_place(const std::string& path) {
 Result<void> check_places(const Config& config) {
   for (const std::string& path : shared_files(config)) {
     if (!path.starts_with(kDirectory))
-      return failure("'" + path + "' is not below " + kDirectory +
-                     ": move it there and change the setting, so that all machines have it in the "
-                     "same place.");
+      return failure(
+          "'{}' is not below {}: move it there and change the setting, so that all machines have "
+          "it in the same place.",
+          path, kDirectory);
     if (!is_free_place(path))
-      return failure("'" + path + "' cannot be copied to another machine: give it a plain path " +
-                     "that tandemq does not use itself, and change the setting.");
+      return failure(
+          "'{}' cannot be copied to another machine: give it a plain path that tandemq does not "
+          "use itself, and change the setting.",
+          path);
   }
   return {};
 }
@@ -221,9 +228,9 @@ bool may_be_offered(const Setting& setting) {
       "node.id",          "cluster.id",          "listener",         "replication.listen",
       "replication.peer", "replication.encrypt", "heartbeat.listen", "heartbeat.peer",
       "follower.of"};
-  const std::string fixed = "\n" + metrics_lines() + vip_file_lines() +
-                            line_of("replication.secret_file", kPairSecret) +
-                            line_of("follower.key_file", kFollowerKey);
+  const std::string fixed = fmt::format("\n{}{}{}{}", metrics_lines(), vip_file_lines(),
+                                        line_of("replication.secret_file", kPairSecret),
+                                        line_of("follower.key_file", kFollowerKey));
   if (setting.key == "listener" &&
       !parse_listener_url(setting.value).value_or(ListenerConfig()).unix_path.empty())
     return false;
@@ -242,23 +249,27 @@ std::vector<std::string> joining_objections(const MachineFacts& first, const Mac
         "The name of the joining machine must have 1 to 32 letters, digits, '-' or '_': set it "
         "with 'pair join --node=NAME'.");
   if (first.node == second.node)
-    all.push_back("Both machines are called " + first.node +
-                  ": name the second one with 'pair join --node=NAME'.");
+    all.push_back(fmt::format(
+        "Both machines are called {}: name the second one with 'pair join --node=NAME'.",
+        first.node));
   if (first.version != second.version)
-    all.push_back(first.node + " has tandemq " + first.version + ", " + second.node + " has " +
-                  second.version + ": install the same version on both.");
+    all.push_back(fmt::format("{} has tandemq {}, {} has {}: install the same version on both.",
+                              first.node, first.version, second.node, second.version));
   const Milliseconds apart(std::abs(first.clock_ms - second.clock_ms));
   if (apart > kClocksApartMax)
-    all.push_back("The clocks of the two machines are " + std::to_string(apart / 1s) +
-                  " s apart: set them with NTP, such as with 'apt install chrony'.");
+    all.push_back(
+        fmt::format("The clocks of the two machines are {} s apart: set them with NTP, such as "
+                    "with 'apt install chrony'.",
+                    apart / 1s));
   if (!second.peer.empty())
-    all.push_back(second.node + " is a node of a pair already, with " + second.peer +
-                  ": run 'tandemqctl pair leave' there first.");
+    all.push_back(fmt::format(
+        "{} is a node of a pair already, with {}: run 'tandemqctl pair leave' there first.",
+        second.node, second.peer));
   if (!discard && second.sessions + second.messages > 0)
-    all.push_back(second.node + " holds " + std::to_string(second.sessions) + " sessions and " +
-                  std::to_string(second.messages) +
-                  " retained messages, which the pair would replace by those of " + first.node +
-                  ": 'pair join --discard' deletes them.");
+    all.push_back(
+        fmt::format("{} holds {} sessions and {} retained messages, which the pair would replace "
+                    "by those of {}: 'pair join --discard' deletes them.",
+                    second.node, second.sessions, second.messages, first.node));
   return all;
 }
 
@@ -296,7 +307,8 @@ std::string address_beside(const std::string& vip, const MachineFacts& machine) 
 
 std::vector<std::string> machine_objections(const std::string& vip, const MachineFacts& machine) {
   std::vector<std::string> all;
-  for (const std::string& blocker : machine.blockers) all.push_back(machine.node + ": " + blocker);
+  for (const std::string& blocker : machine.blockers)
+    all.push_back(fmt::format("{}: {}", machine.node, blocker));
   if (!machine.has_keepalived)
     all.push_back(machine.node +
                   ": keepalived is missing: install it, such as with 'apt install keepalived'.");
@@ -305,15 +317,18 @@ std::vector<std::string> machine_objections(const std::string& vip, const Machin
   const auto has = [&](const NetworkAddress& one) { return same_address(one.address, address); };
   if (machine.peer.empty() &&
       std::any_of(machine.addresses.begin(), machine.addresses.end(), has)) {
-    all.push_back(address + " is an address of " + machine.node +
-                  " itself. The virtual address has to be another one that is free.");
+    all.push_back(fmt::format(
+        "{} is an address of {} itself. The virtual address has to be another one that is free.",
+        address, machine.node));
   } else if (own == nullptr) {
-    all.push_back(machine.node + " has no address of its own in the network of " + vip +
-                  "; its addresses: " + addresses_of(machine) + ".");
+    all.push_back(
+        fmt::format("{} has no address of its own in the network of {}; its addresses: {}.",
+                    machine.node, vip, addresses_of(machine)));
   } else if (!is_host_address(address, own->prefix)) {
-    all.push_back(address + " stands for the whole network of " + machine.node + " (" +
-                  own->address + "/" + std::to_string(own->prefix) +
-                  ") and not for one machine: choose a free address in it.");
+    all.push_back(
+        fmt::format("{} stands for the whole network of {} ({}/{}) and not for one machine: choose "
+                    "a free address in it.",
+                    address, machine.node, own->address, own->prefix));
   }
   return all;
 }
@@ -331,10 +346,12 @@ std::vector<std::string> follower_objections(const MachineFacts& first,
                                              const MachineFacts& follower, bool discard) {
   std::vector<std::string> all;
   for (const std::string& blocker : follower.blockers)
-    all.push_back(follower.node + ": " + blocker);
+    all.push_back(fmt::format("{}: {}", follower.node, blocker));
   if (follower.node == other_node)
-    all.push_back("The other node of the pair is called " + other_node +
-                  ", too: name this machine with 'pair join --node=NAME'.");
+    all.push_back(
+        fmt::format("The other node of the pair is called {}, too: name this machine with 'pair "
+                    "join --node=NAME'.",
+                    other_node));
   for (std::string& one : joining_objections(first, follower, discard))
     all.push_back(std::move(one));
   return all;
@@ -347,11 +364,11 @@ Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
   const NetworkAddress* const own = beside(vip, first);
   const NetworkAddress* const other = beside(vip, second);
   if (own == nullptr || other == nullptr)
-    return failure("No address of both machines is in the network of " + vip + ".");
+    return failure("No address of both machines is in the network of {}.", vip);
   const std::string address = without_prefix(vip);
   // A running pair may have further addresses.
   const std::string whole =
-      address + "/" + std::to_string(own->prefix) + vip.substr(std::min(vip.find(' '), vip.size()));
+      fmt::format("{}/{}{}", address, own->prefix, vip.substr(std::min(vip.find(' '), vip.size())));
   const auto paths = second_path(*own, first, second);
   const Side a{first, own->address, paths.first};
   const Side b{second, other->address, paths.second};
@@ -404,8 +421,8 @@ Result<OfferedSettings> parse_offered_settings(const std::string& text) {
   OfferedSettings offered{{}, kHeader, {}};
   for (const Setting& setting : list.settings) {
     if (!may_be_offered(setting))
-      return failure("The other machine may not set " + setting.key + " = '" + setting.value +
-                     "' on this one.");
+      return failure("The other machine may not set {} = '{}' on this one.", setting.key,
+                     setting.value);
     if (auto set = set_value(offered.config, *find_option(setting.key), setting.value); !set)
       return tl::unexpected(set.error());
     offered.text += line_of(setting.key, setting.value);
@@ -427,12 +444,13 @@ Result<std::string> offered_keepalived(const Config& offered, const MachineFacts
   const auto is_address = [](const std::string& one) {
     const auto address = parse_ip_address(without_prefix(one));
     return address && prefix_of(one) <= address->bits() &&
-           one == without_prefix(one) + "/" + std::to_string(prefix_of(one));
+           one == fmt::format("{}/{}", without_prefix(one), prefix_of(one));
   };
   if (here == nullptr || !peer || !std::ranges::all_of(vip_addresses(vip), is_address))
-    return failure("The other machine has sent vip.address = '" + vip +
-                   "' and replication.peer = '" + offered.replication.peer +
-                   "': expected addresses in a network of this machine.");
+    return failure(
+        "The other machine has sent vip.address = '{}' and replication.peer = '{}': expected "
+        "addresses in a network of this machine.",
+        vip, offered.replication.peer);
   return keepalived_of(vip, own, here->address, peer->host, router_id);
 }
 

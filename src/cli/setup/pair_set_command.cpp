@@ -14,6 +14,8 @@
 #include <functional>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -43,14 +45,14 @@ Result<std::vector<std::string>> words_at(const Json& arguments, const char* nam
       (given.is_array() ? given : Json::array({given})).get<std::vector<std::string>>();
   for (const std::string& word : words)
     if (word.empty() || word.find_first_of(" \t\r\n#") != std::string::npos)
-      return failure("'" + word + "': expected a value without blanks and #.");
+      return failure("'{}': expected a value without blanks and #.", word);
   return words;
 }
 
 Result<void> check_connects(const std::string& address, const std::string& node) {
   const auto connected = probe_connect(address);
   if (connected) return {};
-  return failure(connected.error().text + ". Run this command on " + node + " first.");
+  return failure("{}. Run this command on {} first.", connected.error().text, node);
 }
 
 Result<void> check_pings(const std::string& address) {
@@ -62,7 +64,7 @@ Result<void> check_pings(const std::string& address) {
 Result<void> check_same_version(const NodeBefore& before) {
   const std::string version = text_of(peer_status(before), "version");
   if (version.empty() || version == kVersion) return {};
-  return failure("The other node runs version " + version + ": finish the upgrade first.");
+  return failure("The other node runs version {}: finish the upgrade first.", version);
 }
 
 Result<void> check_new_witness(const NodeBefore& before, const SettingValues& settings) {
@@ -120,13 +122,14 @@ Result<NodeChange> plan_set_address(const AdminClient&, const Request& request,
   const bool is_own = node == before.config.node_id;
   const std::string peer = text_of(peer_status(before), "node");
   if (!is_own && !peer.empty() && node != peer)
-    return failure("The nodes of this pair are " + before.config.node_id + " and " + peer +
-                   ", not " + node + ".");
+    return failure("The nodes of this pair are {} and {}, not {}.", before.config.node_id, peer,
+                   node);
   auto plan =
       plan_address(before.config, before.files.keepalived_conf, is_own, address, before.addresses);
   if (!plan) return tl::unexpected(plan.error());
-  NodeChange change{node + " has the address " + address + " in the settings of this node",
-                    std::move(plan->settings), std::move(plan->keepalived_conf), !is_own};
+  NodeChange change{
+      fmt::format("{} has the address {} in the settings of this node", node, address),
+      std::move(plan->settings), std::move(plan->keepalived_conf), !is_own};
   change.is_complete = [is_own] { return is_own ? std::nullopt : std::optional(true); };
   if (is_own || is_without_peer(request.arguments, before)) return change;
   change.check = [node, address, link = change.settings.at("replication.peer").front()] {
@@ -142,9 +145,9 @@ Result<NodeChange> plan_set_network(const AdminClient&, const Request& request,
                            text_of(request.arguments, "peer"), before.addresses);
   if (!plan) return tl::unexpected(plan.error());
   const std::string peer = plan->at("replication.peer").front();
-  NodeChange change{
-      "this node replicates between " + plan->at("replication.listen").front() + " and " + peer,
-      std::move(*plan)};
+  NodeChange change{fmt::format("this node replicates between {} and {}",
+                                plan->at("replication.listen").front(), peer),
+                    std::move(*plan)};
   change.is_complete = [] { return std::nullopt; };
   if (!is_without_peer(request.arguments, before))
     change.check = [peer] { return check_pings(parse_host_port(peer).value_or(HostPort{}).host); };

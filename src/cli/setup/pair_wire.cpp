@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <openssl/err.h>
@@ -247,17 +248,17 @@ Result<Descriptor> listen_for_join(std::uint16_t port) {
   if (::bind(socket.number(), address.get(), address.size()) == 0 &&
       ::listen(socket.number(), SOMAXCONN) == 0)
     return socket;
-  return failure("Port " + std::to_string(port) + " cannot be opened: " + system_text() + ".");
+  return failure("Port {} cannot be opened: {}.", port, system_text());
 }
 
 Result<Descriptor> connect_to_create(const std::string& host, std::uint16_t port) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* list = nullptr;
-  const std::string place = host + ", port " + std::to_string(port);
+  const std::string place = fmt::format("{}, port {}", host, port);
   if (const int error = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &list);
       error != 0)
-    return failure("'" + host + "' has no address: " + ::gai_strerror(error) + ".");
+    return failure("'{}' has no address: {}.", host, ::gai_strerror(error));
   const CPtr<addrinfo, ::freeaddrinfo> owner(list);
   std::string why = "no answer";
   for (const addrinfo* one = list; one != nullptr; one = one->ai_next) {
@@ -274,9 +275,9 @@ Result<Descriptor> connect_to_create(const std::string& host, std::uint16_t port
     why = std::strerror(error);
   }
   return failure(
-      "No connection to " + place + ": " + why +
-      ". Is the command that showed the code waiting there, and does a firewall let the port "
-      "through?");
+      "No connection to {}: {}. Is the command that showed the code waiting there, and does a "
+      "firewall let the port through?",
+      place, why);
 }
 
 }  // namespace tandemq

@@ -44,7 +44,7 @@ Result<Term> ask_term(asio::io_context& io, PeerLink& link) {
 
 Result<asio::ip::tcp::socket> dial_once(asio::io_context& io, PeerDialler& dialler,
                                         const std::string& address) {
-  Result<asio::ip::tcp::socket> outcome = failure("'" + address + "' does not respond");
+  Result<asio::ip::tcp::socket> outcome = failure("'{}' does not respond", address);
   dialler.dial(address, kRemoteProbeTimeout, [&](Result<asio::ip::tcp::socket> socket) {
     outcome = std::move(socket);
     io.stop();

@@ -18,6 +18,7 @@
 #include <utility>
 
 #include <asio/io_context.hpp>
+#include <fmt/core.h>
 
 namespace tandemq {
 namespace {
@@ -54,8 +55,10 @@ Result<Config> config_with(const std::string& text) {
 Result<Config> config_in_pair() {
   auto config = config_with({});
   if (!config || !config->replication.peer.empty()) return config;
-  return failure("This machine is not a node of a pair: apart from " + std::string(kFollowConf) +
-                 ", replication.peer is not set. Run this command at the old site.");
+  return failure(
+      "This machine is not a node of a pair: apart from {}, replication.peer is not set. Run this "
+      "command at the old site.",
+      kFollowConf);
 }
 
 // ---------------------------------------------------------------- follow
@@ -63,10 +66,10 @@ Result<Config> config_in_pair() {
 Result<void> check_site(const Config& config, const std::string& address) {
   const auto term = probe_site(config, address);
   if (!term)
-    return failure("No site accepts this node as a follower: " + term.error().text +
-                   ". Check that 'tandemqctl promote' was run there, and that its firewall lets "
-                   "this machine connect to " +
-                   address + ".");
+    return failure(
+        "No site accepts this node as a follower: {}. Check that 'tandemqctl promote' was run "
+        "there, and that its firewall lets this machine connect to {}.",
+        term.error().text, address);
   const ActingAs broker(owner_of(config.data_dir));
   const auto state = read_node_state(config.data_dir);
   if (!state) return tl::unexpected(state.error());
@@ -102,11 +105,14 @@ Result<std::string> follow_site(const AdminClient& client, const Json& arguments
   if (auto done = is_unchanged ? Result<void>() : start_following(text); !done)
     return tl::unexpected(done.error());
   if (!await_pair(client, kSiteSyncTimeout))
-    return failure("This node follows " + *address +
-                   ", but does not have all data yet. 'tandemqctl status' shows why; 'tandemqctl "
-                   "wait --in-sync' waits for it.");
-  return std::string(is_unchanged ? "Unchanged: this" : "Now this") + " node follows " + *address +
-         " and has all its data. When both nodes do, run 'tandemqctl site switchover'.";
+    return failure(
+        "This node follows {}, but does not have all data yet. 'tandemqctl status' shows why; "
+        "'tandemqctl wait --in-sync' waits for it.",
+        *address);
+  return fmt::format(
+      "{} node follows {} and has all its data. When both nodes do, run 'tandemqctl site "
+      "switchover'.",
+      is_unchanged ? "Unchanged: this" : "Now this", *address);
 }
 
 // ---------------------------------------------------------------- switchover
@@ -119,18 +125,19 @@ bool uses_keepalived(const Config& config) {
 Result<void> check_home(const Config& config, const Json& status) {
   if (uses_keepalived(config) && !systemctl({"is-active", "--quiet", kVipUnit}) &&
       !systemctl({"is-active", "--quiet", "keepalived.service"}))
-    return failure("keepalived is not running, so " + config.failover.vip_address +
-                   " would not come. Run 'systemctl enable --now tandemq-vip'.");
+    return failure(
+        "keepalived is not running, so {} would not come. Run 'systemctl enable --now "
+        "tandemq-vip'.",
+        config.failover.vip_address);
   asio::io_context io;
   PeerListener listener(io, [](asio::ip::tcp::socket) {});
   if (const auto opened = listener.open(config.replication.listen); !opened)
-    return failure("The broker would not start in its pair: " + opened.error().text + ".");
+    return failure("The broker would not start in its pair: {}.", opened.error().text);
   if (config.witness.etcd.empty()) return {};
   const auto entry = probe_witness(config);
   if (!entry)
-    return failure(entry.error().text +
-                   "\nStart etcd. If it is lost, delete the witness lines in " + kPairConf +
-                   " on both nodes.");
+    return failure("{}\nStart etcd. If it is lost, delete the witness lines in {} on both nodes.",
+                   entry.error().text, kPairConf);
   if (entry->record && entry->record->term.counter > status.value("term", std::uint64_t{0}))
     return failure(
         "The witness has a newer term than the other site: a node of the pair has led since, or "

@@ -6,19 +6,22 @@
 
 #include <algorithm>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 
 Result<std::string> site_address(const std::string& host) {
   HostPort address{{}, kFollowerPort};
   if (const std::string_view error = take_host_port(host, address); !error.empty())
-    return failure("'" + host + "': " + std::string(error) + ".");
+    return failure("'{}': {}.", host, error);
   return format_host_port(address.host, address.port);
 }
 
 std::string follow_conf(const std::string& address) {
-  return "# Written by 'tandemqctl site follow'; 'tandemqctl site switchover' deletes it.\n"
-         "replication.peer =\nfollower.of = " +
-         address + "\n";
+  return fmt::format(
+      "# Written by 'tandemqctl site follow'; 'tandemqctl site switchover' deletes "
+      "it.\nreplication.peer =\nfollower.of = {}\n",
+      address);
 }
 
 LoadedConfig with_follow_conf(SettingList settings, const std::string& text) {
@@ -36,10 +39,10 @@ LoadedConfig with_follow_conf(SettingList settings, const std::string& text) {
 
 Result<void> check_site_term(const NodeState& state, Term term) {
   if (state.term_seen < term || (state.is_follower && state.term_seen == term)) return {};
-  return failure("The other site leads in term " + std::to_string(term.counter) +
-                 ", and this node has seen term " + std::to_string(state.term_seen.counter) +
-                 ". A node follows only a site that was promoted after it: see 'If something goes "
-                 "wrong' in docs/guides/going-home.md.");
+  return failure(
+      "The other site leads in term {}, and this node has seen term {}. A node follows only a site "
+      "that was promoted after it: see 'If something goes wrong' in docs/guides/going-home.md.",
+      term.counter, state.term_seen.counter);
 }
 
 bool runs_as_follower(const Json& status) {

@@ -14,6 +14,8 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -60,7 +62,7 @@ Result<std::vector<Reissue>> plan_reissues(const Json& arguments) {
     if (!before) return tl::unexpected(before.error());
     auto names = issued_names(ca->certificate, *before);
     if (!names) {
-      inform("'" + path + "' stays unchanged: " + names.error().text + ".");
+      inform(fmt::format("'{}' stays unchanged: {}.", path, names.error().text));
       continue;
     }
     if (arguments.value("only", false)) names->clear();
@@ -70,8 +72,10 @@ Result<std::vector<Reissue>> plan_reissues(const Json& arguments) {
     all.push_back({path, user, std::move(*before), std::move(*after), canonical_names(*names)});
   }
   if (all.empty())
-    return failure("No listener has a certificate of the CA in " + directory +
-                   ". Ask the CA that has signed your certificate for a new one.");
+    return failure(
+        "No listener has a certificate of the CA in {}. Ask the CA that has signed your "
+        "certificate for a new one.",
+        directory);
   return all;
 }
 
@@ -97,8 +101,8 @@ Result<void> apply_reissues(const AdminClient& client, const std::vector<Reissue
   }
   for (std::size_t i = 0; i < written; ++i)
     if (const auto restored = write_certificate(all[i], all[i].before); !restored)
-      return failure(done.error().text +
-                     "\nThe old certificate is not restored: " + restored.error().text);
+      return failure("{}\nThe old certificate is not restored: {}", done.error().text,
+                     restored.error().text);
   return failure(done.error().text + "\nThe certificate files are unchanged.");
 }
 

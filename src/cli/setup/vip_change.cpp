@@ -9,6 +9,8 @@
 #include <optional>
 #include <string_view>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -61,15 +63,15 @@ Result<std::string> with_own_prefix(const std::string& address, const std::strin
   const std::string& interface = file.instances.front().interface;
   for (const NetworkAddress& own : here) {
     if (own.interface != interface || !same_network(own.address, bare, own.prefix)) continue;
-    const std::string whole = bare + "/" + std::to_string(own.prefix);
+    const std::string whole = fmt::format("{}/{}", bare, own.prefix);
     if (address != bare && address != whole)
-      return failure(address + " has another prefix than the network of " + interface + ": use " +
-                     whole + ".");
+      return failure("{} has another prefix than the network of {}: use {}.", address, interface,
+                     whole);
     if (!is_host_address(bare, own.prefix))
       return failure(bare + " stands for the whole network: choose a free address in it.");
     return whole;
   }
-  return failure(bare + " is in no network of " + interface + ", where the clients are.");
+  return failure("{} is in no network of {}, where the clients are.", bare, interface);
 }
 
 }  // namespace
@@ -77,7 +79,7 @@ Result<std::string> with_own_prefix(const std::string& address, const std::strin
 Result<NodeFiles> with_vip(const NodeFiles& files, const std::string& address,
                            const std::vector<NetworkAddress>& here) {
   if (!parse_ip_address(without_prefix(address)))
-    return failure("'" + address + "' is not an IP address, such as 192.0.2.20/24.");
+    return failure("'{}' is not an IP address, such as 192.0.2.20/24.", address);
   const auto value = vip_value_in(files.pair_conf);
   if (!value) return tl::unexpected(value.error());
   const std::string before = files.pair_conf.substr(value->begin, value->size);
@@ -91,14 +93,15 @@ Result<NodeFiles> with_vip(const NodeFiles& files, const std::string& address,
     return failure(std::string("keepalived.conf has no virtual address of this family.") +
                    kEditByHand);
   const std::string line = files.keepalived_conf.substr(beside->begin, beside->size);
-  next.keepalived_conf.insert(beside->begin + beside->size,
-                              line.substr(0, line.find_first_not_of(" \t")) + *whole + "\n");
+  next.keepalived_conf.insert(
+      beside->begin + beside->size,
+      fmt::format("{}{}\n", line.substr(0, line.find_first_not_of(" \t")), *whole));
   return next;
 }
 
 Result<NodeFiles> without_vip(const NodeFiles& files, const std::string& address) {
   if (!parse_ip_address(without_prefix(address)))
-    return failure("'" + address + "' is not an IP address, such as 192.0.2.10.");
+    return failure("'{}' is not an IP address, such as 192.0.2.10.", address);
   const auto value = vip_value_in(files.pair_conf);
   if (!value) return tl::unexpected(value.error());
   const std::string before = files.pair_conf.substr(value->begin, value->size);

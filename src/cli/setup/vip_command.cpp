@@ -8,6 +8,8 @@
 
 #include <algorithm>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -18,19 +20,20 @@ Result<void> check_free(const std::string& address, const std::vector<Json>& on_
     if (lists_vip(text_of(row, "address"), address)) return {};  // The other node came first.
   const auto is_it = [&](const NetworkAddress& own) { return same_address(own.address, address); };
   if (std::ranges::none_of(here, is_it) && !is_address_taken(address)) return {};
-  return failure("A machine has the address " + address + " already.");
+  return failure("A machine has the address {} already.", address);
 }
 
 Result<void> check_unused(const std::string& address, const std::vector<Json>& on_primary,
                           const Config& config, bool force) {
   for (const ListenerConfig& listener : config.listeners)
     if (same_address(listener.host, address))
-      return failure("The listener " + listener.url + " needs " + address + ": change it first.");
+      return failure("The listener {} needs {}: change it first.", listener.url, address);
   for (const Json& row : on_primary)
     if (!force && lists_vip(text_of(row, "address"), address) && row.value("connections", 0U) > 0)
-      return failure(std::to_string(row.value("connections", 0U)) + " connections still use " +
-                     address + ", from " + text_of(row, "from") +
-                     ". Move these clients to another address, or add --force.");
+      return failure(
+          "{} connections still use {}, from {}. Move these clients to another address, or add "
+          "--force.",
+          row.value("connections", 0U), address, text_of(row, "from"));
   return {};
 }
 
@@ -44,9 +47,10 @@ Result<NodeChange> plan_vip(const AdminClient& client, const Request& request,
   const auto next =
       adds ? with_vip(before.files, wanted, before.addresses) : without_vip(before.files, wanted);
   if (!next) return tl::unexpected(next.error());
-  NodeChange change{address + (adds ? " is" : " is not") + " a virtual address of this node",
-                    {},
-                    next->keepalived_conf};
+  NodeChange change{
+      fmt::format("{}{} a virtual address of this node", address, adds ? " is" : " is not"),
+      {},
+      next->keepalived_conf};
   for (const Setting& one : parse_config_text(next->pair_conf, kPairConf).settings)
     if (one.key == "vip.address") change.settings[one.key] = {one.value};
   change.check = [&, adds, address]() -> Result<void> {

@@ -27,7 +27,7 @@ Result<std::uint8_t> choice_of(std::string_view value, std::span<const std::stri
   std::string allowed;
   for (const std::string_view word : words)
     allowed += (allowed.empty() ? "" : word == words.back() ? " or " : ", ") + std::string(word);
-  return failure("'" + std::string(value) + "', expected " + allowed);
+  return failure("'{}', expected {}", value, allowed);
 }
 
 Result<void> take_text(std::string& text, std::string value) {
@@ -61,9 +61,10 @@ Result<void> take_origins(std::vector<std::string>& origins, std::string_view va
     const std::size_t host = one.find("://") + 3;
     const bool has_host = one.find("://") != std::string_view::npos && host < one.size();
     if (one != "null" && (!has_host || one.find('/', host) != std::string_view::npos))
-      return failure("'" + std::string(one) +
-                     "', expected SCHEME://HOST or SCHEME://HOST:PORT without a path, several "
-                     "divided by ','");
+      return failure(
+          "'{}', expected SCHEME://HOST or SCHEME://HOST:PORT without a path, several divided by "
+          "','",
+          one);
     origins.emplace_back(one);
   }
   return {};
@@ -81,7 +82,7 @@ Result<void> take_mode(std::uint32_t& mode, std::string_view value) {
   const auto parsed = parse_number<std::uint32_t>(value, kOctal);
   mode = parsed.value_or(0);
   if (parsed && mode <= kModeMax) return {};
-  return failure("'" + std::string(value) + "', expected octal digits up to 0777, such as 0660");
+  return failure("'{}', expected octal digits up to 0777, such as 0660", value);
 }
 
 enum class Over : std::uint8_t { any, ip, unix_socket, websocket };
@@ -107,8 +108,7 @@ Result<void> take_versions(MqttVersions& versions, std::string_view value) {
   while (!value.empty()) {
     const std::string_view one = take_until(value, ',');
     if (one != "3.1" && one != "3.1.1" && one != "5")
-      return failure("'" + std::string(one) +
-                     "', expected 3.1, 3.1.1 or 5, several divided by ','");
+      return failure("'{}', expected 3.1, 3.1.1 or 5, several divided by ','", one);
     (one == "5" ? versions.v5 : one == "3.1" ? versions.v31 : versions.v311) = true;
   }
   if (versions.v31 || versions.v311 || versions.v5) return {};
@@ -119,8 +119,7 @@ Result<void> take_versions(MqttVersions& versions, std::string_view value) {
 Result<void> take_mount_point(std::string& mount_point, std::string_view value) {
   if (!is_mqtt_utf8(value) || value.empty() || value.front() == '$' ||
       value.find_first_of("+#") != std::string_view::npos)
-    return failure("'" + std::string(value) +
-                   "', expected the beginning of a topic without +, # and a leading $");
+    return failure("'{}', expected the beginning of a topic without +, # and a leading $", value);
   mount_point = value;
   return {};
 }
@@ -263,9 +262,7 @@ bool fits(const Parameter& parameter, const ListenerConfig& listener) {
 Result<void> take_parameter(std::string_view pair, ListenerConfig& listener,
                             std::vector<std::string_view>& taken) {
   const std::string_view key = pair.substr(0, pair.find('='));
-  const auto refused = [&](std::string_view why) {
-    return failure("'" + std::string(key) + "' " + std::string(why));
-  };
+  const auto refused = [&](std::string_view why) { return failure("'{}' {}", key, why); };
   const auto* const known = std::find_if(std::begin(kParameters), std::end(kParameters),
                                          [&](const Parameter& one) { return one.name == key; });
   if (known == std::end(kParameters)) {
@@ -285,7 +282,7 @@ Result<void> take_parameter(std::string_view pair, ListenerConfig& listener,
   auto value = decoded_url_value(pair.substr(std::min(key.size() + 1, pair.size())));
   const Result<void> done =
       value ? known->take(listener, std::move(*value)) : tl::unexpected(value.error());
-  return done ? done : failure(std::string(key) + ": " + done.error().text);
+  return done ? done : failure("{}: {}", key, done.error().text);
 }
 
 Result<void> check_psk_parameters(const ListenerTls& tls,
@@ -314,9 +311,8 @@ Result<void> check_tls_parameters(const ListenerTls& tls,
   }
   for (const std::string_view key : {"ca", "crl", "user_from"})
     if (std::find(taken.begin(), taken.end(), key) != taken.end())
-      return failure("'" + std::string(key) +
-                     "' is about the certificates of clients: say client_cert=required, or "
-                     "optional");
+      return failure(
+          "'{}' is about the certificates of clients: say client_cert=required, or optional", key);
   return {};
 }
 

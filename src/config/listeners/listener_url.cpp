@@ -6,6 +6,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -34,16 +36,14 @@ std::string objection_to_path(const std::string& path) {
   if (!path.starts_with('/') || path.ends_with('/'))
     return "expected unix:///PATH, such as unix:///run/tandemq/mqtt.sock";
   if (path.size() > kSocketPathSizeMax)
-    return "the path of a unix socket has at most " + std::to_string(kSocketPathSizeMax) + " bytes";
+    return fmt::format("the path of a unix socket has at most {} bytes", kSocketPathSizeMax);
   return {};
 }
 
 }  // namespace
 
 Result<ListenerConfig> parse_listener_url(std::string_view url) {
-  const auto refused = [&](std::string_view why) {
-    return failure("'" + std::string(url) + "': " + std::string(why));
-  };
+  const auto refused = [&](std::string_view why) { return failure("'{}': {}", url, why); };
   const std::size_t colon = url.find("://");
   if (colon == std::string_view::npos) return refused(kForm);
   ListenerConfig listener;

@@ -16,6 +16,8 @@
 #include <optional>
 #include <type_traits>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -72,7 +74,7 @@ struct Setter {
   }
   Result<void> operator()(std::vector<ListenerConfig>* field) const {
     auto listener = parse_listener_url(text);
-    if (!listener) return failure(std::string(option.key) + " = " + listener.error().text);
+    if (!listener) return failure("{} = {}", option.key, listener.error().text);
     field->push_back(std::move(*listener));
     return {};
   }
@@ -96,7 +98,7 @@ struct Setter {
   Result<void> add_rule(std::vector<Rule>* field, Result<Rule> (*parse)(std::string_view)) const {
     if (text.empty()) return {};  // As the default is written.
     auto rule = parse(text);
-    if (!rule) return failure(std::string(option.key) + " = " + rule.error().text);
+    if (!rule) return failure("{} = {}", option.key, rule.error().text);
     field->push_back(std::move(*rule));
     return {};
   }
@@ -107,8 +109,7 @@ struct Setter {
     return static_cast<std::size_t>(word - words.begin());
   }
   [[nodiscard]] Result<void> refused() const {
-    return failure(std::string(option.key) + " = '" + std::string(text) + "': expected " +
-                   allowed_of(option));
+    return failure("{} = '{}': expected {}", option.key, text, allowed_of(option));
   }
 };
 
@@ -150,9 +151,10 @@ struct Allowed {
   std::string operator()(bool*) const { return "true or false"; }
   template <class Number>
   std::string operator()(Number*) const {
-    const std::string bounds = "from " + number_text(range.min, range.is_size) + " to " +
-                               number_text(range.max, range.is_size);
-    if (range.is_size) return "a size in bytes " + bounds + ", also written with K, M, G or T";
+    const std::string bounds = fmt::format("from {} to {}", number_text(range.min, range.is_size),
+                                           number_text(range.max, range.is_size));
+    if (range.is_size)
+      return fmt::format("a size in bytes {}, also written with K, M, G or T", bounds);
     return "a number " + bounds;
   }
   std::string operator()(std::string*) const {

@@ -6,6 +6,8 @@
 #include <string_view>
 #include <vector>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -60,9 +62,9 @@ std::string roff(std::string_view text) {
 
 void append_man_entry(const ConfigOption& option, std::string& page) {
   const std::string value = default_of(option);
-  page += ".TP\n.BR " + roff(option.key) + " \" = " + roff(value) + "\"\n";
+  page += fmt::format(".TP\n.BR {} \" = {}\"\n", roff(option.key), roff(value));
   for (const std::string& line : wrapped(option.about, kCommentWidth)) page += roff(line) + "\n";
-  page += ".br\n" + roff(rule_of(option)) + "\n";
+  page += fmt::format(".br\n{}\n", roff(rule_of(option)));
 }
 
 }  // namespace
@@ -71,11 +73,12 @@ std::string sample_config() {
   std::string text(kSampleHead);
   for (const ConfigOption& option : config_options()) {
     text += '\n';
-    for (const std::string& line : wrapped(option.about, kCommentWidth)) text += "# " + line + "\n";
+    for (const std::string& line : wrapped(option.about, kCommentWidth))
+      text += fmt::format("# {}\n", line);
     for (const std::string& line : wrapped(rule_of(option), kCommentWidth))
-      text += "# " + line + "\n";
+      text += fmt::format("# {}\n", line);
     const std::string value = default_of(option);
-    text += "#" + std::string(option.key) + (value.empty() ? " =" : " = " + value) + "\n";
+    text += fmt::format("#{}{}\n", option.key, value.empty() ? " =" : " = " + value);
   }
   return text;
 }
@@ -109,7 +112,7 @@ std::string config_man_page() {
 std::string key_list() {
   std::string text;
   for (const ConfigOption& option : config_options())
-    text += "  --" + std::string(option.key) + "=" + default_of(option) + "\n";
+    text += fmt::format("  --{}={}\n", option.key, default_of(option));
   return text;
 }
 

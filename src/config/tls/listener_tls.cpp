@@ -10,6 +10,7 @@
 #include <string_view>
 #include <utility>
 
+#include <fmt/core.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 
@@ -38,8 +39,9 @@ std::string option_of_tls(const ListenerConfig& listener) {
 
 TlsFile file_of(const ListenerConfig& listener, const char* parameter, const std::string& path,
                 const FileContents& contents = {}) {
-  return {option_of_tls(listener) + " = '" + listener.url + "': " + parameter + " = '" + path + "'",
-          path, contents};
+  return {
+      fmt::format("{} = '{}': {} = '{}'", option_of_tls(listener), listener.url, parameter, path),
+      path, contents};
 }
 
 Result<void> use_keys(const ListenerConfig& listener, const TlsFile& file, ListenerContext& made) {
@@ -47,13 +49,13 @@ Result<void> use_keys(const ListenerConfig& listener, const TlsFile& file, Liste
   const auto text = file.read();
   if (!text) return tl::unexpected(text.error());
   auto keys = parse_psk_keys(*text);
-  if (!keys) return failure(file.name + ": " + keys.error().text);
+  if (!keys) return failure("{}: {}", file.name, keys.error().text);
   made.psk = std::move(*keys);
   const auto is_short = [](const auto& one) { return one.second.size() < kPskSizeGood; };
   if (const auto one = std::find_if(made.psk.begin(), made.psk.end(), is_short);
       one != made.psk.end())
-    made.notes.push_back(file.name + ": the key of '" + one->first +
-                         "' has less than 16 bytes and can be tried out");
+    made.notes.push_back(fmt::format(
+        "{}: the key of '{}' has less than 16 bytes and can be tried out", file.name, one->first));
   SSL_CTX* const context = made.context.get();
   // A shared key of TLS 1.3 goes with SHA-256 only, and the broker chooses the cipher.
   if (tls.ciphers.empty())
@@ -69,7 +71,7 @@ Result<void> use_staple(const TlsFile& file, ListenerContext& made) {
   auto staple = read_ocsp_staple(file, SSL_CTX_get0_certificate(made.context.get()));
   if (!staple) return tl::unexpected(std::move(staple.error()));
   if (const std::string why = objection_to_times(*staple, std::time(nullptr)); !why.empty())
-    made.notes.push_back(file.name + " " + why + "; clients do not get it");
+    made.notes.push_back(fmt::format("{} {}; clients do not get it", file.name, why));
   made.staple = std::move(*staple);
   return {};
 }
@@ -115,14 +117,14 @@ Result<ListenerContext> make_listener_context(const ListenerConfig& listener,
   made.expires_at_s = expiry_s(certificate);
   made.validity = validity_of(certificate);
   if (const std::string why = objection_to_dates(certificate); !why.empty())
-    made.warning = option_of_tls(listener) + " = '" + listener.url + "': the certificate in " +
-                   listener.tls->cert + " " + why;
+    made.warning = fmt::format("{} = '{}': the certificate in {} {}", option_of_tls(listener),
+                               listener.url, listener.tls->cert, why);
   // With the authorities of clients OpenSSL completes the chain itself.
   if (listener.tls->client_certificate != ClientCertificate::none) return made;
   const std::string chain = contents.read(listener.tls->cert).value_or("");
   if (const std::string why = objection_to_chain(chain, listener.tls->cert); !why.empty())
-    made.notes.push_back(option_of_tls(listener) + " = '" + listener.url +
-                         "': the certificate in " + listener.tls->cert + " " + why);
+    made.notes.push_back(fmt::format("{} = '{}': the certificate in {} {}", option_of_tls(listener),
+                                     listener.url, listener.tls->cert, why));
   return made;
 }
 

@@ -50,7 +50,7 @@ std::int64_t unix_time_of(const ASN1_GENERALIZEDTIME* time, std::int64_t without
 }  // namespace
 
 Result<OcspStaple> read_ocsp_staple(const TlsFile& file, const X509* certificate) {
-  const auto refused = [&](const std::string& why) { return failure(file.name + ": " + why); };
+  const auto refused = [&](const std::string& why) { return failure("{}: {}", file.name, why); };
   auto der = file.read();
   if (!der) return tl::unexpected(der.error());
   const auto* bytes = reinterpret_cast<const unsigned char*>(der->data());

@@ -15,15 +15,15 @@ Result<void> take_line(std::string_view line, PskKeys& keys) {
   if (colon == std::string_view::npos || colon == 0) return failure("expected IDENTITY:KEY");
   const std::string_view identity = line.substr(0, colon);
   if (!is_mqtt_utf8(identity) || identity.size() > kIdentitySizeMax)
-    return failure("an identity is a text in UTF-8 of at most " + std::to_string(kIdentitySizeMax) +
-                   " bytes");
+    return failure("an identity is a text in UTF-8 of at most {} bytes", kIdentitySizeMax);
   auto key = decode_hex(line.substr(colon + 1));
   if (!key || key->empty() || key->size() > kPskSizeMax)
-    return failure("the key of '" + std::string(identity) + "': expected 2 to " +
-                   std::to_string(2 * kPskSizeMax) +
-                   " hexadecimal digits, an even number; 'openssl rand -hex 32' makes one");
+    return failure(
+        "the key of '{}': expected 2 to {} hexadecimal digits, an even number; 'openssl rand -hex "
+        "32' makes one",
+        identity, 2 * kPskSizeMax);
   if (keys.emplace(identity, std::move(*key)).second) return {};
-  return failure("'" + std::string(identity) + "' stands twice");
+  return failure("'{}' stands twice", identity);
 }
 
 }  // namespace
@@ -35,7 +35,7 @@ Result<PskKeys> parse_psk_keys(std::string_view text) {
     if (line.ends_with('\r')) line.remove_suffix(1);
     if (line.empty() || line.starts_with('#')) continue;
     if (auto taken = take_line(line, keys); !taken)
-      return failure("line " + std::to_string(number) + ": " + taken.error().text);
+      return failure("line {}: {}", number, taken.error().text);
   }
   if (keys.empty()) return failure("it holds no line IDENTITY:KEY");
   return keys;

@@ -7,6 +7,7 @@
 #include <ctime>
 #include <memory>
 
+#include <fmt/core.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
@@ -49,8 +50,8 @@ Result<void> use_each(const TlsFile& file, Object* X509_INFO::*kind, const char*
       PEM_X509_INFO_read_bio(pem_reader(*text).get(), nullptr, no_pass_phrase, nullptr),
       free_pem_objects);
   const auto none = [&] {
-    return failure(file.name + ": holds no " + what + " in PEM" +
-                   (ERR_peek_error() == 0 ? "" : ": " + openssl_text()));
+    return failure("{}: holds no {} in PEM{}", file.name, what,
+                   ERR_peek_error() == 0 ? "" : ": " + openssl_text());
   };
   int count = 0;
   for (int i = 0; all && i < sk_X509_INFO_num(all.get()); ++i)
@@ -74,9 +75,9 @@ void refuse_pass_phrases(SSL_CTX* context) {
 Result<std::string> TlsFile::read() const {
   auto text = contents.read(path, user);
   if (text) return text;
-  const std::string named = "'" + path + "' ";
+  const std::string named = fmt::format("'{}' ", path);
   const std::string& why = text.error().text;
-  return failure(name + ": " + why.substr(why.starts_with(named) ? named.size() : 0));
+  return failure("{}: {}", name, why.substr(why.starts_with(named) ? named.size() : 0));
 }
 
 Result<void> use_certificate(SSL_CTX* context, const TlsFile& cert, const TlsFile& key) {
@@ -90,12 +91,12 @@ Result<void> use_certificate(SSL_CTX* context, const TlsFile& cert, const TlsFil
   const CPtr<EVP_PKEY, EVP_PKEY_free> secret(
       PEM_read_bio_PrivateKey(pem_reader(*text).get(), nullptr, no_pass_phrase, nullptr));
   if (!secret)
-    return failure(key.name + ": holds no key in PEM without a pass phrase: " + openssl_text());
+    return failure("{}: holds no key in PEM without a pass phrase: {}", key.name, openssl_text());
   // The first call compares the two, but not if their algorithms differ.
   if (SSL_CTX_use_PrivateKey(context, secret.get()) == 1 && SSL_CTX_check_private_key(context) == 1)
     return {};
   ERR_clear_error();
-  return failure(key.name + ": is not the key of the certificate in " + cert.name);
+  return failure("{}: is not the key of the certificate in {}", key.name, cert.name);
 }
 
 Result<void> use_authorities(SSL_CTX* context, const TlsFile& ca, bool announced) {
@@ -128,9 +129,10 @@ SSL_SESSION* make_psk_session(SSL* connection, std::string_view key) {
 std::string objection_to_dates(const X509* certificate) {
   const ASN1_TIME* end = X509_get0_notAfter(certificate);
   const ASN1_TIME* begin = X509_get0_notBefore(certificate);
-  if (X509_cmp_current_time(end) < 0) return "has expired (" + text_of(end) + ")";
+  if (X509_cmp_current_time(end) < 0) return fmt::format("has expired ({})", text_of(end));
   if (X509_cmp_current_time(begin) > 0)
-    return "is not valid before " + text_of(begin) + "; is the clock of this machine right?";
+    return fmt::format("is not valid before {}; is the clock of this machine right?",
+                       text_of(begin));
   return {};
 }
 

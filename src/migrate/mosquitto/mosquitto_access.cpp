@@ -12,6 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -134,10 +136,10 @@ class AccessTranslator {
     std::vector<std::string> left_out;
     access_.password_file =
         files_.add(good_passwords(*text, left_out), kPasswordSuffix, file.value, true);
-    files_.note(Kind::left_out, file.place +
-                                    "these users have no password that can be checked, or "
-                                    "stand there twice: " +
-                                    join(left_out) + ". Add them with 'tandemqctl passwd set'.");
+    files_.note(Kind::left_out,
+                fmt::format("{}these users have no password that can be checked, or stand there "
+                            "twice: {}. Add them with 'tandemqctl passwd set'.",
+                            file.place, join(left_out)));
   }
 
   void take_rules(const MosquittoValue& file) {
@@ -168,7 +170,7 @@ class AccessTranslator {
     if (!is_readable(text, file)) return;
     auto users = translate_dynamic_security(text->empty() ? "{}" : *text);
     if (!users) {
-      access_.refusal = "'" + file.value + "' is not understood: " + users.error().text + ".";
+      access_.refusal = fmt::format("'{}' is not understood: {}.", file.value, users.error().text);
       return;
     }
     access_.password_file = files_.add(users->passwords, kPasswordSuffix, file.value, true);
@@ -180,23 +182,24 @@ class AccessTranslator {
     access_.anonymous = false;
     const std::string& name = unknown_.front()->file;
     const std::string unused_rules = access_.acl_file;
-    access_.acl_file = files_.add("# Mosquitto got access rights from its plugin " + name +
-                                      ". Until you write rules here, all access is refused.\n",
-                                  kRuleSuffix, name, false);
+    access_.acl_file =
+        files_.add(fmt::format("# Mosquitto got access rights from its plugin {}. Until you write "
+                               "rules here, all access is refused.\n",
+                               name),
+                   kRuleSuffix, name, false);
     files_.note(Kind::left_out,
-                unknown_.front()->place + "the plugin " + name +
-                    " is not translated, and it may have controlled logins and access rights. So "
-                    "clients need a password (auth.password_file or auth.http_url), and may do "
-                    "nothing before you write rules into " +
-                    access_.acl_file + ".");
+                fmt::format("{}the plugin {} is not translated, and it may have controlled logins "
+                            "and access rights. So clients need a password (auth.password_file or "
+                            "auth.http_url), and may do nothing before you write rules into {}.",
+                            unknown_.front()->place, name, access_.acl_file));
     if (unused_rules.empty()) return;
     const MosquittoValue& source = *(rules_.empty() ? dynamics_ : rules_).front();
-    files_.note(Kind::left_out,
-                source.place + "your access rules in " + source.value +
-                    " are left out: NONE of them is in force, and all access is refused. If the "
-                    "plugin " +
-                    name + " does not restrict access, put them in force with: cp " + unused_rules +
-                    " " + access_.acl_file);
+    files_.note(
+        Kind::left_out,
+        fmt::format(
+            "{}your access rules in {} are left out: NONE of them is in force, and all access is "
+            "refused. If the plugin {} does not restrict access, put them in force with: cp {} {}",
+            source.place, source.value, name, unused_rules, access_.acl_file));
   }
 
   const MosquittoSettings& settings_;
@@ -234,7 +237,7 @@ std::string MosquittoFiles::add(std::string text, std::string_view suffix, const
   };
   path = stem + std::string(suffix);
   for (int number = 2; is_taken(path); ++number)
-    path = stem + "-" + std::to_string(number) + std::string(suffix);
+    path = fmt::format("{}-{}{}", stem, number, suffix);
   conf_.files.push_back({path, std::move(text), from, is_secret});
   return path;
 }

@@ -10,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -61,7 +63,7 @@ std::string host_and_port(const std::string& address) {
   const std::size_t colon = address.rfind(':');
   if (colon == std::string::npos) return address + ":1883";
   if (address.find(':') == colon || address.starts_with('[')) return address;
-  return "[" + address.substr(0, colon) + "]" + address.substr(colon);
+  return fmt::format("[{}]{}", address.substr(0, colon), address.substr(colon));
 }
 
 // A name as bridge.file takes it.
@@ -90,7 +92,7 @@ class BridgeTranslator {
   // why the bridge is left out.
   Result<std::string> run(const std::string& earlier) {
     if (auto checked = check(); !checked) return tl::unexpected(std::move(checked.error()));
-    text_ = "[" + name_ + "]\n";
+    text_ = fmt::format("[{}]\n", name_);
     if (auto added = add_addresses(); !added) return tl::unexpected(std::move(added.error()));
     add_login();
     add_protocol();
@@ -107,7 +109,7 @@ class BridgeTranslator {
   [[nodiscard]] const std::string& name() const { return name_; }
   [[nodiscard]] std::string client_id() const {
     const std::string given = value("remote_clientid", "clientid");
-    return given.empty() ? host_ + "." + bridge_.name : given;
+    return given.empty() ? fmt::format("{}.{}", host_, bridge_.name) : given;
   }
   [[nodiscard]] std::string local_client_id() const {
     const std::string given = value("local_clientid");
@@ -141,7 +143,7 @@ class BridgeTranslator {
     if (!number) return differs(option, "its value is not a decimal number; it is left out.");
     const std::uint64_t allowed = std::clamp(*number, min, max);
     if (allowed != *number)
-      differs(option, key + " is " + std::to_string(allowed) + ", the nearest possible value.");
+      differs(option, fmt::format("{} is {}, the nearest possible value.", key, allowed));
     add(key, std::to_string(allowed));
   }
 
@@ -160,7 +162,7 @@ class BridgeTranslator {
   Result<std::string> take_authorities() {
     const std::string file = value("bridge_cafile");
     const std::string directory = value("bridge_capath");
-    const std::string suffix = "." + name_ + ".ca";
+    const std::string suffix = fmt::format(".{}.ca", name_);
     if (directory.empty()) return files_.take(file, suffix, false);
     auto text = files_.read(directory);
     if (!text) return text;
@@ -172,7 +174,7 @@ class BridgeTranslator {
   Result<void> add_addresses() {
     std::string query;
     const auto add_parameter = [&](const std::string& key, const std::string& text) {
-      query += (query.empty() ? "?" : "&") + key + "=" + url_value(text);
+      query += fmt::format("{}{}={}", query.empty() ? "?" : "&", key, url_value(text));
     };
     const bool has_ca = !value("bridge_cafile", "bridge_capath").empty();
     const bool has_system_ca = own_.is_true("bridge_tls_use_os_certs");
@@ -182,9 +184,9 @@ class BridgeTranslator {
       add_parameter("ca", *path);
     }
     for (const std::string key : {"cert", "key"}) {
-      const std::string file = value("bridge_" + key + "file");
+      const std::string file = value(fmt::format("bridge_{}file", key));
       if (file.empty()) continue;
-      const auto path = files_.take(file, "." + name_ + "." + key, key == "key");
+      const auto path = files_.take(file, fmt::format(".{}.{}", name_, key), key == "key");
       if (!path) return tl::unexpected(path.error());
       add_parameter(key, *path);
     }
@@ -213,7 +215,7 @@ class BridgeTranslator {
       add("user", user);
     if (const std::string password = value("remote_password", "password"); !password.empty())
       add("password_file",
-          files_.add(password + "\n", "." + name_ + ".password", bridge_.place, true));
+          files_.add(password + "\n", fmt::format(".{}.password", name_), bridge_.place, true));
   }
 
   void add_protocol() {
@@ -282,33 +284,36 @@ class BridgeTranslator {
   void add_state_topic() {
     if (value("notifications") == "false") return;
     std::string topic = value("notification_topic");
-    if (topic.empty()) topic = "$SYS/broker/connection/" + client_id() + "/state";
+    if (topic.empty()) topic = fmt::format("$SYS/broker/connection/{}/state", client_id());
     const bool is_local = own_.is_true("notifications_local_only");
     if (!is_local && is_valid_name(topic) && !is_reserved(topic)) {
       differs("notifications", "the state of the bridge is published with QoS 0, and not 1.");
       return add("state_topic", topic);
     }
     differs(is_local ? "notifications_local_only" : "notification_topic",
-            "the topic " + topic + " is not published, because state_topic " +
-                (is_local ? "publishes at both sites" : "takes only topics that clients may use") +
-                ". 'tandemqctl bridge list' and the metric tandemq_bridge_up show the state.");
+            fmt::format(
+                "the topic {} is not published, because state_topic {}. 'tandemqctl bridge list' "
+                "and the metric tandemq_bridge_up show the state.",
+                topic,
+                is_local ? "publishes at both sites" : "takes only topics that clients may use"));
   }
 
   // Mosquitto also carries the topic `a` for the filter "#" with the prefix "a/".
   void name_parent_topic(const TopicLine& line, const std::string& prefix) {
     if (line.filter != "#" || !prefix.ends_with('/')) return;
-    differences_.push_back(line.place + "the topic " +
-                           tandemq::in_quotes(prefix.substr(0, prefix.size() - 1)) +
-                           " itself does not cross, only those below it. If you use it, add a "
-                           "line for it.");
+    differences_.push_back(
+        fmt::format("{}the topic {} itself does not cross, only those below it. If you use it, add "
+                    "a line for it.",
+                    line.place, tandemq::in_quotes(prefix.substr(0, prefix.size() - 1))));
   }
 
   void add_topics() {
     // Mosquitto takes the name of a topic from the lines with a prefix first.
     std::ranges::stable_sort(topics_, {}, [](const TopicLine& one) { return !one.has_prefix(); });
     for (const TopicLine& line : topics_) {
-      std::string text = topic_word(line.filter) + " " + line.direction + " " + line.qos;
-      if (line.has_prefix()) text += " " + topic_word(line.here) + " " + topic_word(line.there);
+      std::string text = fmt::format("{} {} {}", topic_word(line.filter), line.direction, line.qos);
+      if (line.has_prefix())
+        text += fmt::format(" {} {}", topic_word(line.here), topic_word(line.there));
       add("topic", text);
       if (line.direction != "in") name_parent_topic(line, line.here);
       if (line.direction != "out") name_parent_topic(line, line.there);
@@ -339,8 +344,8 @@ MosquittoBridges translate_bridges(const MosquittoSettings& settings, const std:
     BridgeTranslator translator(settings, bridge, host, files);
     const auto text = translator.run(translated.text);
     if (!text) {
-      files.note(Kind::left_out, bridge.place + "this bridge is left out: " + text.error().text +
-                                     " See docs/BRIDGES.md");
+      files.note(Kind::left_out, fmt::format("{}this bridge is left out: {} See docs/BRIDGES.md",
+                                             bridge.place, text.error().text));
       continue;
     }
     append_item(translated.text, *text, "\n");

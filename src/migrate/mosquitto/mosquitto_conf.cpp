@@ -19,6 +19,8 @@
 #include <set>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -66,7 +68,7 @@ class ConfTranslator {
     if (given_.log_level > 0) settings_["log.level"] = kMosquittoLogLevels[given_.log_level];
     for (const ConfigOption& option : config_options())
       if (const auto found = settings_.find(option.key); found != settings_.end())
-        conf_.lines.push_back(found->first + " = " + found->second);
+        conf_.lines.push_back(fmt::format("{} = {}", found->first, found->second));
     drop_repeated_notes();
     return std::move(conf_);
   }
@@ -79,7 +81,7 @@ class ConfTranslator {
     ENSURE(option != nullptr, "the table of Mosquitto's options names keys that there are");
     Config scratch;
     if (const auto done = set_value(scratch, *option, value); !done)
-      return note(Kind::left_out, place + "it is left out: " + done.error().text);
+      return note(Kind::left_out, fmt::format("{}it is left out: {}", place, done.error().text));
     settings_.insert_or_assign(std::string(key), value);
   }
 
@@ -88,8 +90,8 @@ class ConfTranslator {
     ENSURE(option != nullptr, "the table of Mosquitto's options names keys that there are");
     const std::uint64_t allowed = std::clamp(value, option->range.min, option->range.max);
     if (allowed != value)
-      note(Kind::differs, place + std::string(key) + " is " + allowed_of(*option) + ", so it is " +
-                              std::to_string(allowed) + " and not " + std::to_string(value) + ".");
+      note(Kind::differs, fmt::format("{}{} is {}, so it is {} and not {}.", place, key,
+                                      allowed_of(*option), allowed, value));
     set(key, std::to_string(allowed), place);
   }
 
@@ -101,12 +103,13 @@ class ConfTranslator {
         served.push_back(std::move(*translated));
         continue;
       }
-      note(Kind::left_out, listener.place + "the listener on port " + listener.port +
-                               " is left out: " + translated.error().text);
+      note(Kind::left_out, fmt::format("{}the listener on port {} is left out: {}", listener.place,
+                                       listener.port, translated.error().text));
     }
     if (served.empty()) {
-      note(Kind::left_out, "No listener could be brought over. Without one tandemqd listens on " +
-                               std::string(kDefaultListener) + ".");
+      note(Kind::left_out,
+           fmt::format("No listener could be brought over. Without one tandemqd listens on {}.",
+                       kDefaultListener));
       settings_["auth.anonymous"] = "false";  // Also on that one.
       return;
     }
@@ -165,9 +168,9 @@ class ConfTranslator {
       for (const std::string& user : users_in(present.password_file))
         if (!users.contains(user)) append_item(lost, user);
       if (!lost.empty())
-        note(Kind::left_out, "These users of " + present.password_file +
-                                 " can no longer connect: " + lost +
-                                 ". Add them with 'tandemqctl passwd set'.");
+        note(Kind::left_out, fmt::format("These users of {} can no longer connect: {}. Add them "
+                                         "with 'tandemqctl passwd set'.",
+                                         present.password_file, lost));
     }
     if (present.anonymous == "true" && settings_.contains("auth.anonymous"))
       note(Kind::differs, "Clients without a user name can no longer connect.");
@@ -176,11 +179,11 @@ class ConfTranslator {
   void add_listener(std::string url, const TranslatedListener& listener) {
     char mark = '?';
     for (const auto& [name, value] : listener.parameters) {
-      url += mark + name + "=" + url_value(value);
+      url += fmt::format("{}{}={}", mark, name, url_value(value));
       mark = '&';
     }
     if (const auto parsed = parse_listener_url(url); !parsed)
-      return note(Kind::left_out, "A listener is left out: " + parsed.error().text + ".");
+      return note(Kind::left_out, fmt::format("A listener is left out: {}.", parsed.error().text));
     conf_.lines.push_back("listener = " + url);
   }
 
@@ -283,8 +286,8 @@ class ConfTranslator {
     if (target_.present.bridge_file.empty() || target_.present.bridge_file == path) {
       settings_["bridge.file"] = path;
     } else {
-      note(Kind::left_out, "bridge.file is " + target_.present.bridge_file +
-                               " and stays so: add the lines of " + path + " to it.");
+      note(Kind::left_out, fmt::format("bridge.file is {} and stays so: add the lines of {} to it.",
+                                       target_.present.bridge_file, path));
     }
   }
 
@@ -301,7 +304,7 @@ class ConfTranslator {
       std::string_view fate = "has no replacement: tandemq does not load plugins.";
       for (const auto& [file, text] : kKnown)
         if (file == plugin->file) fate = text;
-      note(Kind::plugin, plugin->place + plugin->file + " " + std::string(fate));
+      note(Kind::plugin, fmt::format("{}{} {}", plugin->place, plugin->file, fate));
     }
   }
 
@@ -337,15 +340,15 @@ MosquittoConf translate_mosquitto_conf(const std::vector<MosquittoText>& texts,
 
 std::string report_of(const MosquittoConf& conf) {
   std::string report = "CAME OVER\n";
-  for (const std::string& line : conf.lines) report += "  " + line + "\n";
+  for (const std::string& line : conf.lines) report += fmt::format("  {}\n", line);
   for (const MosquittoCopy& file : conf.files)
-    report += "  " + file.path + ", from " + file.from + "\n";
+    report += fmt::format("  {}, from {}\n", file.path, file.from);
   const auto list = [&](Kind kind, const char* title) {
     bool any = false;
     for (const MosquittoNote& note : conf.notes) {
       if (note.kind != kind) continue;
       if (!std::exchange(any, true)) report.append("\n").append(title).append("\n");
-      report += "  [ ] " + note.text + "\n";
+      report += fmt::format("  [ ] {}\n", note.text);
     }
   };
   list(Kind::left_out, "LEFT OUT: check whether you need it");
@@ -359,7 +362,7 @@ std::string report_of(const MosquittoConf& conf) {
     const std::size_t begin = note.text.find(": ") + 2;
     append_item(names, note.text.substr(begin, end - begin));
   }
-  if (!names.empty()) report += "\nNOT NEEDED HERE\n  " + names + "\n";
+  if (!names.empty()) report += fmt::format("\nNOT NEEDED HERE\n  {}\n", names);
   return report;
 }
 

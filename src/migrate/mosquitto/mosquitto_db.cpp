@@ -2,6 +2,8 @@
 
 #include <variant>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -15,7 +17,7 @@ struct ChunkReader {
     lines.notes().lose("Chunk", "its fields do not fit", "damage");
   }
   void add(const MosquittoOther& chunk) {
-    lines.notes().lose("Chunk", "its kind is not known", "kind " + std::to_string(chunk.kind));
+    lines.notes().lose("Chunk", "its kind is not known", fmt::format("kind {}", chunk.kind));
   }
   void add(const auto& chunk) { lines.add(chunk); }
 
@@ -41,8 +43,10 @@ Result<std::vector<std::string>> read_mosquitto_db(ByteView database, const Mosq
   const bool has_shared = lines.has_shared_subscriptions();
   std::vector<std::string> report = lines.finish(sinks);
   if (chunks->torn_size() > 0)
-    report.push_back("The file ends inside a chunk, " + std::to_string(chunks->torn_size()) +
-                     " bytes after its begin: what followed is lost. Compare it with a backup.");
+    report.push_back(
+        fmt::format("The file ends inside a chunk, {} bytes after its begin: what followed is "
+                    "lost. Compare it with a backup.",
+                    chunks->torn_size()));
   if (!reader.configuration.is_from_stop)
     report.emplace_back(
         "Mosquitto saved this file while it ran. What it received later is not in the file.");

@@ -15,6 +15,8 @@
 #include <tuple>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -95,14 +97,13 @@ void MosquittoNotes::add(const std::string& what, std::string_view example) {
 }
 
 void MosquittoNotes::lose(std::string_view what, std::string_view why, std::string_view example) {
-  add(std::string(what) + " left out, because " + std::string(why), example);
+  add(fmt::format("{} left out, because {}", what, why), example);
 }
 
 std::vector<std::string> MosquittoNotes::sentences() const {
   std::vector<std::string> out;
   for (const auto& [what, note] : notes_)
-    out.push_back(what + ": " + std::to_string(note.count) + ", the first is " + note.example +
-                  ".");
+    out.push_back(fmt::format("{}: {}, the first is {}.", what, note.count, note.example));
   return out;
 }
 
@@ -346,7 +347,7 @@ void MosquittoLines::look_at(const Client& client) {
   const std::string& name = client.session.client;
   const std::size_t waiting = client.waiting.size();
   if (waiting * 10 >= file_.queue_max * 8)
-    full_.push_back(tandemq::in_quotes(name) + " (" + std::to_string(waiting) + " messages)");
+    full_.push_back(fmt::format("{} ({} messages)", tandemq::in_quotes(name), waiting));
   const auto matches_any = [&](const QueuedLine& line) {
     const std::string_view topic = messages_.at(number(line.message)).topic;
     return std::ranges::any_of(client.subscriptions, [&](const auto& row) {
@@ -375,7 +376,7 @@ std::vector<std::string> MosquittoLines::report() const {
   std::string text = "Queues that are nearly full: ";
   for (std::size_t i = 0; i < std::min(full_.size(), kNamed); ++i)
     text += (i == 0 ? "" : ", ") + full_[i];
-  if (full_.size() > kNamed) text += " and " + std::to_string(full_.size() - kNamed) + " more";
+  if (full_.size() > kNamed) text += fmt::format(" and {} more", full_.size() - kNamed);
   report.push_back(text +
                    ". If such a client is gone for good, remove its session with "
                    "'tandemqctl sessions delete CLIENT'.");

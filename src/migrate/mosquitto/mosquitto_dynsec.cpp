@@ -9,6 +9,8 @@
 #include <set>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -107,8 +109,8 @@ class DynamicSecurity {
       if (rule.topic.starts_with("$CONTROL")) {
         has_control_ = true;
       } else if (!is_valid_filter(rule.topic)) {
-        note("A rule of the role '" + string_in(json, "rolename") + "' is left out: '" +
-             rule.topic + "' is not a topic filter.");
+        note(fmt::format("A rule of the role '{}' is left out: '{}' is not a topic filter.",
+                         string_in(json, "rolename"), rule.topic));
       } else if (type == "publishClientSend") {
         role.send.push_back(rule);
       } else if (type == "publishClientReceive") {
@@ -141,9 +143,9 @@ class DynamicSecurity {
   void write_rule(const std::string& kind, const std::string& topic, bool shared) {
     const bool is_pattern = has_patterns_ && names_client(topic);
     if (is_pattern && !shared)
-      return note("The rule '" + kind + " " + topic +
-                  "' is left out for anonymous clients: it names the client.");
-    line((is_pattern ? "  pattern " : "  topic ") + kind + " " + topic);
+      return note(fmt::format(
+          "The rule '{} {}' is left out for anonymous clients: it names the client.", kind, topic));
+    line(fmt::format("{}{} {}", is_pattern ? "  pattern " : "  topic ", kind, topic));
   }
 
   void write_denials(const DynamicRole& role, const std::string& name, bool shared) {
@@ -158,9 +160,10 @@ class DynamicSecurity {
     add(role.subscribe, subscribes_, &DynamicRole::subscribe);
     for (const std::string& topic : denied) {
       write_rule("deny", topic, shared);
-      note("The role '" + name + "' forbids '" + topic +
-           "': clients with this role can neither publish nor receive there now, whatever other "
-           "rules allow.");
+      note(
+          fmt::format("The role '{}' forbids '{}': clients with this role can neither publish nor "
+                      "receive there now, whatever other rules allow.",
+                      name, topic));
     }
   }
 
@@ -176,8 +179,10 @@ class DynamicSecurity {
     for (const DynamicRule& rule : role.subscribe) {
       if (!rule.allow) continue;
       if (!role.wildcards && has_wildcard(rule.topic)) {
-        note("The role '" + name + "' allows no wildcards in subscriptions. Its rule for '" +
-             rule.topic + "' is left out; add a rule for each topic.");
+        note(
+            fmt::format("The role '{}' allows no wildcards in subscriptions. Its rule for '{}' is "
+                        "left out; add a rule for each topic.",
+                        name, rule.topic));
         continue;
       }
       if (receives_) write_rule("read", rule.topic, shared);
@@ -225,20 +230,23 @@ class DynamicSecurity {
   void write_client(const Json& client) {
     const std::string user = string_in(client, "username");
     if (flag_of(client, "disabled", false))
-      return note("The user '" + user + "' is disabled and left out.");
+      return note(fmt::format("The user '{}' is disabled and left out.", user));
     if (const std::string id = string_in(client, "clientid"); !id.empty())
-      return note("The user '" + user + "' is left out, because it may use the client id '" + id +
-                  "' only. If it may use others too, add it with 'tandemqctl passwd set'.");
+      return note(
+          fmt::format("The user '{}' is left out, because it may use the client id '{}' only. If "
+                      "it may use others too, add it with 'tandemqctl passwd set'.",
+                      user, id));
     std::string hash = string_in(client, "encoded_password");
     if (hash.empty() && client.contains("iterations") && client["iterations"].is_number())
-      hash = "$7$" + std::to_string(client["iterations"].get<std::int64_t>()) + "$" +
-             string_in(client, "salt") + "$" + string_in(client, "password");
-    const std::string entry = user + ":" + hash;
+      hash = fmt::format("$7${}${}${}", client["iterations"].get<std::int64_t>(),
+                         string_in(client, "salt"), string_in(client, "password"));
+    const std::string entry = fmt::format("{}:{}", user, hash);
     const auto parsed = PasswordFile::parse(entry);
     if (!parsed || parsed->find(user) == nullptr)
-      return note("The user '" + user +
-                  "' is left out: it has no password that can be taken over. Add it with "
-                  "'tandemqctl passwd set'.");
+      return note(
+          fmt::format("The user '{}' is left out: it has no password that can be taken over. Add "
+                      "it with 'tandemqctl passwd set'.",
+                      user));
     out_.passwords += entry + "\n";
     line("user " + user);
     write_roles(client);

@@ -8,6 +8,8 @@
 #include <algorithm>
 #include <array>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -122,7 +124,7 @@ class ListenerTranslator {
   Result<std::string> take_file(std::string_view option, const char* parameter,
                                 std::string_view suffix, bool is_secret) {
     auto path = files_.take(value(option), suffix, is_secret);
-    if (!path) return failure(std::string(option) + " cannot be used. " + path.error().text);
+    if (!path) return failure("{} cannot be used. {}", option, path.error().text);
     add(parameter, *path);
     return path;
   }
@@ -133,7 +135,7 @@ class ListenerTranslator {
     for (const char* option : {"cafile", "capath"}) {
       if (!has(option)) continue;
       auto read = files_.read(value(option));
-      if (!read) return failure(std::string(option) + " cannot be used. " + read.error().text);
+      if (!read) return failure("{} cannot be used. {}", option, read.error().text);
       text += *read;
       if (!text.empty() && !text.ends_with('\n')) text += '\n';
     }
@@ -237,10 +239,10 @@ class ListenerTranslator {
         append_item(origins, origin, ",");
       else
         files_.note(Kind::left_out,
-                    line + tandemq::in_quotes(origin) +
-                        " is left out and admits no web page, because browsers send "
-                        "SCHEME://HOST or SCHEME://HOST:PORT. Write the site in that form into "
-                        "the parameter 'origin' of the listener.");
+                    fmt::format("{}{} is left out and admits no web page, because browsers send "
+                                "SCHEME://HOST or SCHEME://HOST:PORT. Write the site in that form "
+                                "into the parameter 'origin' of the listener.",
+                                line, tandemq::in_quotes(origin)));
     }
     add("origin", origins.empty() ? kNoPage : origins);
   }
@@ -275,9 +277,10 @@ class ListenerTranslator {
     }
     const std::string scheme = std::string(is_websocket() ? "ws" : "mqtt") + (uses_tls_ ? "s" : "");
     for (const std::string& host : hosts)
-      out_.urls.push_back(scheme + "://" +
-                          (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" +
-                          listener_.port + (is_websocket() ? "/*" : ""));
+      out_.urls.push_back(
+          fmt::format("{}://{}:{}{}", scheme,
+                      host.find(':') == std::string::npos ? host : fmt::format("[{}]", host),
+                      listener_.port, is_websocket() ? "/*" : ""));
   }
 
   const MosquittoSettings& settings_;

@@ -8,6 +8,8 @@
 #include <array>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -86,8 +88,7 @@ class SettingsReader {
   void take_text(const MosquittoText& text) {
     for (LinesView lines(text.text); lines.next();) {
       const auto [name, value] = name_and_value(lines.line());
-      const std::string place =
-          text.name + ":" + std::to_string(lines.number()) + ": " + std::string(name) + ": ";
+      const std::string place = fmt::format("{}:{}: {}: ", text.name, lines.number(), name);
       if (name == "include_dir") {
         include(text, value, place);
       } else {
@@ -241,8 +242,10 @@ bool MosquittoScope::is_true(std::string_view option) const {
 
 Result<void> MosquittoScope::check_known() const {
   if (unknown.empty()) return {};
-  return failure("the unknown option " + tandemq::in_quotes(unknown) +
-                 " may protect it. If the option is not needed, remove it and import again.");
+  return failure(
+      "the unknown option {} may protect it. If the option is not needed, remove it and import "
+      "again.",
+      tandemq::in_quotes(unknown));
 }
 
 bool MosquittoListener::has_users_from_proxy() const {

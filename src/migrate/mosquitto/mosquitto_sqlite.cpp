@@ -84,7 +84,7 @@ class Rows {
   }
   [[nodiscard]] Result<void> end() const {
     if (result_ == SQLITE_DONE) return {};
-    return failure(std::string("SQLite says: ") + sqlite3_errmsg(database_) + ".");
+    return failure("SQLite says: {}.", sqlite3_errmsg(database_));
   }
   template <class Number>
   [[nodiscard]] Number number(int column) const {
@@ -285,8 +285,7 @@ Result<std::vector<std::string>> read_mosquitto_sqlite(const std::string& path,
   sqlite3* opened = nullptr;
   const int result = sqlite3_open_v2(path.c_str(), &opened, SQLITE_OPEN_READONLY, nullptr);
   const std::unique_ptr<sqlite3, decltype(&sqlite3_close)> database(opened, &sqlite3_close);
-  if (result != SQLITE_OK)
-    return failure(std::string("SQLite cannot open it: ") + sqlite3_errstr(result) + ".");
+  if (result != SQLITE_OK) return failure("SQLite cannot open it: {}.", sqlite3_errstr(result));
   // The schema comes with the file. A view in place of a table could run a query without an end.
   for (const int feature : {SQLITE_DBCONFIG_ENABLE_VIEW, SQLITE_DBCONFIG_TRUSTED_SCHEMA})
     sqlite3_db_config(opened, feature, 0, nullptr);

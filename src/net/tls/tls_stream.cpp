@@ -9,6 +9,7 @@
 #include <cstring>
 #include <utility>
 
+#include <fmt/core.h>
 #include <openssl/bio.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -161,7 +162,7 @@ void TlsStream::keep_rest() {
 void TlsStream::fail(std::string why) {
   stage_ = Stage::failed;
   failure_ = std::move(why);
-  if (!refused_subject_.empty()) failure_ += " (" + refused_subject_ + ")";
+  if (!refused_subject_.empty()) failure_ += fmt::format(" ({})", refused_subject_);
   ERR_clear_error();
 }
 

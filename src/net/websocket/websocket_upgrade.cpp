@@ -9,6 +9,8 @@
 #include <algorithm>
 #include <optional>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 namespace {
 
@@ -16,11 +18,11 @@ constexpr ByteView kEndOfHead = "\r\n\r\n";
 
 UpgradeAnswer refuse(std::string_view status, std::string_view why, std::string_view more = {}) {
   UpgradeAnswer answer;
-  answer.why = std::string(status.substr(0, 3)) + ", " + std::string(why);
-  answer.bytes = "HTTP/1.1 " + std::string(status) +
-                 "\r\nConnection: close\r\nContent-Type: text/plain\r\nContent-Length: " +
-                 std::to_string(why.size() + 1) + "\r\n" + std::string(more) + "\r\n" +
-                 std::string(why) + "\n";
+  answer.why = fmt::format("{}, {}", status.substr(0, 3), why);
+  answer.bytes = fmt::format(
+      "HTTP/1.1 {}\r\nConnection: close\r\nContent-Type: text/plain\r\nContent-Length: "
+      "{}\r\n{}\r\n{}\n",
+      status, why.size() + 1, more, why);
   return answer;
 }
 
