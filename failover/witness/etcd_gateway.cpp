@@ -52,7 +52,7 @@ std::string reason_in(const Json& json, const std::string& body) {
 }
 
 // The object of an answer that etcd has given.
-Answer parse_answer(const HttpAnswer& answer) {
+Answer parse_answer(const HttpResponse& answer) {
   Json json = parse_json(answer.body).value_or(Json());
   if (answer.status != kOk) {
     const std::string reason = reason_in(json, answer.body);
@@ -194,7 +194,7 @@ HttpRequest authenticate_request(const std::string& user, const std::string& pas
   return {"/v3/auth/authenticate", json_text({{"name", user}, {"password", password}})};
 }
 
-Outcome parse_read(const HttpAnswer& answer, const std::string& key) {
+Outcome parse_read(const HttpResponse& answer, const std::string& key) {
   const Answer json = parse_answer(answer);
   if (!json) return tl::unexpected(json.error());
   const Json* responses = find(*json, "responses", Json::value_t::array);
@@ -202,7 +202,7 @@ Outcome parse_read(const HttpAnswer& answer, const std::string& key) {
   return parse_entry(*responses, key, false);
 }
 
-Outcome parse_change(const HttpAnswer& answer, const std::string& key,
+Outcome parse_change(const HttpResponse& answer, const std::string& key,
                      const std::optional<WitnessRecord>& record) {
   const Answer json = parse_answer(answer);
   if (!json) return tl::unexpected(json.error());
@@ -220,7 +220,7 @@ Outcome parse_change(const HttpAnswer& answer, const std::string& key,
       {*record, revision_of(revision_in((*json)["header"], "revision"), Keys::both)}};
 }
 
-tl::expected<std::string, EtcdRefusal> parse_token(const HttpAnswer& answer) {
+tl::expected<std::string, EtcdRefusal> parse_token(const HttpResponse& answer) {
   const Answer json = parse_answer(answer);
   if (!json) return tl::unexpected(json.error());
   const std::string token = string_in(*json, "token");

@@ -33,12 +33,12 @@ struct EtcdRefusal {
 };
 
 // Unknown is an answer too: what stands there is no record.
-tl::expected<WitnessOutcome, EtcdRefusal> parse_read(const HttpAnswer& answer,
+tl::expected<WitnessOutcome, EtcdRefusal> parse_read(const HttpResponse& answer,
                                                      const std::string& key);
 // Without a record: something was to be struck out.
-tl::expected<WitnessOutcome, EtcdRefusal> parse_change(const HttpAnswer& answer,
+tl::expected<WitnessOutcome, EtcdRefusal> parse_change(const HttpResponse& answer,
                                                        const std::string& key,
                                                        const std::optional<WitnessRecord>& record);
-tl::expected<std::string, EtcdRefusal> parse_token(const HttpAnswer& answer);
+tl::expected<std::string, EtcdRefusal> parse_token(const HttpResponse& answer);
 
 }  // namespace tandemq

@@ -49,7 +49,7 @@ class Lane : public std::enable_shared_from_this<Lane> {
   void stop();
 
  private:
-  using Answer = tl::expected<HttpAnswer, HttpClient::Failure>;
+  using Answer = tl::expected<HttpResponse, HttpClient::Failure>;
 
   void begin();
   void try_endpoint();
@@ -128,7 +128,7 @@ void Lane::authenticate() {
 
 void Lane::on_token(const Answer& answer) {
   if (repeat(answer)) return;
-  if (!answer) return refuse({answer.error().why});
+  if (!answer) return refuse({answer.error().reason});
   auto token = parse_token(*answer);
   if (!token) return refuse({token.error().why});
   token_ = std::move(*token);
@@ -147,7 +147,7 @@ void Lane::on_answer(const Answer& answer) {
   Job& job = jobs_.front();
   const bool first = !std::exchange(job.sent, true);
   if (repeat(answer)) return;
-  if (!answer) return refuse({answer.error().why});
+  if (!answer) return refuse({answer.error().reason});
   auto outcome =
       job.expected_revision ? parse_change(*answer, key_, job.record) : parse_read(*answer, key_);
   // What another endpoint was asked before may still be done.
@@ -164,7 +164,7 @@ void Lane::on_answer(const Answer& answer) {
 // A server that was restarted has given up the connection; that says nothing about the server.
 bool Lane::repeat(const Answer& answer) {
   Job& job = jobs_.front();
-  if (answer || !answer.error().was_kept || std::exchange(job.repeated, true)) return false;
+  if (answer || !answer.error().stale_connection || std::exchange(job.repeated, true)) return false;
   try_endpoint();
   return true;
 }

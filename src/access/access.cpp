@@ -34,13 +34,13 @@ Result<Anonymous> parse_anonymous(std::string_view text) {
 
 PasswordCheck::PasswordCheck(PasswordEntry entry, std::string password,
                              std::optional<PasswordEntry> decoy)
-    : by_(std::move(entry)), password_(std::move(password)), decoy_(std::move(decoy)) {}
+    : source_(std::move(entry)), password_(std::move(password)), decoy_(std::move(decoy)) {}
 
 PasswordCheck::PasswordCheck(std::shared_ptr<const TokenRules> rules, std::string_view user_name,
                              std::string token, Instant now)
-    : by_(Token{std::move(rules), std::string(user_name), now}), password_(std::move(token)) {}
+    : source_(Token{std::move(rules), std::string(user_name), now}), password_(std::move(token)) {}
 
-PasswordCheck::PasswordCheck(RemoteLogin login) : by_(std::move(login)) {}
+PasswordCheck::PasswordCheck(RemoteLogin login) : source_(std::move(login)) {}
 
 CheckResult PasswordCheck::run() const {
   if (remote() != nullptr) {
@@ -49,26 +49,26 @@ CheckResult PasswordCheck::run() const {
     unknown.reason = "no service is configured";
     return unknown;
   }
-  if (const auto* token = std::get_if<Token>(&by_)) return verify_token(*token);
-  const auto& entry = std::get<PasswordEntry>(by_);
-  std::optional<bool> right = verify(entry, password_);
-  if (decoy_ && right == false && !verify(*decoy_, password_).has_value()) right.reset();
+  if (const auto* token = std::get_if<Token>(&source_)) return verify_token(*token);
+  const auto& entry = std::get<PasswordEntry>(source_);
+  std::optional<bool> matches = verify(entry, password_);
+  if (decoy_ && matches == false && !verify(*decoy_, password_).has_value()) matches.reset();
   CheckResult result;
-  result.unavailable = !right;
-  result.granted = right.value_or(false);
+  result.unavailable = !matches;
+  result.granted = matches.value_or(false);
   if (result.granted)
     result.user = entry.user;
   else
-    result.reason = right ? kWrongPassword : "there is not enough memory to check the password";
+    result.reason = matches ? kWrongPassword : "there is not enough memory to check the password";
   return result;
 }
 
 std::array<char, 16> PasswordCheck::digest(LoginMemory& memory) const {
   if (const auto* login = remote())
     return memory.digest_of({"http", login->user_name, login->password});
-  if (const auto* token = std::get_if<Token>(&by_))
+  if (const auto* token = std::get_if<Token>(&source_))
     return memory.digest_of({"token", token->user_name, password_});
-  const auto& entry = std::get<PasswordEntry>(by_);
+  const auto& entry = std::get<PasswordEntry>(source_);
   return memory.digest_of(
       {"password", entry.user, password_, std::to_string(static_cast<int>(entry.kind)),
        std::to_string(entry.iterations), text_of(entry.cost), entry.salt, entry.hash});
@@ -97,8 +97,8 @@ Access::Access(Policy policy) : policy_(std::move(policy)) {
                       one.passwords.value_or(policy_.passwords), one.acl.value_or(policy_.acl)});
   for (std::size_t i = rules_.size() == 1 ? 0 : 1; i < rules_.size(); ++i)
     if (const Acl* acl = rules_[i].acl.get();
-        std::find(away_rules_.begin(), away_rules_.end(), acl) == away_rules_.end())
-      away_rules_.push_back(acl);
+        std::find(offline_rules_.begin(), offline_rules_.end(), acl) == offline_rules_.end())
+      offline_rules_.push_back(acl);
 }
 
 Login Access::decide_login(const LoginRequestView& request) const {
@@ -107,7 +107,7 @@ Login Access::decide_login(const LoginRequestView& request) const {
     return must_verify(PasswordCheck(policy_.tokens, request.user_name.value_or(""),
                                      std::string(*request.password), request.now));
   const PasswordFile* const file = passwords(request.listener_number);
-  const bool names_are_proven = file != nullptr || policy_.tokens || policy_.asks_http;
+  const bool names_are_proven = file != nullptr || policy_.tokens || policy_.uses_http;
   const bool has_name = request.user_name && !request.user_name->empty();
   const bool may_be_anonymous = allows_anonymous(request) && !request.foreign_page;
   if (!request.user_name || !names_are_proven || (!has_name && may_be_anonymous)) {
@@ -125,7 +125,7 @@ Login Access::decide_login(const LoginRequestView& request) const {
   if (!request.password)
     return refused(Login::Kind::bad_credentials, "a user name without a password");
   const bool in_file = file != nullptr && file->find(*request.user_name) != nullptr;
-  if (policy_.asks_http && !in_file)
+  if (policy_.uses_http && !in_file)
     return must_verify(
         PasswordCheck(RemoteLogin{std::string(*request.user_name), std::string(*request.password),
                                   std::string(request.client_id), std::string(request.address),
@@ -173,9 +173,9 @@ std::string_view Access::topic_of_dead_letter(std::string_view topic) const {
   return slash == std::string_view::npos ? std::string_view() : topic.substr(slash + 1);
 }
 
-Verdict Access::ask(const Acl* acl, const PrincipalView& client, Action action,
-                    std::string_view topic) const {
-  if (acl == nullptr || client.operates) return {true, 0};
+Verdict Access::check_with(const Acl* acl, const PrincipalView& client, Action action,
+                           std::string_view topic) const {
+  if (acl == nullptr || client.is_operator) return {true, 0};
   Verdict verdict = acl->check(client, action, topic);
   if (action != Action::receive) return verdict;
   if (const auto original = topic_of_dead_letter(topic); verdict.allowed && !original.empty())
@@ -185,7 +185,7 @@ Verdict Access::ask(const Acl* acl, const PrincipalView& client, Action action,
 }
 
 Verdict Access::check(const PrincipalView& client, Action action, std::string_view topic) const {
-  return ask(acl(client.listener), client, action, topic);
+  return check_with(acl(client.listener), client, action, topic);
 }
 
 bool Access::may_publish(const PrincipalView& client, std::string_view topic) const {
@@ -196,8 +196,8 @@ bool Access::may_receive(const PrincipalView& client, std::string_view topic) co
   return check(client, Action::receive, topic).allowed;
 }
 
-bool Access::roles_come_with_login() const {
-  return policy_.asks_http || (policy_.tokens && !policy_.tokens->policy.roles_claim.empty());
+bool Access::logins_supply_roles() const {
+  return policy_.uses_http || (policy_.tokens && !policy_.tokens->policy.roles_claim.empty());
 }
 
 std::vector<std::string> Access::unknown_roles(const std::vector<std::string>& roles,
@@ -209,16 +209,16 @@ std::vector<std::string> Access::unknown_roles(const std::vector<std::string>& r
   return unknown;
 }
 
-bool Access::may_while_away(const PrincipalView& client, Action action,
-                            std::string_view topic) const {
-  return std::any_of(away_rules_.begin(), away_rules_.end(), [&](const Acl* acl) {
-    const Verdict verdict = ask(acl, client, action, topic);
-    return verdict.allowed || (verdict.line == 0 && roles_come_with_login());
+bool Access::may_while_offline(const PrincipalView& client, Action action,
+                               std::string_view topic) const {
+  return std::any_of(offline_rules_.begin(), offline_rules_.end(), [&](const Acl* acl) {
+    const Verdict verdict = check_with(acl, client, action, topic);
+    return verdict.allowed || (verdict.line == 0 && logins_supply_roles());
   });
 }
 
 bool Access::allows_anonymous(const LoginRequestView& request) const {
-  const Anonymous allowed = of(request.listener_number).anonymous;
+  const Anonymous allowed = rules_of(request.listener_number).anonymous;
   return allowed == Anonymous::everywhere ||
          (allowed == Anonymous::loopback && request.listener_is_loopback);
 }

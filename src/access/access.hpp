@@ -46,7 +46,7 @@ struct Policy {
   std::shared_ptr<const PasswordFile> passwords;       // Null: no file is configured.
   std::shared_ptr<const Acl> acl;                      // Null: everything is allowed.
   std::shared_ptr<const TokenRules> tokens = nullptr;  // Null: a token is a password like others.
-  bool asks_http = false;                   // Users that are in no file are checked there.
+  bool uses_http = false;                   // Users that are in no file are checked there.
   std::string dead_letter_topic{};          // mqtt.dead_letter_topic
   std::vector<ListenerPolicy> listeners{};  // By ListenerConfig::number, from 1 on.
 };
@@ -98,13 +98,13 @@ class PasswordCheck {
   explicit PasswordCheck(RemoteLogin login);
 
   // If set, ask the HTTP service instead of calling run().
-  [[nodiscard]] const RemoteLogin* remote() const { return std::get_if<RemoteLogin>(&by_); }
+  [[nodiscard]] const RemoteLogin* remote() const { return std::get_if<RemoteLogin>(&source_); }
 
   // Identifies the login in LoginMemory. It changes when the stored hash changes.
   [[nodiscard]] std::array<char, 16> digest(LoginMemory& memory) const;
   // True if the result stays the same until the stored hash changes. The result for a token, or
   // from an HTTP service, may differ next time.
-  [[nodiscard]] bool result_lasts() const { return std::holds_alternative<PasswordEntry>(by_); }
+  [[nodiscard]] bool is_cacheable() const { return std::holds_alternative<PasswordEntry>(source_); }
 
   // Slow: never on a core or net thread. For an unknown user it takes as long, and grants nothing.
   CheckResult run() const;
@@ -117,7 +117,7 @@ class PasswordCheck {
   };
   CheckResult verify_token(const Token& token) const;
 
-  std::variant<PasswordEntry, Token, RemoteLogin> by_;
+  std::variant<PasswordEntry, Token, RemoteLogin> source_;
   std::string password_;
   std::optional<PasswordEntry> decoy_;
 };
@@ -149,22 +149,24 @@ class Access {
 
   // Whether a login can supply roles. They belong to the connection, so they are unknown while the
   // client is offline.
-  [[nodiscard]] bool roles_come_with_login() const;
+  [[nodiscard]] bool logins_supply_roles() const;
   // The roles that the ACL does not define.
   std::vector<std::string> unknown_roles(const std::vector<std::string>& roles,
                                          std::uint16_t listener) const;
 
   // For ScramServer; null if the listener has no file, and then AUTH is not offered.
   [[nodiscard]] const PasswordFile* passwords(std::uint16_t listener) const {
-    return of(listener).passwords.get();
+    return rules_of(listener).passwords.get();
   }
 
   [[nodiscard]] PasswordWork password_work() const;  // Of all password files together.
 
   // False: every client may do everything, so no check is needed.
-  [[nodiscard]] bool has_rules() const { return rules_differ() || away_rules_.front() != nullptr; }
+  [[nodiscard]] bool has_rules() const {
+    return rules_differ() || offline_rules_.front() != nullptr;
+  }
   // True: what a client may do depends on the listener of its connection.
-  [[nodiscard]] bool rules_differ() const { return away_rules_.size() > 1; }
+  [[nodiscard]] bool rules_differ() const { return offline_rules_.size() > 1; }
   // An operator may do everything. Receiving a dead letter requires the right to receive the
   // original message.
   Verdict check(const PrincipalView& client, Action action, std::string_view topic) const;
@@ -173,9 +175,11 @@ class Access {
   // Checks an offline client. It may reconnect to any listener, so one listener that allows the
   // action is enough. If logins supply roles, only a deny rule refuses. Messages that pass are
   // checked again at delivery.
-  bool may_while_away(const PrincipalView& client, Action action, std::string_view topic) const;
+  bool may_while_offline(const PrincipalView& client, Action action, std::string_view topic) const;
   // Null: every client may do everything.
-  [[nodiscard]] const Acl* acl(std::uint16_t listener) const { return of(listener).acl.get(); }
+  [[nodiscard]] const Acl* acl(std::uint16_t listener) const {
+    return rules_of(listener).acl.get();
+  }
 
  private:
   struct Rules {
@@ -183,18 +187,18 @@ class Access {
     std::shared_ptr<const PasswordFile> passwords;
     std::shared_ptr<const Acl> acl;
   };
-  [[nodiscard]] const Rules& of(std::uint16_t listener) const {
+  [[nodiscard]] const Rules& rules_of(std::uint16_t listener) const {
     return rules_[listener < rules_.size() ? listener : 0];
   }
   static Login decide_certified(const LoginRequestView& request);
   [[nodiscard]] bool allows_anonymous(const LoginRequestView& request) const;
-  [[nodiscard]] Verdict ask(const Acl* acl, const PrincipalView& client, Action action,
-                            std::string_view topic) const;
+  [[nodiscard]] Verdict check_with(const Acl* acl, const PrincipalView& client, Action action,
+                                   std::string_view topic) const;
   [[nodiscard]] std::string_view topic_of_dead_letter(std::string_view topic) const;
 
   Policy policy_;
-  std::vector<Rules> rules_;            // Of the node, then of each listener.
-  std::vector<const Acl*> away_rules_;  // Of all listeners, each once; null: one has none.
+  std::vector<Rules> rules_;               // Of the node, then of each listener.
+  std::vector<const Acl*> offline_rules_;  // Of all listeners, each once; null: one has none.
 };
 
 }  // namespace tandemq

@@ -68,13 +68,13 @@ class Acl::Parser {
     LinesView lines(text);
     while (lines.next()) {
       if (auto added = add(lines.line(), lines.number()); !added)
-        return complaint(lines.number(), lines.line(), added.error());
+        return line_error(lines.number(), lines.line(), added.error());
     }
     for (const Grant& grant : grants_) {
       const auto role = acl_.roles_.find(grant.role);
       if (role == acl_.roles_.end())
-        return complaint(grant.line, "roles " + grant.role,
-                         {"there is no line " + in_quotes("role " + grant.role)});
+        return line_error(grant.line, "roles " + grant.role,
+                          {"there is no line " + in_quotes("role " + grant.role)});
       if (grant.group.empty())
         acl_.users_[grant.user].shared.push_back(role->second);
       else
@@ -107,8 +107,8 @@ class Acl::Parser {
     std::string group;
   };
 
-  static tl::unexpected<Error> complaint(std::uint32_t number, std::string_view line,
-                                         const Error& error) {
+  static tl::unexpected<Error> line_error(std::uint32_t number, std::string_view line,
+                                          const Error& error) {
     return failure("ACL file, line {}, {}: {}.", number, in_quotes(line), error.text);
   }
 
@@ -205,7 +205,7 @@ void Acl::for_each_tree(const PrincipalView& client, Use use) const {
     if (const auto found = roles_.find(role); found != roles_.end()) use(shared_[found->second]);
 }
 
-RuleHits Acl::granted_to(RuleHits hits, const PrincipalView& client) {
+RuleHits Acl::without_unsafe_grants(RuleHits hits, const PrincipalView& client) {
   if (is_unsafe_name(client.client_id) || is_unsafe_name(client.user))
     hits.read = hits.write = hits.subscribe = RuleHits::kNoLine;
   return hits;
@@ -215,7 +215,7 @@ Verdict Acl::check(const PrincipalView& client, Action action, std::string_view 
   RuleHits hits;
   if (action != Action::subscribe) {
     patterns_.match(topic, client, hits);
-    hits = granted_to(hits, client);
+    hits = without_unsafe_grants(hits, client);
     for_each_tree(client, [&](const RuleTree& tree) { tree.match(topic, client, hits); });
     return decide(action == Action::publish ? hits.write : hits.read, hits.deny);
   }
@@ -223,7 +223,7 @@ Verdict Acl::check(const PrincipalView& client, Action action, std::string_view 
   const std::string_view filter = shared ? shared->filter : topic;
   bool narrowed = patterns_.has_subscribe_rules();
   patterns_.overlap(filter, client, hits);
-  hits = granted_to(hits, client);
+  hits = without_unsafe_grants(hits, client);
   for_each_tree(client, [&](const RuleTree& tree) {
     tree.overlap(filter, client, hits);
     narrowed = narrowed || tree.has_subscribe_rules();
@@ -232,8 +232,8 @@ Verdict Acl::check(const PrincipalView& client, Action action, std::string_view 
   return narrowed && readable.allowed ? decide(hits.subscribe, RuleHits::kNoLine) : readable;
 }
 
-Acl::Place Acl::place_of(std::uint32_t line) const {
-  Place place;
+Acl::RuleSource Acl::source_of(std::uint32_t line) const {
+  RuleSource source;
   std::string section = "anonymous";
   LinesView lines(text_);
   while (lines.next() && lines.number() <= line) {
@@ -242,13 +242,13 @@ Acl::Place Acl::place_of(std::uint32_t line) const {
     if (keyword == "user" || keyword == "role" || keyword == "group") section = lines.line();
     if (lines.number() < line) continue;
     const bool shared = section.starts_with("role ") || section.starts_with("group ");
-    place = {keyword == "pattern" && !shared ? "everybody" : section, std::string(lines.line())};
+    source = {keyword == "pattern" && !shared ? "everybody" : section, std::string(lines.line())};
   }
-  return place;
+  return source;
 }
 
-std::string Acl::rules_left_out(const PrincipalView& client) const {
-  std::string text = pattern_left_out(client);
+std::string Acl::explain_ignored_rules(const PrincipalView& client) const {
+  std::string text = explain_ignored_pattern(client);
   const bool has_rules = users_.contains(client.user) || !client.roles.empty();
   if (client.user.empty() || has_rules || anonymous_.empty()) return text;
   return fmt::format(
@@ -257,8 +257,8 @@ std::string Acl::rules_left_out(const PrincipalView& client) const {
       in_quotes(client.user), text.empty() ? "" : " " + text);
 }
 
-std::string Acl::pattern_left_out(const PrincipalView& client) const {
-  const auto holds = [](std::string_view text, std::string_view part) {
+std::string Acl::explain_ignored_pattern(const PrincipalView& client) const {
+  const auto contains = [](std::string_view text, std::string_view part) {
     return text.find(part) != std::string_view::npos;
   };
   bool shared = false;  // Below a role or a group line.
@@ -269,24 +269,24 @@ std::string Acl::pattern_left_out(const PrincipalView& client) const {
     if (keyword == "user" || keyword == "role" || keyword == "group") shared = keyword != "user";
     if (keyword != "pattern" || take_word(rest) == "deny") continue;
     const std::string_view line = lines.line();
-    const bool needs_client = holds(line, "%c") || !shared;
-    const bool needs_user = holds(line, "%u") || !shared;
+    const bool needs_client = contains(line, "%c") || !shared;
+    const bool needs_user = contains(line, "%u") || !shared;
     const auto why_unsafe = [](std::string_view name) {
       return name.find_first_of("+#") == std::string_view::npos
                  ? " has more than 1,024 bytes"
                  : " holds + or #, which would match more";
     };
-    std::string why;
+    std::string reason;
     if (needs_client && is_unsafe_name(client.client_id))
-      why = fmt::format("the client id {}{}", in_quotes(client.client_id),
-                        why_unsafe(client.client_id));
+      reason = fmt::format("the client id {}{}", in_quotes(client.client_id),
+                           why_unsafe(client.client_id));
     else if (needs_user && is_unsafe_name(client.user))
-      why = fmt::format("the user name {}{}", in_quotes(client.user), why_unsafe(client.user));
-    else if (client.user.empty() && holds(line, "%u"))
-      why = "an anonymous client has no user name";
-    if (!why.empty())
+      reason = fmt::format("the user name {}{}", in_quotes(client.user), why_unsafe(client.user));
+    else if (client.user.empty() && contains(line, "%u"))
+      reason = "an anonymous client has no user name";
+    if (!reason.empty())
       return fmt::format("Line {}, {}, is not used for this client: {}.", lines.number(),
-                         in_quotes(line), why);
+                         in_quotes(line), reason);
   }
   return {};
 }

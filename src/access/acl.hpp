@@ -54,17 +54,17 @@ class Acl {
 
   [[nodiscard]] bool has_role(std::string_view name) const { return roles_.contains(name); }
   // A rule's section ("role viewer", "user ann", "pattern") and its text, for display.
-  struct Place {
+  struct RuleSource {
     std::string section;
     std::string text;
   };
-  [[nodiscard]] Place place_of(std::uint32_t line) const;
+  [[nodiscard]] RuleSource source_of(std::uint32_t line) const;
   // Explains why rules that seem to apply to this client do not. Empty if there are no such rules.
-  [[nodiscard]] std::string rules_left_out(const PrincipalView& client) const;
+  [[nodiscard]] std::string explain_ignored_rules(const PrincipalView& client) const;
 
  private:
   // The first pattern that allows nothing to this client because of its names.
-  [[nodiscard]] std::string pattern_left_out(const PrincipalView& client) const;
+  [[nodiscard]] std::string explain_ignored_pattern(const PrincipalView& client) const;
 
   class Parser;
   struct User {
@@ -78,7 +78,7 @@ class Acl {
   template <class Use>
   void for_each_tree(const PrincipalView& client, Use use) const;
   // What the patterns for all clients say about this client: see check().
-  static RuleHits granted_to(RuleHits hits, const PrincipalView& client);
+  static RuleHits without_unsafe_grants(RuleHits hits, const PrincipalView& client);
 
   RuleTree anonymous_;
   RuleTree patterns_;

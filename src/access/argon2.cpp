@@ -15,7 +15,7 @@ namespace {
 constexpr std::uint32_t kBlocksOfLane = 8;  // KiB; less is not allowed (RFC 9106 section 3.1).
 
 // "m=123" at the front; the comma behind it is taken too.
-bool take_cost(std::string_view& text, char name, std::uint32_t most, std::uint32_t& out) {
+bool parse_cost_field(std::string_view& text, char name, std::uint32_t most, std::uint32_t& out) {
   if (text.size() < 3 || text[0] != name || text[1] != '=' || text[2] == '0') return false;
   text.remove_prefix(2);
   const auto value = take_number<std::uint32_t>(text);
@@ -34,7 +34,7 @@ struct WorkingMemory {
 };
 thread_local WorkingMemory working_memory;
 
-int take_memory(std::uint8_t** memory, std::size_t size) {
+int allocate_memory(std::uint8_t** memory, std::size_t size) {
   if (size > working_memory.size) {
     working_memory = {};
     working_memory.bytes.reset(new (std::nothrow) std::uint8_t[size]);
@@ -55,9 +55,9 @@ std::uint8_t* as_input(std::string_view text) {  // The library only reads them.
 Result<Argon2Cost> parse_argon2_cost(std::string_view text) {
   Argon2Cost cost;
   std::string_view rest = text;
-  if (take_cost(rest, 'm', kArgon2Max.memory_kib, cost.memory_kib) &&
-      take_cost(rest, 't', kArgon2Max.passes, cost.passes) &&
-      take_cost(rest, 'p', kArgon2Max.lanes, cost.lanes) && rest.empty() &&
+  if (parse_cost_field(rest, 'm', kArgon2Max.memory_kib, cost.memory_kib) &&
+      parse_cost_field(rest, 't', kArgon2Max.passes, cost.passes) &&
+      parse_cost_field(rest, 'p', kArgon2Max.lanes, cost.lanes) && rest.empty() &&
       cost.memory_kib >= kBlocksOfLane * cost.lanes)
     return cost;
   return failure("the cost of Argon2id is {}, allowed is m=8*p to {},t=1 to {},p=1 to {}",
@@ -82,7 +82,7 @@ std::string argon2id(std::string_view password, std::string_view salt, const Arg
   context.m_cost = cost.memory_kib;
   context.lanes = context.threads = cost.lanes;
   context.version = ARGON2_VERSION_13;
-  context.allocate_cbk = take_memory;
+  context.allocate_cbk = allocate_memory;
   context.free_cbk = keep_memory;
   return argon2id_ctx(&context) == ARGON2_OK ? hash : std::string();
 }

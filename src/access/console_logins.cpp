@@ -5,43 +5,42 @@
 
 namespace tandemq {
 
-std::string ConsoleLogins::make_code(const Asked& asked, std::uint64_t number, Instant wall) {
+std::string ConsoleLogins::make_code(const CodeRequest& request, std::uint64_t number,
+                                     Instant wall) {
   std::erase_if(issued_, [&](const auto& one) { return one.second <= wall.ms; });
   const Instant ends_at = wall + kCodeLifetime;
   issued_.emplace(number, ends_at.ms);
-  return sign({ConsolePass::Kind::code, asked.role, wall.ms, ends_at.ms, asked.session_length,
-               number, asked.user},
+  return sign({ConsolePass::Kind::code, request.role, wall.ms, ends_at.ms, request.session_length,
+               number, request.user},
               keys_.front());
 }
 
-ConsoleLogins::Answer<ConsolePass> ConsoleLogins::read(std::string_view text,
-                                                       ConsolePass::Kind kind,
-                                                       std::string_view address,
-                                                       const LoginBrake::Rules& rules,
-                                                       Instant wall) {
+ConsoleLogins::Outcome<ConsolePass> ConsoleLogins::read(std::string_view text,
+                                                        ConsolePass::Kind kind,
+                                                        std::string_view address,
+                                                        const LoginThrottle::Rules& rules,
+                                                        Instant wall) {
   for (const std::string& key : keys_) {
     auto pass = read_console_pass(text, key);
     if (!pass || pass->kind != kind) continue;
     if (pass->ends_at_ms <= wall.ms || pass->made_at_ms <= ended_ms_)
-      return tl::unexpected(Refusal::over);
+      return tl::unexpected(Refusal::expired);
     return std::move(*pass);
   }
-  const auto guess = brake_.admit({network_of(address), "", false}, rules, wall);
-  if (!guess) return tl::unexpected(Refusal::paused);
-  brake_.wrong(*guess, rules, wall);
+  const auto guess = throttle_.admit({network_of(address), "", false}, rules, wall);
+  if (!guess) return tl::unexpected(Refusal::throttled);
+  throttle_.record_failure(*guess, rules, wall);
   return tl::unexpected(Refusal::unknown);
 }
 
-ConsoleLogins::Answer<ConsoleLogins::Session> ConsoleLogins::log_in(std::string_view code,
-                                                                    std::string_view address,
-                                                                    const LoginBrake::Rules& rules,
-                                                                    Instant wall,
-                                                                    Instant informed_since) {
+ConsoleLogins::Outcome<ConsoleLogins::Session> ConsoleLogins::log_in(
+    std::string_view code, std::string_view address, const LoginThrottle::Rules& rules,
+    Instant wall, Instant informed_since) {
   auto pass = read(code, ConsolePass::Kind::code, address, rules, wall);
   if (!pass) return tl::unexpected(pass.error());
   if (used_.contains(pass->number)) return tl::unexpected(Refusal::used);
   if (issued_.erase(pass->number) == 0 && pass->made_at_ms < informed_since.ms)
-    return tl::unexpected(Refusal::unsure);
+    return tl::unexpected(Refusal::maybe_used);
   std::erase_if(used_, [&](const auto& one) { return one.second <= wall.ms; });
   use(pass->number, pass->ends_at_ms);
   pass->kind = ConsolePass::Kind::token;
@@ -51,10 +50,10 @@ ConsoleLogins::Answer<ConsoleLogins::Session> ConsoleLogins::log_in(std::string_
   return Session{std::move(token), std::move(*pass)};
 }
 
-ConsoleLogins::Answer<ConsolePass> ConsoleLogins::find(std::string_view token,
-                                                       std::string_view address,
-                                                       const LoginBrake::Rules& rules,
-                                                       Instant wall) {
+ConsoleLogins::Outcome<ConsolePass> ConsoleLogins::find(std::string_view token,
+                                                        std::string_view address,
+                                                        const LoginThrottle::Rules& rules,
+                                                        Instant wall) {
   return read(token, ConsolePass::Kind::token, address, rules, wall);
 }
 

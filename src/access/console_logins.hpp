@@ -1,13 +1,13 @@
 // ConsoleLogins: decides which codes and tokens (console_pass.hpp) may use the web console. A used
-// code is remembered until it expires. A LoginBrake throttles invalid codes and tokens, but never
-// delays valid ones.
-// That memory is lost in a restart, and the peer's copy may be stale. So a code that this object
-// did not issue is valid only while the caller knows that no use of it can have been missed. Pure:
-// the caller supplies time and randomness. Owned by ConsoleService; core thread.
+// code is remembered until it expires. A LoginThrottle throttles invalid codes and tokens, but
+// never delays valid ones. That memory is lost in a restart, and the peer's copy may be stale. So a
+// code that this object did not issue is valid only while the caller knows that no use of it can
+// have been missed. Pure: the caller supplies time and randomness. Owned by ConsoleService; core
+// thread.
 #pragma once
 
 #include "access/console_pass.hpp"
-#include "access/login_brake.hpp"
+#include "access/login_throttle.hpp"
 #include "base/time.hpp"
 
 #include <cstdint>
@@ -26,24 +26,26 @@ class ConsoleLogins {
   static constexpr Milliseconds kSessionLength = 12h;
 
   enum class Refusal : std::uint8_t {
-    unknown,  // Not issued by a node of this pair.
-    used,     // A code is valid only once.
-    unsure,   // The code may have been used before a restart, or on a peer that is not connected.
-    over,     // Expired, or all sessions have been ended since.
-    paused,   // Too many wrong ones came from this address.
+    unknown,     // Not issued by a node of this pair.
+    used,        // A code is valid only once.
+    maybe_used,  // The code may have been used before a restart, or on a peer that is not
+                 // connected.
+    expired,     // Expired, or all sessions have been ended since.
+    throttled,   // Too many wrong ones came from this address.
   };
   template <class T>
-  using Answer = tl::expected<T, Refusal>;
+  using Outcome = tl::expected<T, Refusal>;
 
   // The keys from console_key(). The first one signs passes. Any of them can verify a pass.
   explicit ConsoleLogins(std::vector<std::string> keys) : keys_(std::move(keys)) {}
 
-  struct Asked {
+  struct CodeRequest {
     ConsolePass::Role role{};
     std::string user;
     Milliseconds session_length = kSessionLength;
   };
-  [[nodiscard]] std::string make_code(const Asked& asked, std::uint64_t number, Instant wall);
+  [[nodiscard]] std::string make_code(const CodeRequest& request, std::uint64_t number,
+                                      Instant wall);
 
   struct Session {
     std::string token;
@@ -51,11 +53,12 @@ class ConsoleLogins {
   };
   // `address`: see network_of(). `informed_since`: the wall time since which this object has
   // learned of every code that the peer has used; never() without a connected peer.
-  Answer<Session> log_in(std::string_view code, std::string_view address, const LoginBrake::Rules&,
-                         Instant wall, Instant informed_since = Instant::never());
+  Outcome<Session> log_in(std::string_view code, std::string_view address,
+                          const LoginThrottle::Rules&, Instant wall,
+                          Instant informed_since = Instant::never());
   // The pass of a token.
-  Answer<ConsolePass> find(std::string_view token, std::string_view address,
-                           const LoginBrake::Rules&, Instant wall);
+  Outcome<ConsolePass> find(std::string_view token, std::string_view address,
+                            const LoginThrottle::Rules&, Instant wall);
 
   // ---- State that is shared with the peer.
   void end_before(Instant wall);  // Revokes the passes issued until then.
@@ -64,14 +67,14 @@ class ConsoleLogins {
   [[nodiscard]] const std::map<std::uint64_t, std::int64_t>& used() const { return used_; }
 
  private:
-  Answer<ConsolePass> read(std::string_view text, ConsolePass::Kind kind, std::string_view address,
-                           const LoginBrake::Rules& rules, Instant wall);
+  Outcome<ConsolePass> read(std::string_view text, ConsolePass::Kind kind, std::string_view address,
+                            const LoginThrottle::Rules& rules, Instant wall);
 
   const std::vector<std::string> keys_;
   std::int64_t ended_ms_ = 0;
   std::map<std::uint64_t, std::int64_t> used_;    // Codes, and when they end.
   std::map<std::uint64_t, std::int64_t> issued_;  // The same, for the codes of make_code().
-  LoginBrake brake_;
+  LoginThrottle throttle_;
 };
 
 }  // namespace tandemq

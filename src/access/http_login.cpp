@@ -19,7 +19,7 @@ constexpr int kOk = 200;
 
 }  // namespace
 
-std::string http_login_question(const RemoteLogin& login) {
+std::string http_login_request(const RemoteLogin& login) {
   return json_text({{"username", login.user_name},
                     {"password", login.password},
                     {"clientid", login.client_id},
@@ -27,37 +27,38 @@ std::string http_login_question(const RemoteLogin& login) {
                     {"listener", login.listener}});
 }
 
-CheckResult no_http_login_answer(const std::string& why) {
+CheckResult http_login_unavailable(const std::string& reason) {
   CheckResult result;
   result.unavailable = true;
-  result.reason = "auth.http_url: " + why;
+  result.reason = "auth.http_url: " + reason;
   return result;
 }
 
-CheckResult parse_http_login_answer(const RemoteLogin& login, int status, std::string_view body) {
-  if (status != kOk) return no_http_login_answer(fmt::format("it answers {}", status));
-  const auto answer = parse_strict_object(body);
-  if (!answer) return no_http_login_answer("its answer cannot be used: " + answer.error().text);
-  const std::string* word = text_member(*answer, "result");
+CheckResult parse_http_login_response(const RemoteLogin& login, int status, std::string_view body) {
+  if (status != kOk) return http_login_unavailable(fmt::format("it answers {}", status));
+  const auto response = parse_strict_object(body);
+  if (!response)
+    return http_login_unavailable("its answer cannot be used: " + response.error().text);
+  const std::string* word = text_member(*response, "result");
   CheckResult result;
   if (word != nullptr && *word == "deny") {
-    const std::string* why = text_member(*answer, "reason");
+    const std::string* reason = text_member(*response, "reason");
     result.reason = "auth.http_url denies it";
-    if (why != nullptr) result.reason += ": " + tandemq::in_quotes(*why);
+    if (reason != nullptr) result.reason += ": " + tandemq::in_quotes(*reason);
     return result;
   }
   if (word == nullptr || *word != "allow")
-    return no_http_login_answer("result in its answer is neither allow nor deny");
+    return http_login_unavailable("result in its answer is neither allow nor deny");
   result.user = login.user_name;
-  if (answer->contains("user")) {
-    const std::string* user = text_member(*answer, "user");
+  if (response->contains("user")) {
+    const std::string* user = text_member(*response, "user");
     if (user == nullptr || user->empty() || !is_mqtt_utf8(*user))
-      return no_http_login_answer("user in its answer is not a user name");
+      return http_login_unavailable("user in its answer is not a user name");
     result.user = *user;
   }
-  if (const auto roles = answer->find("roles"); roles != answer->end()) {
+  if (const auto roles = response->find("roles"); roles != response->end()) {
     auto names = parse_role_list(*roles);
-    if (!names) return no_http_login_answer("roles in its answer " + names.error().text);
+    if (!names) return http_login_unavailable("roles in its answer " + names.error().text);
     result.roles = std::move(*names);
   }
   result.granted = true;

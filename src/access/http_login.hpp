@@ -20,10 +20,10 @@
 
 namespace tandemq {
 
-std::string http_login_question(const RemoteLogin& login);  // JSON.
-CheckResult parse_http_login_answer(const RemoteLogin& login, int status, std::string_view body);
-// The same when there is no answer; `why` is a clause.
-CheckResult no_http_login_answer(const std::string& why);
+std::string http_login_request(const RemoteLogin& login);  // JSON.
+CheckResult parse_http_login_response(const RemoteLogin& login, int status, std::string_view body);
+// The same when there is no answer; `reason` is a clause.
+CheckResult http_login_unavailable(const std::string& reason);
 
 class HttpLoginCache {
  public:

@@ -54,15 +54,15 @@ LoginDigest LoginMemory::digest_of(std::initializer_list<std::string_view> parts
 }
 
 LoginMemory::Verdict LoginMemory::find(const LoginDigest& digest) {
-  if (right_.find(digest)) return Verdict::right;
-  return wrong_.find(digest) ? Verdict::wrong : Verdict::unknown;
+  if (valid_.find(digest)) return Verdict::valid;
+  return invalid_.find(digest) ? Verdict::invalid : Verdict::unknown;
 }
 
-bool LoginMemory::put(const LoginDigest& digest, bool right) {
-  (right ? wrong_ : right_).erase(digest);
-  const bool is_new = (right ? right_ : wrong_).put(digest);
-  if (is_new && right && shares_ && unshared_.size() < kRightMax) unshared_.push_back(digest);
-  if (is_new && right) save({digest.data(), digest.size()});
+bool LoginMemory::put(const LoginDigest& digest, bool valid) {
+  (valid ? invalid_ : valid_).erase(digest);
+  const bool is_new = (valid ? valid_ : invalid_).put(digest);
+  if (is_new && valid && shares_ && unshared_.size() < kValidMax) unshared_.push_back(digest);
+  if (is_new && valid) save({digest.data(), digest.size()});
   return is_new;
 }
 
@@ -83,7 +83,7 @@ void LoginMemory::save(std::string_view digests) {
     return saver_(digests, false);
   }
   std::vector<LoginDigest> all;
-  right_.append_to(all);
+  valid_.append_to(all);
   std::string bytes = salt_;
   for (const LoginDigest& digest : all) bytes.append(digest.data(), digest.size());
   saved_bytes_ = bytes.size();
@@ -93,7 +93,7 @@ void LoginMemory::save(std::string_view digests) {
 void LoginMemory::begin_sharing() {
   end_sharing();
   shares_ = true;
-  right_.append_to(unshared_);
+  valid_.append_to(unshared_);
 }
 
 void LoginMemory::end_sharing() {
@@ -120,7 +120,7 @@ void LoginMemory::learn(std::string_view digests) {
   LoginDigest digest;
   for (; digests.size() >= digest.size(); digests.remove_prefix(digest.size())) {
     std::copy_n(digests.begin(), digest.size(), digest.begin());
-    if (right_.put(digest)) added.append(digest.data(), digest.size());
+    if (valid_.put(digest)) added.append(digest.data(), digest.size());
   }
   save(added);
 }

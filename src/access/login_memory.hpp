@@ -27,12 +27,12 @@ using LoginDigest = std::array<char, 16>;
 
 class LoginMemory {
  public:
-  static constexpr std::size_t kRightMax = 262'144;  // About 15 MB.
-  static constexpr std::size_t kWrongMax = 32'768;
+  static constexpr std::size_t kValidMax = 262'144;  // About 15 MB.
+  static constexpr std::size_t kInvalidMax = 32'768;
   static constexpr std::size_t kSaltSize = 32;
-  static constexpr std::size_t kSavedBytesMax = 2 * kRightMax * sizeof(LoginDigest);
+  static constexpr std::size_t kSavedBytesMax = 2 * kValidMax * sizeof(LoginDigest);
 
-  enum class Verdict : std::uint8_t { unknown, right, wrong };
+  enum class Verdict : std::uint8_t { unknown, valid, invalid };
 
   // `secret` may be empty if the link to the standby is encrypted, or there is none.
   explicit LoginMemory(std::string secret = {}, std::string salt = {});
@@ -40,8 +40,8 @@ class LoginMemory {
   [[nodiscard]] LoginDigest digest_of(std::initializer_list<std::string_view> parts);
   [[nodiscard]] Verdict find(const LoginDigest& digest);
   // True: it was not known, or something else was.
-  bool put(const LoginDigest& digest, bool right);
-  [[nodiscard]] std::size_t right_count() const { return right_.count(); }
+  bool put(const LoginDigest& digest, bool valid);
+  [[nodiscard]] std::size_t valid_count() const { return valid_.count(); }
 
   // Receives the salt and the digests of successful logins. With `replaces`, the bytes are the salt
   // and all digests; otherwise they are further digests.
@@ -90,8 +90,8 @@ class LoginMemory {
   std::string secret_;
   std::string salt_;
   HmacSha256 hmac_;
-  Recent right_{kRightMax};
-  Recent wrong_{kWrongMax};
+  Recent valid_{kValidMax};
+  Recent invalid_{kInvalidMax};
   bool shares_ = false;
   std::vector<LoginDigest> unshared_;
   Saver saver_;

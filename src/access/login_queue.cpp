@@ -17,12 +17,12 @@ bool LoginQueue::put(const Login& login, const std::string& network, bool known)
   if (size() >= kWaitingMax || waiting >= kWaitingMax - size()) return false;
   const auto line = group.lines.try_emplace(network).first;
   line->second.push_back(login);
-  places_[login.connection] = {&group, line, std::prev(line->second.end())};
+  positions_[login.connection] = {&group, line, std::prev(line->second.end())};
   return true;
 }
 
 std::optional<ConnectionId> LoginQueue::take_next() {
-  if (places_.empty()) return std::nullopt;
+  if (positions_.empty()) return std::nullopt;
   const bool others_turn = ++turns_ % kTurnOfOthers == 0;
   Group* group = &groups_[others_turn ? 1 : 0];
   if (group->lines.empty()) group = &groups_[others_turn ? 0 : 1];
@@ -35,12 +35,12 @@ std::optional<ConnectionId> LoginQueue::take_next() {
 }
 
 void LoginQueue::remove(ConnectionId connection) {
-  const auto found = places_.find(connection);
-  if (found == places_.end()) return;
-  const Place place = found->second;
-  places_.erase(found);
-  place.line->second.erase(place.login);
-  if (place.line->second.empty()) place.group->lines.erase(place.line);
+  const auto found = positions_.find(connection);
+  if (found == positions_.end()) return;
+  const Position position = found->second;
+  positions_.erase(found);
+  position.line->second.erase(position.login);
+  if (position.line->second.empty()) position.group->lines.erase(position.line);
 }
 
 Instant LoginQueue::oldest() const {

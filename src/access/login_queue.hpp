@@ -36,7 +36,7 @@ class LoginQueue {
   [[nodiscard]] std::optional<ConnectionId> take_next();
   void remove(ConnectionId connection);  // If it waits.
 
-  [[nodiscard]] std::size_t size() const { return places_.size(); }
+  [[nodiscard]] std::size_t size() const { return positions_.size(); }
   [[nodiscard]] Instant oldest() const;  // Since when it waits; never() if none does.
 
  private:
@@ -45,14 +45,14 @@ class LoginQueue {
     std::map<std::string, Line> lines;  // By network.
     std::string served;                 // The network that had the last turn.
   };
-  struct Place {
+  struct Position {
     Group* group;
     std::map<std::string, Line>::iterator line;
     Line::iterator login;
   };
 
   std::array<Group, 2> groups_;  // Known clients, others.
-  std::unordered_map<ConnectionId, Place> places_;
+  std::unordered_map<ConnectionId, Position> positions_;
   std::size_t turns_ = 0;
 };
 

@@ -25,8 +25,9 @@ struct PasswordEdit {
   std::string_view done;  // "added", "replaced" or "deleted".
 };
 
-// `line` is of make_argon2id_entry() or make_entry() for this user; empty: the user is deleted. The
-// error says what is wrong with the file as it is, or that there is no such user to delete.
+// `line` is of make_argon2id_entry() or make_scram_entry() for this user; empty: the user is
+// deleted. The error says what is wrong with the file as it is, or that there is no such user to
+// delete.
 Result<PasswordEdit> change_user(std::string_view file, std::string_view user,
                                  std::string_view line);
 

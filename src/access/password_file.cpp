@@ -124,7 +124,7 @@ Result<PasswordEntry> parse_line(std::string_view line) {
   return entry;
 }
 
-bool can_stand_in_line(std::string_view user) {
+bool is_valid_file_user(std::string_view user) {
   return !user.empty() && is_mqtt_utf8(user) && user.front() != '#' &&
          user.find(':') == std::string_view::npos && trim(user) == user &&
          std::none_of(user.begin(), user.end(),
@@ -132,7 +132,7 @@ bool can_stand_in_line(std::string_view user) {
 }
 
 Result<void> check_new(std::string_view user, std::string_view salt, std::size_t salt_min) {
-  if (!can_stand_in_line(user))
+  if (!is_valid_file_user(user))
     return failure(
         "The user name {} cannot stand in a password file: it must be UTF-8, not empty, without "
         "':' and control characters, and not begin with '#' or white space or end with it.",
@@ -253,8 +253,8 @@ Result<std::string> make_sha512_entry(std::string_view user, std::string_view pa
                      encode_base64(sha512(std::string(password).append(salt))));
 }
 
-Result<std::string> make_entry(std::string_view user, std::string_view password,
-                               std::string_view salt, std::uint32_t iterations) {
+Result<std::string> make_scram_entry(std::string_view user, std::string_view password,
+                                     std::string_view salt, std::uint32_t iterations) {
   if (auto checked = check_new(user, salt, 1); !checked) return tl::unexpected(checked.error());
   if (iterations < kScramIterationsMin || iterations > kPasswordIterationsMax)
     return failure("The iterations are {}, allowed are {} to {}.", iterations, kScramIterationsMin,

@@ -98,8 +98,8 @@ std::optional<bool> verify(const PasswordEntry& entry, std::string_view password
 // make_argon2id_entry() is the same for "USER:$argon2id$...".
 Result<std::string> make_argon2id_entry(std::string_view user, std::string_view password,
                                         std::string_view salt);
-Result<std::string> make_entry(std::string_view user, std::string_view password,
-                               std::string_view salt, std::uint32_t iterations);
+Result<std::string> make_scram_entry(std::string_view user, std::string_view password,
+                                     std::string_view salt, std::uint32_t iterations);
 // Returns a line "USER:$6$...". The hash is fast, so the password must be too random to be guessed.
 Result<std::string> make_sha512_entry(std::string_view user, std::string_view password,
                                       std::string_view salt);

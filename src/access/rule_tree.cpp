@@ -12,7 +12,7 @@ namespace {
 constexpr std::string_view kClient = "%c";
 constexpr std::string_view kUser = "%u";
 
-bool names(std::string_view pattern, std::string_view what) {
+bool contains_text(std::string_view pattern, std::string_view what) {
   return pattern.find(what) != std::string_view::npos;
 }
 
@@ -22,14 +22,14 @@ bool begins_with_dollar(std::string_view level) {
 
 // True if the level of a pattern can be filled in for this client.
 bool applies_to(std::string_view level, const PrincipalView& client) {
-  if (names(level, kClient) && is_unsafe_name(client.client_id)) return false;
-  return !names(level, kUser) || (!client.user.empty() && !is_unsafe_name(client.user));
+  if (contains_text(level, kClient) && is_unsafe_name(client.client_id)) return false;
+  return !contains_text(level, kUser) || (!client.user.empty() && !is_unsafe_name(client.user));
 }
 
 // True if the level of a pattern becomes several levels for this client.
 bool becomes_several(std::string_view level, const PrincipalView& client) {
-  return (names(level, kClient) && names(client.client_id, "/")) ||
-         (names(level, kUser) && names(client.user, "/"));
+  return (contains_text(level, kClient) && contains_text(client.client_id, "/")) ||
+         (contains_text(level, kUser) && contains_text(client.user, "/"));
 }
 
 std::string filled(std::string_view pattern, const PrincipalView& client) {
@@ -133,8 +133,8 @@ class RuleTree::Overlap {
  private:
   void visit(std::uint32_t index, LevelsView rest, bool covers) {
     const Node& node = tree_.nodes_[index];
-    if (index != kRoot || !is_reserved_) take(node.below, covers);
-    if (rest.at_end()) return take(node.here, covers);
+    if (index != kRoot || !is_reserved_) add_hits(node.below, covers);
+    if (rest.at_end()) return add_hits(node.here, covers);
     const LevelsView all = rest;
     const std::string_view level = rest.next();
     if (level == "#") return visit_all_below(index);
@@ -189,8 +189,8 @@ class RuleTree::Overlap {
   // All rules here and below meet the filter's "#"; only "#" covers it, and visit has taken that.
   void visit_all_below(std::uint32_t index) {
     const Node& node = tree_.nodes_[index];
-    take(node.here, false);
-    take(node.below, false);
+    add_hits(node.here, false);
+    add_hits(node.below, false);
     for (const auto& [level, child] : node.literals)
       if (is_reachable(index, level)) visit_all_below(child);
     if (node.plus != kRoot) visit_all_below(node.plus);
@@ -203,7 +203,7 @@ class RuleTree::Overlap {
     return index != kRoot || !begins_with_dollar(level);
   }
 
-  void take(const RuleHits& rules, bool covers) {
+  void add_hits(const RuleHits& rules, bool covers) {
     keep_first(hits_.read, rules.read);
     keep_first(hits_.write, rules.write);
     if (!covers) return;
@@ -233,8 +233,8 @@ void RuleTree::add_topic(std::string_view filter, RuleKind kind, std::uint32_t l
 void RuleTree::add_pattern(std::string_view pattern, RuleKind kind, std::uint32_t line) {
   add(pattern, true, kind, line);
   if (kind != RuleKind::deny) return;
-  if (names(pattern, kClient)) keep_first(deny_by_client_, line);
-  if (names(pattern, kUser)) keep_first(deny_by_user_, line);
+  if (contains_text(pattern, kClient)) keep_first(deny_by_client_, line);
+  if (contains_text(pattern, kUser)) keep_first(deny_by_user_, line);
 }
 
 void RuleTree::match(std::string_view topic, const PrincipalView& client, RuleHits& hits) const {
@@ -255,7 +255,8 @@ void RuleTree::add(std::string_view filter, bool is_pattern, RuleKind kind, std:
   for (LevelsView levels(filter); !levels.at_end();) {
     const std::string_view level = levels.next();
     if (level == "#") return note(nodes_[index].below, kind, line);
-    const bool is_template = is_pattern && (names(level, kClient) || names(level, kUser));
+    const bool is_template =
+        is_pattern && (contains_text(level, kClient) || contains_text(level, kUser));
     index = obtain_child(index, level, is_template);
   }
   note(nodes_[index].here, kind, line);

@@ -20,7 +20,7 @@ struct PrincipalView {
   std::string_view user;  // Empty: anonymous.
   // Roles supplied by the login. Roles that the ACL assigns are looked up by user name.
   std::span<const std::string> roles{};
-  bool operates = false;       // tandemqctl or one of our bridges: exempt from all rules.
+  bool is_operator = false;    // tandemqctl or one of our bridges: exempt from all rules.
   std::uint16_t listener = 0;  // Number of the listener whose rules hold; 0: those of the node.
 };
 

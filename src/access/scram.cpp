@@ -73,8 +73,9 @@ ScramServer::ScramServer(std::string nonce) : nonce_(std::move(nonce)) {
 }
 
 Reply ScramServer::step(const PasswordFile& passwords, std::string_view client_data) {
-  const Phase phase = std::exchange(phase_, Phase::over);
-  if (phase == Phase::over || client_data.size() > kMessageSizeMax) return failed("other-error");
+  const Phase phase = std::exchange(phase_, Phase::finished);
+  if (phase == Phase::finished || client_data.size() > kMessageSizeMax)
+    return failed("other-error");
   if (phase == Phase::awaits_final) return final(client_data);
   Reply reply = first(passwords, client_data);
   if (reply.kind == Reply::Kind::challenge) phase_ = Phase::awaits_final;

@@ -45,7 +45,7 @@ class ScramServer {
   enum class Phase {
     awaits_first,  // Nothing has come yet.
     awaits_final,  // The challenge is sent, the proof is awaited.
-    over,          // Succeeded or failed.
+    finished,      // Succeeded or failed.
   };
 
   Reply first(const PasswordFile& passwords, std::string_view message);

@@ -30,13 +30,13 @@ ConsoleRefusal refusal_of(ConsoleLogins::Refusal refusal) {
       return {Why::denied, std::string("This code or session is not valid here.") + kAgain};
     case ConsoleLogins::Refusal::used:
       return {Why::denied, std::string("This code was used already.") + kAgain};
-    case ConsoleLogins::Refusal::unsure:
+    case ConsoleLogins::Refusal::maybe_used:
       return {Why::denied,
               "This code is from before a restart, or from a node that is not connected. Run "
               "'tandemqctl console' on this node for a new one."};
-    case ConsoleLogins::Refusal::over:
+    case ConsoleLogins::Refusal::expired:
       return {Why::denied, std::string("This code or session has ended.") + kAgain};
-    case ConsoleLogins::Refusal::paused:
+    case ConsoleLogins::Refusal::throttled:
       break;
   }
   return {Why::paused, "Too many wrong codes came from this address. Try again in a minute."};
@@ -110,7 +110,7 @@ Result<void> ConsoleService::write_file(std::int64_t ended_ms) const {
                       fmt::format("{} {}\n", own_secret_, ended_ms));
 }
 
-LoginBrake::Rules ConsoleService::brake_rules() const {
+LoginThrottle::Rules ConsoleService::brake_rules() const {
   return {config_.auth.max_failures, config_.auth.max_failure_delay};
 }
 
@@ -149,7 +149,7 @@ Result<Json> ConsoleService::execute(const Json& arguments) {
     changed_();
     return Json{{"ended", "all sessions of the web console"}};
   }
-  ConsoleLogins::Asked asked;
+  ConsoleLogins::CodeRequest asked;
   const bool views = arguments.value("read_only", false);
   asked.role = views ? ConsolePass::Role::viewer : ConsolePass::Role::operator_;
   asked.user = text_of(arguments, "user");

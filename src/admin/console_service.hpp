@@ -48,7 +48,7 @@ class ConsoleService {
   Result<void> write_file(std::int64_t ended_ms) const;
   [[nodiscard]] Instant informed_since() const;  // See ConsoleLogins::log_in().
   [[nodiscard]] std::string origin() const;
-  [[nodiscard]] LoginBrake::Rules brake_rules() const;
+  [[nodiscard]] LoginThrottle::Rules brake_rules() const;
 
   asio::io_context& io_;
   const Clock& clock_;

@@ -3,7 +3,7 @@
 // Owned by the broker's BrokerContext; core thread.
 #pragma once
 
-#include "access/login_brake.hpp"
+#include "access/login_throttle.hpp"
 #include "access/scram.hpp"
 #include "base/commit_level.hpp"
 #include "base/ids.hpp"

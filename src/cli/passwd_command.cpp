@@ -139,7 +139,7 @@ Result<UserChange> change_of(const Request& request) {
   const auto salt = secret_bytes(kNewSaltSize);
   if (!salt) return tl::unexpected(salt.error());
   const bool scram = text_of(request.arguments, "kind") == "scram";
-  auto line = scram ? make_entry(user, *password, *salt, kNewScramIterations)
+  auto line = scram ? make_scram_entry(user, *password, *salt, kNewScramIterations)
                     : make_argon2id_entry(user, *password, *salt);
   if (!line) return tl::unexpected(std::move(line.error()));
   return UserChange{user, scram ? "scram-sha-256" : "argon2id", std::move(*line)};

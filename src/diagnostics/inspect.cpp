@@ -137,7 +137,7 @@ StatusReport inspect_status(const BrokerContext& context, Instant now) {
   report.counters = context.telemetry.counters;
   report.logins_waiting = context.logins.waiting();
   report.login_wait = context.logins.longest_wait(now);
-  report.logins_known = context.logins.known.right_count();
+  report.logins_known = context.logins.known.valid_count();
   report.password_work = context.policy.access->password_work();
   report.hash_threads = context.logins.hashes.checks_max - 1;  // One check waits for a thread.
   if (const RepeatedLogin* worst = context.logins.repeated.worst(now))

@@ -20,7 +20,7 @@ Instant AcceptBudget::next_at(Instant now) {
   return parts_ >= kOne ? now : now + Milliseconds((kOne - parts_ + rate_ - 1) / rate_);
 }
 
-void AcceptBudget::take() {
+void AcceptBudget::consume() {
   if (rate_ > 0) parts_ -= kOne;
 }
 

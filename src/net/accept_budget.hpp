@@ -16,7 +16,7 @@ class AcceptBudget {
   void set_rate(std::uint32_t per_second);  // 0: no limit.
   // When the next may be accepted: now, or later.
   [[nodiscard]] Instant next_at(Instant now);
-  void take();  // It was accepted.
+  void consume();  // It was accepted.
 
  private:
   static constexpr std::int64_t kOne = 1'000;  // A connection, in parts that come in a ms.

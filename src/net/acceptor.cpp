@@ -37,27 +37,27 @@ Instant Acceptor::next_at(std::uint16_t listener, Instant now) {
   return std::max(budget_of(0).next_at(now), budget_of(listener).next_at(now));
 }
 
-void Acceptor::welcome(int socket, std::unique_ptr<Origin> origin, Transport transport) {
+void Acceptor::dispatch(int socket, std::unique_ptr<Origin> origin, Transport transport) {
   const std::uint16_t listener = origin->listener_number;
-  take_budget(listener);
+  consume_budget(listener);
   origin->entropy = entropy_.take();
   hubs_[next_hub_]->offer(socket, std::move(origin), std::move(transport));
   next_hub_ = (next_hub_ + 1) % hubs_.size();
 }
 
 void Acceptor::refuse_unlisted(Descriptor socket, const Origin& origin, Instant now) {
-  take_budget(origin.listener_number);
+  consume_budget(origin.listener_number);
   unlisted_.fetch_add(1, std::memory_order_relaxed);
   socket.reset();
-  report_full(fmt::format("a connection from {} to {} is refused: only the addresses of its "
-                          "parameter 'proxy' may connect",
-                          origin.address, origin.listener.text()),
-              now);
+  warn_rate_limited(fmt::format("a connection from {} to {} is refused: only the addresses of its "
+                                "parameter 'proxy' may connect",
+                                origin.address, origin.listener.text()),
+                    now);
 }
 
-void Acceptor::take_budget(std::uint16_t listener) {
-  budget_of(0).take();
-  if (&budget_of(listener) != &budget_of(0)) budget_of(listener).take();
+void Acceptor::consume_budget(std::uint16_t listener) {
+  budget_of(0).consume();
+  if (&budget_of(listener) != &budget_of(0)) budget_of(listener).consume();
 }
 
 bool Acceptor::is_full(std::uint16_t listener) const {
@@ -70,15 +70,15 @@ std::uint64_t Acceptor::connections_of(std::uint16_t listener) const {
   std::uint64_t count = 0;
   for (const Hub* hub : hubs_) {
     const HubCounters& counters = hub->counters();
-    count += counters.by_listener[counters.place_of(listener)].load(std::memory_order_relaxed);
+    count += counters.by_listener[counters.index_of(listener)].load(std::memory_order_relaxed);
   }
   return count;
 }
 
-void Acceptor::report_full(const std::string& why, Instant now) {
+void Acceptor::warn_rate_limited(const std::string& reason, Instant now) {
   if (now - warned_at_ < 1s) return;
   warned_at_ = now;
-  warn_(why);
+  warn_(reason);
 }
 
 std::uint64_t Acceptor::connections() const {

@@ -32,17 +32,17 @@ class Acceptor {
 
   // When the listener may accept its next connection: now, or later.
   [[nodiscard]] Instant next_at(std::uint16_t listener, Instant now);
-  void welcome(int socket, std::unique_ptr<Origin> origin, Transport transport);
+  void dispatch(int socket, std::unique_ptr<Origin> origin, Transport transport);
   // It comes to a listener for proxies and is none of them. Closes the socket.
   void refuse_unlisted(Descriptor socket, const Origin& origin, Instant now);
-  void report_full(const std::string& why, Instant now);
+  void warn_rate_limited(const std::string& reason, Instant now);
 
   [[nodiscard]] std::uint64_t connections() const;  // Of all hubs.
   [[nodiscard]] NetCounts events() const;           // The same; any thread.
   [[nodiscard]] Traffic traffic() const;            // The same.
 
  private:
-  void take_budget(std::uint16_t listener);
+  void consume_budget(std::uint16_t listener);
   [[nodiscard]] bool is_full(std::uint16_t listener) const;  // 0: all of them.
   [[nodiscard]] std::uint64_t connections_of(std::uint16_t listener) const;
   [[nodiscard]] AcceptBudget& budget_of(std::uint16_t listener) {

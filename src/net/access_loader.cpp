@@ -121,7 +121,7 @@ Result<std::shared_ptr<const Access>> load_access(const Config& node_config,
   auto rules = loader.rules("auth.acl_file", config.acl_file);
   if (!rules) return tl::unexpected(std::move(rules.error()));
   policy.acl = std::move(*rules);
-  policy.asks_http = !config.http_url.empty();
+  policy.uses_http = !config.http_url.empty();
   policy.dead_letter_topic = node_config.mqtt.dead_letter_topic;
   for (const ListenerConfig& listener : node_config.listeners) {
     auto own = load_listener(loader, listener);

@@ -18,24 +18,24 @@
 namespace tandemq {
 namespace {
 
-constexpr Seconds kAnswerMax = 1s;
+constexpr Seconds kStatusTimeout = 1s;
 constexpr Seconds kWatchInterval = 1s;
 constexpr Seconds kScanInterval{60 / BridgeDemand::kScansKept};
 
-using CompareAnswer = std::function<void(std::set<std::string>)>;
+using OnCompared = std::function<void(std::set<std::string>)>;
 
-struct Comparing {
+struct Comparison {
   std::string client_id;
   std::vector<std::string> filters;
   TopicCursor cursor;  // In the last filter.
   Seeding seeding;
-  CompareAnswer answer;
+  OnCompared reply;
 };
 
 // In pages, because clients come at the same time.
-void compare_page(Runner& runner, const std::shared_ptr<Comparing>& work) {
+void compare_page(Runner& runner, const std::shared_ptr<Comparison>& work) {
   runner.post([&runner, work](Primary& primary, Instant now) {
-    if (work->filters.empty()) return work->answer(std::move(work->seeding.both));
+    if (work->filters.empty()) return work->reply(std::move(work->seeding.both));
     Step step(primary.broker().context(), now, primary.effects());
     seed_bridge(step, work->client_id, work->filters.back(), work->cursor, work->seeding);
     if (work->cursor.done) {
@@ -68,20 +68,20 @@ Bridges::Bridges(Runner& runner, const Clock& clock, std::shared_ptr<spdlog::log
   callbacks_.now = [&clock] { return clock.now(); };
   callbacks_.open_here = std::move(open_here);
   callbacks_.find_session = [&runner](const BridgeSettings& settings,
-                                      std::function<void(BridgeSession)> answer) {
-    runner.post([settings, answer = std::move(answer)](Primary& primary, Instant now) {
+                                      std::function<void(BridgeSession)> reply) {
+    runner.post([settings, reply = std::move(reply)](Primary& primary, Instant now) {
       // With other settings in force this link is about to end, and must not change the session.
       if (primary.broker().state().bridges().at(settings.name).settings != settings.text) return;
-      answer(bridge_session(primary, settings, now, Entropy().take()));
+      reply(bridge_session(primary, settings, now, Entropy().take()));
     });
   };
-  callbacks_.compare = [&runner](const BridgeSettings& settings, BridgeComparison question,
-                                 CompareAnswer answer) {
-    compare_page(runner, std::make_shared<Comparing>(Comparing{client_of(settings),
-                                                               std::move(question.filters),
-                                                               {},
-                                                               {std::move(question.there)},
-                                                               std::move(answer)}));
+  callbacks_.compare = [&runner](const BridgeSettings& settings, BridgeComparison request,
+                                 OnCompared reply) {
+    compare_page(runner, std::make_shared<Comparison>(Comparison{client_of(settings),
+                                                                 std::move(request.filters),
+                                                                 {},
+                                                                 {std::move(request.there)},
+                                                                 std::move(reply)}));
   };
   callbacks_.count_dropped = [&runner](const BridgeSettings& settings,
                                        BridgeProtocol::Dropped dropped) {
@@ -96,7 +96,7 @@ Bridges::Bridges(Runner& runner, const Clock& clock, std::shared_ptr<spdlog::log
 
 Bridges::~Bridges() {
   if (!worker_.is_started()) return;
-  leave();
+  stop();
   worker_.finish();
 }
 
@@ -106,13 +106,13 @@ void Bridges::apply(const State& state, const std::string& cluster) {
   if (!worker_.is_started()) {
     if (settings.empty()) return;
     worker_.post([this] { watch(); });
-    runs_ = true;
+    running_ = true;
     worker_.start("bridges");
   }
-  worker_.post([this, wanted = std::move(settings)]() mutable { take_over(std::move(wanted)); });
+  worker_.post([this, wanted = std::move(settings)]() mutable { update_links(std::move(wanted)); });
 }
 
-void Bridges::take_over(std::vector<BridgeSettings> settings) {
+void Bridges::update_links(std::vector<BridgeSettings> settings) {
   for (auto link = links_.begin(); link != links_.end();) {
     const auto same = std::find(settings.begin(), settings.end(), (*link)->settings());
     if (same != settings.end()) {
@@ -121,11 +121,11 @@ void Bridges::take_over(std::vector<BridgeSettings> settings) {
       ++link;
       continue;
     }
-    let_go(std::move(*link));
+    retire(std::move(*link));
     link = links_.erase(link);
   }
   for (BridgeSettings& one : settings) add(std::move(one));
-  if (!settings.empty() || !leaving_.empty()) watch_demand();
+  if (!settings.empty() || !stopping_.empty()) watch_demand();
 }
 
 void Bridges::watch_demand() {
@@ -165,11 +165,11 @@ void Bridges::want(const std::vector<std::string>& filters, bool ends_scan) {
 }
 
 // A new link of the same name takes its session over, so it need not wait.
-void Bridges::let_go(std::unique_ptr<BridgeLink> link) {
-  BridgeLink* const leaving = leaving_.emplace_back(std::move(link)).get();
-  leaving->stop([this, leaving] {
-    worker_.post([this, leaving] {
-      std::erase_if(leaving_, [leaving](const auto& one) { return one.get() == leaving; });
+void Bridges::retire(std::unique_ptr<BridgeLink> link) {
+  BridgeLink* const stopping = stopping_.emplace_back(std::move(link)).get();
+  stopping->stop([this, stopping] {
+    worker_.post([this, stopping] {
+      std::erase_if(stopping_, [stopping](const auto& one) { return one.get() == stopping; });
     });
   });
 }
@@ -190,17 +190,17 @@ void Bridges::set_packet_size_max(std::uint32_t bytes) {
   });
 }
 
-void Bridges::look_again(const std::string& name) {
+void Bridges::on_pause_changed(const std::string& name) {
   worker_.post([this, name] {
     for (const auto& link : links_)
       if (link->settings().name == name) link->look_again();
   });
 }
 
-void Bridges::leave() {
-  runs_ = false;
+void Bridges::stop() {
+  running_ = false;
   worker_.post([this] {
-    for (auto& link : std::exchange(links_, {})) let_go(std::move(link));
+    for (auto& link : std::exchange(links_, {})) retire(std::move(link));
     watch_timer_.cancel();
     scan_timer_.cancel();
     ++scans_;
@@ -234,22 +234,22 @@ void Bridges::watch() {
   }
   watch_timer_.expires_after(kWatchInterval);
   watch_timer_.async_wait([this](const asio::error_code& error) {
-    if (!error && runs_) watch();
+    if (!error && running_) watch();
   });
 }
 
 Result<std::vector<BridgeStatus>> Bridges::status() {
-  if (!runs_) return std::vector<BridgeStatus>();
+  if (!running_) return std::vector<BridgeStatus>();
   const auto promise = std::make_shared<std::promise<std::vector<BridgeStatus>>>();
-  std::future<std::vector<BridgeStatus>> answer = promise->get_future();
+  std::future<std::vector<BridgeStatus>> reply = promise->get_future();
   worker_.post([this, promise] {
     std::vector<BridgeStatus> all;
     for (const auto& link : links_) all.push_back(link->status());
     promise->set_value(std::move(all));
   });
-  if (answer.wait_for(kAnswerMax) != std::future_status::ready)
+  if (reply.wait_for(kStatusTimeout) != std::future_status::ready)
     return failure("The bridges of this node are too busy to answer. Try again.");
-  return answer.get();
+  return reply.get();
 }
 
 // The queue of a bridge that is no longer configured may hold messages that are still wanted.

@@ -38,9 +38,9 @@ class Bridges {
   // Sets limits.max_packet_size. If it differs, the links reconnect to announce it.
   void set_packet_size_max(std::uint32_t bytes);
   // An operator has paused or resumed it. Any thread.
-  void look_again(const std::string& name);
+  void on_pause_changed(const std::string& name);
   // Ends all of them and does not wait: the destructor does, a second at most.
-  void leave();
+  void stop();
 
   // Any thread. An error: the thread of the bridges has not answered within a second.
   [[nodiscard]] Result<std::vector<BridgeStatus>> status();
@@ -48,8 +48,8 @@ class Bridges {
  private:
   using Links = std::vector<std::unique_ptr<BridgeLink>>;
 
-  void take_over(std::vector<BridgeSettings> settings);
-  void let_go(std::unique_ptr<BridgeLink> link);
+  void update_links(std::vector<BridgeSettings> settings);
+  void retire(std::unique_ptr<BridgeLink> link);
   void add(BridgeSettings settings);
   void watch_demand();  // The links have changed.
   void scan(std::uint64_t number, DemandCursor cursor);
@@ -62,10 +62,10 @@ class Bridges {
   WorkerThread worker_;
   asio::steady_timer watch_timer_{worker_.io()};
   asio::steady_timer scan_timer_{worker_.io()};
-  std::uint64_t scans_ = 0;        // The number of the series of scans that goes on. Others end.
-  Links links_;                    // The thread's own.
-  Links leaving_;                  // The same; they say goodbye.
-  std::atomic<bool> runs_{false};  // The thread does.
+  std::uint64_t scans_ = 0;           // The number of the series of scans that goes on. Others end.
+  Links links_;                       // The thread's own.
+  Links stopping_;                    // The same; they say goodbye.
+  std::atomic<bool> running_{false};  // The thread does.
 };
 
 }  // namespace tandemq

@@ -29,17 +29,17 @@ class ClientSocket {
   using TimePoint = std::chrono::steady_clock::time_point;
 
   enum class Phase : std::uint8_t {
-    announcing,   // The PROXY header is read. The core does not know the connection yet.
-    handshaking,  // Of TLS. The same.
-    upgrading,    // To WebSocket. The same.
-    serving,      // Packets go both ways.
-    flushing,     // Close has come: the outbox is sent, nothing that comes is handed on.
+    proxy_header,  // The PROXY header is read. The core does not know the connection yet.
+    handshaking,   // Of TLS. The same.
+    upgrading,     // To WebSocket. The same.
+    serving,       // Packets go both ways.
+    flushing,      // Close has come: the outbox is sent, nothing that comes is handed on.
     lingering,  // Our side is shut; what comes is thrown away until the peer closes too, so that it
                 // reads our last packet and not a reset.
   };
   struct Ending {
     TimePoint deadline;  // From then on the peer is waited for no more.
-    std::string why;
+    std::string reason;
     TimePoint began = std::chrono::steady_clock::now();
   };
   struct ReadResult {
@@ -56,8 +56,8 @@ class ClientSocket {
 
   // It does not serve yet; see ConnectionSetup.
   [[nodiscard]] bool in_setup() const { return phase < Phase::serving; }
-  [[nodiscard]] bool awaits_answer() const {
-    return phase == Phase::serving && inbox.has_connect() && !answered;
+  [[nodiscard]] bool awaits_connect_response() const {
+    return phase == Phase::serving && inbox.has_connect() && !connect_responded;
   }
   ReadResult read(std::span<char> buffer);
   // Sends until the outbox is empty or the socket takes no more.
@@ -68,18 +68,19 @@ class ClientSocket {
   const Descriptor descriptor;
   Interest interest;  // What the poller has been asked for.
   Phase phase = Phase::serving;
-  bool answered : 1 = false;      // Its CONNECT; until then nothing behind it is read.
-  bool dirty : 1 = false;         // On the hub's list of those that have something to send.
-  bool send_waiting : 1 = false;  // The socket took no more; the poller says when there is room.
-  bool deferred : 1 = false;      // Not read from while the core is behind.
-  bool may_read : 1 = true;       // The broker lets it.
-  bool output_lost : 1 = false;   // The peer takes no more. What it sent before still counts.
-  bool overflowed : 1 = false;    // The broker knows that it reads too slowly.
-  bool watched : 1 = false;       // On the hub's list of those with a deadline.
-  bool throttled : 1 = false;     // Its gate is shut; nothing is read meanwhile.
-  bool logged_in : 1 = false;     // Its CONNACK is out.
-  bool end_known : 1 = false;     // The broker knows that its client has hung up before that.
-  bool inside : 1 = false;     // Its client is a part of this process: it may publish at any rate.
+  bool connect_responded : 1 = false;  // Its CONNECT; until then nothing behind it is read.
+  bool dirty : 1 = false;              // On the hub's list of those that have something to send.
+  bool send_waiting : 1 = false;    // The socket took no more; the poller says when there is room.
+  bool deferred : 1 = false;        // Not read from while the core is behind.
+  bool may_read : 1 = true;         // The broker lets it.
+  bool output_lost : 1 = false;     // The peer takes no more. What it sent before still counts.
+  bool overflowed : 1 = false;      // The broker knows that it reads too slowly.
+  bool watched : 1 = false;         // On the hub's list of those with a deadline.
+  bool throttled : 1 = false;       // Its gate is shut; nothing is read meanwhile.
+  bool logged_in : 1 = false;       // Its CONNACK is out.
+  bool hangup_handled : 1 = false;  // The broker knows that its client has hung up before that.
+  bool is_internal : 1 =
+      false;                   // Its client is a part of this process: it may publish at any rate.
   bool routed : 1 = false;     // It may have routes in the FastPath.
   bool notify : 1 = false;     // A SentAll event is owed.
   std::uint16_t listener = 0;  // ListenerConfig::number

@@ -20,8 +20,8 @@ namespace {
 using Phase = ClientSocket::Phase;
 using SetupClock = std::chrono::steady_clock;
 
-constexpr std::size_t kStepsMax = 4;    // Of one turn; others have theirs in between.
-constexpr Seconds kHesitationMax = 1s;  // Of a client while others wait for its place.
+constexpr std::size_t kStepsMax = 4;  // Of one turn; others have theirs in between.
+constexpr Seconds kStallMax = 1s;     // Of a client while others wait for its place.
 constexpr Seconds kRefusalLogInterval = 1s;
 constexpr Seconds kRefusalMax = 1s;  // For a client to read why it was refused.
 
@@ -41,7 +41,7 @@ void ConnectionSetup::begin(ClientSocket& socket, std::unique_ptr<Origin> origin
   newcomer.accepted_at = newcomer.progress_at = SetupClock::now();
   newcomer.proxy = transport.proxy;
   newcomer.websocket = transport.websocket;
-  if (transport.proxy != ProxyUse::none) return begin_stage(socket, Phase::announcing);
+  if (transport.proxy != ProxyUse::none) return begin_stage(socket, Phase::proxy_header);
   end_header(socket);
 }
 
@@ -71,8 +71,8 @@ void ConnectionSetup::finish(ClientSocket& socket) {
   callbacks_.update_interest(socket);
 }
 
-bool ConnectionSetup::go_on(ClientSocket& socket, bool has_ended) {
-  if (socket.phase == Phase::handshaking) return go_on_with_handshake(socket, has_ended);
+bool ConnectionSetup::advance(ClientSocket& socket, bool has_ended) {
+  if (socket.phase == Phase::handshaking) return advance_handshake(socket, has_ended);
   read_header(socket);
   return false;
 }
@@ -85,13 +85,13 @@ bool ConnectionSetup::wants_input(const ClientSocket& socket) const {
 void ConnectionSetup::check(ClientSocket& socket, TimePoint now) {
   const Newcomer& late = newcomer_of(socket);
   const bool is_late = now - late.accepted_at >= limits_.connect_timeout;
-  const bool hesitates = late.has_place && now - late.progress_at >= kHesitationMax;
-  if (is_late && socket.phase == Phase::announcing)
+  const bool is_stalled = late.has_slot && now - late.progress_at >= kStallMax;
+  if (is_late && socket.phase == Phase::proxy_header)
     return refuse_header(socket, "it took longer than limits.connect_timeout_ms");
   if (is_late && socket.phase == Phase::handshaking)
     return refuse_handshake(socket, "the handshake took longer than limits.connect_timeout_ms");
-  if (is_late) return refuse_upgrade(socket, answer_too_late());
-  if (hesitates && !handshakes_queued_.empty())
+  if (is_late) return refuse_upgrade(socket, refuse_late_upgrade());
+  if (is_stalled && !handshakes_queued_.empty())
     return refuse_handshake(socket, "the client sent nothing for a second while others waited");
   callbacks_.watch(socket);
 }
@@ -101,22 +101,22 @@ bool ConnectionSetup::forget(const ClientSocket& socket) {
   if (found == newcomers_.end()) return false;
   Newcomer gone = std::move(found->second);
   newcomers_.erase(found);
-  leave_place(gone);
+  release_slot(gone);
   return true;
 }
 
 void ConnectionSetup::log_refusal(const std::string& what, const Origin& origin,
-                                  const std::string& why) {
+                                  const std::string& reason) {
   const TimePoint now = SetupClock::now();
   if (!callbacks_.log || now - refusal_logged_at_ < kRefusalLogInterval) return;
   refusal_logged_at_ = now;
-  callbacks_.log(fmt::format("{}{}: {}", what, origin.address, why));
+  callbacks_.log(fmt::format("{}{}: {}", what, origin.address, reason));
 }
 
-void ConnectionSetup::begin_end(ClientSocket& socket, Phase phase, const std::string& why) {
+void ConnectionSetup::begin_close(ClientSocket& socket, Phase phase, const std::string& reason) {
   socket.phase = phase;
   socket.ending = std::make_unique<ClientSocket::Ending>(
-      ClientSocket::Ending{SetupClock::now() + kRefusalMax, why});
+      ClientSocket::Ending{SetupClock::now() + kRefusalMax, reason});
   callbacks_.watch(socket);
 }
 
@@ -144,10 +144,10 @@ void ConnectionSetup::read_header(ClientSocket& socket) {
   if (::recv(socket.descriptor.number(), buffer.data(), end - before, 0) !=
       static_cast<ssize_t>(end - before))
     return refuse_header(socket, "the connection ended within it");
-  if (*header) take_header(socket, **header);
+  if (*header) on_header(socket, **header);
 }
 
-void ConnectionSetup::take_header(ClientSocket& socket, const ProxyHeader& header) {
+void ConnectionSetup::on_header(ClientSocket& socket, const ProxyHeader& header) {
   Newcomer& client = newcomer_of(socket);
   Origin& origin = *client.origin;
   // A client from elsewhere is none of this machine because its proxy is.
@@ -159,19 +159,19 @@ void ConnectionSetup::take_header(ClientSocket& socket, const ProxyHeader& heade
   end_header(socket);
 }
 
-void ConnectionSetup::refuse_header(ClientSocket& socket, const std::string& why) {
+void ConnectionSetup::refuse_header(ClientSocket& socket, const std::string& reason) {
   callbacks_.count(NetEvent::proxy_header);
-  log_refusal("no PROXY header from ", *newcomer_of(socket).origin, why);
-  callbacks_.remove(socket, why);
+  log_refusal("no PROXY header from ", *newcomer_of(socket).origin, reason);
+  callbacks_.remove(socket, reason);
 }
 
 // ---------------------------------------------------------------- TLS handshake
 
-bool ConnectionSetup::go_on_with_handshake(ClientSocket& socket, bool has_ended) {
+bool ConnectionSetup::advance_handshake(ClientSocket& socket, bool has_ended) {
   TlsStream& tls = *socket.tls;
   Newcomer& client = newcomer_of(socket);
   if (handshake_steps_ >= kStepsMax || client.queued) return false;  // It is ready again later.
-  if (!client.has_place) {
+  if (!client.has_slot) {
     // Its client has not had our part of the handshake, so nothing can come of it.
     if (has_ended) {
       callbacks_.count(NetEvent::tls_failed);
@@ -184,7 +184,7 @@ bool ConnectionSetup::go_on_with_handshake(ClientSocket& socket, bool has_ended)
       callbacks_.update_interest(socket);
       return false;
     }
-    take_place(client);
+    acquire_slot(client);
   }
   ++handshake_steps_;
   callbacks_.schedule_turn();  // Its end allows for more steps.
@@ -199,7 +199,7 @@ bool ConnectionSetup::go_on_with_handshake(ClientSocket& socket, bool has_ended)
     callbacks_.update_interest(socket);
     return false;
   }
-  leave_place(client);
+  release_slot(client);
   callbacks_.count(tls.resumed() ? NetEvent::tls_resumed : NetEvent::tls_full);
   // A user that a proxy has named stays.
   SharedString& user = client.origin->certificate_user;
@@ -209,40 +209,40 @@ bool ConnectionSetup::go_on_with_handshake(ClientSocket& socket, bool has_ended)
   return tls.holds_input();
 }
 
-void ConnectionSetup::refuse_handshake(ClientSocket& socket, const std::string& why) {
+void ConnectionSetup::refuse_handshake(ClientSocket& socket, const std::string& reason) {
   TlsStream& tls = *socket.tls;
   Newcomer& client = newcomer_of(socket);
   callbacks_.count(NetEvent::tls_failed);
   if (!tls.was_silent() || tls.failed_because() != TurnedAway::Why::other) {
-    log_refusal("no TLS with ", *client.origin, why);
+    log_refusal("no TLS with ", *client.origin, reason);
     callbacks_.report(TurnedAway{socket.id, tls.failed_because(), client.origin->address,
-                                 client.origin->listener.text(), why});
+                                 client.origin->listener.text(), reason});
   }
-  leave_place(client);
+  release_slot(client);
   client.queued = false;
   tls.give_up();
   socket.send_waiting = false;
-  begin_end(socket, Phase::lingering, why);
+  begin_close(socket, Phase::lingering, reason);
   socket.shut_output();
   callbacks_.update_interest(socket);
 }
 
-void ConnectionSetup::take_place(Newcomer& newcomer) {
+void ConnectionSetup::acquire_slot(Newcomer& newcomer) {
   ++handshakes_;
-  newcomer.has_place = true;
+  newcomer.has_slot = true;
   newcomer.queued = false;
   newcomer.progress_at = SetupClock::now();
 }
 
-void ConnectionSetup::leave_place(Newcomer& newcomer) {
-  if (!std::exchange(newcomer.has_place, false)) return;
+void ConnectionSetup::release_slot(Newcomer& newcomer) {
+  if (!std::exchange(newcomer.has_slot, false)) return;
   --handshakes_;
   // The client that came last is the likeliest to be there still, and to have time left.
   while (!handshakes_queued_.empty()) {
     ClientSocket* const next = callbacks_.find(handshakes_queued_.back());
     handshakes_queued_.pop_back();
     if (next == nullptr || next->phase != Phase::handshaking) continue;
-    take_place(newcomer_of(*next));
+    acquire_slot(newcomer_of(*next));
     return callbacks_.update_interest(*next);
   }
 }
@@ -256,7 +256,7 @@ void ConnectionSetup::forget_queued() {
 
 // ---------------------------------------------------------------- upgrade to WebSocket
 
-std::span<char> ConnectionSetup::take_upgrade(ClientSocket& socket, std::span<char> bytes) {
+std::span<char> ConnectionSetup::read_upgrade(ClientSocket& socket, std::span<char> bytes) {
   Newcomer& client = newcomer_of(socket);
   std::string& request = client.bytes;
   const std::size_t seen = request.size();
@@ -264,42 +264,42 @@ std::span<char> ConnectionSetup::take_upgrade(ClientSocket& socket, std::span<ch
   request.append(bytes.data(), room);
   const std::size_t size = upgrade_size(request, seen);
   if (size > 0) {
-    UpgradeAnswer answer = answer_upgrade(ByteView(request).substr(0, size), *client.websocket,
-                                          client.origin->loopback);
-    if (answer.accepted) {
-      end_upgrade(socket, std::move(answer));
+    UpgradeResponse response = respond_to_upgrade(ByteView(request).substr(0, size),
+                                                  *client.websocket, client.origin->loopback);
+    if (response.accepted) {
+      end_upgrade(socket, std::move(response));
       return bytes.subspan(size - seen);
     }
-    refuse_upgrade(socket, std::move(answer));
+    refuse_upgrade(socket, std::move(response));
   } else if (!may_become_upgrade({bytes.data(), room})) {
-    refuse_upgrade(socket, answer_no_upgrade());
+    refuse_upgrade(socket, refuse_malformed_upgrade());
   } else if (request.size() == kUpgradeSizeMax) {
-    refuse_upgrade(socket, answer_too_large());
+    refuse_upgrade(socket, refuse_oversized_upgrade());
   }
   return {};
 }
 
-void ConnectionSetup::end_upgrade(ClientSocket& socket, UpgradeAnswer answer) {
+void ConnectionSetup::end_upgrade(ClientSocket& socket, UpgradeResponse response) {
   callbacks_.count(NetEvent::websocket_done);
   Origin& origin = *newcomer_of(socket).origin;
-  origin.foreign_page = answer.foreign_page;
-  if (answer.forwarded) origin.loopback = false;  // The client is somewhere else.
+  origin.foreign_page = response.foreign_page;
+  if (response.forwarded) origin.loopback = false;  // The client is somewhere else.
   finish(socket);
-  socket.websocket->output.put(std::move(answer.bytes));
+  socket.websocket->output.put(std::move(response.bytes));
   callbacks_.send(socket);
 }
 
-void ConnectionSetup::refuse_upgrade(ClientSocket& socket, UpgradeAnswer answer) {
+void ConnectionSetup::refuse_upgrade(ClientSocket& socket, UpgradeResponse response) {
   Newcomer& client = newcomer_of(socket);
   constexpr char kConnect = 0x10;  // The first byte of MQTT.
   callbacks_.count(NetEvent::websocket_refused);
-  log_refusal("no WebSocket with ", *client.origin, answer.why);
+  log_refusal("no WebSocket with ", *client.origin, response.reason);
   if (client.bytes.starts_with(kConnect))
     callbacks_.report(TurnedAway{socket.id, TurnedAway::Why::no_websocket, client.origin->address,
-                                 client.origin->listener.text(), answer.why});
+                                 client.origin->listener.text(), response.reason});
   std::string().swap(client.bytes);
-  begin_end(socket, Phase::flushing, answer.why);
-  socket.websocket->output.put(std::move(answer.bytes));
+  begin_close(socket, Phase::flushing, response.reason);
+  socket.websocket->output.put(std::move(response.bytes));
   callbacks_.send(socket);
 }
 

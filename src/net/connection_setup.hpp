@@ -25,7 +25,7 @@ namespace tandemq {
 
 struct ListenerWebSocket;
 struct ProxyHeader;
-struct UpgradeAnswer;
+struct UpgradeResponse;
 class TlsContext;
 
 // What is taken from the PROXY header of a connection; none: it has no such header.
@@ -49,7 +49,7 @@ class ConnectionSetup {
   struct Callbacks {
     std::function<ClientSocket*(ConnectionId)> find;
     std::function<void(ClientSocket&, std::unique_ptr<Origin>)> serve;  // All stages are done.
-    std::function<void(ClientSocket&, std::string why)> remove;
+    std::function<void(ClientSocket&, std::string reason)> remove;
     std::function<void(ClientSocket&)> update_interest;
     std::function<void(ClientSocket&)> watch;  // Calls check() within a second or so.
     std::function<void(ClientSocket&)> send;   // There is something in its output.
@@ -66,9 +66,9 @@ class ConnectionSetup {
   void begin_turn() { handshake_steps_ = 0; }
   // The socket is ready, and its stage is the PROXY header or the handshake. True: the handshake is
   // done, and the bytes behind it have come already.
-  [[nodiscard]] bool go_on(ClientSocket& socket, bool has_ended);
+  [[nodiscard]] bool advance(ClientSocket& socket, bool has_ended);
   // Takes the bytes of an upgrade to WebSocket and returns those behind it.
-  std::span<char> take_upgrade(ClientSocket& socket, std::span<char> bytes);
+  std::span<char> read_upgrade(ClientSocket& socket, std::span<char> bytes);
   [[nodiscard]] bool wants_input(const ClientSocket& socket) const;
   [[nodiscard]] bool has_newcomers() const { return !newcomers_.empty(); }
   void check(ClientSocket& socket, TimePoint now);  // Refuses what takes too long.
@@ -82,10 +82,10 @@ class ConnectionSetup {
     TimePoint accepted_at;
     ProxyUse proxy = ProxyUse::none;
     std::shared_ptr<const ListenerWebSocket> websocket;
-    std::string bytes;       // What has come of the PROXY header or of the upgrade.
-    TimePoint progress_at;   // Of the handshake.
-    bool has_place = false;  // Among the handshakes that have begun,
-    bool queued = false;     // or waits for one.
+    std::string bytes;      // What has come of the PROXY header or of the upgrade.
+    TimePoint progress_at;  // Of the handshake.
+    bool has_slot = false;  // Among the handshakes that have begun,
+    bool queued = false;    // or waits for one.
   };
 
   Newcomer& newcomer_of(const ClientSocket& socket) { return newcomers_.at(socket.id); }
@@ -93,21 +93,21 @@ class ConnectionSetup {
   void end_header(ClientSocket& socket);
   void end_handshake(ClientSocket& socket);
   void finish(ClientSocket& socket);
-  void log_refusal(const std::string& what, const Origin& origin, const std::string& why);
+  void log_refusal(const std::string& what, const Origin& origin, const std::string& reason);
   // The client has a second to read why.
-  void begin_end(ClientSocket& socket, ClientSocket::Phase phase, const std::string& why);
+  void begin_close(ClientSocket& socket, ClientSocket::Phase phase, const std::string& reason);
 
   void read_header(ClientSocket& socket);
-  void take_header(ClientSocket& socket, const ProxyHeader& header);
-  void refuse_header(ClientSocket& socket, const std::string& why);
+  void on_header(ClientSocket& socket, const ProxyHeader& header);
+  void refuse_header(ClientSocket& socket, const std::string& reason);
 
-  [[nodiscard]] bool go_on_with_handshake(ClientSocket& socket, bool has_ended);
-  void refuse_handshake(ClientSocket& socket, const std::string& why);
-  void take_place(Newcomer& newcomer);
-  void leave_place(Newcomer& newcomer);  // Another one gets it.
+  [[nodiscard]] bool advance_handshake(ClientSocket& socket, bool has_ended);
+  void refuse_handshake(ClientSocket& socket, const std::string& reason);
+  void acquire_slot(Newcomer& newcomer);
+  void release_slot(Newcomer& newcomer);  // Another one gets it.
 
-  void end_upgrade(ClientSocket& socket, UpgradeAnswer answer);
-  void refuse_upgrade(ClientSocket& socket, UpgradeAnswer answer);
+  void end_upgrade(ClientSocket& socket, UpgradeResponse response);
+  void refuse_upgrade(ClientSocket& socket, UpgradeResponse response);
 
   const LimitsConfig& limits_;
   const Callbacks callbacks_;

@@ -111,7 +111,7 @@ bool FastPath::must_wait(ClientSocket& socket) {
 bool FastPath::cut_packets(ClientSocket& socket, ByteView bytes, std::uint32_t packet_size_max) {
   std::vector<Event>& events = events_.pending();
   const auto cut = [&](const Inbox::Bypass& bypass) {
-    socket.inbox.take(bytes, socket.id, packet_size_max, events, socket.gate.get(), bypass);
+    socket.inbox.parse(bytes, socket.id, packet_size_max, events, socket.gate.get(), bypass);
   };
   Publisher* const publisher = find(socket);
   if (publisher == nullptr || !publisher->forwards()) {
@@ -189,7 +189,7 @@ void FastPath::pass_on() {
   }
 }
 
-void FastPath::take(const ForwardBatch& batch) {
+void FastPath::on_forwarded(const ForwardBatch& batch) {
   for (const ForwardBatch::Item& item : batch.items) deliver(*item.route, item.payload);
   unconfirmed_ -= batch.confirmed;
   if (batch.to_confirm > 0) callbacks_.pass_on(batch.from, {sink_, {}, 0, batch.to_confirm});

@@ -82,7 +82,7 @@ class FastPath {
                mqtt::Version version);
 
   void pass_on();  // What is gathered for other hubs; before events go to the core.
-  void take(const ForwardBatch& batch);
+  void on_forwarded(const ForwardBatch& batch);
   // Other hubs have so much left to do that publishers with routes should not be read.
   [[nodiscard]] bool congested() const;
 

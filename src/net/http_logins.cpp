@@ -32,9 +32,9 @@ HttpLogins::HttpLogins(const AuthConfig& config, HttpLoginUrl url,
       url_(std::move(url)),
       callbacks_(std::move(callbacks)),
       cache_(std::move(cache_key)) {
-  endpoints_.reserve(kAtOnce);
+  clients_.reserve(kAtOnce);
   for (std::size_t i = 0; i < kAtOnce; ++i) {
-    endpoints_.emplace_back(worker_.io(), url_.server, tls);
+    clients_.emplace_back(worker_.io(), url_.server, tls);
     free_.push_back(i);
   }
   worker_.start("logins");
@@ -45,37 +45,38 @@ void HttpLogins::check(LoginToCheck&& login) {
   auto job = std::make_shared<Job>();
   job->login = std::move(login);
   job->deadline = std::chrono::steady_clock::now() + config_.http_timeout;
-  worker_.post([this, job] { take(job); });
+  worker_.post([this, job] { start(job); });
 }
 
-void HttpLogins::take(const std::shared_ptr<Job>& job) {
+void HttpLogins::start(const std::shared_ptr<Job>& job) {
   job->key = cache_.key_of(*job->login.second->remote());
-  if (const CheckResult* known = cache_.find(job->key, callbacks_.now()))
-    return callbacks_.answer({job->login.first, *known});
+  if (const CheckResult* cached = cache_.find(job->key, callbacks_.now()))
+    return callbacks_.on_result({job->login.first, *cached});
   ENSURE(!free_.empty(), "the core sends no more logins than can be asked about at once");
-  job->endpoint = free_.back();
+  job->client = free_.back();
   free_.pop_back();
-  ask(job);
+  send_request(job);
 }
 
-void HttpLogins::ask(const std::shared_ptr<Job>& job) {
+void HttpLogins::send_request(const std::shared_ptr<Job>& job) {
   const RemoteLogin& login = *job->login.second->remote();
-  const HttpRequest request{url_.path, http_login_question(login)};
-  endpoints_[job->endpoint].post(
+  const HttpRequest request{url_.path, http_login_request(login)};
+  clients_[job->client].post(
       request, "", job->deadline,
-      [this, job, &login](tl::expected<HttpAnswer, HttpClient::Failure> answer) {
-        if (!answer && answer.error().was_kept && !std::exchange(job->again, true)) return ask(job);
-        if (!answer) return conclude(*job, no_http_login_answer(answer.error().why));
-        conclude(*job, parse_http_login_answer(login, answer->status, answer->body));
+      [this, job, &login](tl::expected<HttpResponse, HttpClient::Failure> response) {
+        if (!response && response.error().stale_connection && !std::exchange(job->retried, true))
+          return send_request(job);
+        if (!response) return finish(*job, http_login_unavailable(response.error().reason));
+        finish(*job, parse_http_login_response(login, response->status, response->body));
       });
 }
 
-void HttpLogins::conclude(const Job& job, CheckResult result) {
+void HttpLogins::finish(const Job& job, CheckResult result) {
   if (!result.unavailable) failing_ = false;
   if (result.unavailable && !std::exchange(failing_, true)) callbacks_.warn(result.reason);
   cache_.put(job.key, result, callbacks_.now());
-  free_.push_back(job.endpoint);
-  callbacks_.answer({job.login.first, std::move(result)});
+  free_.push_back(job.client);
+  callbacks_.on_result({job.login.first, std::move(result)});
 }
 
 }  // namespace tandemq

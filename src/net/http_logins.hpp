@@ -28,9 +28,9 @@ class HttpLogins {
   static constexpr std::size_t kAtOnce = 16;  // Requests.
 
   struct Callbacks {
-    std::function<void(PasswordChecked)> answer;   // Called by any thread.
-    std::function<Instant()> now;                  // The same.
-    std::function<void(const std::string&)> warn;  // Once, until it has answered again.
+    std::function<void(PasswordChecked)> on_result;  // Called by any thread.
+    std::function<Instant()> now;                    // The same.
+    std::function<void(const std::string&)> warn;    // Once, until it has answered again.
   };
 
   // The error names the key.
@@ -38,7 +38,7 @@ class HttpLogins {
                                                   Callbacks callbacks);
   ~HttpLogins() { worker_.stop(); }  // Drops the pending logins.
 
-  // About a RemoteLogin; kAtOnce at the most may lack their answer.
+  // About a RemoteLogin; kAtOnce at the most may lack their response.
   void check(LoginToCheck&& login);
 
  private:
@@ -46,16 +46,16 @@ class HttpLogins {
     LoginToCheck login;
     std::string key;
     std::chrono::steady_clock::time_point deadline;
-    bool again = false;  // The first connection was one that the server had given up.
-    std::size_t endpoint = 0;
+    bool retried = false;  // The first connection was one that the server had given up.
+    std::size_t client = 0;
   };
 
   HttpLogins(const AuthConfig& config, HttpLoginUrl url,
              const std::shared_ptr<asio::ssl::context>& tls, std::string cache_key,
              Callbacks callbacks);
-  void take(const std::shared_ptr<Job>& job);
-  void ask(const std::shared_ptr<Job>& job);
-  void conclude(const Job& job, CheckResult result);
+  void start(const std::shared_ptr<Job>& job);
+  void send_request(const std::shared_ptr<Job>& job);
+  void finish(const Job& job, CheckResult result);
 
   const AuthConfig config_;
   const HttpLoginUrl url_;
@@ -63,7 +63,7 @@ class HttpLogins {
   WorkerThread worker_;
   // The thread's own.
   HttpLoginCache cache_;
-  std::vector<HttpClient> endpoints_;
+  std::vector<HttpClient> clients_;
   std::vector<std::size_t> free_;  // Of them.
   bool failing_ = false;
 };

@@ -43,8 +43,8 @@ ConnectionSetup::Callbacks Hub::setup_callbacks() {
   callbacks.serve = [this](ClientSocket& socket, std::unique_ptr<Origin> origin) {
     open(socket, std::move(origin));
   };
-  callbacks.remove = [this](ClientSocket& socket, std::string why) {
-    remove(socket, std::move(why));
+  callbacks.remove = [this](ClientSocket& socket, std::string reason) {
+    remove(socket, std::move(reason));
   };
   callbacks.update_interest = [this](ClientSocket& socket) { update_interest(socket); };
   callbacks.watch = [this](ClientSocket& socket) { watch(socket); };
@@ -86,9 +86,9 @@ void Hub::offer(int socket, std::unique_ptr<Origin> origin, Transport transport)
   count_of(origin->listener_number).fetch_add(1, std::memory_order_relaxed);
   loop_.post([this, offered = Descriptor(socket), from = std::move(origin),
               below = std::move(transport)]() mutable {
-    const bool shakes_hands = below.tls != nullptr;
+    const bool needs_handshake = below.tls != nullptr;
     add_socket(std::move(offered), std::move(from), std::move(below));
-    if (shakes_hands) move_to(own_io_);
+    if (needs_handshake) move_to(own_io_);
   });
 }
 
@@ -110,7 +110,7 @@ void Hub::add_socket(Descriptor offered, std::unique_ptr<Origin> origin, Transpo
   slot = std::make_unique<ClientSocket>(id, socket, std::move(tls));
   if (transport.websocket) slot->websocket = std::make_unique<WebSocketStream>();
   slot->listener = origin->listener_number;
-  slot->inside = origin->admin;
+  slot->is_internal = origin->admin;
   note_newcomer(*slot);
   set_gate(*slot);
   setup_.begin(*slot, std::move(origin), transport);
@@ -120,11 +120,11 @@ void Hub::add_socket(Descriptor offered, std::unique_ptr<Origin> origin, Transpo
 void Hub::open(ClientSocket& socket, std::unique_ptr<Origin> origin) {
   if (const auto ends = callbacks_.opened ? ends_of(socket.descriptor.number()) : std::nullopt)
     callbacks_.opened(socket.id, *ends);
-  origin->fast_path = !socket.inside;
+  origin->fast_path = !socket.is_internal;
   add_event(Opened{socket.id, std::move(origin)});
 }
 
-void Hub::remove(ClientSocket& socket, std::string why) {
+void Hub::remove(ClientSocket& socket, std::string reason) {
   const ConnectionId id = socket.id;
   const bool known = !setup_.forget(socket);
   count_of(socket.listener).fetch_sub(1, std::memory_order_relaxed);
@@ -136,7 +136,7 @@ void Hub::remove(ClientSocket& socket, std::string why) {
   counters_.connections.fetch_sub(1, std::memory_order_relaxed);
   if (!known) return;
   if (callbacks_.closed) callbacks_.closed(id);
-  add_event(Closed{id, std::move(why)});
+  add_event(Closed{id, std::move(reason)});
 }
 
 void Hub::add_to(std::atomic<std::uint64_t>& counter, std::uint64_t count) {
@@ -218,7 +218,7 @@ void Hub::sweep() {
       continue;
     }
     if (socket->ending && now >= socket->ending->deadline) {
-      remove(*socket, std::move(socket->ending->why));
+      remove(*socket, std::move(socket->ending->reason));
       continue;
     }
     if (socket->send_waiting && !socket->overflowed &&

@@ -49,7 +49,8 @@ struct HubCallbacks {
   // Optional. Logs a handshake of TLS, an upgrade or a PROXY header that failed, once a second at
   // most.
   std::function<void(const std::string&)> handshake_failed = nullptr;
-  // To Hub::take() of the hub with this sink, on its thread. Not needed if there is only one hub.
+  // To Hub::on_forwarded() of the hub with this sink, on its thread. Not needed if there is only
+  // one hub.
   std::function<void(std::uint8_t, ForwardBatch&&)> pass_on = nullptr;
   // The loop of the core thread, where the hub works in time slices. Null: it never runs there.
   asio::io_context* core = nullptr;
@@ -58,7 +59,7 @@ struct HubCallbacks {
 // Written by the hub's thread alone; any thread may look.
 struct HubCounters {
   explicit HubCounters(std::size_t listeners) : by_listener(listeners) {}
-  [[nodiscard]] std::size_t place_of(std::uint16_t listener) const {
+  [[nodiscard]] std::size_t index_of(std::uint16_t listener) const {
     return listener < by_listener.size() ? listener : 0;
   }
 
@@ -93,8 +94,8 @@ class Hub {
 
   void execute(Outputs&& outputs);
   // The core has processed `count` events, and each hub has got the outputs that need not wait.
-  void events_taken(std::size_t count);
-  void take(const ForwardBatch& batch);
+  void events_processed(std::size_t count);
+  void on_forwarded(const ForwardBatch& batch);
   void set_limits(const ListenerLimits& limits);
 
  private:
@@ -106,13 +107,13 @@ class Hub {
   [[nodiscard]] FastPath::Callbacks fast_path_callbacks();
   void open(ClientSocket& socket, std::unique_ptr<Origin> origin);  // With an Opened event.
   [[nodiscard]] std::atomic<std::uint32_t>& count_of(std::uint16_t listener) {
-    return counters_.by_listener[counters_.place_of(listener)];
+    return counters_.by_listener[counters_.index_of(listener)];
   }
   static void add_to(std::atomic<std::uint64_t>& counter, std::uint64_t count);
   [[nodiscard]] ClientSocket* find(ConnectionId id) {
     return slots_.holds(id) ? sockets_[connection_slot(id)].get() : nullptr;
   }
-  void remove(ClientSocket& socket, std::string why);  // Ends it with a Closed event.
+  void remove(ClientSocket& socket, std::string reason);  // Ends it with a Closed event.
 
   // Input, in hub_input.cpp.
   void resume_deferred();
@@ -121,9 +122,9 @@ class Hub {
   void ready(ConnectionId id, Interest ready);
   void read(ClientSocket& socket, bool has_ended = false);  // By its peer.
   [[nodiscard]] ClientSocket::ReadResult read_once(ClientSocket& socket);
-  void note_hang_up(ClientSocket& socket, std::size_t at);
+  void report_hangup(ClientSocket& socket, std::size_t at);
   // What they bring; with nothing new, what is kept of a publisher that was too fast.
-  void take_packets(ClientSocket& socket, ByteView bytes);
+  void on_packet_bytes(ClientSocket& socket, ByteView bytes);
   // The memory for what the client has sent: all of it before its login, then a packet that has
   // come in part. When all clients together take too much, those with more than a little are
   // closed.
@@ -134,8 +135,8 @@ class Hub {
     events_.pending().emplace_back(std::in_place_type<OneEvent>, std::move(event));
     schedule_turn();
   }
-  void take_frames(ClientSocket& socket, std::span<char> bytes);  // Of WebSocket.
-  void end_behind_packets(ClientSocket& socket);                  // If a frame has ended it.
+  void on_websocket_bytes(ClientSocket& socket, std::span<char> bytes);  // Of WebSocket.
+  void close_if_websocket_ended(ClientSocket& socket);                   // If a frame has ended it.
   void set_gate(ClientSocket& socket);
   void throttle(ClientSocket& socket);
   bool resume(ConnectionId id);  // See PublishThrottle.
@@ -147,7 +148,7 @@ class Hub {
   void send_publish(ClientSocket& socket, mqtt::PublishParts& parts, const MessageRef& message);
   void send_ack(ClientSocket& socket, const mqtt::Ack& ack);
   void send_packet(ClientSocket& socket, const mqtt::Packet& packet);
-  void begin_close(ClientSocket& socket, std::string why,
+  void begin_close(ClientSocket& socket, std::string reason,
                    std::uint16_t websocket_code = kWebSocketNormal);
   void bound_output(ClientSocket& socket, std::size_t size_before);
   void mark_dirty(ClientSocket& socket);
@@ -155,7 +156,7 @@ class Hub {
   void lose_output(ClientSocket& socket);
   void all_sent(ClientSocket& socket);
 
-  // Places for newcomers, in hub_places.cpp.
+  // Places for newcomers, in hub_eviction.cpp.
   void close_waiting(std::uint16_t listener);
   void note_newcomer(const ClientSocket& socket);
 
@@ -192,7 +193,7 @@ class Hub {
   std::vector<ConnectionId> watched_;   // Have a deadline or send too slowly.
   // Accepted then; those that have sent their CONNECT or are gone are forgotten later.
   std::deque<std::pair<ConnectionId, Clock::time_point>> newcomers_;
-  std::atomic<bool> makes_room_{false};                      // It was asked to, and has not begun.
+  std::atomic<bool> eviction_pending_{false};                // It was asked to, and has not begun.
   std::unordered_map<ConnectionId, OutboxDropped> dropped_;  // QoS 0 of this turn.
 };
 

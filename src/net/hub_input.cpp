@@ -39,14 +39,16 @@ void identify_sink(const ClientSocket& socket, Event& event) {
 
 bool Hub::wants_input(const ClientSocket& socket) const {
   if (socket.phase == ClientSocket::Phase::serving)
-    return socket.may_read && !socket.awaits_answer() && !socket.deferred && !socket.throttled &&
-           !socket.inbox.broken() && !is_backed_up(socket, limits_.outbox_bytes);
+    return socket.may_read && !socket.awaits_connect_response() && !socket.deferred &&
+           !socket.throttled && !socket.inbox.broken() &&
+           !is_backed_up(socket, limits_.outbox_bytes);
   return socket.phase == ClientSocket::Phase::lingering ||
          (socket.in_setup() && setup_.wants_input(socket));
 }
 
 void Hub::update_interest(ClientSocket& socket) {
-  const bool wants_end = socket.awaits_answer() && !socket.end_known && !socket.deferred;
+  const bool wants_end =
+      socket.awaits_connect_response() && !socket.hangup_handled && !socket.deferred;
   const Interest wanted{wants_input(socket), socket.send_waiting, wants_end};
   if (wanted == socket.interest) return;
   // A connection that cannot be watched is closed by its peer, or at a deadline.
@@ -57,7 +59,7 @@ void Hub::update_interest(ClientSocket& socket) {
 void Hub::ready(ConnectionId id, Interest ready) {
   ClientSocket* socket = find(id);
   if (socket != nullptr && socket->in_setup() && socket->phase != ClientSocket::Phase::upgrading) {
-    if (setup_.go_on(*socket, ready.end)) read(*socket);
+    if (setup_.advance(*socket, ready.end)) read(*socket);
     return;
   }
   if (socket != nullptr && ready.output && socket->send_waiting) {
@@ -66,7 +68,7 @@ void Hub::ready(ConnectionId id, Interest ready) {
     if (socket != nullptr && socket->tls && socket->tls->holds_input()) ready.input = true;
   }
   if (socket == nullptr || !(ready.input || ready.end)) return;
-  const bool is_last = ready.end && socket->awaits_answer() && !socket->end_known;
+  const bool is_last = ready.end && socket->awaits_connect_response() && !socket->hangup_handled;
   if (!wants_input(*socket) && !is_last) return update_interest(*socket);
   if (socket->phase != ClientSocket::Phase::serving ||
       !(events_.congested() || fast_path_.must_wait(*socket)))
@@ -79,15 +81,15 @@ void Hub::ready(ConnectionId id, Interest ready) {
 ClientSocket::ReadResult Hub::read_once(ClientSocket& socket) {
   const ClientSocket::ReadResult result = socket.read({buffer_.get(), kBufferBytes});
   if (socket.websocket) {
-    take_frames(socket, {buffer_.get(), result.size});
+    on_websocket_bytes(socket, {buffer_.get(), result.size});
   } else if (result.size > 0) {
-    take_packets(socket, {buffer_.get(), result.size});
+    on_packet_bytes(socket, {buffer_.get(), result.size});
   }
   return result;
 }
 
-void Hub::note_hang_up(ClientSocket& socket, std::size_t at) {
-  socket.end_known = true;
+void Hub::report_hangup(ClientSocket& socket, std::size_t at) {
+  socket.hangup_handled = true;
   std::vector<Event>& events = events_.pending();
   events.insert(events.begin() + static_cast<std::ptrdiff_t>(at), HungUp{socket.id});
   schedule_turn();
@@ -100,55 +102,55 @@ void Hub::read(ClientSocket& socket, bool has_ended) {
   const std::size_t count = events_.pending().size() + (upgrades ? 1 : 0);
   const bool had_connect = socket.inbox.has_connect();
   ClientSocket::ReadResult result = read_once(socket);
-  if (has_ended && socket.awaits_answer()) {
+  if (has_ended && socket.awaits_connect_response()) {
     for (int i = 0; i < kLastReadsMax && !result.ended && result.size > 0; ++i)
       result = read_once(socket);
     // Its end is found again when the CONNECT has been answered.
-    if (result.ended) return note_hang_up(socket, had_connect ? events_.pending().size() : count);
-    socket.end_known = true;  // It has much to say, so it has not given up.
+    if (result.ended) return report_hangup(socket, had_connect ? events_.pending().size() : count);
+    socket.hangup_handled = true;  // It has much to say, so it has not given up.
   }
   const bool serving = socket.phase == ClientSocket::Phase::serving;
   if (result.ended && !(serving && socket.throttled)) {  // It is found again when all is taken.
-    std::string why =
+    std::string reason =
         result.error == 0 ? "closed by the client" : std::generic_category().message(result.error);
-    if (socket.ending) why = std::move(socket.ending->why);
-    return remove(socket, std::move(why));
+    if (socket.ending) reason = std::move(socket.ending->reason);
+    return remove(socket, std::move(reason));
   }
   if (result.wants_output) socket.send_waiting = true;
   update_interest(socket);
 }
 
-void Hub::take_frames(ClientSocket& socket, std::span<char> bytes) {
+void Hub::on_websocket_bytes(ClientSocket& socket, std::span<char> bytes) {
   if (socket.phase == ClientSocket::Phase::upgrading) {
     const std::size_t size = bytes.size();
-    bytes = setup_.take_upgrade(socket, bytes);
+    bytes = setup_.read_upgrade(socket, bytes);
     add_to(counters_.bytes_received, size - bytes.size());
   }
   if (socket.phase != ClientSocket::Phase::serving || bytes.empty()) return;
-  WebSocketInput::Taken taken = socket.websocket->input.take(bytes);
-  add_to(counters_.bytes_received, bytes.size() - taken.size);
-  take_packets(socket, {bytes.data(), taken.size});
-  if (!taken.ping && taken.close == 0) return;
-  if (taken.ping && !socket.output_lost) {
-    socket.websocket->output.pong(std::move(*taken.ping));
+  WebSocketInput::Parsed parsed = socket.websocket->input.parse(bytes);
+  add_to(counters_.bytes_received, bytes.size() - parsed.size);
+  on_packet_bytes(socket, {bytes.data(), parsed.size});
+  if (!parsed.ping && parsed.close == 0) return;
+  if (parsed.ping && !socket.output_lost) {
+    socket.websocket->output.pong(std::move(*parsed.ping));
     mark_dirty(socket);
   }
-  if (taken.close != 0) {
+  if (parsed.close != 0) {
     socket.websocket->end = std::make_unique<WebSocketStream::End>(
-        WebSocketStream::End{taken.close, std::move(taken.why)});
-    if (!socket.throttled) end_behind_packets(socket);
+        WebSocketStream::End{parsed.close, std::move(parsed.reason)});
+    if (!socket.throttled) close_if_websocket_ended(socket);
   }
   schedule_turn();  // It sends them.
 }
 
-void Hub::end_behind_packets(ClientSocket& socket) {
+void Hub::close_if_websocket_ended(ClientSocket& socket) {
   if (!socket.websocket || !socket.websocket->end) return;
   const auto end = std::move(socket.websocket->end);
-  begin_close(socket, std::move(end->why), end->code);
+  begin_close(socket, std::move(end->reason), end->code);
   schedule_turn();
 }
 
-void Hub::take_packets(ClientSocket& socket, ByteView bytes) {
+void Hub::on_packet_bytes(ClientSocket& socket, ByteView bytes) {
   if (socket.phase != ClientSocket::Phase::serving) return;
   add_to(counters_.bytes_received, bytes.size());
   const LimitsConfig& limits = limits_by_listener_.of(socket.listener);
@@ -157,14 +159,14 @@ void Hub::take_packets(ClientSocket& socket, ByteView bytes) {
   if (socket.gate) socket.gate->open(PublishThrottle::now());
   const bool had_connect = socket.inbox.has_connect();
   // What a bridge brings was within the limit, and has got another name since.
-  const std::uint32_t size_max = socket.inside ? mqtt::kPacketSizeMax : limits.max_packet_size;
+  const std::uint32_t size_max = socket.is_internal ? mqtt::kPacketSizeMax : limits.max_packet_size;
   if (fast_path_.cut_packets(socket, bytes, size_max)) {
     schedule_turn();
   } else {
     events_.count_input(bytes.size());
   }
   if (!had_connect && events.size() > count) identify_sink(socket, events[count]);
-  if (socket.gate && socket.gate->is_shut()) throttle(socket);
+  if (socket.gate && socket.gate->is_closed()) throttle(socket);
   if (!limits.mount_point.empty())
     for (std::size_t i = count; i < events.size(); ++i)
       if (auto* received = std::get_if<Received>(&events[i]))
@@ -201,7 +203,7 @@ bool Hub::holds_too_much(const ClientSocket& socket) const {
          held_bytes_[of] > limits_by_listener_.of(socket.listener).max_packet_size + kBufferBytes;
 }
 
-void Hub::events_taken(std::size_t count) {
+void Hub::events_processed(std::size_t count) {
   events_.on_processed(count);
   resume_deferred();
 }
@@ -216,8 +218,8 @@ void Hub::resume_deferred() {
   }
 }
 
-void Hub::take(const ForwardBatch& batch) {
-  fast_path_.take(batch);
+void Hub::on_forwarded(const ForwardBatch& batch) {
+  fast_path_.on_forwarded(batch);
   if (batch.confirmed > 0) resume_deferred();
   schedule_turn();
 }
@@ -226,7 +228,7 @@ void Hub::take(const ForwardBatch& batch) {
 
 void Hub::set_gate(ClientSocket& socket) {
   const LimitsConfig& limits = limits_by_listener_.of(socket.listener);
-  const bool needs_one = !socket.inside && PublishGate::is_needed(limits);
+  const bool needs_one = !socket.is_internal && PublishGate::is_needed(limits);
   socket.gate = needs_one ? std::make_unique<PublishGate>(limits) : nullptr;
 }
 
@@ -243,8 +245,8 @@ bool Hub::resume(ConnectionId id) {
   if (socket->phase != ClientSocket::Phase::serving) return true;
   if (events_.congested() || !socket->may_read) return false;
   socket->throttled = false;
-  take_packets(*socket, {});
-  if (!socket->throttled) end_behind_packets(*socket);
+  on_packet_bytes(*socket, {});
+  if (!socket->throttled) close_if_websocket_ended(*socket);
   update_interest(*socket);
   return true;
 }

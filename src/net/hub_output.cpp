@@ -43,8 +43,8 @@ void Hub::execute(ClientSocket& socket, Output& output, const Outputs& outputs) 
       hold(socket, 0);
       socket.logged_in = true;
     }
-    if (!socket.answered) {
-      socket.answered = true;
+    if (!socket.connect_responded) {
+      socket.connect_responded = true;
       update_interest(socket);
     }
   } else if (const auto* reading = std::get_if<ReadFrom>(&output.action)) {
@@ -139,12 +139,12 @@ void Hub::mark_dirty(ClientSocket& socket) {
   dirty_.push_back(socket.id);
 }
 
-void Hub::begin_close(ClientSocket& socket, std::string why, std::uint16_t websocket_code) {
+void Hub::begin_close(ClientSocket& socket, std::string reason, std::uint16_t websocket_code) {
   if (socket.websocket) socket.websocket->output.close(websocket_code);
   socket.phase = ClientSocket::Phase::flushing;
   hold(socket, 0);
   socket.ending = std::make_unique<ClientSocket::Ending>(
-      ClientSocket::Ending{Clock::now() + kCloseMax, std::move(why)});
+      ClientSocket::Ending{Clock::now() + kCloseMax, std::move(reason)});
   watch(socket);
   mark_dirty(socket);  // Its flush goes on with the close.
 }

@@ -28,7 +28,7 @@ std::size_t publish_head_size(ByteView packet, std::size_t header_size) {
 }
 
 // TLS begins with a record of type 22 and version 3.x, HTTP with a method in capital letters.
-Speaks language_of(ByteView first) {
+Speaks protocol_of(ByteView first) {
   if (first.starts_with("\x16\x03")) return Speaks::tls;
   for (const ByteView method : {"GET ", "POST", "HEAD", "OPTI"})
     if (first.starts_with(method)) return Speaks::http;
@@ -37,8 +37,8 @@ Speaks language_of(ByteView first) {
 
 }  // namespace
 
-void Inbox::take(ByteView bytes, ConnectionId from, std::uint32_t packet_size_max,
-                 std::vector<Event>& events, PublishGate* gate, const Bypass& bypass) {
+void Inbox::parse(ByteView bytes, ConnectionId from, std::uint32_t packet_size_max,
+                  std::vector<Event>& events, PublishGate* gate, const Bypass& bypass) {
   if (broken_) return;
   if (skip_left_ > 0) {
     const std::size_t skipped = std::min<std::size_t>(skip_left_, bytes.size());
@@ -72,7 +72,7 @@ std::size_t Inbox::cut(ByteView bytes, ConnectionId from, std::uint32_t packet_s
   while (used < bytes.size() && !broken_) {
     const ByteView rest = bytes.substr(used);
     if (!has_connect() && used == 0) {
-      const Speaks speaks = language_of(rest);
+      const Speaks speaks = protocol_of(rest);
       if (speaks != Speaks::mqtt) {
         const char* what = speaks == Speaks::tls ? "the client speaks TLS, and this port does not"
                                                  : "the client speaks HTTP, and this port does not";
@@ -108,26 +108,26 @@ std::size_t Inbox::cut(ByteView bytes, ConnectionId from, std::uint32_t packet_s
 
 std::size_t Inbox::cut_too_large(ByteView rest, const mqtt::Frame& frame, std::uint32_t size_max,
                                  ConnectionId from, std::vector<Event>& events, PublishGate* gate) {
-  const std::string why = fmt::format(
+  const std::string reason = fmt::format(
       "a packet of {} bytes, at most {} are taken (limits.max_packet_size)", frame.size, size_max);
-  const ByteView come = rest.substr(0, frame.size);
+  const ByteView arrived = rest.substr(0, frame.size);
   const bool may_skip = has_connect() && version() != mqtt::Version::v5 && is_publish(rest);
-  const std::size_t head_size = may_skip ? publish_head_size(come, frame.header_size) : 0;
-  if (may_skip && head_size == 0 && come.size() < frame.size) return 0;
+  const std::size_t head_size = may_skip ? publish_head_size(arrived, frame.header_size) : 0;
+  if (may_skip && head_size == 0 && arrived.size() < frame.size) return 0;
   if (head_size == 0) {
-    fail(from, {mqtt::ReasonCode::packet_too_large, why, {}}, events);
-    return come.size();
+    fail(from, {mqtt::ReasonCode::packet_too_large, reason, {}}, events);
+    return arrived.size();
   }
   if (gate != nullptr && !gate->pass(frame.size)) return 0;
   partial_ = std::make_unique<std::string>();
   Writer writer(*partial_);
   writer.u8(static_cast<std::uint8_t>(rest.front()));
-  writer.variable_u32(static_cast<std::uint32_t>(head_size + why.size()));
-  writer.bytes(come.substr(frame.header_size, head_size));
-  writer.bytes(why);
-  skip_left_ = static_cast<std::uint32_t>(frame.size - come.size());
+  writer.variable_u32(static_cast<std::uint32_t>(head_size + reason.size()));
+  writer.bytes(arrived.substr(frame.header_size, head_size));
+  writer.bytes(reason);
+  skip_left_ = static_cast<std::uint32_t>(frame.size - arrived.size());
   if (skip_left_ == 0) end_skipped(from, events);
-  return come.size();
+  return arrived.size();
 }
 
 void Inbox::end_skipped(ConnectionId from, std::vector<Event>& events) {

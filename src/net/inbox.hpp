@@ -32,8 +32,8 @@ class Inbox {
   // Appends a Received for each whole packet, or a Malformed; after that one it takes no more.
   // A packet that the gate does not let pass stays here with what follows it; it is tried again
   // with the next bytes, which may be none. Gate and bypass are optional.
-  void take(ByteView bytes, ConnectionId from, std::uint32_t packet_size_max,
-            std::vector<Event>& events, PublishGate* gate = nullptr, const Bypass& bypass = {});
+  void parse(ByteView bytes, ConnectionId from, std::uint32_t packet_size_max,
+             std::vector<Event>& events, PublishGate* gate = nullptr, const Bypass& bypass = {});
 
   // Takes no more, and forgets what it keeps.
   void stop();

@@ -210,7 +210,7 @@ bool Listener::accept_one(ListenSocket& listen_socket) {
     const int error = errno;
     if (error == EINTR || error == ECONNABORTED) return true;
     if (error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM) {
-      acceptor_.report_full(
+      acceptor_.warn_rate_limited(
           "no file descriptor or memory for a new connection; LimitNOFILE of "
           "the service, or limits.max_connections, does not fit",
           at);
@@ -227,7 +227,7 @@ bool Listener::accept_one(ListenSocket& listen_socket) {
     acceptor_.refuse_unlisted(Descriptor(socket), *origin, at);
     return true;
   }
-  acceptor_.welcome(socket, std::move(origin), transport_);
+  acceptor_.dispatch(socket, std::move(origin), transport_);
   return true;
 }
 

@@ -33,7 +33,7 @@ MqttServer::MqttServer(Parts parts)
       config_(parts_.config),
       password_workers_(
           buffer_sizes(with_memory_limit(config_).memory).hashes_bytes,
-          [this](PasswordChecked answer) { parts_.runner.put_answer(std::move(answer)); }),
+          [this](PasswordChecked checked) { parts_.runner.put_answer(std::move(checked)); }),
       bridges_(parts_.runner, parts_.clock, parts_.log, config_.limits.max_packet_size,
                [this] { return connect_bridge(); }) {}
 
@@ -47,7 +47,7 @@ Result<void> MqttServer::start() {
     const auto random = Entropy().take();
     auto made = HttpLogins::make(
         config_.auth, std::string(random.begin(), random.end()),
-        {[this](PasswordChecked answer) { parts_.runner.put_answer(std::move(answer)); },
+        {[this](PasswordChecked checked) { parts_.runner.put_answer(std::move(checked)); },
          [this] { return parts_.clock.now(); },
          [log = parts_.log](const std::string& text) {
            log->warn("{}: logins are refused", text);
@@ -89,7 +89,7 @@ void MqttServer::build_hubs() {
     NetThread& thread = *net_threads_.back();
     const std::uint8_t sink = parts_.runner.add_sink(
         {[&thread](Outputs&& outputs) { thread.execute(std::move(outputs)); },
-         [&thread](std::size_t count) { thread.events_taken(count); }});
+         [&thread](std::size_t count) { thread.events_processed(count); }});
     ENSURE(sink == number, "the hubs are the first sinks");
     hubs.push_back(&thread.hub());
   }
@@ -98,7 +98,7 @@ void MqttServer::build_hubs() {
     Hub& hub = *core_hub_;
     const std::uint8_t sink =
         parts_.runner.add_sink({[&hub](Outputs&& outputs) { hub.execute(std::move(outputs)); },
-                                [&hub](std::size_t count) { hub.events_taken(count); }});
+                                [&hub](std::size_t count) { hub.events_processed(count); }});
     ENSURE(sink == 0, "the hub is the first sink");
     hubs.push_back(&hub);
   }
@@ -118,7 +118,7 @@ HubCallbacks MqttServer::hub_callbacks(std::uint8_t sink) {
   callbacks.pass_on = [this](std::uint8_t to, ForwardBatch&& batch) {
     net_threads_[to]->pass_on(std::move(batch));
   };
-  if (ClientRoll* const clients = parts_.clients) {
+  if (ClientRegistry* const clients = parts_.clients) {
     callbacks.opened = [clients](ConnectionId id, const FourTuple& ends) {
       clients->opened(id, ends);
     };
@@ -132,7 +132,7 @@ HubCallbacks MqttServer::hub_callbacks(std::uint8_t sink) {
 
 // ---------------------------------------------------------------- listeners
 
-void MqttServer::at_listeners(const std::function<void()>& work) {
+void MqttServer::run_on_accept_thread(const std::function<void()>& work) {
   if (net_threads_.empty()) return work();
   std::promise<void> done;
   asio::post(net_threads_.front()->io(), [&] {
@@ -144,7 +144,7 @@ void MqttServer::at_listeners(const std::function<void()>& work) {
 
 Result<void> MqttServer::open() {
   Result<void> opened;
-  at_listeners([&] {
+  run_on_accept_thread([&] {
     opened = open_all();
     if (!opened) listeners_.clear();
   });
@@ -164,7 +164,7 @@ Result<void> MqttServer::open_all() {
 }
 
 void MqttServer::serve() {
-  at_listeners([this] {
+  run_on_accept_thread([this] {
     for (const auto& listener : listeners_) listener->start();
   });
   for (const std::string& url : bound_urls()) parts_.log->info("listening on {}", url);
@@ -182,7 +182,7 @@ std::string MqttServer::try_to_open() {
 
 void MqttServer::close() {
   bridges_.leave();
-  at_listeners([this] {
+  run_on_accept_thread([this] {
     for (const auto& listener : listeners_) listener->close();
   });
 }
@@ -223,14 +223,14 @@ void MqttServer::set_limits() {
   const ListenerLimits limits(with_clients_max(config_));
   if (core_hub_) core_hub_->set_limits(limits);
   for (const auto& thread : net_threads_) thread->set_limits(limits);
-  at_listeners([&] { acceptor_->set_limits(limits); });
+  run_on_accept_thread([&] { acceptor_->set_limits(limits); });
   bridges_.set_packet_size_max(config_.limits.max_packet_size);
 }
 
 std::vector<std::string> MqttServer::set_certificates() {
   const Certificates& certificates = parts_.certificates;
   if (!certificates.any()) return {};
-  at_listeners([&] {
+  run_on_accept_thread([&] {
     for (std::size_t i = 0; i < listeners_.size(); ++i)
       listeners_[i]->set_tls(certificates.contexts()[i]);
   });

@@ -10,7 +10,7 @@
 #include "core/runner.hpp"
 #include "net/acceptor.hpp"
 #include "net/bridges.hpp"
-#include "net/client_roll.hpp"
+#include "net/client_registry.hpp"
 #include "net/http_logins.hpp"
 #include "net/hub.hpp"
 #include "net/hub_placement.hpp"
@@ -39,7 +39,7 @@ class MqttServer {
     const Config& config;
     Certificates& certificates;
     Runner& runner;
-    ClientRoll* clients = nullptr;  // Gets each connection. Null: there is no standby for it.
+    ClientRegistry* clients = nullptr;  // Gets each connection. Null: there is no standby for it.
     std::shared_ptr<spdlog::logger> log;
   };
 
@@ -78,7 +78,7 @@ class MqttServer {
   Result<int> connect_bridge();             // The other end of the socket. Any thread.
   HubCallbacks hub_callbacks(std::uint8_t sink);
   // Listeners and Acceptor belong to the thread that accepts. Waits until it has done `work`.
-  void at_listeners(const std::function<void()>& work);
+  void run_on_accept_thread(const std::function<void()>& work);
   Result<void> open_all();
   [[nodiscard]] std::vector<std::string> bound_urls() const;
 

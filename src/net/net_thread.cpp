@@ -27,18 +27,18 @@ void NetThread::execute(Outputs&& outputs) {
   hub_.execute(std::move(outputs));
 }
 
-void NetThread::events_taken(std::size_t count) {
-  events_taken_ += count;
+void NetThread::events_processed(std::size_t count) {
+  events_processed_ += count;
   if (hub_.loop().is_on_core()) {
     drain();
-    hub_.events_taken(events_taken_ - std::exchange(reported_, events_taken_));
-  } else if (events_taken_ - reported_ >= kReportEvents || reported_ < hub_.events_awaited()) {
+    hub_.events_processed(events_processed_ - std::exchange(reported_, events_processed_));
+  } else if (events_processed_ - reported_ >= kReportEvents || reported_ < hub_.events_awaited()) {
     put({});
   }
 }
 
 void NetThread::put(Outputs&& outputs) {
-  work_.put({std::move(outputs), events_taken_ - std::exchange(reported_, events_taken_)});
+  work_.put({std::move(outputs), events_processed_ - std::exchange(reported_, events_processed_)});
 }
 
 void NetThread::pass_on(ForwardBatch&& batch) {
@@ -59,8 +59,8 @@ void NetThread::drain() {
   work_.drain(drained_);
   for (Work& work : drained_) {
     hub_.execute(std::move(work.outputs));
-    if (work.events_taken > 0) hub_.events_taken(work.events_taken);
-    if (work.forwarded) hub_.take(*work.forwarded);
+    if (work.events_processed > 0) hub_.events_processed(work.events_processed);
+    if (work.forwarded) hub_.on_forwarded(*work.forwarded);
     if (work.limits) hub_.set_limits(*work.limits);
   }
   drained_.clear();

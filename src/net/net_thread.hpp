@@ -31,7 +31,7 @@ class NetThread {
   // Waits for the thread to exit. The caller may then take down its loop.
   void stop() { worker_.stop(); }
   void execute(Outputs&& outputs);
-  void events_taken(std::size_t count);
+  void events_processed(std::size_t count);
   void set_limits(const ListenerLimits& limits);
 
   [[nodiscard]] Nanoseconds cpu_time();  // Since start().
@@ -44,7 +44,7 @@ class NetThread {
  private:
   struct Work {
     Outputs outputs;
-    std::size_t events_taken = 0;
+    std::size_t events_processed = 0;
     std::optional<ForwardBatch> forwarded{};
     std::shared_ptr<const ListenerLimits> limits{};
   };
@@ -54,9 +54,9 @@ class NetThread {
   WorkerThread worker_{kOneThread};
   Hub hub_;
   Mailbox<Work> work_;
-  std::vector<Work> drained_;       // The hub's thread; kept for its capacity.
-  std::uint64_t events_taken_ = 0;  // Since the start,
-  std::uint64_t reported_ = 0;      // and of these, those that the hub was sent.
+  std::vector<Work> drained_;           // The hub's thread; kept for its capacity.
+  std::uint64_t events_processed_ = 0;  // Since the start,
+  std::uint64_t reported_ = 0;          // and of these, those that the hub was sent.
 };
 
 }  // namespace tandemq

@@ -63,7 +63,7 @@ std::size_t Outbox::gather(std::span<iovec> views) const {
   std::size_t at = p.bytes_sent;
   std::size_t skip = p.shared_sent;
   for (std::size_t i = p.shared_count; i <= p.shared.size() && filled < views.size(); ++i) {
-    const std::size_t end = i < p.shared.size() ? p.shared[i].behind : p.bytes.size();
+    const std::size_t end = i < p.shared.size() ? p.shared[i].offset : p.bytes.size();
     if (end > at) views[filled++] = view_of(p.bytes.data() + at, end - at);
     at = end;
     if (i == p.shared.size() || filled == views.size()) break;
@@ -78,7 +78,7 @@ ByteView Outbox::front() const {
   if (empty()) return {};
   const PendingOutput& p = *pending_;
   const bool has_shared = p.shared_count < p.shared.size();
-  const std::size_t end = has_shared ? p.shared[p.shared_count].behind : p.bytes.size();
+  const std::size_t end = has_shared ? p.shared[p.shared_count].offset : p.bytes.size();
   return ByteView(p.bytes).substr(p.bytes_sent, end - p.bytes_sent);
 }
 
@@ -89,7 +89,7 @@ void Outbox::sent(std::size_t size, PendingPool& pool) {
   if (p.unsent == 0) return clear(pool);
   while (size > 0) {
     const bool has_shared = p.shared_count < p.shared.size();
-    const std::size_t end = has_shared ? p.shared[p.shared_count].behind : p.bytes.size();
+    const std::size_t end = has_shared ? p.shared[p.shared_count].offset : p.bytes.size();
     const std::size_t bytes = std::min(size, end - p.bytes_sent);
     p.bytes_sent += bytes;
     size -= bytes;
@@ -106,7 +106,7 @@ void Outbox::sent(std::size_t size, PendingPool& pool) {
   if (p.bytes_sent < kCompactBytes || p.bytes_sent < p.bytes.size() / 2) return;
   p.bytes.erase(0, p.bytes_sent);
   p.shared.erase(p.shared.begin(), p.shared.begin() + static_cast<std::ptrdiff_t>(p.shared_count));
-  for (PendingOutput::Shared& shared : p.shared) shared.behind -= p.bytes_sent;
+  for (PendingOutput::Shared& shared : p.shared) shared.offset -= p.bytes_sent;
   p.bytes_counted -= p.bytes_sent;
   p.bytes_sent = p.shared_count = 0;
 }

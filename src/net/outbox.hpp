@@ -21,7 +21,7 @@ namespace tandemq {
 struct PendingOutput {
   // A payload whose place is behind the first `behind` bytes.
   struct Shared {
-    std::size_t behind = 0;
+    std::size_t offset = 0;
     MessageRef message;
   };
   std::string bytes;

@@ -30,12 +30,13 @@ std::size_t hash_threads(std::uint64_t memory_bytes) {
 }  // namespace
 
 PasswordWorkers::PasswordWorkers(std::uint64_t memory_bytes,
-                                 std::function<void(PasswordChecked)> answer)
-    : answer_(std::move(answer)), pool_(hash_threads(memory_bytes), prepare_password_worker) {}
+                                 std::function<void(PasswordChecked)> on_result)
+    : on_result_(std::move(on_result)),
+      pool_(hash_threads(memory_bytes), prepare_password_worker) {}
 
 void PasswordWorkers::check(LoginToCheck&& login) {
   const auto job = [this, shared = std::make_shared<LoginToCheck>(std::move(login))] {
-    answer_({shared->first, shared->second->run()});
+    on_result_({shared->first, shared->second->run()});
   };
   if (!pool_.run(job)) job();  // The system has no thread left, and the login needs its result.
 }

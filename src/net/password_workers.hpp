@@ -16,13 +16,13 @@ class PasswordWorkers {
  public:
   // Uses as many threads as hashes of the default cost fit into `memory_bytes`, at least one and at
   // most one for each processor. `answer` is called by any thread.
-  PasswordWorkers(std::uint64_t memory_bytes, std::function<void(PasswordChecked)> answer);
+  PasswordWorkers(std::uint64_t memory_bytes, std::function<void(PasswordChecked)> on_result);
 
   void check(LoginToCheck&& login);
   [[nodiscard]] std::size_t threads() const { return pool_.threads_max(); }
 
  private:
-  std::function<void(PasswordChecked)> answer_;
+  std::function<void(PasswordChecked)> on_result_;
   WorkerPool pool_;  // Its destructor finishes the running checks and drops the others.
 };
 

@@ -19,7 +19,7 @@ constexpr std::size_t kTextSizeMax = 107;
 constexpr std::size_t kFixedSize = 16;
 constexpr std::size_t kUnixAddressSize = 108;
 
-void take_client(ProxyHeader& header, const IpAddress& address, std::uint16_t port) {
+void set_client(ProxyHeader& header, const IpAddress& address, std::uint16_t port) {
   header.from = From::client;
   header.address = format_endpoint({address, port});
   header.loopback = is_loopback(address);
@@ -46,7 +46,7 @@ Parsed parse_line(std::string_view line, ProxyHeader header) {
   if ((!is_v6 && family != "TCP4") || words != 4 || !source || !target || !source_port ||
       !target_port || source->is_v6 != is_v6 || target->is_v6 != is_v6)
     return failure("a PROXY line that names no two addresses");
-  take_client(header, *source, *source_port);
+  set_client(header, *source, *source_port);
   return header;
 }
 
@@ -68,39 +68,40 @@ struct Field {
   ByteView value;
 };
 
-Field take_field(Reader& reader) {
+Field read_field(Reader& reader) {
   const std::uint8_t type = reader.u8();
   return {type, reader.u16_bytes()};
 }
 
 // PP2_TYPE_SSL. The name of a certificate that was not verified means nothing.
-bool take_tls(ByteView value, ProxyHeader& header) {
+bool parse_tls(ByteView value, ProxyHeader& header) {
   constexpr std::uint8_t kOverTls = 0x01;
-  constexpr std::uint8_t kShown = 0x06;  // On this connection, or when the session began.
+  constexpr std::uint8_t kCertificatePresented =
+      0x06;  // On this connection, or when the session began.
   constexpr std::uint8_t kCommonName = 0x22;
   Reader reader(value);
   const std::uint8_t client = reader.u8();
   const bool verified = reader.u32() == 0;
   std::string name;
   while (reader.size() > 0) {
-    const Field field = take_field(reader);
+    const Field field = read_field(reader);
     if (field.type == kCommonName && is_mqtt_utf8(field.value)) name = field.value;
   }
-  if ((client & kOverTls) != 0 && (client & kShown) != 0 && verified)
+  if ((client & kOverTls) != 0 && (client & kCertificatePresented) != 0 && verified)
     header.certificate_user = std::move(name);
   return reader.ok();
 }
 
-bool take_fields(Reader& reader, ProxyHeader& header) {
+bool read_fields(Reader& reader, ProxyHeader& header) {
   constexpr std::uint8_t kTls = 0x20;
   while (reader.size() > 0) {
-    const Field field = take_field(reader);
-    if (field.type == kTls && !take_tls(field.value, header)) return false;
+    const Field field = read_field(reader);
+    if (field.type == kTls && !parse_tls(field.value, header)) return false;
   }
   return reader.ok();
 }
 
-bool take_addresses(std::uint8_t family, Reader& reader, ProxyHeader& header) {
+bool read_addresses(std::uint8_t family, Reader& reader, ProxyHeader& header) {
   constexpr std::uint8_t kUnspecified = 0x00;
   constexpr std::uint8_t kTcp4 = 0x11;
   constexpr std::uint8_t kTcp6 = 0x21;
@@ -118,7 +119,7 @@ bool take_addresses(std::uint8_t family, Reader& reader, ProxyHeader& header) {
       reader.bytes(size);
       const std::uint16_t port = reader.u16();
       reader.u16();
-      if (reader.ok()) take_client(header, *ip_address_from(source.data(), size), port);
+      if (reader.ok()) set_client(header, *ip_address_from(source.data(), size), port);
       return true;
     }
     default:
@@ -146,9 +147,9 @@ Parsed parse_binary(ByteView bytes) {
     return header;
   }
   Reader reader(bytes.substr(kFixedSize, size));
-  if (!take_addresses(family, reader, header))
+  if (!read_addresses(family, reader, header))
     return failure("a PROXY header for something else than a stream");
-  if (!take_fields(reader, header)) return failure("a PROXY header whose parts do not fit");
+  if (!read_fields(reader, header)) return failure("a PROXY header whose parts do not fit");
   return header;
 }
 

@@ -24,14 +24,14 @@ class PublishGate {
   // False: this one has to wait, and so has whatever follows it.
   bool pass(std::size_t packet_bytes);
   // Something waits since open(), until this moment.
-  [[nodiscard]] bool is_shut() const { return shut_; }
+  [[nodiscard]] bool is_closed() const { return closed_; }
   [[nodiscard]] Instant opens_at() const;
   [[nodiscard]] bool lacks_bytes() const { return !bytes_.has_any(); }  // Else messages.
 
  private:
   RateBudget messages_;
   RateBudget bytes_;
-  bool shut_ = false;
+  bool closed_ = false;
 };
 
 }  // namespace tandemq

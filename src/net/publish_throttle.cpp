@@ -7,7 +7,8 @@ namespace tandemq {
 namespace {
 
 constexpr Milliseconds kPauseMin = 100ms;
-constexpr Milliseconds kLookAgain = 100ms;  // At one that cannot be read from for another reason.
+constexpr Milliseconds kRetryInterval =
+    100ms;  // At one that cannot be read from for another reason.
 
 }  // namespace
 
@@ -48,7 +49,7 @@ void PublishThrottle::end_pauses() {
   const Instant at = now();
   timer_at_ = Instant::never();
   while (const auto id = pauses_.take_due(at))
-    if (!resume_(*id)) pauses_.set(at + kLookAgain, *id);
+    if (!resume_(*id)) pauses_.set(at + kRetryInterval, *id);
   set_timer(at);
 }
 

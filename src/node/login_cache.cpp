@@ -103,7 +103,7 @@ void keep_logins(LoginMemory& logins, const Config& config, std::shared_ptr<spdl
         setting, written.error().text);
     file.reset();
   });
-  if (logins.right_count() > 0) log->info("restored {} verified logins", logins.right_count());
+  if (logins.valid_count() > 0) log->info("restored {} verified logins", logins.valid_count());
 }
 
 }  // namespace tandemq

@@ -29,9 +29,9 @@ class WebSocketErrors final : public std::error_category {
   }
 };
 
-asio::error_code websocket_error(const WebSocketInput::Taken& taken) {
+asio::error_code websocket_error(const WebSocketInput::Parsed& parsed) {
   static const WebSocketErrors category;
-  return {taken.invalid ? -taken.close : taken.close, category};
+  return {parsed.invalid ? -parsed.close : parsed.close, category};
 }
 
 std::string unpredictable_bytes(std::size_t size) {
@@ -63,15 +63,15 @@ void ClientWebSocket::async_read_some(asio::mutable_buffer buffer, Done done) {
   if (end_) return asio::post(get_executor(), [done, error = end_] { done(error, 0); });
   const Done unpack = [this, keep = owner_.shared_from_this(), buffer, done = std::move(done)](
                           const asio::error_code& error, std::size_t size) {
-    WebSocketInput::Taken taken = input_.take({static_cast<char*>(buffer.data()), size});
-    if (taken.close != 0) {
-      close_code_ = taken.close;
-      end_ = websocket_error(taken);
-    } else if (taken.ping) {
-      pong_ = std::move(taken.ping);
+    WebSocketInput::Parsed parsed = input_.parse({static_cast<char*>(buffer.data()), size});
+    if (parsed.close != 0) {
+      close_code_ = parsed.close;
+      end_ = websocket_error(parsed);
+    } else if (parsed.ping) {
+      pong_ = std::move(parsed.ping);
       flush();
     }
-    if (error || taken.size > 0) return done(error, taken.size);
+    if (error || parsed.size > 0) return done(error, parsed.size);
     async_read_some(buffer, done);
   };
   owner_.below_websocket([&](auto& stream) { stream.async_read_some(buffer, unpack); });

@@ -67,7 +67,7 @@ std::string client_tls_failure(SSL* connection, const asio::error_code& error) {
   return "no TLS with it: " + error.message();
 }
 
-std::string client_tls_finding(const SSL* connection) {
+std::string describe_client_tls(const SSL* connection) {
   const CPtr<X509, X509_free> certificate(SSL_get1_peer_certificate(connection));
   std::string found = SSL_get_version(connection);
   if (certificate)

@@ -32,6 +32,6 @@ void expect_server_name(SSL* connection, const std::string& host);
 // Why the handshake of TLS failed.
 std::string client_tls_failure(SSL* connection, const asio::error_code& error);
 // What it has agreed on, and for how long the certificate of the server is valid.
-std::string client_tls_finding(const SSL* connection);
+std::string describe_client_tls(const SSL* connection);
 
 }  // namespace tandemq

@@ -26,7 +26,7 @@ constexpr std::size_t kResponseHeadMax = 16'384;  // Bytes.
 
 // If the server's address has moved to another machine, that one answers with a reset. A client
 // that only waits for something would not notice it.
-void look_when_silent(asio::ip::tcp::socket& socket) {
+void enable_keepalive(asio::ip::tcp::socket& socket) {
   const int on = 1;
   ::setsockopt(socket.native_handle(), SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
   const int idle = static_cast<int>(kKeepaliveIdle.count());
@@ -74,7 +74,7 @@ void Dialer::resolve() {
   asio::error_code error;
   const asio::ip::address address = asio::ip::make_address(first_hop_.host, error);
   if (!error) {
-    pass(first_hop_.host + " is an address");
+    report_step(first_hop_.host + " is an address");
     return connect({tcp::endpoint(address, first_hop_.port)});
   }
   resolver_.async_resolve(first_hop_.host, std::to_string(first_hop_.port),
@@ -85,7 +85,7 @@ void Dialer::resolve() {
                             std::string addresses;
                             for (const auto& one : found)
                               append_item(addresses, one.endpoint().address().to_string());
-                            self.pass(addresses);
+                            self.report_step(addresses);
                             self.connect({found.begin(), found.end()});
                           }));
 }
@@ -98,11 +98,11 @@ void Dialer::connect(const std::vector<tcp::endpoint>& endpoints) {
                         tcp::socket& socket = self.stream_->socket;
                         asio::error_code gone;  // Reading finds it.
                         const tcp::endpoint end = socket.remote_endpoint(gone);
-                        self.pass(fmt::format("{} port {} answers", end.address().to_string(),
-                                              self.first_hop_.port));
+                        self.report_step(fmt::format(
+                            "{} port {} answers", end.address().to_string(), self.first_hop_.port));
                         ::fcntl(socket.native_handle(), F_SETFD, FD_CLOEXEC);
                         socket.set_option(tcp::no_delay(true), gone);
-                        look_when_silent(socket);
+                        enable_keepalive(socket);
                         self.tunnel();
                       }));
 }
@@ -114,7 +114,7 @@ void Dialer::tunnel() {
     const ServerAddress& server = self.address_;
     const auto opened = check_proxy_response(self.response_, !server.proxy_login.empty());
     if (!opened) return self.fail(opened.error().text);
-    self.pass("it has opened a tunnel to " + format_host_port(server.host, server.port));
+    self.report_step("it has opened a tunnel to " + format_host_port(server.host, server.port));
     self.secure();
   });
 }
@@ -128,7 +128,7 @@ void Dialer::secure() {
                       step([](Dialer& self, const asio::error_code& failed) {
                         SSL* const connection = self.stream_->tls->native_handle();
                         if (failed) return self.fail(client_tls_failure(connection, failed));
-                        if (self.passed_) self.pass(client_tls_finding(connection));
+                        if (self.passed_) self.report_step(describe_client_tls(connection));
                         self.upgrade();
                       }));
 }
@@ -143,7 +143,7 @@ void Dialer::upgrade() {
             const auto opened = check_websocket_response(self.response_, key);
             if (!opened) return self.fail(opened.error().text);
             self.stream_->websocket.emplace(*self.stream_);
-            self.pass(self.address_.websocket_path + " has the subprotocol mqtt");
+            self.report_step(self.address_.websocket_path + " has the subprotocol mqtt");
             self.finish(self.stream_);
           });
 }
@@ -177,19 +177,19 @@ void Dialer::read_response() {
       [&](auto& stream) { stream.async_read_some(asio::buffer(&response_.back(), 1), on_byte); });
 }
 
-void Dialer::pass(const std::string& found) {
-  if (passed_) passed_(step_, about_step(found));
+void Dialer::report_step(const std::string& found) {
+  if (passed_) passed_(step_, with_proxy_prefix(found));
 }
 
 // Names the proxy in the steps that concern it: the operator sees only the address of the server.
-std::string Dialer::about_step(const std::string& clause) const {
+std::string Dialer::with_proxy_prefix(const std::string& clause) const {
   if (!address_.proxy || step_ == kDialTls || step_ == kDialWebSocket) return clause;
   return fmt::format("proxy {}: {}", format_host_port(first_hop_.host, first_hop_.port), clause);
 }
 
-void Dialer::fail(const std::string& why) {
+void Dialer::fail(const std::string& reason) {
   stream_->close();
-  finish(failure(about_step(why)));
+  finish(failure(with_proxy_prefix(reason)));
 }
 
 void Dialer::finish(Result<std::shared_ptr<ClientStream>> result) {

@@ -61,9 +61,9 @@ class Dialer : public std::enable_shared_from_this<Dialer> {
   // Sends an HTTP request, and calls `then` when `response_` has as much of a head as it will get.
   void request(std::string text, std::function<void(Dialer&)> then);
   void read_response();
-  void pass(const std::string& found);
-  [[nodiscard]] std::string about_step(const std::string& clause) const;
-  void fail(const std::string& why);
+  void report_step(const std::string& found);
+  [[nodiscard]] std::string with_proxy_prefix(const std::string& clause) const;
+  void fail(const std::string& reason);
   void finish(Result<std::shared_ptr<ClientStream>> result);
   template <class Then>
   auto step(Then then);

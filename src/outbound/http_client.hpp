@@ -22,10 +22,10 @@ namespace tandemq {
 class HttpClient {
  public:
   struct Failure {
-    std::string why;
-    bool was_kept = false;  // The connection was an old one that the server had given up.
+    std::string reason;
+    bool stale_connection = false;  // The connection was an old one that the server had given up.
   };
-  using Done = std::function<void(tl::expected<HttpAnswer, Failure>)>;
+  using Done = std::function<void(tl::expected<HttpResponse, Failure>)>;
 
   // `tls` is null for http.
   HttpClient(asio::io_context& io, EtcdUrl url, std::shared_ptr<asio::ssl::context> tls);
@@ -39,8 +39,8 @@ class HttpClient {
   [[nodiscard]] const EtcdUrl& url() const;
 
  private:
-  struct Wire;
-  std::shared_ptr<Wire> wire_;
+  struct Impl;
+  std::shared_ptr<Impl> impl_;
 };
 
 }  // namespace tandemq

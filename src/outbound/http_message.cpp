@@ -20,7 +20,7 @@ struct Head {
   bool stays_open = true;
 };
 
-using Parsed = Result<std::optional<HttpAnswer>>;
+using Parsed = Result<std::optional<HttpResponse>>;
 
 bool is_http_token(std::string_view text) {
   return !text.empty() && is_alphanumeric_or("!#$%&'*+-.^_`|~", text);
@@ -39,7 +39,7 @@ std::optional<int> status_of(std::string_view line) {
   return static_cast<int>(*status);
 }
 
-Result<void> take_field(std::string_view line, Head& head) {
+Result<void> parse_field(std::string_view line, Head& head) {
   const std::size_t colon = line.find(':');
   if (colon == 0 || colon == std::string_view::npos) return failure("a header that is not valid");
   const std::string name = to_lower(line.substr(0, colon));
@@ -69,8 +69,8 @@ Result<Head> parse_head(std::string_view text) {
   while (end != std::string_view::npos) {
     text.remove_prefix(end + kLineEnd.size());
     end = text.find(kLineEnd);
-    if (auto taken = take_field(text.substr(0, end), head); !taken)
-      return tl::unexpected(taken.error());
+    if (auto parsed = parse_field(text.substr(0, end), head); !parsed)
+      return tl::unexpected(parsed.error());
   }
   // Two sizes are what smugglers send.
   if (head.chunked && head.body_size) return failure("both a Content-Length and chunks");
@@ -82,7 +82,7 @@ Parsed more_unless(bool ended) {
   return std::nullopt;
 }
 
-HttpAnswer answer_of(const Head& head, std::string body, bool surplus) {
+HttpResponse response_of(const Head& head, std::string body, bool surplus) {
   return {head.status, std::move(body), head.stays_open && !surplus};
 }
 
@@ -93,7 +93,7 @@ Parsed parse_chunks(const Head& head, std::string_view rest, bool ended) {
     if (line_end == std::string_view::npos) return more_unless(ended);
     const std::string_view line = rest.substr(0, line_end);
     const auto size = parse_number<std::size_t>(trim(line.substr(0, line.find(';')), kBlanks), 16);
-    if (!size || *size > kHttpAnswerMax) return failure("a chunk whose size is not valid");
+    if (!size || *size > kHttpResponseMax) return failure("a chunk whose size is not valid");
     if (*size == 0) break;
     rest.remove_prefix(line_end + kLineEnd.size());
     if (rest.size() < *size + kLineEnd.size()) return more_unless(ended);
@@ -105,7 +105,7 @@ Parsed parse_chunks(const Head& head, std::string_view rest, bool ended) {
   // The line of the last chunk, fields that are of no interest, and an empty line.
   const std::size_t end = rest.find(kHeadEnd);
   if (end == std::string_view::npos) return more_unless(ended);
-  return answer_of(head, std::move(body), rest.size() > end + kHeadEnd.size());
+  return response_of(head, std::move(body), rest.size() > end + kHeadEnd.size());
 }
 
 // Returns the first line of a head and adds its fields, or returns "" if the head is malformed.
@@ -144,7 +144,7 @@ std::string http_text(const HttpRequest& request, const std::string& host,
   return fmt::format("{}\r\n{}", text, request.body);
 }
 
-Result<std::optional<HttpAnswer>> parse_http_answer(std::string_view bytes, bool ended) {
+Result<std::optional<HttpResponse>> parse_http_response(std::string_view bytes, bool ended) {
   const std::size_t head_end = bytes.find(kHeadEnd);
   if (head_end == std::string_view::npos) return more_unless(ended);
   const Result<Head> head = parse_head(bytes.substr(0, head_end));
@@ -153,12 +153,12 @@ Result<std::optional<HttpAnswer>> parse_http_answer(std::string_view bytes, bool
   if (head->chunked) return parse_chunks(*head, rest, ended);
   if (!head->body_size) {
     if (!ended) return std::nullopt;
-    return answer_of(*head, std::string(rest), true);
+    return response_of(*head, std::string(rest), true);
   }
-  if (*head->body_size > kHttpAnswerMax) return failure("an answer that is too long");
+  if (*head->body_size > kHttpResponseMax) return failure("an answer that is too long");
   if (rest.size() < *head->body_size) return more_unless(ended);
-  return answer_of(*head, std::string(rest.substr(0, *head->body_size)),
-                   rest.size() > *head->body_size);
+  return response_of(*head, std::string(rest.substr(0, *head->body_size)),
+                     rest.size() > *head->body_size);
 }
 
 std::optional<HttpRequestHead> split_request_head(std::string_view text) {

@@ -1,6 +1,6 @@
 // http_message: a POST of HTTP/1.1, and its answer from the bytes that have come so far. Of RFC
 // 9112 it knows what such answers use: a body by Content-Length, in chunks, or up to the end of the
-// connection. The bytes are not trusted, and the reader bounds them by kHttpAnswerMax.
+// connection. The bytes are not trusted, and the reader bounds them by kHttpResponseMax.
 // Also splits the head of a request, for the servers, and that of a response to a handshake.
 // Pure values; any thread.
 #pragma once
@@ -17,7 +17,7 @@
 
 namespace tandemq {
 
-inline constexpr std::size_t kHttpAnswerMax = 65'536;  // Bytes, all in all.
+inline constexpr std::size_t kHttpResponseMax = 65'536;  // Bytes, all in all.
 
 struct HttpRequest {
   std::string path;
@@ -28,14 +28,14 @@ struct HttpRequest {
 std::string http_text(const HttpRequest& request, const std::string& host,
                       const std::string& token);
 
-struct HttpAnswer {
+struct HttpResponse {
   int status = 0;
   std::string body;
   bool stays_open = false;  // The connection is good for the next request.
 };
 
 // Nothing: more is to come. `ended`: the server has closed, there is no more.
-Result<std::optional<HttpAnswer>> parse_http_answer(std::string_view bytes, bool ended);
+Result<std::optional<HttpResponse>> parse_http_response(std::string_view bytes, bool ended);
 
 using HttpFields = std::vector<std::pair<std::string_view, std::string_view>>;
 

@@ -33,26 +33,26 @@ bool may_be_sent(std::uint16_t code) {
 
 }  // namespace
 
-WebSocketInput::Taken WebSocketInput::take(std::span<char> bytes) {
-  Taken taken;
+WebSocketInput::Parsed WebSocketInput::parse(std::span<char> bytes) {
+  Parsed parsed;
   Frame frame = frame_ ? std::move(*frame_) : Frame{};
   frame_.reset();
   for (std::size_t at = 0; !ended_ && at < bytes.size();) {
     if (!frame.begun) {
       frame.header += bytes[at++];
       if (frame.header.size() < header_size(frame.header)) continue;
-      begin(frame, taken);
+      begin(frame, parsed);
       if (ended_) break;
     }
-    at += take_payload(frame, bytes, at, taken);
-    if (frame.offset == frame.size) end(std::exchange(frame, {}), taken);
+    at += read_payload(frame, bytes, at, parsed);
+    if (frame.offset == frame.size) end(std::exchange(frame, {}), parsed);
   }
   if (!ended_ && !frame.header.empty()) frame_ = std::make_unique<Frame>(std::move(frame));
-  return taken;
+  return parsed;
 }
 
-void WebSocketInput::begin(Frame& frame, Taken& taken) {
-  const auto refuse = [&](const char* why) { fail(kWebSocketProtocolError, why, taken); };
+void WebSocketInput::begin(Frame& frame, Parsed& parsed) {
+  const auto refuse = [&](const char* reason) { fail(kWebSocketProtocolError, reason, parsed); };
   Reader reader(frame.header);
   const unsigned first = reader.u8();
   const unsigned length = reader.u8() & 0x7FU;
@@ -82,53 +82,53 @@ void WebSocketInput::begin(Frame& frame, Taken& taken) {
       if (!in_message_) return refuse("a frame continues no message");
       break;
     case kWebSocketText:  // [MQTT-6.0.0-1]
-      return fail(kWebSocketUnsupportedData, "a text frame; MQTT is binary", taken);
+      return fail(kWebSocketUnsupportedData, "a text frame; MQTT is binary", parsed);
     default:
       return refuse("a frame of a kind that there is not");
   }
   if (frame.size > kWebSocketFrameMax)
-    return fail(kWebSocketTooBig, "a frame of more than a gigabyte", taken);
+    return fail(kWebSocketTooBig, "a frame of more than a gigabyte", parsed);
   in_message_ = !frame.final;
 }
 
 // Unmasks to the front of `bytes`, behind what was taken before: nothing unread stands there.
-std::size_t WebSocketInput::take_payload(Frame& frame, std::span<char> bytes, std::size_t at,
-                                         Taken& taken) {
+std::size_t WebSocketInput::read_payload(Frame& frame, std::span<char> bytes, std::size_t at,
+                                         Parsed& parsed) {
   const std::size_t count = std::min<std::uint64_t>(bytes.size() - at, frame.size - frame.offset);
-  char* const to = bytes.data() + taken.size;
+  char* const to = bytes.data() + parsed.size;
   for (std::size_t i = 0; i < count; ++i)
     to[i] = static_cast<char>(bytes[at + i] ^ frame.mask[(frame.offset + i) % 4]);
   frame.offset += count;
   if ((frame.opcode & kWebSocketControl) != 0) {
     frame.control.append(to, count);
   } else {
-    taken.size += count;
+    parsed.size += count;
   }
   return count;
 }
 
-void WebSocketInput::end(const Frame& frame, Taken& taken) {
-  if (frame.opcode == kWebSocketPing) taken.ping = frame.control;
-  if (frame.opcode == kWebSocketClose) take_close(frame.control, taken);
+void WebSocketInput::end(const Frame& frame, Parsed& parsed) {
+  if (frame.opcode == kWebSocketPing) parsed.ping = frame.control;
+  if (frame.opcode == kWebSocketClose) parse_close(frame.control, parsed);
 }
 
-void WebSocketInput::fail(std::uint16_t code, const char* why, Taken& taken) {
+void WebSocketInput::fail(std::uint16_t code, const char* reason, Parsed& parsed) {
   ended_ = true;
-  taken.close = code;
-  taken.invalid = true;
-  taken.why = std::string("WebSocket: ") + why;
+  parsed.close = code;
+  parsed.invalid = true;
+  parsed.reason = std::string("WebSocket: ") + reason;
 }
 
-void WebSocketInput::take_close(ByteView body, Taken& taken) {
+void WebSocketInput::parse_close(ByteView body, Parsed& parsed) {
   Reader reader(body);
   const std::uint16_t code = body.empty() ? kWebSocketNormal : reader.u16();
   if (!reader.ok() || !may_be_sent(code))
-    return fail(kWebSocketProtocolError, "a close without a valid code", taken);
+    return fail(kWebSocketProtocolError, "a close without a valid code", parsed);
   if (!is_payload_utf8(reader.remaining()))
-    return fail(kInvalidText, "the reason of a close is not UTF-8", taken);
+    return fail(kInvalidText, "the reason of a close is not UTF-8", parsed);
   ended_ = true;
-  taken.close = code;
-  taken.why = from_ == From::client ? "closed by the client" : "closed by the server";
+  parsed.close = code;
+  parsed.reason = from_ == From::client ? "closed by the client" : "closed by the server";
 }
 
 }  // namespace tandemq

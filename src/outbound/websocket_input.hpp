@@ -41,16 +41,16 @@ class WebSocketInput {
   WebSocketInput() = default;
   explicit WebSocketInput(From from) : from_(from) {}
 
-  struct Taken {
+  struct Parsed {
     std::size_t size = 0;             // Bytes of MQTT, now at the front of what was given.
     std::optional<std::string> ping;  // The last one is the only one that wants an answer.
     std::uint16_t close = 0;          // Not 0: the connection ends with this code,
-    std::string why;                  // for this reason; nothing behind it was read.
+    std::string reason;               // for this reason; nothing behind it was read.
     bool invalid = false;             // The end is due to an invalid frame, not to a close frame.
   };
 
   // After an end it takes no more.
-  Taken take(std::span<char> bytes);
+  Parsed parse(std::span<char> bytes);
 
   [[nodiscard]] bool in_frame() const { return frame_ != nullptr; }
 
@@ -66,11 +66,11 @@ class WebSocketInput {
     std::string control;       // The payload of a ping or a close.
   };
 
-  void begin(Frame& frame, Taken& taken);
-  std::size_t take_payload(Frame& frame, std::span<char> bytes, std::size_t at, Taken& taken);
-  void end(const Frame& frame, Taken& taken);
-  void fail(std::uint16_t code, const char* why, Taken& taken);
-  void take_close(ByteView body, Taken& taken);
+  void begin(Frame& frame, Parsed& parsed);
+  std::size_t read_payload(Frame& frame, std::span<char> bytes, std::size_t at, Parsed& parsed);
+  void end(const Frame& frame, Parsed& parsed);
+  void fail(std::uint16_t code, const char* reason, Parsed& parsed);
+  void parse_close(ByteView body, Parsed& parsed);
 
   std::unique_ptr<Frame> frame_;  // Null between frames.
   bool in_message_ = false;       // Of which the last frame has not come.

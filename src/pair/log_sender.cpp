@@ -96,7 +96,7 @@ void LogSender::replicate(Instant now) {
     send(pair_.about().due(now));
     send(pair_.reach().due(false));
   }
-  clients_.tell(link_.get());
+  clients_.send_changes(link_.get());
   share_logins();
   share_notes(now);
   for (FeedRequest& request : feed_.take_requests()) reader_.read(std::move(request));

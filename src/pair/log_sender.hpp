@@ -7,7 +7,7 @@
 #include "broker/telemetry/client_notes.hpp"
 #include "core/log.hpp"
 #include "failover/pair_controller.hpp"
-#include "net/client_roll.hpp"
+#include "net/client_registry.hpp"
 #include "pair/feed_reader.hpp"
 #include "pair/node_parts.hpp"
 #include "pair/peer_connector.hpp"
@@ -56,7 +56,7 @@ class LogSender {
   failover::PairController& controller_;
   PairService& pair_;
   Feed& feed_;
-  ClientRoll& clients_;
+  ClientRegistry& clients_;
   LoginMemory& logins_;
   bool logins_begin_ = false;  // The standby has got none yet.
   ClientNotes& notes_;

@@ -7,7 +7,7 @@
 #include "base/result.hpp"
 #include "core/primary.hpp"
 #include "failover/pair_controller.hpp"
-#include "net/client_roll.hpp"
+#include "net/client_registry.hpp"
 #include "pair/log_receiver.hpp"
 #include "pair/log_sender.hpp"
 #include "pair/node_parts.hpp"
@@ -46,7 +46,7 @@ class PairLinks {
   [[nodiscard]] bool has_link() const;    // To the standby, or to the primary.
   [[nodiscard]] bool is_in_sync() const;  // The other node is connected and lacks nothing.
   [[nodiscard]] Position end() const;     // Of the log of this node.
-  [[nodiscard]] ClientRoll& clients() { return clients_; }
+  [[nodiscard]] ClientRegistry& clients() { return clients_; }
   // Of a node that follows, or did.
   [[nodiscard]] LogReceiver& receiver() const { return *receiver_; }
   // Of a node that leads.
@@ -73,7 +73,7 @@ class PairLinks {
   failover::PairController& controller_;
   OtherSites& sites_;
   PairService& pair_;
-  ClientRoll clients_;
+  ClientRegistry clients_;
   const Primary* primary_ = nullptr;  // Null: this node does not lead.
   Feed* feed_ = nullptr;              // The same.
   std::unique_ptr<LogReceiver> receiver_;

@@ -12,7 +12,7 @@
 #include "failover/vip/tickler.hpp"
 #include "failover/vip/virtual_ip.hpp"
 #include "failover/witness/witness.hpp"
-#include "net/client_roll.hpp"
+#include "net/client_registry.hpp"
 #include "pair/bridge_reach.hpp"
 #include "pair/command_forwarder.hpp"
 #include "pair/fence_command.hpp"
@@ -95,7 +95,7 @@ class PairService {
   // Every kLookEvery, and when something may have changed.
   void look();
   [[nodiscard]] PairStatus status() const;
-  [[nodiscard]] ClientRoll& clients() { return links_.clients(); }
+  [[nodiscard]] ClientRegistry& clients() { return links_.clients(); }
   [[nodiscard]] Position end() const { return links_.end(); }  // Of the log.
   // Whether this node is about to stop leading: its role is `demoting`.
   [[nodiscard]] bool steps_down() const;

@@ -235,7 +235,7 @@ TEST_CASE("without an ACL everything is allowed, with one what it says") {
   CHECK(access.check(bob, Action::subscribe, "#").allowed);
   CHECK_FALSE(access.check(bob, Action::subscribe, "out/#").allowed);
   CHECK(access.check(bob, Action::publish, "out/a").line == 3);
-  CHECK(access.may_receive({.client_id = "client", .user = {}, .operates = true}, "secret"));
+  CHECK(access.may_receive({.client_id = "client", .user = {}, .is_operator = true}, "secret"));
 }
 
 TEST_CASE("auth.anonymous is loopback, true or false") {
@@ -291,10 +291,10 @@ TEST_CASE("a listener may have users, rules and anonymous clients of its own") {
   CHECK(access.has_rules());
   CHECK(access.rules_differ());
   // It may come back to any of them; what it gets there is asked about again.
-  CHECK(access.may_while_away({"c", "bob"}, Action::receive, "other"));
+  CHECK(access.may_while_offline({"c", "bob"}, Action::receive, "other"));
   policy.listeners.erase(policy.listeners.begin() + 1);
-  CHECK_FALSE(Access(policy).may_while_away({"c", "bob"}, Action::receive, "other"));
-  CHECK(Access(policy).may_while_away({"c", "bob"}, Action::receive, "some"));
+  CHECK_FALSE(Access(policy).may_while_offline({"c", "bob"}, Action::receive, "other"));
+  CHECK(Access(policy).may_while_offline({"c", "bob"}, Action::receive, "some"));
 }
 
 TEST_CASE("a wrong password of a user with a fast hash takes as long as that of an unknown user") {

@@ -141,18 +141,18 @@ TEST_CASE("a name that would widen a pattern gets nothing from the patterns for 
     CHECK_FALSE(acl.check({name, name}, subscribe, "#").allowed);
     CHECK_FALSE(acl.check({"c1", name}, publish, "dev/c1").allowed);
     CHECK(acl.check({name, ""}, publish, "free").allowed);
-    CHECK(acl.rules_left_out({name, "ann"}).find("client id '" + name) != std::string::npos);
-    CHECK(acl.rules_left_out({"c1", name}).find("user name '" + name) != std::string::npos);
+    CHECK(acl.explain_ignored_rules({name, "ann"}).find("client id '" + name) != std::string::npos);
+    CHECK(acl.explain_ignored_rules({"c1", name}).find("user name '" + name) != std::string::npos);
   }
-  CHECK(acl.rules_left_out({"c1", ""}).find("anonymous") != std::string::npos);
+  CHECK(acl.explain_ignored_rules({"c1", ""}).find("anonymous") != std::string::npos);
 }
 
 TEST_CASE("a user without rules learns that those above the first user line are not for it") {
   const Acl acl = parsed("topic free\nuser bob\ntopic hall/#\n");
-  CHECK(acl.rules_left_out({"c1", "ann"}).find("User 'ann' has no topic rules") == 0);
-  CHECK(acl.rules_left_out({"c1", "bob"}).empty());
-  CHECK(acl.rules_left_out({"c1", ""}).empty());
-  CHECK(parsed("user bob\ntopic hall/#\n").rules_left_out({"c1", "ann"}).empty());
+  CHECK(acl.explain_ignored_rules({"c1", "ann"}).find("User 'ann' has no topic rules") == 0);
+  CHECK(acl.explain_ignored_rules({"c1", "bob"}).empty());
+  CHECK(acl.explain_ignored_rules({"c1", ""}).empty());
+  CHECK(parsed("user bob\ntopic hall/#\n").explain_ignored_rules({"c1", "ann"}).empty());
 }
 
 TEST_CASE("a name of more than 1,024 bytes is not put into a pattern") {
@@ -463,9 +463,9 @@ TEST_CASE("what is wrong with roles and groups is told with its line") {
 
 TEST_CASE("where a rule stands can be told") {
   const Acl acl = parsed("topic read a\nuser ann\npattern read %c/x\n\nrole r\n  topic write b\n");
-  CHECK(acl.place_of(1).section == "anonymous");
-  CHECK(acl.place_of(3).section == "everybody");
-  CHECK(acl.place_of(6).section == "role r");
-  CHECK(acl.place_of(6).text == "topic write b");
-  CHECK(acl.place_of(4).section.empty());
+  CHECK(acl.source_of(1).section == "anonymous");
+  CHECK(acl.source_of(3).section == "everybody");
+  CHECK(acl.source_of(6).section == "role r");
+  CHECK(acl.source_of(6).text == "topic write b");
+  CHECK(acl.source_of(4).section.empty());
 }

@@ -12,7 +12,7 @@ using Refusal = ConsoleLogins::Refusal;
 
 constexpr Instant kNoon{1'796'000'000'000};
 constexpr const char* kBrowser = "192.0.2.7:50123";
-constexpr LoginBrake::Rules kBrakeRules{5, 60s};
+constexpr LoginThrottle::Rules kThrottleRules{5, 60s};
 
 ConsoleLogins logins_of(const std::string& secret) {
   return ConsoleLogins({console_key(secret)});
@@ -36,77 +36,80 @@ TEST_CASE("a code of one node opens a session on the other one, once and for fiv
   ConsoleLogins first = logins_of("pair");
   ConsoleLogins second = logins_of("pair");
   const std::string code = code_of(first, 1, ConsolePass::Role::viewer);
-  const auto session = second.log_in(code, kBrowser, kBrakeRules, kNoon + 1ms, kNoon);
+  const auto session = second.log_in(code, kBrowser, kThrottleRules, kNoon + 1ms, kNoon);
   REQUIRE(session);
   CHECK(session->pass.user == "root");
   CHECK(session->pass.role == ConsolePass::Role::viewer);
   CHECK(session->pass.ends_at_ms == (kNoon + 1ms + ConsoleLogins::kSessionLength).ms);
-  CHECK(refusal_of(second.log_in(code, kBrowser, kBrakeRules, kNoon + 2ms)) == Refusal::used);
+  CHECK(refusal_of(second.log_in(code, kBrowser, kThrottleRules, kNoon + 2ms)) == Refusal::used);
   const Instant late = kNoon + ConsoleLogins::kCodeLifetime;
-  CHECK(refusal_of(second.log_in(code_of(first, 2), kBrowser, kBrakeRules, late)) == Refusal::over);
+  CHECK(refusal_of(second.log_in(code_of(first, 2), kBrowser, kThrottleRules, late)) ==
+        Refusal::expired);
 }
 
 TEST_CASE("a code is refused where an earlier use of it could have gone unnoticed") {
   ConsoleLogins first = logins_of("pair");
   const std::string code = code_of(first, 1);
   const Instant later = kNoon + 10ms;
-  CHECK(first.log_in(code, kBrowser, kBrakeRules, kNoon + 1ms));
+  CHECK(first.log_in(code, kBrowser, kThrottleRules, kNoon + 1ms));
   ConsoleLogins alone = logins_of("pair");  // After a restart, or cut off from its peer.
-  CHECK(refusal_of(alone.log_in(code, kBrowser, kBrakeRules, later)) == Refusal::unsure);
+  CHECK(refusal_of(alone.log_in(code, kBrowser, kThrottleRules, later)) == Refusal::maybe_used);
   ConsoleLogins restarted = logins_of("pair");  // Its peer has restarted too.
-  CHECK(refusal_of(restarted.log_in(code, kBrowser, kBrakeRules, later, kNoon + 5ms)) ==
-        Refusal::unsure);
+  CHECK(refusal_of(restarted.log_in(code, kBrowser, kThrottleRules, later, kNoon + 5ms)) ==
+        Refusal::maybe_used);
   const std::string used_by_peer = code_of(first, 2);
   first.use(2, (kNoon + ConsoleLogins::kCodeLifetime).ms);
-  CHECK(refusal_of(first.log_in(used_by_peer, kBrowser, kBrakeRules, later)) == Refusal::used);
+  CHECK(refusal_of(first.log_in(used_by_peer, kBrowser, kThrottleRules, later)) == Refusal::used);
 }
 
 TEST_CASE("a token is good on both nodes until it ends, and is not a code") {
   ConsoleLogins first = logins_of("pair");
   ConsoleLogins second = logins_of("pair");
-  const auto session = first.log_in(code_of(first, 1), kBrowser, kBrakeRules, kNoon + 1ms);
+  const auto session = first.log_in(code_of(first, 1), kBrowser, kThrottleRules, kNoon + 1ms);
   REQUIRE(session);
   const Instant end{session->pass.ends_at_ms};
-  CHECK(second.find(session->token, kBrowser, kBrakeRules, end - 1ms));
-  CHECK(refusal_of(second.find(session->token, kBrowser, kBrakeRules, end)) == Refusal::over);
-  CHECK(refusal_of(second.log_in(session->token, kBrowser, kBrakeRules, kNoon)) ==
+  CHECK(second.find(session->token, kBrowser, kThrottleRules, end - 1ms));
+  CHECK(refusal_of(second.find(session->token, kBrowser, kThrottleRules, end)) == Refusal::expired);
+  CHECK(refusal_of(second.log_in(session->token, kBrowser, kThrottleRules, kNoon)) ==
         Refusal::unknown);
-  CHECK(refusal_of(second.find(code_of(first, 2), kBrowser, kBrakeRules, kNoon)) ==
+  CHECK(refusal_of(second.find(code_of(first, 2), kBrowser, kThrottleRules, kNoon)) ==
         Refusal::unknown);
   ConsoleLogins stranger = logins_of("another pair");
-  CHECK(refusal_of(stranger.find(session->token, kBrowser, kBrakeRules, kNoon)) ==
+  CHECK(refusal_of(stranger.find(session->token, kBrowser, kThrottleRules, kNoon)) ==
         Refusal::unknown);
 }
 
 TEST_CASE("while the secret of a pair changes, tokens of the old one stay good") {
   ConsoleLogins before = logins_of("old");
   ConsoleLogins after({console_key("new"), console_key("old")});
-  const auto session = before.log_in(code_of(before, 1), kBrowser, kBrakeRules, kNoon + 1ms);
+  const auto session = before.log_in(code_of(before, 1), kBrowser, kThrottleRules, kNoon + 1ms);
   REQUIRE(session);
-  CHECK(after.find(session->token, kBrowser, kBrakeRules, kNoon + 2ms));
+  CHECK(after.find(session->token, kBrowser, kThrottleRules, kNoon + 2ms));
 }
 
 TEST_CASE("ending the sessions ends codes and tokens of before, and none of later") {
   ConsoleLogins logins = logins_of("pair");
-  const auto session = logins.log_in(code_of(logins, 1), kBrowser, kBrakeRules, kNoon + 1ms);
+  const auto session = logins.log_in(code_of(logins, 1), kBrowser, kThrottleRules, kNoon + 1ms);
   REQUIRE(session);
   const std::string unused = code_of(logins, 2);
   logins.end_before(kNoon + 5ms);
   logins.end_before(kNoon);  // Of the other node, late.
-  CHECK(refusal_of(logins.find(session->token, kBrowser, kBrakeRules, kNoon + 6ms)) ==
-        Refusal::over);
-  CHECK(refusal_of(logins.log_in(unused, kBrowser, kBrakeRules, kNoon + 6ms)) == Refusal::over);
+  CHECK(refusal_of(logins.find(session->token, kBrowser, kThrottleRules, kNoon + 6ms)) ==
+        Refusal::expired);
+  CHECK(refusal_of(logins.log_in(unused, kBrowser, kThrottleRules, kNoon + 6ms)) ==
+        Refusal::expired);
   const std::string later = logins.make_code({}, 3, kNoon + 6ms);
-  CHECK(logins.log_in(later, kBrowser, kBrakeRules, kNoon + 7ms));
+  CHECK(logins.log_in(later, kBrowser, kThrottleRules, kNoon + 7ms));
 }
 
 TEST_CASE("wrong codes slow down their address, and no right code waits for that") {
   ConsoleLogins logins = logins_of("pair");
   int refused = 0;
   for (int i = 0; i < 20; ++i)
-    if (refusal_of(logins.log_in("guess", kBrowser, kBrakeRules, kNoon)) == Refusal::paused)
+    if (refusal_of(logins.log_in("guess", kBrowser, kThrottleRules, kNoon)) == Refusal::throttled)
       ++refused;
   CHECK(refused > 0);
-  CHECK(refusal_of(logins.log_in("guess", "192.0.2.8:1", kBrakeRules, kNoon)) == Refusal::unknown);
-  CHECK(logins.log_in(code_of(logins, 1), kBrowser, kBrakeRules, kNoon + 1ms));
+  CHECK(refusal_of(logins.log_in("guess", "192.0.2.8:1", kThrottleRules, kNoon)) ==
+        Refusal::unknown);
+  CHECK(logins.log_in(code_of(logins, 1), kBrowser, kThrottleRules, kNoon + 1ms));
 }

@@ -13,7 +13,7 @@ const RemoteLogin kLogin{"ann", "secret", "c1", "192.0.2.7:50123", "mqtt://0.0.0
 constexpr Instant kBegin{1'700'000'000'000};
 
 CheckResult answered(std::string_view body, int status = 200) {
-  return parse_http_login_answer(kLogin, status, body);
+  return parse_http_login_response(kLogin, status, body);
 }
 
 CheckResult yes() {
@@ -23,12 +23,12 @@ CheckResult yes() {
 }  // namespace
 
 TEST_CASE("the question is JSON, whatever the client has sent") {
-  CHECK(http_login_question(kLogin) ==
+  CHECK(http_login_request(kLogin) ==
         R"({"username":"ann","password":"secret","clientid":"c1","address":"192.0.2.7:50123",)"
         R"("listener":"mqtt://0.0.0.0:1883"})");
   RemoteLogin binary = kLogin;
   binary.password = "\xFF\"";
-  CHECK(http_login_question(binary).find("\xEF\xBF\xBD\\\"") != std::string::npos);
+  CHECK(http_login_request(binary).find("\xEF\xBF\xBD\\\"") != std::string::npos);
 }
 
 TEST_CASE("allow lets the client in, as the user and with the roles of the answer") {

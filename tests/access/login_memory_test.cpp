@@ -13,7 +13,7 @@ using Known = LoginMemory::Verdict;
 namespace {
 
 PasswordEntry entry(std::string_view user, std::string_view password, std::string_view salt) {
-  const auto line = make_entry(user, password, salt, kScramIterationsMin);
+  const auto line = make_scram_entry(user, password, salt, kScramIterationsMin);
   REQUIRE(line);
   return *PasswordFile::parse(*line)->find(user);
 }
@@ -29,7 +29,7 @@ TEST_CASE("a login is remembered as right or as wrong, whichever was found last"
   CHECK(memory.find(digest) == Known::wrong);
   CHECK(memory.put(digest, true));
   CHECK(memory.find(digest) == Known::right);
-  CHECK(memory.right_count() == 1);
+  CHECK(memory.valid_count() == 1);
 }
 
 TEST_CASE("a digest says where one part ends, and depends on secret and salt") {
@@ -62,7 +62,7 @@ TEST_CASE("the memory is bounded, keeps what is used, and wrong logins push out 
   memory.put(right, true);
   memory.put(used, false);
   memory.put(unused, false);
-  for (std::size_t i = 0; i < 2 * LoginMemory::kWrongMax; ++i) {
+  for (std::size_t i = 0; i < 2 * LoginMemory::kInvalidMax; ++i) {
     memory.put(memory.digest_of({std::to_string(i)}), false);
     if (i % 1'000 == 0) CHECK(memory.find(used) == Known::wrong);
   }
@@ -88,11 +88,11 @@ TEST_CASE("a standby with the same secret knows the right logins of the primary,
   CHECK(standby.find(standby.digest_of({"new"})) == Known::right);
   CHECK(standby.find(standby.digest_of({"wrong"})) == Known::unknown);
   standby.set_salt(primary.salt());  // The link was lost for a moment.
-  CHECK(standby.right_count() == 2);
+  CHECK(standby.valid_count() == 2);
   standby.set_salt("of another primary");
-  CHECK(standby.right_count() == 0);
+  CHECK(standby.valid_count() == 0);
   standby.learn("too short");
-  CHECK(standby.right_count() == 0);
+  CHECK(standby.valid_count() == 0);
 }
 
 TEST_CASE("saved logins are restored with their salt, and wrong ones are not saved") {
@@ -118,14 +118,14 @@ TEST_CASE("saved logins are restored with their salt, and wrong ones are not sav
     CHECK(second.find(second.digest_of({"bob"})) == Known::right);
     CHECK(second.find(second.digest_of({"wrong"})) == Known::unknown);
     second.put(second.digest_of({"carl"}), true);
-    CHECK(restored().right_count() == 3);
+    CHECK(restored().valid_count() == 3);
   }
   SUBCASE("cut within a digest") {
     saved.pop_back();
     LoginMemory second = restored();
     second.put(second.digest_of({"carl"}), true);
     LoginMemory third = restored();
-    CHECK(third.right_count() == 2);
+    CHECK(third.valid_count() == 2);
     CHECK(third.find(third.digest_of({"carl"})) == Known::right);
   }
   SUBCASE("a standby saves the salt and the digests of its primary") {
@@ -134,7 +134,7 @@ TEST_CASE("saved logins are restored with their salt, and wrong ones are not sav
     first.set_salt(primary.salt());
     first.learn({digest.data(), digest.size()});
     LoginMemory second = restored();
-    CHECK(second.right_count() == 1);
+    CHECK(second.valid_count() == 1);
     CHECK(second.find(second.digest_of({"dora"})) == Known::right);
   }
 }

@@ -13,7 +13,7 @@ namespace {
 constexpr std::string_view kSalt = "sixteen  bytes !";
 
 std::string line_for(std::string_view user, std::string_view password) {
-  return make_entry(user, password, kSalt, kScramIterationsMin).value();
+  return make_scram_entry(user, password, kSalt, kScramIterationsMin).value();
 }
 
 }  // namespace

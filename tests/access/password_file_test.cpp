@@ -33,7 +33,7 @@ std::string error_of(const std::string& text) {
 }
 
 std::string scram_line(std::string_view user, std::string_view password) {
-  const auto line = make_entry(user, password, kSalt, kScramIterationsMin);
+  const auto line = make_scram_entry(user, password, kSalt, kScramIterationsMin);
   REQUIRE(line.has_value());
   return *line + "\n";
 }
@@ -98,12 +98,12 @@ TEST_CASE("Argon2id: what is wrong with a line is said") {
 TEST_CASE("an entry is not made from what a line cannot hold") {
   for (const std::string user : {"", "a:b", "#a", " a", "a ", "a\nb", "a\tb", "\xFF"}) {
     INFO(user);
-    CHECK_FALSE(make_entry(user, "x", kSalt, kScramIterationsMin).has_value());
+    CHECK_FALSE(make_scram_entry(user, "x", kSalt, kScramIterationsMin).has_value());
   }
-  CHECK_FALSE(make_entry("a", "x", "", kScramIterationsMin).has_value());
-  CHECK_FALSE(make_entry("a", "x", std::string(65, 's'), kScramIterationsMin).has_value());
-  CHECK_FALSE(make_entry("a", "x", kSalt, kScramIterationsMin - 1).has_value());
-  CHECK_FALSE(make_entry("a", "x", kSalt, kPasswordIterationsMax + 1).has_value());
+  CHECK_FALSE(make_scram_entry("a", "x", "", kScramIterationsMin).has_value());
+  CHECK_FALSE(make_scram_entry("a", "x", std::string(65, 's'), kScramIterationsMin).has_value());
+  CHECK_FALSE(make_scram_entry("a", "x", kSalt, kScramIterationsMin - 1).has_value());
+  CHECK_FALSE(make_scram_entry("a", "x", kSalt, kPasswordIterationsMax + 1).has_value());
 }
 
 TEST_CASE("a bad line is named with its number and reason, and its hash is not told") {

@@ -19,7 +19,7 @@ constexpr std::string_view kServerNonce = "%hvYDpWUa2RaTCAfuxFIlj)hNlF$k0";
 
 PasswordFile file_with(std::string_view user, std::string_view password) {
   const auto salt = decode_base64("W22ZaJ0SNY7soEsUEjb6gQ==");
-  const auto line = make_entry(user, password, *salt, kScramIterationsMin);
+  const auto line = make_scram_entry(user, password, *salt, kScramIterationsMin);
   REQUIRE(line.has_value());
   auto file = PasswordFile::parse(*line);
   REQUIRE(file.has_value());

@@ -194,7 +194,7 @@ TEST_CASE("a topic that the ACL denies is said to be denied, and what it has cos
 TEST_CASE("of a client that is away it is not said to be denied what its next login may grant") {
   Policy policy{Anonymous::everywhere, {}, {}};
   policy.acl = std::make_shared<const Acl>(*Acl::parse("topic deny secret\n"));
-  policy.asks_http = true;  // The answer may have roles.
+  policy.uses_http = true;  // The answer may have roles.
   Lab lab(quiet(), std::move(policy));
   lab.join(v5("c", 100)).disconnect();
   CHECK(present_of(lab.context(), "c", "a", lab.now).may_receive == true);

@@ -12,7 +12,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace tandemq;
   const std::string_view body(reinterpret_cast<const char*>(data), size);
   const RemoteLogin login{"ann", "secret", "c1", "192.0.2.7:50123", "mqtt://[::]:1883"};
-  const CheckResult result = parse_http_login_answer(login, 200, body);
+  const CheckResult result = parse_http_login_response(login, 200, body);
   ENSURE(!(result.granted && result.unavailable), "an answer is one of the two");
   if (result.granted) {
     ENSURE(!result.user.empty(), "who is let in is somebody");
@@ -23,6 +23,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   } else {
     ENSURE(!result.reason.empty() && result.roles.empty(), "a refusal says why");
   }
-  ENSURE(!parse_http_login_answer(login, 500, body).granted, "an error lets nobody in");
+  ENSURE(!parse_http_login_response(login, 500, body).granted, "an error lets nobody in");
   return 0;
 }

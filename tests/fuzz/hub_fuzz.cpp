@@ -50,7 +50,7 @@ Config fuzz_config(std::uint8_t variant) {
 
 std::shared_ptr<const Access> fuzz_access(std::uint8_t variant) {
   static const auto accesses = [] {
-    const auto line = make_entry("ann", "secret", "0123456789abcdef", kScramIterationsMin);
+    const auto line = make_scram_entry("ann", "secret", "0123456789abcdef", kScramIterationsMin);
     Policy policy{Anonymous::everywhere,
                   std::make_shared<const PasswordFile>(*PasswordFile::parse(*line)),
                   {}};
@@ -203,7 +203,7 @@ class Server {
     batches_.pop_front();
     for (Event& event : events) primary_->step(std::move(event), now_);
     end_batch();
-    net_->hub.events_taken(events.size());
+    net_->hub.events_processed(events.size());
   }
 
   // False: there was nothing to record.

@@ -29,10 +29,10 @@ Outcome take_in_pieces(ByteView bytes, std::size_t piece_size) {
   while (!bytes.empty() && outcome.close == 0) {
     std::string piece(bytes.substr(0, piece_size));
     bytes.remove_prefix(piece.size());
-    WebSocketInput::Taken taken = input.take({piece.data(), piece.size()});
+    WebSocketInput::Parsed taken = input.parse({piece.data(), piece.size()});
     ENSURE(taken.size <= piece.size(), "no frame has more in it than it is long");
     ENSURE(!taken.ping || taken.ping->size() <= 125, "a pong fits into one frame");
-    ENSURE((taken.close == 0) == taken.why.empty(), "an end has a reason");
+    ENSURE((taken.close == 0) == taken.reason.empty(), "an end has a reason");
     ENSURE(taken.close == 0 || !input.in_frame(), "who has ended holds nothing");
     outcome.payload.append(piece, 0, taken.size);
     if (taken.ping) outcome.ping = std::move(taken.ping);
@@ -40,7 +40,7 @@ Outcome take_in_pieces(ByteView bytes, std::size_t piece_size) {
   }
   if (outcome.close != 0) {
     std::string more = "more";
-    ENSURE(input.take({more.data(), more.size()}).size == 0, "nothing comes after an end");
+    ENSURE(input.parse({more.data(), more.size()}).size == 0, "nothing comes after an end");
   }
   return outcome;
 }
@@ -57,9 +57,9 @@ std::size_t take_request(ByteView bytes, std::size_t piece_size) {
   }
   ENSURE(found == whole, "the end of a request is where it is");
   if (found == 0) return 0;
-  const UpgradeAnswer answer = answer_upgrade(bytes.substr(0, found), rules);
+  const UpgradeResponse answer = respond_to_upgrade(bytes.substr(0, found), rules);
   ENSURE(answer.accepted == answer.bytes.starts_with("HTTP/1.1 101 "), "it is one or the other");
-  ENSURE(answer.accepted == answer.why.empty(), "a refusal has a reason");
+  ENSURE(answer.accepted == answer.reason.empty(), "a refusal has a reason");
   ENSURE(answer.bytes.size() < 512, "an answer is short");
   if (!answer.accepted) return 0;
   ENSURE(may_become_upgrade(bytes.substr(0, found)), "what is a request may become one");

@@ -8,7 +8,7 @@ namespace {
 // Accepts as long as it may, up to `most`.
 int accept_all(AcceptBudget& budget, Instant now, int most) {
   int count = 0;
-  for (; count < most && budget.next_at(now) <= now; ++count) budget.take();
+  for (; count < most && budget.next_at(now) <= now; ++count) budget.consume();
   return count;
 }
 

@@ -48,7 +48,7 @@ struct Pair {
     return peer;
   }
   void process_events() {
-    loop.hub.events_taken(loop.events.size() - std::exchange(taken, loop.events.size()));
+    loop.hub.events_processed(loop.events.size() - std::exchange(taken, loop.events.size()));
   }
   [[nodiscard]] std::size_t to_core() const { return loop.count<Received>() - 2; }
   bool receives(const std::string& bytes) {
@@ -216,10 +216,10 @@ TEST_CASE("each hub delivers to its own receivers, and a slow hub holds back the
     REQUIRE(first.path.forward(publisher, frame, 3, mqtt::Version::v311));
     first.path.pass_on();
   }
-  for (const ForwardBatch& batch : first.passed) second.path.take(batch);
+  for (const ForwardBatch& batch : first.passed) second.path.on_forwarded(batch);
   CHECK(first.delivered == std::vector(count, std::pair(near, payload)));
   CHECK(second.delivered == std::vector(count, std::pair(far, payload)));
-  for (const ForwardBatch& batch : second.passed) first.path.take(batch);
+  for (const ForwardBatch& batch : second.passed) first.path.on_forwarded(batch);
   CHECK_FALSE(first.path.congested());
 }
 

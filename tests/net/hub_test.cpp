@@ -261,7 +261,7 @@ TEST_CASE("nothing is read while the core has too many events to work through") 
   peer->send(encoded(mqtt::Ping{}));
   auto other = loop.connect();  // Its Opened shows that the loop has turned meanwhile.
   CHECK(loop.events.size() <= before + 2);
-  loop.hub.events_taken(loop.events.size());
+  loop.hub.events_processed(loop.events.size());
   REQUIRE(loop.run_until([&] { return loop.count<Received>() == EventQueue::kEventsMax + 1; }));
 }
 
@@ -282,7 +282,7 @@ TEST_CASE("nothing is read while the core has too many bytes to work through") {
   auto first = loop.connect();  // Their Opened show that the loop has turned meanwhile.
   auto second = loop.connect();
   CHECK(loop.count<Received>() == count);
-  loop.hub.events_taken(loop.events.size());
+  loop.hub.events_processed(loop.events.size());
   REQUIRE(loop.run_until([&] { return loop.count<Received>() == count + 1; }));
 }
 

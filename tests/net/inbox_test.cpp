@@ -44,7 +44,7 @@ TEST_CASE("packets are the same in whatever pieces their bytes come") {
     Inbox inbox;
     std::vector<Event> events;
     for (std::size_t at = 0; at < bytes.size(); at += piece) {
-      inbox.take(ByteView(bytes).substr(at, piece), kFrom, kSizeMax, events);
+      inbox.parse(ByteView(bytes).substr(at, piece), kFrom, kSizeMax, events);
     }
     REQUIRE(events.size() == 3);
     CHECK(std::holds_alternative<mqtt::Connect>(std::get<Received>(events[0]).packet));
@@ -58,13 +58,13 @@ TEST_CASE("packets are the same in whatever pieces their bytes come") {
 TEST_CASE("a first packet that is too large for a CONNECT is refused before it has come") {
   Inbox inbox;
   std::vector<Event> events;
-  inbox.take(std::string("\x10\x81\x80\x08\0", 5), kFrom, UINT32_MAX, events);  // 131,073 bytes.
+  inbox.parse(std::string("\x10\x81\x80\x08\0", 5), kFrom, UINT32_MAX, events);  // 131,073 bytes.
   REQUIRE(events.size() == 1);
   CHECK(std::get<Malformed>(events[0]).error.reason == mqtt::ReasonCode::packet_too_large);
   CHECK(inbox.reserved_bytes() < 100);
   Inbox other;
-  other.take(connect(mqtt::Version::v5) + publish(mqtt::Version::v5, std::string(200'000, 'x')),
-             kFrom, UINT32_MAX, events);
+  other.parse(connect(mqtt::Version::v5) + publish(mqtt::Version::v5, std::string(200'000, 'x')),
+              kFrom, UINT32_MAX, events);
   CHECK(payload_of(events.back()).size() == 200'000);
 }
 
@@ -74,12 +74,12 @@ TEST_CASE("[MQTT-3.1.0-2] a second CONNECT does not change the protocol version"
         first == mqtt::Version::v5 ? mqtt::Version::v311 : mqtt::Version::v5;
     Inbox inbox;
     std::vector<Event> events;
-    inbox.take(connect(first) + connect(second), kFrom, kSizeMax, events);
+    inbox.parse(connect(first) + connect(second), kFrom, kSizeMax, events);
     CHECK(events.size() == 2);
     CHECK(inbox.version() == first);
     std::string illegal = connect(second);
     illegal[9] = '\x01';  // The reserved flag [MQTT-3.1.2-3].
-    inbox.take(illegal, kFrom, kSizeMax, events);
+    inbox.parse(illegal, kFrom, kSizeMax, events);
     CHECK(std::holds_alternative<Malformed>(events.back()));
     CHECK(inbox.version() == first);
   }
@@ -90,7 +90,7 @@ TEST_CASE("only the packet that has come in part is kept") {
   const std::string part = publish(mqtt::Version::v311, "part").substr(0, 5);
   Inbox inbox;
   std::vector<Event> events;
-  inbox.take(whole + part, kFrom, kSizeMax, events);
+  inbox.parse(whole + part, kFrom, kSizeMax, events);
   CHECK(events.size() == 1);
   CHECK(inbox.kept_bytes() == part.size());
 }
@@ -101,9 +101,9 @@ TEST_CASE("memory for a large packet is given back when it is whole") {
   for (const std::string& rest : {std::string(), part}) {
     Inbox inbox;
     std::vector<Event> events;
-    inbox.take(large.substr(0, 8'000), kFrom, kSizeMax, events);
+    inbox.parse(large.substr(0, 8'000), kFrom, kSizeMax, events);
     CHECK(inbox.reserved_bytes() >= 8'000);
-    inbox.take(large.substr(8'000) + rest, kFrom, kSizeMax, events);
+    inbox.parse(large.substr(8'000) + rest, kFrom, kSizeMax, events);
     CHECK(events.size() == 1);
     CHECK(inbox.reserved_bytes() < 100);
   }
@@ -112,8 +112,8 @@ TEST_CASE("memory for a large packet is given back when it is whole") {
 TEST_CASE("nothing is taken after bytes that are no packet") {
   Inbox inbox;
   std::vector<Event> events;
-  inbox.take(std::string(2, '\0') + publish(mqtt::Version::v311, "lost"), kFrom, kSizeMax, events);
-  inbox.take(publish(mqtt::Version::v311, "lost"), kFrom, kSizeMax, events);
+  inbox.parse(std::string(2, '\0') + publish(mqtt::Version::v311, "lost"), kFrom, kSizeMax, events);
+  inbox.parse(publish(mqtt::Version::v311, "lost"), kFrom, kSizeMax, events);
   REQUIRE(events.size() == 1);
   CHECK(std::get<Malformed>(events[0]).error.reason == mqtt::ReasonCode::malformed_packet);
   CHECK(inbox.broken());
@@ -123,7 +123,7 @@ TEST_CASE("a packet that is too large is refused before its bytes have come") {
   Inbox inbox;
   std::vector<Event> events;
   const std::string head = publish(mqtt::Version::v5, std::string(kSizeMax, 'x')).substr(0, 8);
-  inbox.take(connect(mqtt::Version::v5) + head, kFrom, kSizeMax, events);
+  inbox.parse(connect(mqtt::Version::v5) + head, kFrom, kSizeMax, events);
   REQUIRE(events.size() == 2);
   CHECK(std::get<Malformed>(events[1]).error.reason == mqtt::ReasonCode::packet_too_large);
   CHECK(inbox.kept_bytes() == 0);
@@ -143,7 +143,7 @@ TEST_CASE("MQTT 3: the payload of a message that is too large is skipped and nev
     Inbox inbox;
     std::vector<Event> events;
     for (std::size_t at = 0; at < bytes.size(); at += piece) {
-      inbox.take(ByteView(bytes).substr(at, piece), kFrom, kSizeMax, events);
+      inbox.parse(ByteView(bytes).substr(at, piece), kFrom, kSizeMax, events);
       CHECK(inbox.kept_bytes() < 200);
     }
     REQUIRE(events.size() == 3);
@@ -157,8 +157,8 @@ TEST_CASE("MQTT 3: the payload of a message that is too large is skipped and nev
 TEST_CASE("MQTT 3: a topic that does not fit into a packet that is too large is no message") {
   Inbox inbox;
   std::vector<Event> events;
-  inbox.take(connect(mqtt::Version::v311), kFrom, 128, events);
-  inbox.take("\x30\xC8\x01\xFF\xFF" + std::string(198, 'x'), kFrom, 128, events);
+  inbox.parse(connect(mqtt::Version::v311), kFrom, 128, events);
+  inbox.parse("\x30\xC8\x01\xFF\xFF" + std::string(198, 'x'), kFrom, 128, events);
   REQUIRE(events.size() == 2);
   CHECK(std::holds_alternative<Malformed>(events[1]));
 }

@@ -65,7 +65,7 @@ Loopback::Loopback(const LimitsConfig& limits, bool answers_at_once, bool on_cor
              events.insert(events.end(), std::make_move_iterator(batch.begin()),
                            std::make_move_iterator(batch.end()));
              batch.clear();
-             if (answers_at_once) hub.events_taken(count);
+             if (answers_at_once) hub.events_processed(count);
            },
            [this](ConnectionId id, const FourTuple& two) { ends[id] = two; },
            [this](ConnectionId id) { ends.erase(id); }, nullptr, nullptr,

@@ -51,7 +51,7 @@ struct Echo {
       }
     }
     net.execute(std::move(outputs));
-    net.events_taken(events.size());
+    net.events_processed(events.size());
   }
   std::unique_ptr<tests::Peer> connect() {
     const auto [accepted, client] = tests::make_connection();

@@ -12,7 +12,7 @@ namespace tandemq {
 namespace {
 
 bool granted(const std::string& password) {
-  const std::string line = make_entry("anna", "right", "0123456789abcdef", 4'096).value();
+  const std::string line = make_scram_entry("anna", "right", "0123456789abcdef", 4'096).value();
   const PasswordFile file = PasswordFile::parse(line + "\n").value();
   std::promise<PasswordChecked> answer;
   PasswordWorkers workers(0, [&](PasswordChecked checked) { answer.set_value(checked); });

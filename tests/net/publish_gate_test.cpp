@@ -51,13 +51,13 @@ TEST_CASE("a gate lets a second's worth of messages pass, then one after the oth
   gate.open({0});
   CHECK(gate.pass(1'000'000));
   CHECK(gate.pass(1'000'000));
-  CHECK_FALSE(gate.is_shut());
+  CHECK_FALSE(gate.is_closed());
   CHECK_FALSE(gate.pass(1));
-  CHECK(gate.is_shut());
+  CHECK(gate.is_closed());
   CHECK_FALSE(gate.lacks_bytes());
   CHECK(gate.opens_at() == Instant{500});
   gate.open({500});
-  CHECK_FALSE(gate.is_shut());
+  CHECK_FALSE(gate.is_closed());
   CHECK(gate.pass(1));
   CHECK_FALSE(gate.pass(1));
 }
@@ -79,16 +79,16 @@ TEST_CASE("what the gate does not let pass stays in the inbox, in its order") {
   const std::string sent = publish_bytes('a') + ping + publish_bytes('b') + ping +
                            publish_bytes('c') + ping + publish_bytes('d');
   gate.open({0});
-  inbox.take(sent, ConnectionId{}, 1'000, events, &gate);
+  inbox.parse(sent, ConnectionId{}, 1'000, events, &gate);
   CHECK(payloads_of(events) == "a-b-");
-  CHECK(gate.is_shut());
+  CHECK(gate.is_closed());
   gate.open({500});
-  inbox.take({}, ConnectionId{}, 1'000, events, &gate);
+  inbox.parse({}, ConnectionId{}, 1'000, events, &gate);
   CHECK(payloads_of(events) == "c-");
   gate.open({1'000});
-  inbox.take({}, ConnectionId{}, 1'000, events, &gate);
+  inbox.parse({}, ConnectionId{}, 1'000, events, &gate);
   CHECK(payloads_of(events) == "d");
-  CHECK_FALSE(gate.is_shut());
+  CHECK_FALSE(gate.is_closed());
   CHECK(inbox.kept_bytes() == 0);
 }
 

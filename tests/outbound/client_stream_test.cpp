@@ -42,7 +42,7 @@ struct OpenWebSocket {
   }
 
   // Closes the client when its writes are done, and decodes all that the server has received.
-  WebSocketInput::Taken finish() {
+  WebSocketInput::Parsed finish() {
     asio::async_read(server, asio::dynamic_buffer(received),
                      [](const asio::error_code&, std::size_t) {});
     while (writing) io.run_one();
@@ -50,7 +50,7 @@ struct OpenWebSocket {
     client->close();
     io.run();
     payload = received;
-    WebSocketInput::Taken taken = WebSocketInput().take({payload.data(), payload.size()});
+    WebSocketInput::Parsed taken = WebSocketInput().parse({payload.data(), payload.size()});
     payload.resize(taken.size);
     return taken;
   }
@@ -102,7 +102,7 @@ TEST_CASE("pings of a server that does not read pile up no pongs, and split no f
     open.send(kWebSocketBinary, "a");
     REQUIRE(open.read() == "a");
   }
-  const WebSocketInput::Taken taken = open.finish();
+  const WebSocketInput::Parsed taken = open.finish();
   CHECK_FALSE(taken.invalid);
   CHECK((open.payload == data));
   CHECK(open.received.size() < data.size() + kPings * kPongBytes / 10);

@@ -9,22 +9,22 @@ namespace {
 
 constexpr const char* kOkHead = "HTTP/1.1 200 OK\r\n";
 
-HttpAnswer whole(const std::string& bytes, bool ended = false) {
-  const auto answer = parse_http_answer(bytes, ended);
+HttpResponse whole(const std::string& bytes, bool ended = false) {
+  const auto answer = parse_http_response(bytes, ended);
   REQUIRE(answer.has_value());
   REQUIRE(answer->has_value());
   return **answer;
 }
 
 bool is_refused(const std::string& bytes, bool ended = false) {
-  return !parse_http_answer(bytes, ended).has_value();
+  return !parse_http_response(bytes, ended).has_value();
 }
 
 // Each true beginning asks for more, and is an error if the connection ends there.
 void check_beginnings(const std::string& bytes) {
   for (std::size_t size = 0; size < bytes.size(); ++size) {
     CAPTURE(size);
-    const auto part = parse_http_answer(bytes.substr(0, size), false);
+    const auto part = parse_http_response(bytes.substr(0, size), false);
     REQUIRE(part.has_value());
     CHECK_FALSE(part->has_value());
     CHECK(is_refused(bytes.substr(0, size), true));
@@ -36,7 +36,7 @@ void check_beginnings(const std::string& bytes) {
 TEST_CASE("an answer with a Content-Length is complete with its last byte") {
   const std::string bytes =
       "HTTP/1.1 412 Precondition Failed\r\ncontent-LENGTH: \t3 \r\nX: y:z\r\n\r\nabc";
-  const HttpAnswer answer = whole(bytes);
+  const HttpResponse answer = whole(bytes);
   CHECK(answer.status == 412);
   CHECK(answer.body == "abc");
   CHECK(answer.stays_open);
@@ -55,7 +55,7 @@ TEST_CASE("an answer in chunks is put together, and what comes behind them is sk
 
 TEST_CASE("an answer without a length goes on to the end of the connection") {
   const std::string bytes = std::string(kOkHead) + "\r\nabc";
-  CHECK_FALSE(parse_http_answer(bytes, false).value().has_value());
+  CHECK_FALSE(parse_http_response(bytes, false).value().has_value());
   CHECK(whole(bytes, true).body == "abc");
   CHECK_FALSE(whole(bytes, true).stays_open);
 }
@@ -93,7 +93,7 @@ TEST_CASE("a chunk of a size that is not valid, too large or wrong is refused") 
 }
 
 TEST_CASE("a line of any length is no harm") {
-  const std::string line(kHttpAnswerMax, 'a');
+  const std::string line(kHttpResponseMax, 'a');
   CHECK(whole("HTTP/1.1 200 " + line + "\r\nContent-Length: 0\r\n\r\n").status == 200);
   CHECK(is_refused(line + "\r\n\r\n"));
 }

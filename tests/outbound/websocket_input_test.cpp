@@ -24,11 +24,11 @@ Heard hear(const std::string& sent, std::size_t piece = 1'000'000) {
   Heard heard;
   for (std::size_t at = 0; at < sent.size() && heard.close == 0; at += piece) {
     std::string part = sent.substr(at, piece);
-    const WebSocketInput::Taken taken = input.take({part.data(), part.size()});
+    const WebSocketInput::Parsed taken = input.parse({part.data(), part.size()});
     REQUIRE(taken.size <= part.size());
     heard.bytes += part.substr(0, taken.size);
     heard.close = taken.close;
-    heard.why = taken.why;
+    heard.why = taken.reason;
     if (taken.ping) heard.ping = *taken.ping;
   }
   heard.in_frame = input.in_frame();
@@ -71,14 +71,14 @@ TEST_CASE("[MQTT-6.0.0-2] bytes come out of frames as they went in, however they
 TEST_CASE("memory is held only while a frame has come in part") {
   WebSocketInput input;
   std::string half = binary("abc").substr(0, 1);
-  CHECK(input.take({half.data(), half.size()}).size == 0);
+  CHECK(input.parse({half.data(), half.size()}).size == 0);
   CHECK(input.in_frame());
   std::string rest = binary("abc").substr(1);
-  CHECK(input.take({rest.data(), rest.size()}).size == 3);
+  CHECK(input.parse({rest.data(), rest.size()}).size == 3);
   CHECK_FALSE(input.in_frame());
   // Part of a message is no part of a frame.
   std::string begun = client_frame(kBinary, "de");
-  CHECK(input.take({begun.data(), begun.size()}).size == 2);
+  CHECK(input.parse({begun.data(), begun.size()}).size == 2);
   CHECK_FALSE(input.in_frame());
 }
 

@@ -26,7 +26,7 @@ TEST_CASE("a server accepts only masked frames, and a client only unmasked ones,
     for (const From sender : {From::client, From::server}) {
       for (const From expected : {From::client, From::server}) {
         std::string bytes = sender == From::client ? masked : unmasked;
-        const auto taken = WebSocketInput(expected).take({bytes.data(), bytes.size()});
+        const auto taken = WebSocketInput(expected).parse({bytes.data(), bytes.size()});
         CHECK(taken.invalid == (sender != expected));
         CHECK(bytes.substr(0, taken.size) == (taken.invalid ? "" : payload));
       }

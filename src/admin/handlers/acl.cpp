@@ -41,7 +41,7 @@ Result<Json> ask_rules(const BrokerContext& context, AclQuestion question) {
     question.roles = connection->login_details().roles;
   PrincipalView client{question.client_id, question.user, question.roles};
   if (question.takes_connection && session != nullptr)
-    client.operates = identity_of(*session, connection).operates;
+    client.is_operator = identity_of(*session, connection).is_operator;
   if (connection != nullptr) client.listener = connection->origin->listener_number;
   const auto& listeners = context.policy.config.listeners;
   if (!question.listener.empty()) {
@@ -67,13 +67,13 @@ Result<Json> ask_rules(const BrokerContext& context, AclQuestion question) {
   if (acl == nullptr) {
     json["reason"] =
         "There is no auth.acl_file: every client may publish and subscribe to everything.";
-  } else if (client.operates) {
+  } else if (client.is_operator) {
     json["reason"] = "Access rules do not apply to the bridges of this broker or to tandemqctl.";
   } else if (verdict.line == 0) {
-    const std::string left_out = acl->rules_left_out(client);
+    const std::string left_out = acl->explain_ignored_rules(client);
     json["reason"] = "No rule allows it." + (left_out.empty() ? "" : " " + left_out);
   } else {
-    const Acl::Place place = acl->place_of(verdict.line);
+    const Acl::RuleSource place = acl->source_of(verdict.line);
     json["rule"] = place.text;
     json["section"] = place.section;
     json["line"] = verdict.line;

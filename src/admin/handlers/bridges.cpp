@@ -239,7 +239,7 @@ Result<Json> set_paused(const AdminContext& admin, const Json& arguments) {
     return true;
   });
   if (!done) return tl::unexpected(done.error());
-  admin.bridges.look_again(name);
+  admin.bridges.on_pause_changed(name);
   if (!kPaused) return Json{{"name", name}, {"result", "connecting"}};
   return Json{{"name", name},
               {"result", "paused; messages wait"},

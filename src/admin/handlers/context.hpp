@@ -52,7 +52,7 @@ struct AdminParts {
   const Archiver* archiver;  // Null if the log is not archived. Any thread.
   const failover::RoleHistory& history;
   Runner& runner;
-  Bridges& bridges;                     // Any thread may call status() and look_again().
+  Bridges& bridges;                     // Any thread may call status() and on_pause_changed().
   PairService* pair;                    // Null if there is no peer.
   std::shared_ptr<spdlog::logger> log;  // Any thread.
   NodeMethods node;

@@ -1,6 +1,6 @@
 #include "admin/http/http_loop.hpp"
 
-#include "access/login_brake.hpp"
+#include "access/login_throttle.hpp"
 #include "os/thread_name.hpp"
 
 #include <algorithm>

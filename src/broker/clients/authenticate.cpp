@@ -41,7 +41,7 @@ void continue_exchange(Step& step, Connection& connection, const mqtt::Propertie
   const bool connecting = connection.phase == ConnectionPhase::authenticating;
   // Only a proof counts as a guess. Concurrent exchanges are admitted one by one here.
   ScramServer& scram = connection.login->authentication->scram;
-  std::optional<LoginBrake::Pass> pass;
+  std::optional<LoginThrottle::Attempt> pass;
   if (const std::string user(scram.user()); !user.empty()) {
     pass = admit_guess(step, connection, user);
     if (!pass) return;

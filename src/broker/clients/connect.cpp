@@ -164,7 +164,7 @@ bool check_will(Step& step, Connection& connection, mqtt::Connect& packet) {
   const ReasonCode problem = will_problem(step.context, *connection.limits, *packet.will);
   // A will outlives its connection, and with it the roles of this login and the listener's rules.
   const Access& access = *step.context.policy.access;
-  const bool denied = (access.roles_come_with_login() || access.rules_differ()) &&
+  const bool denied = (access.logins_supply_roles() || access.rules_differ()) &&
                       !connection.origin->admin && !may(step, connection, Action::publish, topic);
   if (problem == ReasonCode::success && !denied) return true;
   // A bridge works without its state topic. Rules of a listener work as in Mosquitto, which drops

@@ -47,7 +47,7 @@ bool is_granted(const BrokerContext& context, const Session& session, const Conn
   const Access& access = *context.policy.access;
   const PrincipalView client = identity_of(session, connection);
   return connection != nullptr ? access.check(client, action, topic).allowed
-                               : access.may_while_away(client, action, topic);
+                               : access.may_while_offline(client, action, topic);
 }
 
 }  // namespace tandemq

@@ -84,7 +84,7 @@ constexpr Milliseconds kRetryMin = 1s;
 constexpr Milliseconds kRetryMax = 4s;
 constexpr std::string_view kLoginsBusy = "too many logins wait to be checked";
 
-LoginBrake::Rules brake_rules(const Step& step) {
+LoginThrottle::Rules brake_rules(const Step& step) {
   const AuthConfig& auth = step.context.policy.config.auth;
   return {auth.max_failures, auth.max_failure_delay};
 }
@@ -107,7 +107,7 @@ Login decide(const Step& step, const Connection& connection) {
 }
 
 // `user` is the one whose password is tried; empty: that of a token, which cannot be guessed.
-LoginBrake::Guess guess_of(Step& step, const Connection& connection, std::string_view user) {
+LoginThrottle::Guess guess_of(Step& step, const Connection& connection, std::string_view user) {
   const mqtt::Connect* packet = connection.connect.get();
   // An id that the broker assigns differs each time.
   const std::string& client = packet == nullptr ? connection.client_id : packet->client_id;
@@ -151,11 +151,11 @@ bool answer_at_once(Step& step, Connection& connection, const Login& login) {
     ++context.telemetry.counters.logins_failed;  // Not a guess: it had no secret.
     refuse(step, connection, ReasonCode::bad_user_name_or_password, login.reason);
   } else {
-    if (!login.check->result_lasts()) return false;
+    if (!login.check->is_cacheable()) return false;
     const LoginDigest digest = login.check->digest(context.logins.known);
     const LoginMemory::Verdict verdict = context.logins.known.find(digest);
     if (verdict == LoginMemory::Verdict::unknown) return false;
-    if (verdict == LoginMemory::Verdict::right) {
+    if (verdict == LoginMemory::Verdict::valid) {
       ++context.telemetry.counters.logins_remembered;
       connection.user_name = *connection.connect->user_name;
       accept(step, connection, {});
@@ -214,7 +214,7 @@ void let_wait(Step& step, Connection& connection, const Login& login) {
 
 // A check under way frees its place in the brake if its password is right. Returns one that `guess`
 // can wait for, or null.
-LoginCheck* check_ahead_of(Logins& logins, const LoginBrake::Guess& guess) {
+LoginCheck* check_ahead_of(Logins& logins, const LoginThrottle::Guess& guess) {
   constexpr std::size_t kBehindMax = 64;
   if (logins.brake.has_failed(guess)) return nullptr;
   for (LoginDesk* desk : {&logins.hashes, &logins.remote})
@@ -233,7 +233,7 @@ void begin_check(Step& step, Connection& connection) {
   if (desk.checks.size() >= desk.checks_max) return let_wait(step, connection, login);
   LoginCheck check{
       connection.id, login.check->digest(context.logins.known), {}, context.policy.access, {}};
-  LoginCheck* same = login.check->result_lasts() ? desk.find(check.digest) : nullptr;
+  LoginCheck* same = login.check->is_cacheable() ? desk.find(check.digest) : nullptr;
   if (same != nullptr) return same->behind.push_back(connection.id);
   if (context.logins.known.find(check.digest) == LoginMemory::Verdict::unknown) {
     const auto guess = guess_of(step, connection, connection.connect->user_name.value_or(""));
@@ -262,9 +262,10 @@ void begin_checks(Step& step) {
 }
 
 // Returns how long the answer has to wait. `connection` is null if it was closed.
-Milliseconds count_wrong_guess(Step& step, const LoginBrake::Pass& pass,
+Milliseconds count_wrong_guess(Step& step, const LoginThrottle::Attempt& pass,
                                const Connection* connection) {
-  const Milliseconds pause = step.context.logins.brake.wrong(pass, brake_rules(step), step.now);
+  const Milliseconds pause =
+      step.context.logins.brake.record_failure(pass, brake_rules(step), step.now);
   if (pause == 0ms) return 0ms;
   AuditEvent event;
   if (connection != nullptr)
@@ -287,7 +288,7 @@ Milliseconds settle(Step& step, const LoginCheck& check, const CheckResult& resu
   if (!result.granted && !result.unavailable) ++context.telemetry.counters.logins_failed;
   if (check.pass && is_new) {
     if (!result.granted) return count_wrong_guess(step, *check.pass, connection);
-    context.logins.brake.right(*check.pass);
+    context.logins.brake.record_success(*check.pass);
   } else if (check.pass) {
     context.logins.brake.withdraw(*check.pass);
   }
@@ -375,8 +376,8 @@ void refuse_late(Step& step, Connection& connection, const Due& due) {
     refuse(step, connection, wrong_code(connection), due.name.text());
 }
 
-std::optional<LoginBrake::Pass> admit_guess(Step& step, Connection& connection,
-                                            std::string_view user) {
+std::optional<LoginThrottle::Attempt> admit_guess(Step& step, Connection& connection,
+                                                  std::string_view user) {
   auto pass = step.context.logins.brake.admit(guess_of(step, connection, user), brake_rules(step),
                                               step.now);
   if (!pass) refuse_braked(step, connection);
@@ -384,14 +385,15 @@ std::optional<LoginBrake::Pass> admit_guess(Step& step, Connection& connection,
 }
 
 // Each user name makes up for one wrong guess, once.
-void scram_succeeded(Step& step, const LoginBrake::Pass& pass, std::string_view user) {
+void scram_succeeded(Step& step, const LoginThrottle::Attempt& pass, std::string_view user) {
   LoginMemory& memory = step.context.logins.known;
   if (memory.put(memory.digest_of({"scram", user}), true))
-    return step.context.logins.brake.right(pass);
+    return step.context.logins.brake.record_success(pass);
   step.context.logins.brake.withdraw(pass);
 }
 
-void scram_failed(Step& step, Connection& connection, const std::optional<LoginBrake::Pass>& pass) {
+void scram_failed(Step& step, Connection& connection,
+                  const std::optional<LoginThrottle::Attempt>& pass) {
   ++step.context.telemetry.counters.logins_failed;
   refuse_in(step, connection, pass ? count_wrong_guess(step, *pass, &connection) : 0ms,
             "authentication has failed");

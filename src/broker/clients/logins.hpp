@@ -1,12 +1,12 @@
 // Logins: the credentials in a CONNECT or an AUTH. A login that was checked before
 // (access/login_memory.hpp) is answered at once. All others wait for their check in a fair order
-// (access/login_queue.hpp), and new guesses go through the brake (access/login_brake.hpp).
+// (access/login_queue.hpp), and new guesses go through the brake (access/login_throttle.hpp).
 // Owned by BrokerContext; core thread.
 #pragma once
 
-#include "access/login_brake.hpp"
 #include "access/login_memory.hpp"
 #include "access/login_queue.hpp"
+#include "access/login_throttle.hpp"
 #include "base/ids.hpp"
 #include "base/time.hpp"
 
@@ -30,8 +30,8 @@ struct PasswordChecked;
 struct LoginCheck {
   ConnectionId connection{};
   LoginDigest digest{};
-  std::optional<LoginBrake::Pass> pass;  // None: it was verified before.
-  std::shared_ptr<const Access> access;  // What it is checked against.
+  std::optional<LoginThrottle::Attempt> pass;  // None: it was verified before.
+  std::shared_ptr<const Access> access;        // What it is checked against.
   // They log in anew when this check ends: the same login on other connections, and logins from the
   // same address for which the brake has no place meanwhile.
   std::vector<ConnectionId> behind;
@@ -77,7 +77,7 @@ struct Logins {
   LoginDesk remote;   // Those that auth.http_url decides.
   LoginMemory known;  // Those that were checked before.
   LoginQueue held;    // Logins that could not be checked, until their next attempt.
-  LoginBrake brake;
+  LoginThrottle brake;
   RepeatedLogins repeated;
   Milliseconds clock_ahead{};  // Step::now before the wall clock, by which tokens expire.
 
@@ -98,11 +98,12 @@ void check_login_wait(Step& step, Connection& connection, const Due& due);
 void refuse_late(Step& step, Connection& connection, const Due& due);
 
 // Whether the password of `user` may be tried. None: no, and the connection was refused.
-std::optional<LoginBrake::Pass> admit_guess(Step& step, Connection& connection,
-                                            std::string_view user);
+std::optional<LoginThrottle::Attempt> admit_guess(Step& step, Connection& connection,
+                                                  std::string_view user);
 // For SCRAM, whose exchange checks itself.
-void scram_succeeded(Step& step, const LoginBrake::Pass& pass, std::string_view user);
+void scram_succeeded(Step& step, const LoginThrottle::Attempt& pass, std::string_view user);
 // Without a pass nothing was guessed.
-void scram_failed(Step& step, Connection& connection, const std::optional<LoginBrake::Pass>& pass);
+void scram_failed(Step& step, Connection& connection,
+                  const std::optional<LoginThrottle::Attempt>& pass);
 
 }  // namespace tandemq

@@ -132,8 +132,8 @@ void publish_will(Step& step, std::string_view client_id) {
   // CONNECT refuses such a will, but a backup may come from anywhere.
   if (is_reserved(will.message->topic)) return refuse_will(DropReason::reserved_topic);
   // If logins have roles, the right was checked with the CONNECT (broker/clients/connect.cpp).
-  if (!step.context.policy.access->may_while_away({will.client_id, will.user_name}, Action::publish,
-                                                  will.message->topic)) {
+  if (!step.context.policy.access->may_while_offline({will.client_id, will.user_name},
+                                                     Action::publish, will.message->topic)) {
     audit_will_denied(step, will);
     return refuse_will(DropReason::not_authorized);
   }

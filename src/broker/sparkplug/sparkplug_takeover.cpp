@@ -185,7 +185,7 @@ SparkplugTopic permitted_will(const Step& step, const WillSet& will) {
   const Message& message = *will.message;
   const SparkplugTopic topic = parse_sparkplug_will(message.topic, message.payload);
   const bool is_permitted = topic.type != SparkplugTopic::Type::none &&
-                            step.context.policy.access->may_while_away(
+                            step.context.policy.access->may_while_offline(
                                 {will.client_id, will.user_name}, Action::publish, message.topic);
   return is_permitted ? topic : SparkplugTopic();
 }

@@ -30,7 +30,7 @@ struct AuditEvent {
     connected,         // CONNACK with success.
     disconnected,      // The connection of a client has ended.
     login_refused,     // CONNECT was answered with an error.
-    login_throttled,   // Logins from an address have to wait, see LoginBrake.
+    login_throttled,   // Logins from an address have to wait, see LoginThrottle.
     publish_denied,    // The ACL denied it; a will too.
     subscribe_denied,  // The same; topic is the filter.
     receive_denied,    // The same, at most one a client and minute.

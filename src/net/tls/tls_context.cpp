@@ -22,7 +22,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kTicketNameSize = 16;
-// A ticket says nothing about the listener it comes from: judge_ticket() asks what this one asks.
+// A ticket says nothing about the listener it comes from: check_ticket() asks what this one asks.
 constexpr std::string_view kSessionIdContext = "tandemq";
 constexpr std::string_view kMqttProtocol = "\x04mqtt";
 constexpr std::string_view kHttpProtocol = "\x08http/1.1";  // WebSocket begins with it.
@@ -55,7 +55,7 @@ struct TlsContext::Callbacks {
   static int find_session(SSL* connection, const unsigned char* identity, std::size_t size,
                           SSL_SESSION** session);
   static int staple(SSL* connection, void* context);
-  static int judge_ticket(SSL* connection, SSL_SESSION* session, const unsigned char* name,
+  static int check_ticket(SSL* connection, SSL_SESSION* session, const unsigned char* name,
                           std::size_t name_size, int status, void* context);
 };
 
@@ -103,7 +103,7 @@ void TlsContext::prepare(const std::string_view& protocol) {
     SSL_CTX_set_tlsext_status_arg(context, this);
   }
   SSL_CTX_set_tlsext_ticket_key_evp_cb(context, Callbacks::with_ticket_key);
-  SSL_CTX_set_session_ticket_cb(context, nullptr, Callbacks::judge_ticket, this);
+  SSL_CTX_set_session_ticket_cb(context, nullptr, Callbacks::check_ticket, this);
 }
 
 std::optional<std::string> TlsContext::identity_of(const SSL* connection) {
@@ -202,7 +202,7 @@ int TlsContext::Callbacks::with_ticket_key(SSL* connection, unsigned char* name,
 
 // For each ticket that a client brings. A resumed session brings the certificate
 // of its client along; that one is asked again what a new one would be asked.
-int TlsContext::Callbacks::judge_ticket(SSL* connection, SSL_SESSION* session, const unsigned char*,
+int TlsContext::Callbacks::check_ticket(SSL* connection, SSL_SESSION* session, const unsigned char*,
                                         std::size_t, int status, void* context) {
   if (status != SSL_TICKET_SUCCESS && status != SSL_TICKET_SUCCESS_RENEW)
     return SSL_TICKET_RETURN_IGNORE_RENEW;

@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::size_t kRecordBytes = 16'384;  // The largest payload of a record.
 
-bool is_later(int error) {
+bool should_retry(int error) {
   return error == EAGAIN || error == EWOULDBLOCK || error == EINTR;
 }
 
@@ -112,7 +112,7 @@ struct TlsStream::Pipe {
     BIO_clear_retry_flags(bio);
     const int socket = static_cast<TlsStream*>(BIO_get_data(bio))->socket_;
     const ssize_t sent = ::send(socket, from, static_cast<std::size_t>(size), MSG_NOSIGNAL);
-    if (sent < 0 && is_later(errno)) BIO_set_retry_write(bio);
+    if (sent < 0 && should_retry(errno)) BIO_set_retry_write(bio);
     return static_cast<int>(sent);
   }
 
@@ -139,7 +139,7 @@ void TlsStream::begin() {
   SSL_set_verify(ssl_.get(), SSL_get_verify_mode(ssl_.get()), Pipe::verified);
 }
 
-bool TlsStream::take_input(ClientSocket::ReadResult& result) {
+bool TlsStream::fill_input(ClientSocket::ReadResult& result) {
   if (!held_.empty()) {
     // The buffer is at least as large: that is where they came from.
     input_ = {buffers_.input.data(), held_.copy(buffers_.input.data(), buffers_.input.size())};
@@ -150,18 +150,18 @@ bool TlsStream::take_input(ClientSocket::ReadResult& result) {
   const int error = size < 0 ? errno : 0;
   if (size > 0) input_ = {buffers_.input.data(), static_cast<std::size_t>(size)};
   if (size == 0) result = {0, true, 0};
-  if (size < 0 && !is_later(error)) result = {0, true, error};
+  if (size < 0 && !should_retry(error)) result = {0, true, error};
   return size > 0;
 }
 
-void TlsStream::keep_rest() {
+void TlsStream::keep_unread_input() {
   held_ = input_;
   input_ = {};
 }
 
-void TlsStream::fail(std::string why) {
+void TlsStream::fail(std::string reason) {
   stage_ = Stage::failed;
-  failure_ = std::move(why);
+  failure_ = std::move(reason);
   if (!refused_subject_.empty()) failure_ += fmt::format(" ({})", refused_subject_);
   ERR_clear_error();
 }
@@ -171,14 +171,14 @@ void TlsStream::fail(std::string why) {
 TlsStream::Step TlsStream::handshake() {
   if (!ssl_) begin();
   ClientSocket::ReadResult result;
-  take_input(result);  // With none it may be room for output that it waits for.
+  fill_input(result);  // With none it may be room for output that it waits for.
   if (result.ended) {
     fail(result.error == 0 ? "the client closed the connection" : std::strerror(result.error));
     return Step::failed;
   }
   ERR_clear_error();
   const int done = SSL_do_handshake(ssl_.get());
-  keep_rest();
+  keep_unread_input();
   if (done == 1) {
     stage_ = Stage::open;
     return Step::done;
@@ -218,7 +218,7 @@ ClientSocket::ReadResult TlsStream::read(std::span<char> buffer) {
   ClientSocket::ReadResult result;
   // What is read at once, and what of a record OpenSSL has kept, fits in: nothing stays behind.
   ENSURE(buffer.size() >= buffers_.input.size() + 2 * kRecordBytes, "a read has room");
-  if (!take_input(result)) return result;
+  if (!fill_input(result)) return result;
   if (stage_ != Stage::open) {
     input_ = {};
     return result;
@@ -232,7 +232,7 @@ ClientSocket::ReadResult TlsStream::read(std::span<char> buffer) {
       continue;
     }
     const int error = SSL_get_error(ssl_.get(), size);
-    keep_rest();
+    keep_unread_input();
     if (error == SSL_ERROR_WANT_READ) return result;
     result.wants_output = error == SSL_ERROR_WANT_WRITE;  // An answer to a KeyUpdate.
     if (result.wants_output) return result;

@@ -57,14 +57,14 @@ class TlsStream {
  private:
   void begin();
   // False: nothing came; `result` says why.
-  bool take_input(ClientSocket::ReadResult& result);
-  void keep_rest();
-  void fail(std::string why);
+  bool fill_input(ClientSocket::ReadResult& result);
+  void keep_unread_input();
+  void fail(std::string reason);
   struct Pipe;  // From which OpenSSL reads, and to which it writes.
 
-  enum class Stage : std::uint8_t { shaking, open, failed };
+  enum class Stage : std::uint8_t { handshaking, open, failed };
 
-  Stage stage_ = Stage::shaking;
+  Stage stage_ = Stage::handshaking;
   const std::shared_ptr<const TlsContext> context_;
   TlsBuffers& buffers_;
   const int socket_;

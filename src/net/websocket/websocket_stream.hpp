@@ -14,7 +14,7 @@ namespace tandemq {
 struct WebSocketStream {
   struct End {
     std::uint16_t code = 0;
-    std::string why;
+    std::string reason;
   };
   std::unique_ptr<End> end;  // Optional. The connection ends when all packets before are taken.
   WebSocketInput input;

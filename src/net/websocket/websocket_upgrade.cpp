@@ -16,18 +16,19 @@ namespace {
 
 constexpr ByteView kEndOfHead = "\r\n\r\n";
 
-UpgradeAnswer refuse(std::string_view status, std::string_view why, std::string_view more = {}) {
-  UpgradeAnswer answer;
-  answer.why = fmt::format("{}, {}", status.substr(0, 3), why);
-  answer.bytes = fmt::format(
+UpgradeResponse refuse(std::string_view status, std::string_view reason,
+                       std::string_view more = {}) {
+  UpgradeResponse response;
+  response.reason = fmt::format("{}, {}", status.substr(0, 3), reason);
+  response.bytes = fmt::format(
       "HTTP/1.1 {}\r\nConnection: close\r\nContent-Type: text/plain\r\nContent-Length: "
       "{}\r\n{}\r\n{}\n",
-      status, why.size() + 1, more, why);
-  return answer;
+      status, reason.size() + 1, more, reason);
+  return response;
 }
 
-UpgradeAnswer refuse_form(std::string_view why) {
-  return refuse("400 Bad Request", why);
+UpgradeResponse refuse_form(std::string_view reason) {
+  return refuse("400 Bad Request", reason);
 }
 
 // What of a request is looked at. Fields that may come once only are counted by `doubled`.
@@ -40,13 +41,13 @@ struct UpgradeRequest {
   bool is_upgrade = false;  // Connection has the word Upgrade.
   bool has_body = false;
   bool forwarded = false;
-  bool doubled = false;
+  bool has_duplicate = false;
   ByteView protocol;  // The first one offered that we speak; empty: none.
 };
 
-void take_field(ByteView name, ByteView value, UpgradeRequest& request) {
+void parse_field(ByteView name, ByteView value, UpgradeRequest& request) {
   const auto once = [&](std::optional<ByteView>& field) {
-    request.doubled = request.doubled || field.has_value();
+    request.has_duplicate = request.has_duplicate || field.has_value();
     field = value;
   };
   const auto if_listed = [&](ByteView wanted, bool& found) {
@@ -78,7 +79,7 @@ bool read_request(ByteView text, UpgradeRequest& request) {
   request.method = head->method;
   request.target = head->target;
   request.version = head->version;
-  for (const auto& [name, value] : head->fields) take_field(name, value, request);
+  for (const auto& [name, value] : head->fields) parse_field(name, value, request);
   return true;
 }
 
@@ -117,14 +118,15 @@ bool may_become_upgrade(ByteView received) {
   return is_http_text(received);
 }
 
-UpgradeAnswer answer_upgrade(ByteView text, const ListenerWebSocket& rules, bool is_local) {
+UpgradeResponse respond_to_upgrade(ByteView text, const ListenerWebSocket& rules, bool is_local) {
   std::size_t lines = 0;
   for (std::size_t at = 0; (at = text.find('\n', at)) != ByteView::npos; ++at) ++lines;
-  if (text.size() > kUpgradeSizeMax || lines > kUpgradeLinesMax + 1) return answer_too_large();
+  if (text.size() > kUpgradeSizeMax || lines > kUpgradeLinesMax + 1)
+    return refuse_oversized_upgrade();
   UpgradeRequest request;
-  if (!read_request(text, request)) return answer_no_upgrade();
+  if (!read_request(text, request)) return refuse_malformed_upgrade();
   if (request.version != "HTTP/1.1") return refuse_form("this port needs HTTP/1.1");
-  if (request.doubled) return refuse_form("a header field stands twice");
+  if (request.has_duplicate) return refuse_form("a header field stands twice");
   if (request.method != "GET")
     return refuse("405 Method Not Allowed", "a WebSocket is asked for by GET", "Allow: GET\r\n");
   if (request.has_body) return refuse_form("the request has a body");
@@ -148,28 +150,28 @@ UpgradeAnswer answer_upgrade(ByteView text, const ListenerWebSocket& rules, bool
     return refuse("403 Forbidden", "pages of this Origin may not connect");
   if (request.protocol.empty())  // [MQTT-6.0.0-3]
     return refuse_form("Sec-WebSocket-Protocol does not offer mqtt");
-  UpgradeAnswer answer;
-  answer.accepted = true;
-  answer.forwarded = request.forwarded;
-  answer.foreign_page = request.origin && rules.origins.empty() &&
-                        !is_of_host(*request.origin, *request.host, is_local);
-  answer.bytes =
+  UpgradeResponse response;
+  response.accepted = true;
+  response.forwarded = request.forwarded;
+  response.foreign_page = request.origin && rules.origins.empty() &&
+                          !is_of_host(*request.origin, *request.host, is_local);
+  response.bytes =
       "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
       "Sec-WebSocket-Accept: " +
       websocket_accept(*request.key) + "\r\nSec-WebSocket-Protocol: " +  // [MQTT-6.0.0-4]
       std::string(request.protocol) + "\r\n\r\n";
-  return answer;
+  return response;
 }
 
-UpgradeAnswer answer_no_upgrade() {
+UpgradeResponse refuse_malformed_upgrade() {
   return refuse_form("this is not a request of HTTP/1.1");
 }
 
-UpgradeAnswer answer_too_large() {
+UpgradeResponse refuse_oversized_upgrade() {
   return refuse("431 Request Header Fields Too Large", "the request is too large");
 }
 
-UpgradeAnswer answer_too_late() {
+UpgradeResponse refuse_late_upgrade() {
   return refuse("408 Request Timeout", "the request took longer than limits.connect_timeout_ms");
 }
 

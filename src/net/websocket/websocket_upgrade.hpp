@@ -14,10 +14,10 @@ namespace tandemq {
 inline constexpr std::size_t kUpgradeSizeMax = 8'192;  // Of a request; more is answered with 431.
 inline constexpr std::size_t kUpgradeLinesMax = 64;    // The same, with the request line.
 
-struct UpgradeAnswer {
+struct UpgradeResponse {
   bool accepted = false;
-  std::string bytes;  // To be sent.
-  std::string why;    // It is not accepted, for the log.
+  std::string bytes;   // To be sent.
+  std::string reason;  // It is not accepted, for the log.
   // A browser asks for a page of another host, which the listener's `origin` does not list.
   bool foreign_page = false;
   bool forwarded = false;  // An HTTP proxy has passed it on.
@@ -32,10 +32,10 @@ std::size_t upgrade_size(ByteView received, std::size_t seen);
 bool may_become_upgrade(ByteView received);
 
 // `is_local`: the listener has a loopback address.
-UpgradeAnswer answer_upgrade(ByteView request, const ListenerWebSocket& rules,
-                             bool is_local = false);
-UpgradeAnswer answer_no_upgrade();  // 400: it was not even text.
-UpgradeAnswer answer_too_large();   // 431
-UpgradeAnswer answer_too_late();    // 408
+UpgradeResponse respond_to_upgrade(ByteView request, const ListenerWebSocket& rules,
+                                   bool is_local = false);
+UpgradeResponse refuse_malformed_upgrade();  // 400: it was not even text.
+UpgradeResponse refuse_oversized_upgrade();  // 431
+UpgradeResponse refuse_late_upgrade();       // 408
 
 }  // namespace tandemq

@@ -14,7 +14,7 @@ namespace {
 constexpr std::string_view kBare = "n=ann,r=clientnonce";
 
 Policy with_ann() {
-  const auto line = make_entry("ann", "secret", "0123456789abcdef", kScramIterationsMin);
+  const auto line = make_scram_entry("ann", "secret", "0123456789abcdef", kScramIterationsMin);
   REQUIRE(line);
   auto file = PasswordFile::parse(*line);
   REQUIRE(file);

@@ -44,7 +44,7 @@ mqtt::Connect with_password() {
 }
 
 Policy with_ann() {
-  const auto line = make_entry("ann", "secret", "0123456789abcdef", kScramIterationsMin);
+  const auto line = make_scram_entry("ann", "secret", "0123456789abcdef", kScramIterationsMin);
   return {Anonymous::everywhere,
           std::make_shared<const PasswordFile>(PasswordFile::parse(line.value()).value()),
           {}};

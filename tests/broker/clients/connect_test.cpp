@@ -231,7 +231,7 @@ TEST_CASE("[MQTT-3.1.2-28] Response Information is sent only on request") {
 
 TEST_CASE(
     "[MQTT-3.1.4-5] what comes behind CONNECT before its password is checked waits in order") {
-  auto line = make_entry("ann", "secret", "0123456789abcdef", kScramIterationsMin);
+  auto line = make_scram_entry("ann", "secret", "0123456789abcdef", kScramIterationsMin);
   REQUIRE(line);
   auto file = PasswordFile::parse(*line);
   REQUIRE(file);
@@ -257,7 +257,7 @@ TEST_CASE(
 }
 
 TEST_CASE("a wrong password is refused: 0x86, and what waited behind it is not done") {
-  auto line = make_entry("ann", "secret", "0123456789abcdef", kScramIterationsMin);
+  auto line = make_scram_entry("ann", "secret", "0123456789abcdef", kScramIterationsMin);
   auto file = PasswordFile::parse(*line);
   Lab lab(quiet(), {Anonymous::nowhere, std::make_shared<const PasswordFile>(*file), {}});
   mqtt::Connect packet = v5("c");
@@ -273,7 +273,7 @@ TEST_CASE("a wrong password is refused: 0x86, and what waited behind it is not d
 }
 
 TEST_CASE("a client that goes while its password is checked leaves nothing") {
-  auto line = make_entry("ann", "secret", "0123456789abcdef", kScramIterationsMin);
+  auto line = make_scram_entry("ann", "secret", "0123456789abcdef", kScramIterationsMin);
   auto file = PasswordFile::parse(*line);
   Lab lab(quiet(), {Anonymous::nowhere, std::make_shared<const PasswordFile>(*file), {}});
   mqtt::Connect packet = v5("c");

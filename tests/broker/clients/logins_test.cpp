@@ -22,7 +22,7 @@ RepeatedLogin login(char digest, std::string client, Instant at) {
 const std::string kHere = "192.0.2.7:1";
 
 std::string line_of(std::string_view user, std::string_view password) {
-  return make_entry(user, password, "0123456789abcdef", kScramIterationsMin).value() + "\n";
+  return make_scram_entry(user, password, "0123456789abcdef", kScramIterationsMin).value() + "\n";
 }
 
 Policy with_users(const std::string& lines) {

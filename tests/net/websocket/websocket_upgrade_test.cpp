@@ -14,9 +14,9 @@ using tests::upgrade_request;
 constexpr const char* kOffer = "Sec-WebSocket-Protocol: mqtt\r\n";
 
 std::string status_of(const std::string& request, const ListenerWebSocket& rules = {}) {
-  const UpgradeAnswer answer = answer_upgrade(request, rules);
+  const UpgradeResponse answer = respond_to_upgrade(request, rules);
   CHECK(answer.accepted == answer.bytes.starts_with("HTTP/1.1 101 "));
-  CHECK(answer.accepted == answer.why.empty());
+  CHECK(answer.accepted == answer.reason.empty());
   CHECK(answer.bytes.find("\r\n\r\n") != std::string::npos);
   return answer.bytes.substr(9, 3);
 }
@@ -31,7 +31,7 @@ std::string replaced(std::string text, const std::string& what, const std::strin
 
 TEST_CASE(
     "[MQTT-6.0.0-4] an upgrade is answered with the subprotocol mqtt and the value of RFC 6455") {
-  const UpgradeAnswer answer = answer_upgrade(upgrade_request(), {});
+  const UpgradeResponse answer = respond_to_upgrade(upgrade_request(), {});
   CHECK(answer.accepted);
   CHECK(answer.bytes ==
         "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
@@ -45,8 +45,9 @@ TEST_CASE("[MQTT-6.0.0-3] a client that does not offer the subprotocol mqtt is r
   CHECK(status_of(upgrade_request("/mqtt", "Sec-WebSocket-Protocol: chat , mqtt\r\n")) == "101");
   const std::string two =
       "Sec-WebSocket-Protocol: chat\r\nsec-websocket-protocol:mqttv3.1,mqtt\r\n";
-  CHECK(answer_upgrade(upgrade_request("/mqtt", two), {}).bytes.find("Protocol: mqttv3.1\r\n") !=
-        std::string::npos);
+  CHECK(
+      respond_to_upgrade(upgrade_request("/mqtt", two), {}).bytes.find("Protocol: mqttv3.1\r\n") !=
+      std::string::npos);
 }
 
 TEST_CASE("a page of another host is foreign, unless the listener allows its origin") {
@@ -72,17 +73,18 @@ TEST_CASE("a page of another host is foreign, unless the listener allows its ori
     const std::string request =
         replaced(upgrade_request(), "Host: broker:9001",
                  std::string("Host: ") + row.host + "\r\nOrigin: " + row.origin);
-    CHECK(answer_upgrade(request, {}).foreign_page == row.foreign);
-    CHECK(answer_upgrade(request, {}, true).foreign_page == row.foreign_if_local);
-    CHECK_FALSE(answer_upgrade(request, {"/mqtt", {row.origin}}).foreign_page);
+    CHECK(respond_to_upgrade(request, {}).foreign_page == row.foreign);
+    CHECK(respond_to_upgrade(request, {}, true).foreign_page == row.foreign_if_local);
+    CHECK_FALSE(respond_to_upgrade(request, {"/mqtt", {row.origin}}).foreign_page);
   }
-  CHECK_FALSE(answer_upgrade(upgrade_request(), {}).foreign_page);  // It is not a browser.
+  CHECK_FALSE(respond_to_upgrade(upgrade_request(), {}).foreign_page);  // It is not a browser.
 }
 
 TEST_CASE("what an HTTP proxy has passed on is marked") {
-  CHECK_FALSE(answer_upgrade(upgrade_request(), {}).forwarded);
+  CHECK_FALSE(respond_to_upgrade(upgrade_request(), {}).forwarded);
   for (const char* field : {"Forwarded: for=192.0.2.1", "x-forwarded-for: 192.0.2.1"})
-    CHECK(answer_upgrade(replaced(upgrade_request(), "Host:", std::string(field) + "\r\nHost:"), {})
+    CHECK(respond_to_upgrade(replaced(upgrade_request(), "Host:", std::string(field) + "\r\nHost:"),
+                             {})
               .forwarded);
 }
 
@@ -143,7 +145,7 @@ TEST_CASE("what stands in a request decides about the answer") {
   }
   CHECK(status_of("\r\n\r\n") == "400");
   CHECK(status_of("GET / HTTP/1.1\r\n\r\n", {"/", {}}) == "400");
-  CHECK(answer_upgrade(replaced(upgrade_request(), "13", "7"), {})
+  CHECK(respond_to_upgrade(replaced(upgrade_request(), "13", "7"), {})
             .bytes.find("Sec-WebSocket-Version: 13\r\n") != std::string::npos);
 }
 
@@ -200,9 +202,9 @@ TEST_CASE("what a client of another protocol sends is known by its first bytes")
   CHECK(may_become_upgrade("GET / HTTP/1.1\r\nX:\t\xC3\xBC"));
   CHECK_FALSE(may_become_upgrade(ByteView("\x10\x0c\x00\x04MQTT", 8)));
   CHECK_FALSE(may_become_upgrade(ByteView("\x16\x03\x01", 3)));
-  CHECK(answer_no_upgrade().bytes.starts_with("HTTP/1.1 400 "));
-  CHECK(answer_too_large().bytes.starts_with("HTTP/1.1 431 "));
-  CHECK(answer_too_late().bytes.starts_with("HTTP/1.1 408 "));
+  CHECK(refuse_malformed_upgrade().bytes.starts_with("HTTP/1.1 400 "));
+  CHECK(refuse_oversized_upgrade().bytes.starts_with("HTTP/1.1 431 "));
+  CHECK(refuse_late_upgrade().bytes.starts_with("HTTP/1.1 408 "));
 }
 
 }  // namespace tandemq

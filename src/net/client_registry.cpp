@@ -1,4 +1,4 @@
-#include "net/client_roll.hpp"
+#include "net/client_registry.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -11,17 +11,17 @@ constexpr std::size_t kUnsentMax = 256U << 10U;  // Bytes; records are not kept 
 }  // namespace
 
 // This wakes no thread: what has changed goes with the next batch, or with the next ping.
-ClientRoll::ClientRoll() : changes_(kNoBound, [] {}) {}
+ClientRegistry::ClientRegistry() : changes_(kNoBound, [] {}) {}
 
-void ClientRoll::opened(ConnectionId client, const FourTuple& tuple) {
+void ClientRegistry::opened(ConnectionId client, const FourTuple& tuple) {
   changes_.put({client, tuple});
 }
 
-void ClientRoll::closed(ConnectionId client) {
+void ClientRegistry::closed(ConnectionId client) {
   changes_.put({client, std::nullopt});
 }
 
-void ClientRoll::tell(PeerLink* link) {
+void ClientRegistry::send_changes(PeerLink* link) {
   changes_.drain(drained_);
   for (const Change& change : drained_) {
     if (change.tuple) {

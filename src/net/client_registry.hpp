@@ -1,6 +1,6 @@
-// ClientRoll: which clients are connected, as the ends of their TCP connections, from the hubs to
-// the link to the standby. It decides nothing.
-// Owned by PairLinks; the core thread, but for opened() and closed(), which any thread may call.
+// ClientRegistry: which clients are connected, as the ends of their TCP connections, from the hubs
+// to the link to the standby. It decides nothing. Owned by PairLinks; the core thread, but for
+// opened() and closed(), which any thread may call.
 #pragma once
 
 #include "base/ids.hpp"
@@ -13,9 +13,9 @@
 
 namespace tandemq {
 
-class ClientRoll {
+class ClientRegistry {
  public:
-  ClientRoll();
+  ClientRegistry();
 
   void opened(ConnectionId client, const FourTuple& tuple);
   void closed(ConnectionId client);
@@ -24,7 +24,7 @@ class ClientRoll {
   void end() { tuples_.end(); }
   // What the standby does not know, as far as the link takes it without a queue. Null: there is
   // none.
-  void tell(PeerLink* link);
+  void send_changes(PeerLink* link);
 
  private:
   struct Change {

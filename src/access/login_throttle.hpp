@@ -1,4 +1,4 @@
-// LoginBrake: slows down password guessing. It counts new wrong guesses by client and by network
+// LoginThrottle: slows down password guessing. It counts new wrong guesses by client and by network
 // address (for IPv6 the first 64 bits, a customer's prefix). After `max_failures` of them, the
 // address has that number of slots for new guesses. A wrong guess occupies its slot for a pause
 // that doubles with each further one. A correct guess frees its slot at once. Repeated wrong
@@ -26,7 +26,7 @@ namespace tandemq {
 // anything else, the text.
 std::string network_of(std::string_view address);
 
-class LoginBrake {
+class LoginThrottle {
  public:
   static constexpr std::size_t kEntriesMax = 20'000;  // Networks and clients, about 250 bytes each.
   static constexpr Milliseconds kPauseMin = 1s;       // The first pause.
@@ -38,25 +38,25 @@ class LoginBrake {
     Seconds pause_max = 60s;
   };
   struct Guess {
-    std::string network;   // See network_of().
-    std::string client;    // Client id and user name.
-    bool vouched = false;  // The client has a session of this user, so it is known.
+    std::string network;       // See network_of().
+    std::string client;        // Client id and user name.
+    bool has_session = false;  // The client has a session of this user, so it is known.
   };
-  // A guess that may be checked. right(), wrong() or withdraw() ends it.
-  struct Pass {
+  // A guess that may be checked. record_success(), record_failure() or withdraw() ends it.
+  struct Attempt {
     std::string network;
     std::string client;
-    Instant place;  // Names the places that it has taken.
+    Instant slot;  // Names the places that it has taken.
   };
 
   // None: the guess has to be refused without a check, and counts for nothing. A vouched client
   // needs no place of its address for its first guess.
-  [[nodiscard]] std::optional<Pass> admit(const Guess& guess, const Rules& rules, Instant now);
+  [[nodiscard]] std::optional<Attempt> admit(const Guess& guess, const Rules& rules, Instant now);
   // A password that was not known to be right. It makes up for one wrong guess of the address.
-  void right(const Pass& pass);
+  void record_success(const Attempt& attempt);
   // Records a wrong guess, and returns how long the client has to wait for its response.
-  Milliseconds wrong(const Pass& pass, const Rules& rules, Instant now);
-  void withdraw(const Pass& pass);  // The check said nothing.
+  Milliseconds record_failure(const Attempt& attempt, const Rules& rules, Instant now);
+  void withdraw(const Attempt& attempt);  // The check said nothing.
 
   [[nodiscard]] bool has_failed(const Guess& guess) const;  // Its client, not only its address.
   [[nodiscard]] std::size_t count() const { return entries_.size(); }
@@ -65,13 +65,13 @@ class LoginBrake {
   struct Entry {
     std::uint32_t failures = 0;
     Instant failed_at;
-    std::vector<Instant> places;  // Until when each is taken.
+    std::vector<Instant> slots;  // Until when each is taken.
     std::list<std::string>::iterator order;
   };
   using Entries = std::map<std::string, Entry, std::less<>>;
   static Milliseconds pause_of(const Entry& entry, const Rules& rules);
-  static bool has_place(Entry& entry, const Rules& rules, Instant now);
-  static void take_place(Entry* entry, const Rules& rules, Instant until);
+  static bool has_slot(Entry& entry, const Rules& rules, Instant now);
+  static void occupy_slot(Entry* entry, const Rules& rules, Instant until);
   [[nodiscard]] Entry* find(std::string_view key);  // Null: it has not failed.
   Entry& touch(const std::string& key, Instant now);
   void erase(Entries::iterator entry);

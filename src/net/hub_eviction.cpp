@@ -13,9 +13,9 @@ constexpr Seconds kSilentMax = 1s;             // Of a connection without a CONN
 }  // namespace
 
 void Hub::make_room(std::uint16_t listener) {
-  if (makes_room_.exchange(true)) return;
+  if (eviction_pending_.exchange(true)) return;
   loop_.post([this, listener] {
-    makes_room_ = false;
+    eviction_pending_ = false;
     close_waiting(listener);
   });
 }
@@ -29,7 +29,7 @@ void Hub::close_waiting(std::uint16_t listener) {
     ClientSocket* socket = find(id);
     if (!is_there(socket) || !socket->ending) continue;
     if (now - socket->ending->began >= kLastPacketMax)
-      remove(*socket, std::move(socket->ending->why));
+      remove(*socket, std::move(socket->ending->reason));
   }
   for (const auto& [id, accepted_at] : newcomers_) {
     if (now - accepted_at < kSilentMax) break;
