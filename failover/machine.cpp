@@ -169,7 +169,7 @@ Settings settings_of(const Config& config) {
     policy = config.failover.gateways.empty() ? FailoverPolicy::heartbeat : FailoverPolicy::gateway;
   const bool witness = !config.witness.etcd.empty();
   if (witness && policy == FailoverPolicy::gateway) policy = FailoverPolicy::heartbeat;
-  return {policy, witness, config.failover.silent_after, config.replication.timeout};
+  return {policy, witness, config.failover.heartbeat_timeout, config.replication.timeout};
 }
 
 std::optional<Event> classify(Role role, const Facts& facts, const Settings& settings,

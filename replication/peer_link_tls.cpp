@@ -45,10 +45,10 @@ Result<void> load(SSL_CTX* context, const ReplicationConfig& config) {
   if (auto used = use_certificate(context, cert, file_of(kKey, config.tls_key)); !used) return used;
   X509* const certificate = SSL_CTX_get0_certificate(context);
   // The peer would refuse it too, but say so in its own log only.
-  if (const std::string why = objection_to_dates(certificate); !why.empty())
+  if (const std::string why = certificate_date_error(certificate); !why.empty())
     return failure("{}: the certificate {}", cert.name, why);
   if (auto checked = check_purposes(certificate, cert.name); !checked) return checked;
-  return use_authorities(context, file_of(kCa, config.tls_ca));
+  return use_ca_file(context, file_of(kCa, config.tls_ca));
 }
 
 std::string certificate_failure(long verified) {

@@ -254,12 +254,12 @@ Result<std::unique_ptr<Witness>> make_witness(asio::io_context& io, const Config
   etcd.timeout = timeout;
   etcd.urls = witness.etcd;
   etcd.cluster = config.cluster_id;
-  etcd.user = witness.user;
-  etcd.ca = witness.ca;
-  etcd.cert = witness.cert;
-  etcd.key = witness.key;
-  if (!witness.password_file.empty()) {
-    auto password = read_first_line(witness.password_file);
+  etcd.user = witness.etcd_user;
+  etcd.ca = witness.etcd_ca;
+  etcd.cert = witness.etcd_cert;
+  etcd.key = witness.etcd_key;
+  if (!witness.etcd_password_file.empty()) {
+    auto password = read_first_line(witness.etcd_password_file);
     if (!password) return failure("witness.etcd_password_file: " + password.error().text);
     etcd.password = std::move(*password);
   }

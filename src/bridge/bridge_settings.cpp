@@ -107,7 +107,7 @@ Result<void> take_parameters(BridgeAddress& address, std::string_view query) {
           "the parameter {} is not known: expected proxy, proxy_user or proxy_password_file, or "
           "with mqtts:// and wss:// also ca, cert, key or alpn",
           quote(key));
-    auto value = decoded_url_value(one.substr(std::min(equals + 1, one.size())));
+    auto value = decode_url_value(one.substr(std::min(equals + 1, one.size())));
     if (!value) return tl::unexpected(std::move(value.error()));
     if (value->empty()) return failure("the parameter {} is empty", quote(key));
     *to = std::move(*value);

@@ -6,7 +6,7 @@ AckPolicy::AckPolicy(const Config& config) : of_node_(node_level(config)) {
   for (const ListenerConfig& listener : config.listeners)
     if (listener.ack) of_listeners_.emplace(listener.url, *listener.ack);
   for (const AckRule& rule : config.acks) {
-    const bool is_user = rule.about == AckRule::About::user;
+    const bool is_user = rule.scope == AckRule::Scope::user;
     if (rule.level && is_user) of_users_.emplace(rule.name, *rule.level);
     if (rule.level && !is_user) of_topics_.add(rule.name, *rule.level);
     if (!rule.level && is_user) immediate_users_.emplace(rule.name);

@@ -208,7 +208,7 @@ void add_unapplied_edits(const AdminClient& client, std::vector<Finding>& findin
   const auto rows = client.ask_rows("config diff");
   if (!rows) {
     if (rows.error().cause == Error::Cause::other)
-      findings.push_back({Finding::Weight::error, rows.error().text});
+      findings.push_back({Finding::Severity::error, rows.error().text});
     return;
   }
   std::set<std::string> seen;
@@ -218,10 +218,10 @@ void add_unapplied_edits(const AdminClient& client, std::vector<Finding>& findin
     if (!seen.insert(item).second) continue;
     if (state == "unreadable")
       findings.push_back(
-          {Finding::Weight::error, fmt::format("{}: {}", item, text_of(row, "change"))});
+          {Finding::Severity::error, fmt::format("{}: {}", item, text_of(row, "change"))});
     if (state == "edited" || state == "conflict")
       findings.push_back(
-          {Finding::Weight::warning,
+          {Finding::Severity::warning,
            item + " has an edit that is not in force: see 'tandemqctl config diff'"});
   }
 }

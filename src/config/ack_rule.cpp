@@ -30,7 +30,9 @@ Result<CommitLevel> parse_ack_level(std::string_view text) {
 }
 
 Result<AckRule> parse_ack_rule(std::string_view text) {
-  const auto refused = [text](const std::string& why) { return failure("'{}': {}", text, why); };
+  const auto refused = [text](const std::string& reason) {
+    return failure("'{}': {}", text, reason);
+  };
   const RuleText parts = split_rule(text);
   AckRule rule;
   if (parts.word != kImmediate) {
@@ -39,12 +41,12 @@ Result<AckRule> parse_ack_rule(std::string_view text) {
     rule.level = *level;
   }
   rule.name = parts.name;
-  if (parts.about == "user") {
-    rule.about = AckRule::About::user;
+  if (parts.scope == "user") {
+    rule.scope = AckRule::Scope::user;
     if (rule.name.empty()) return refused("expected the name of a user behind 'user'");
     return rule;
   }
-  if (parts.about != "topic")
+  if (parts.scope != "topic")
     return refused("expected 'topic FILTER' or 'user NAME' behind the level");
   if (!is_rule_filter(rule.name))
     return refused(
@@ -55,16 +57,16 @@ Result<AckRule> parse_ack_rule(std::string_view text) {
 
 std::string text_of(const AckRule& rule) {
   return std::string(rule.level ? name(*rule.level) : kImmediate) +
-         (rule.about == AckRule::About::user ? " user " : " topic ") + rule.name;
+         (rule.scope == AckRule::Scope::user ? " user " : " topic ") + rule.name;
 }
 
-bool is_relaxed(const Config& config) {
+bool commits_without_sync(const Config& config) {
   const auto sync = parse_sync_policy(config.store.sync);
-  return !is_linked(config) && sync && sync->mode != SyncPolicy::Mode::commit;
+  return !has_remote_node(config) && sync && sync->mode != SyncPolicy::Mode::commit;
 }
 
 CommitLevel node_level(const Config& config) {
-  return is_relaxed(config) ? CommitLevel::async : level_of(config.replication.mode);
+  return commits_without_sync(config) ? CommitLevel::async : level_of(config.replication.mode);
 }
 
 }  // namespace tandemq

@@ -38,7 +38,7 @@ constexpr CommitLevel level_of(ReplicationMode mode) {
   return CommitLevel::flushed;
 }
 // Whether a record is committed when it is written: of a node without a peer, by its store.sync.
-bool is_relaxed(const Config& config);
+bool commits_without_sync(const Config& config);
 CommitLevel node_level(const Config& config);
 
 }  // namespace tandemq

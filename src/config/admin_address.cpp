@@ -22,8 +22,8 @@ Result<ListenerConfig> parse_admin_address(std::string_view text) {
     address.websocket.emplace();  // Its connections begin with HTTP, too.
     host_port.remove_prefix(kHttps.size());
     const std::size_t query = std::min(host_port.find('?'), host_port.size());
-    if (auto taken = take_listener_parameters(host_port.substr(query), address); !taken)
-      return failure("'{}': {}", text, taken.error().text);
+    if (auto applied = parse_listener_parameters(host_port.substr(query), address); !applied)
+      return failure("'{}': {}", text, applied.error().text);
     host_port = host_port.substr(0, query);
     if (host_port.ends_with('/')) host_port.remove_suffix(1);
   }

@@ -6,8 +6,8 @@
 namespace tandemq {
 
 struct AuditConfig {
-  std::string to = "none";      // none | stderr | journal | a path that begins with /
-  std::string format = "json";  // json | text
+  std::string destination = "none";  // none | stderr | journal | a path that begins with /
+  std::string format = "json";       // json | text
 };
 
 }  // namespace tandemq

@@ -47,16 +47,16 @@ class Checker {
   }
 
  private:
-  void error(std::string text) { findings_.push_back({Finding::Weight::error, std::move(text)}); }
+  void error(std::string text) { findings_.push_back({Finding::Severity::error, std::move(text)}); }
   void warning(std::string text) {
-    findings_.push_back({Finding::Weight::warning, std::move(text)});
+    findings_.push_back({Finding::Severity::warning, std::move(text)});
   }
 
   void check_names() {
     if (config_.data_dir.empty()) error("data.dir is empty: set a directory");
     const std::string& id = config_.node_id;
-    const bool sound = id.size() <= kNodeIdSizeMax && is_alphanumeric_or("-_", id);
-    if (!sound)
+    const bool is_valid = id.size() <= kNodeIdSizeMax && is_alphanumeric_or("-_", id);
+    if (!is_valid)
       error(fmt::format("node.id = '{}': expected 1 to 32 letters, digits, '-' or '_'", id));
     const std::string& cluster = config_.cluster_id;
     if (cluster.empty() || cluster.size() > kClusterIdSizeMax)
@@ -75,7 +75,7 @@ class Checker {
           "admin.http = '{}': HOST has to be a loopback address, such as 127.0.0.1, because any "
           "client that reaches it can read all of it; or set admin.http_token_file",
           value));
-    const std::string& to = config_.audit.to;
+    const std::string& to = config_.audit.destination;
     if (to != "none" && to != "stderr" && to != "journal" && !to.starts_with('/'))
       error(fmt::format(
           "audit.destination = '{}': expected none, stderr, journal, or a path that begins with /",
@@ -102,10 +102,10 @@ class Checker {
   void check_listeners() {
     const auto& listeners = config_.listeners;
     for (auto listener = listeners.begin(); listener != listeners.end(); ++listener) {
-      const bool twice = std::any_of(
+      const bool is_duplicate = std::any_of(
           listeners.begin(), listener,
           [&](const ListenerConfig& earlier) { return have_same_address(earlier, *listener); });
-      if (twice)
+      if (is_duplicate)
         error(fmt::format("listener = '{}': another listener has this address", listener->url));
     }
   }
@@ -113,21 +113,20 @@ class Checker {
   void check_logins() {
     const auto& listeners = config_.listeners;
     const AuthConfig& auth = config_.auth;
-    const auto asks = [](const ListenerConfig& listener) {
+    const auto requires_tls_credentials = [](const ListenerConfig& listener) {
       return listener.tls && (listener.tls->cert.empty() ||
-                              listener.tls->client_certificate == ClientCertificate::required);
+                              listener.tls->client_cert == ClientCertificate::required);
     };
     const auto names_users = [](const ListenerConfig& listener) {
       if (listener.proxy_user) return true;
       if (!listener.tls) return false;
-      return (!listener.tls->psk.empty() ||
-              listener.tls->client_certificate != ClientCertificate::none) &&
+      return (!listener.tls->psk.empty() || listener.tls->client_cert != ClientCertificate::none) &&
              listener.tls->user_from != UserFrom::none;
     };
     const auto open =
         std::find_if(listeners.begin(), listeners.end(), [&](const ListenerConfig& listener) {
           return auth_of(config_, listener).anonymous == "true" && !is_local(listener) &&
-                 !asks(listener);
+                 !requires_tls_credentials(listener);
         });
     if (open != listeners.end())
       warning(fmt::format("auth.anonymous = true: any client that reaches '{}' can connect",
@@ -136,9 +135,9 @@ class Checker {
     if (!auth.jwt_keys.empty() || !auth.http_url.empty()) return;
     const auto is_closed = [&](const ListenerConfig& listener) {
       const AuthConfig own = auth_of(config_, listener);
-      const bool lets_in =
+      const bool allows_anonymous =
           own.anonymous == "true" || (own.anonymous == "loopback" && is_local(listener));
-      return own.password_file.empty() && !lets_in && !names_users(listener);
+      return own.password_file.empty() && !allows_anonymous && !names_users(listener);
     };
     const auto closed = std::find_if(listeners.begin(), listeners.end(), is_closed);
     if (closed == listeners.end()) return;
@@ -222,7 +221,7 @@ class Checker {
       error(
           "follower.of and replication.peer are set: a node follows another site or belongs to a "
           "pair, not both. Remove one of them");
-    if (!follower.listen.empty() && !is_linked(config_))
+    if (!follower.listen.empty() && !has_remote_node(config_))
       warning(
           "follower.listen is not used without replication.peer: a broker that runs alone has no "
           "followers");
@@ -246,16 +245,16 @@ class Checker {
       error("failover.policy = 'fence': set failover.fence_command, which ends the other node");
     if (failover.policy == FailoverPolicy::gateway && failover.gateways.empty())
       error("failover.policy = 'gateway': set failover.gateway, an address that answers a ping");
-    if (failover.silent_after < 2 * replication.heartbeat_interval)
+    if (failover.heartbeat_timeout < 2 * replication.heartbeat_interval)
       error(fmt::format(
           "heartbeat.timeout_ms = '{}': expected twice heartbeat.interval_ms or more, which is {}",
-          failover.silent_after.count(), replication.heartbeat_interval.count()));
+          failover.heartbeat_timeout.count(), replication.heartbeat_interval.count()));
     // What no policy acts upon may stand as it likes.
     if (failover.policy != FailoverPolicy::manual && !replication.peer.empty() &&
-        failover.silent_after >= replication.timeout)
+        failover.heartbeat_timeout >= replication.timeout)
       error(fmt::format(
           "heartbeat.timeout_ms = '{}': expected less than replication.timeout_ms, which is {}",
-          failover.silent_after.count(), replication.timeout.count()));
+          failover.heartbeat_timeout.count(), replication.timeout.count()));
     if (!failover.vip_claim_file.empty() && failover.vip_role_file.empty())
       error("vip.claim_file is set and vip.role_file is not: keepalived reads both");
     if (!failover.vip_command.empty() && failover.vip_address.empty())
@@ -269,7 +268,7 @@ class Checker {
 
   void check_gateways() {
     const FailoverConfig& failover = config_.failover;
-    const bool asked =
+    const bool uses_gateways =
         failover.policy == FailoverPolicy::gateway || failover.policy == FailoverPolicy::automatic;
     if (failover.gateways.empty()) return;
     for (const std::string& gateway : failover.gateways)
@@ -278,11 +277,11 @@ class Checker {
             fmt::format("failover.gateway = '{}': expected an IPv4 or IPv6 address; a name cannot "
                         "be looked up without a network",
                         gateway));
-    if (asked && config_.replication.timeout < 2 * failover.silent_after)
+    if (uses_gateways && config_.replication.timeout < 2 * failover.heartbeat_timeout)
       error(
           fmt::format("replication.timeout_ms = '{}': with failover.gateway expected twice "
                       "heartbeat.timeout_ms or more, which is {}",
-                      config_.replication.timeout.count(), failover.silent_after.count()));
+                      config_.replication.timeout.count(), failover.heartbeat_timeout.count()));
   }
 
   void check_heartbeat() {

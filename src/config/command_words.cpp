@@ -11,12 +11,12 @@
 namespace tandemq {
 namespace {
 
-constexpr std::string_view kWordsOfAShell = "'\"`$|&;<>()*?\\~#";
+constexpr std::string_view kShellCharacters = "'\"`$|&;<>()*?\\~#";
 
 }  // namespace
 
 Result<std::vector<std::string>> parse_command(const std::string& text) {
-  if (text.find_first_of(kWordsOfAShell) != std::string::npos)
+  if (text.find_first_of(kShellCharacters) != std::string::npos)
     return failure(
         "'{}': expected a program and its arguments, separated by blanks, without quotes, "
         "variables or wildcards; write what needs a shell into a script and name that",

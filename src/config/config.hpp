@@ -51,7 +51,7 @@ struct Config {
 };
 
 // Whether it has another node, in its pair or at another site: it is more than a broker alone.
-inline bool is_linked(const Config& config) {
+inline bool has_remote_node(const Config& config) {
   return !config.replication.peer.empty() || !config.follower.of.empty();
 }
 

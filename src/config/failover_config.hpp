@@ -17,10 +17,10 @@ struct FailoverConfig {
   FailoverPolicy policy = FailoverPolicy::automatic;
   std::vector<std::string> gateways;  // Addresses that answer while this machine has a network.
   std::string fence_command;          // A program and its arguments.
-  Milliseconds silent_after = 500ms;  // A primary that is silent for this long counts as lost.
-  std::string heartbeat_listen;       // host:port of UDP; empty: there is no second path.
-  std::string heartbeat_peer;         // The same of the other node.
-  std::string vip_role_file;          // For keepalived; empty: there is none.
+  Milliseconds heartbeat_timeout = 500ms;  // A primary that is silent for this long counts as lost.
+  std::string heartbeat_listen;            // host:port of UDP; empty: there is no second path.
+  std::string heartbeat_peer;              // The same of the other node.
+  std::string vip_role_file;               // For keepalived; empty: there is none.
   std::string vip_claim_file;
   std::string vip_address;  // With or without its prefix.
   std::string vip_command;  // Run with "take ADDRESS" or "release ADDRESS".
@@ -29,11 +29,11 @@ struct FailoverConfig {
 // The third place, which makes failover safe in every partition.
 struct WitnessConfig {
   std::vector<std::string> etcd;  // URLs of one cluster of etcd; empty: there is no witness.
-  std::string user;
-  std::string password_file;  // Its first line.
-  std::string ca;             // PEM; empty: the authorities that this machine trusts.
-  std::string cert;           // PEM, both or none.
-  std::string key;
+  std::string etcd_user;
+  std::string etcd_password_file;  // Its first line.
+  std::string etcd_ca;             // PEM; empty: the authorities that this machine trusts.
+  std::string etcd_cert;           // PEM, both or none.
+  std::string etcd_key;
 };
 
 }  // namespace tandemq

@@ -37,14 +37,15 @@ LoadedConfig load_config(const std::string& path, const SettingList& command_lin
 
 namespace {
 
-void check_closed(const std::string& key, const std::string& path, std::vector<Finding>& findings) {
+void check_private(const std::string& key, const std::string& path,
+                   std::vector<Finding>& findings) {
   using std::filesystem::perms;
   std::error_code error;
   const perms others =
       std::filesystem::status(path, error).permissions() & (perms::group_read | perms::others_read);
   if (error || others == perms::none) return;
   findings.push_back(
-      {Finding::Weight::warning,
+      {Finding::Severity::warning,
        fmt::format("{}others than its owner may read '{}'; chmod 600 it", key, path)});
 }
 
@@ -52,24 +53,24 @@ void check_secret(const std::string& path, std::vector<Finding>& findings) {
   if (path.empty()) return;
   const std::string key = "replication.secret_file: ";
   if (const auto secret = read_secret(path); !secret) {
-    findings.push_back({Finding::Weight::error, key + secret.error().text});
+    findings.push_back({Finding::Severity::error, key + secret.error().text});
     return;
   }
-  check_closed(key, path, findings);
+  check_private(key, path, findings);
 }
 
 void check_listeners(const Config& config, std::vector<Finding>& findings) {
   for (const ListenerConfig& listener : tls_listeners(config)) {
     const auto made = make_listener_context(listener);
-    if (!made) findings.push_back({Finding::Weight::error, made.error().text});
+    if (!made) findings.push_back({Finding::Severity::error, made.error().text});
     if (made && !made->warning.empty())
-      findings.push_back({Finding::Weight::warning, made->warning});
+      findings.push_back({Finding::Severity::warning, made->warning});
     if (!made) continue;
     for (const std::string& note : made->notes)
-      findings.push_back({Finding::Weight::warning, note});
+      findings.push_back({Finding::Severity::warning, note});
     if (!listener.tls->psk.empty())
-      check_closed(fmt::format("listener = '{}': psk: ", listener.url), listener.tls->psk,
-                   findings);
+      check_private(fmt::format("listener = '{}': psk: ", listener.url), listener.tls->psk,
+                    findings);
   }
 }
 
@@ -78,23 +79,23 @@ void check_listeners(const Config& config, std::vector<Finding>& findings) {
 std::vector<Finding> check_files(const Config& config) {
   const ActingAs daemon_user(owner_of(config.data_dir));
   std::vector<Finding> findings;
-  const auto complain = [&](std::string_view key, const std::string& why) {
-    findings.push_back({Finding::Weight::error, fmt::format("{}: {}", key, why)});
+  const auto add_error = [&](std::string_view key, const std::string& reason) {
+    findings.push_back({Finding::Severity::error, fmt::format("{}: {}", key, reason)});
   };
   const auto check_readable = [&](std::string_view key, const std::string& path) {
     if (path.empty()) return;
     const auto text = read_service_file(path);
-    if (!text) complain(key, text.error().text);
+    if (!text) add_error(key, text.error().text);
   };
   check_readable("auth.password_file", config.auth.password_file);
   check_readable("auth.acl_file", config.auth.acl_file);
   check_readable("auth.jwt_keys", config.auth.jwt_keys);
   check_readable("bridge.file", config.bridge_file);
   if (!config.witness.etcd.empty()) {
-    check_readable("witness.etcd_password_file", config.witness.password_file);
-    check_readable("witness.etcd_ca", config.witness.ca);
-    check_readable("witness.etcd_cert", config.witness.cert);
-    check_readable("witness.etcd_key", config.witness.key);
+    check_readable("witness.etcd_password_file", config.witness.etcd_password_file);
+    check_readable("witness.etcd_ca", config.witness.etcd_ca);
+    check_readable("witness.etcd_cert", config.witness.etcd_cert);
+    check_readable("witness.etcd_key", config.witness.etcd_key);
   }
   for (const ListenerConfig& listener : config.listeners) {
     const std::string place = fmt::format("listener = '{}': ", listener.url);
@@ -108,14 +109,14 @@ std::vector<Finding> check_files(const Config& config) {
   check_secret(replication.secret_file, findings);
   if (const std::string& path = config.follower.key_file; !path.empty()) {
     if (const auto keys = read_follower_keys(path); !keys)
-      complain("follower.key_file", keys.error().text);
-    check_closed("follower.key_file: ", path, findings);
+      add_error("follower.key_file", keys.error().text);
+    check_private("follower.key_file: ", path, findings);
   }
   check_listeners(config, findings);
   std::error_code error;
   const auto status = std::filesystem::status(config.data_dir, error);
   if (std::filesystem::exists(status) && !std::filesystem::is_directory(status))
-    complain("data.dir", fmt::format("'{}' is not a directory", config.data_dir));
+    add_error("data.dir", fmt::format("'{}' is not a directory", config.data_dir));
   return findings;
 }
 

@@ -6,14 +6,14 @@ namespace tandemq {
 
 bool any_error(const std::vector<Finding>& findings) {
   return std::any_of(findings.begin(), findings.end(), [](const Finding& finding) {
-    return finding.weight == Finding::Weight::error;
+    return finding.severity == Finding::Severity::error;
   });
 }
 
 std::string report_of(const std::vector<Finding>& findings) {
   std::string report;
   for (const Finding& finding : findings) {
-    report += finding.weight == Finding::Weight::error ? "error: " : "warning: ";
+    report += finding.severity == Finding::Severity::error ? "error: " : "warning: ";
     report += finding.text;
     report += '\n';
   }

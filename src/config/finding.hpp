@@ -10,9 +10,9 @@
 namespace tandemq {
 
 struct Finding {
-  enum class Weight : std::uint8_t { warning, error };
+  enum class Severity : std::uint8_t { warning, error };
 
-  Weight weight = Weight::error;
+  Severity severity = Severity::error;
   std::string text;  // A whole sentence: where, what, which value, what is allowed.
 };
 

@@ -28,7 +28,7 @@ HostParts parts_of(std::string_view text) {
 }
 
 // Empty: there is nothing wrong with the host.
-std::string_view objection_to_host(const HostParts& parts) {
+std::string_view host_error(const HostParts& parts) {
   // A zone such as fe80::1%eth0 is written with its percent sign, unlike in RFC 6874.
   const std::string_view punctuation = parts.bracketed ? ":.%-_" : ".-_";
   const bool is_host = !parts.host.empty() && parts.host.size() <= kHostSizeMax &&
@@ -41,9 +41,9 @@ std::string_view objection_to_host(const HostParts& parts) {
 
 }  // namespace
 
-std::string_view take_host_port(std::string_view text, HostPort& address) {
+std::string_view read_host_port(std::string_view text, HostPort& address) {
   const HostParts parts = parts_of(text);
-  if (const auto why = objection_to_host(parts); !why.empty()) return why;
+  if (const auto reason = host_error(parts); !reason.empty()) return reason;
   address.host = parts.host;
   if (parts.port.empty()) return {};
   const auto port = parse_number<std::uint16_t>(parts.port.substr(1));
@@ -54,11 +54,11 @@ std::string_view take_host_port(std::string_view text, HostPort& address) {
 
 Result<HostPort> parse_host_port(std::string_view text) {
   HostPort address;
-  std::string_view why = take_host_port(text, address);
-  if (why.empty() && parts_of(text).port.empty()) why = kWrongPort;
-  if (why.empty()) return address;
+  std::string_view reason = read_host_port(text, address);
+  if (reason.empty() && parts_of(text).port.empty()) reason = kWrongPort;
+  if (reason.empty()) return address;
   return failure("'{}': expected HOST:PORT, such as 192.0.2.7:7400 or [2001:db8::7]:7400; {}", text,
-                 why);
+                 reason);
 }
 
 bool is_loopback(std::string_view host) {

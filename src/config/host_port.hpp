@@ -20,7 +20,7 @@ Result<HostPort> parse_host_port(std::string_view text);
 
 // "HOST" or "HOST:PORT"; without a port `address` keeps the one that it has. Returns what is wrong
 // with the text; empty: nothing.
-std::string_view take_host_port(std::string_view text, HostPort& address);
+std::string_view read_host_port(std::string_view text, HostPort& address);
 
 // Can only this machine reach a listener on this host?
 bool is_loopback(std::string_view host);

@@ -43,7 +43,7 @@ void apply(const SettingList& list, LoadedConfig& loaded) {
     if (!is_first && !is_repeatable(*option) &&
         source_of(last->second) == source_of(setting.place)) {
       loaded.findings.push_back(
-          {Finding::Weight::error,
+          {Finding::Severity::error,
            fmt::format("{}: {} was set before, at {}", setting.place, setting.key, last->second)});
       continue;
     }
@@ -53,7 +53,7 @@ void apply(const SettingList& list, LoadedConfig& loaded) {
     const auto done = set_value(loaded.config, *option, setting.value);
     if (!done) {
       loaded.findings.push_back(
-          {Finding::Weight::error, fmt::format("{}: {}", setting.place, done.error().text)});
+          {Finding::Severity::error, fmt::format("{}: {}", setting.place, done.error().text)});
     } else if (loaded.config.listeners.size() > files.size() && setting.key == "listener") {
       files.push_back(source_of(setting.place));
       drop_replaced(loaded.config.listeners, files);
@@ -61,12 +61,12 @@ void apply(const SettingList& list, LoadedConfig& loaded) {
   }
 }
 
-constexpr Milliseconds kFarTimeout = 10s;  // A long line may be slow, and lose packets.
+constexpr Milliseconds kFollowerTimeoutMin = 10s;  // A long line may be slow, and lose packets.
 
 // A follower gets the settings of the pair at the other site. These are true at that site only.
-void fit_follower(Config& config) {
+void adjust_for_follower(Config& config) {
   if (config.follower.of.empty()) return;
-  config.replication.timeout = std::max(config.replication.timeout, kFarTimeout);
+  config.replication.timeout = std::max(config.replication.timeout, kFollowerTimeoutMin);
   config.failover = {};
   config.failover.policy = FailoverPolicy::manual;
   config.witness = {};
@@ -85,7 +85,7 @@ LoadedConfig make_config(const SettingList& file, const SettingList& command_lin
     ENSURE(listener.has_value(), "the default listener is a listener");
     loaded.config.listeners.push_back(std::move(*listener));
   }
-  fit_follower(loaded.config);
+  adjust_for_follower(loaded.config);
   const std::vector<Finding> found = check_config(loaded.config);
   loaded.findings.insert(loaded.findings.end(), found.begin(), found.end());
   return loaded;

@@ -9,12 +9,14 @@
 namespace tandemq {
 
 Result<QueueFullRule> parse_queue_full_rule(std::string_view text) {
-  const auto refused = [text](const std::string& why) { return failure("'{}': {}", text, why); };
+  const auto refused = [text](const std::string& reason) {
+    return failure("'{}': {}", text, reason);
+  };
   const RuleText parts = split_rule(text);
   const auto* found = std::find(kQueueFullNames.begin(), kQueueFullNames.end(), parts.word);
   if (found == kQueueFullNames.end())
     return refused("expected reject, drop_oldest, drop_newest or block before 'topic FILTER'");
-  if (parts.about != "topic")
+  if (parts.scope != "topic")
     return refused(fmt::format(
         "expected 'topic FILTER' behind '{}'; for all topics set limits.queue_full", parts.word));
   if (!is_rule_filter(parts.name))

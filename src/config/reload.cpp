@@ -24,7 +24,7 @@ Config merged(Config running, const Config& wanted) {
   return running;
 }
 
-std::string sentence_of(const ReloadChange& change) {
+std::string describe_change(const ReloadChange& change) {
   return fmt::format("{}: '{}' to '{}', {}", change.key, change.running, change.wanted,
                      change.live ? "in force" : "needs a restart");
 }

@@ -21,6 +21,6 @@ std::vector<ReloadChange> compare(const Config& running, const Config& wanted);
 // `running` with the live options of `wanted`.
 Config merged(Config running, const Config& wanted);
 
-std::string sentence_of(const ReloadChange& change);  // For the log and tandemqctl.
+std::string describe_change(const ReloadChange& change);  // For the log and tandemqctl.
 
 }  // namespace tandemq

@@ -7,8 +7,8 @@ namespace tandemq {
 
 RuleText split_rule(std::string_view text) {
   const std::string_view word = take_word(text);
-  const std::string_view about = take_word(text);
-  return {word, about, text};
+  const std::string_view scope = take_word(text);
+  return {word, scope, text};
 }
 
 bool is_rule_filter(std::string_view filter) {

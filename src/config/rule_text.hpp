@@ -8,7 +8,7 @@ namespace tandemq {
 
 struct RuleText {
   std::string_view word;
-  std::string_view about;
+  std::string_view scope;
   std::string_view name;  // May hold blanks.
 };
 RuleText split_rule(std::string_view text);

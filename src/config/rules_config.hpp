@@ -14,9 +14,9 @@ namespace tandemq {
 
 // What the acknowledgements of a user, or of messages to some topics, wait for.
 struct AckRule {
-  enum class About : std::uint8_t { topic, user };
+  enum class Scope : std::uint8_t { topic, user };
   std::optional<CommitLevel> level;  // Unset: "immediate", the commit window does not apply.
-  About about{};
+  Scope scope{};
   std::string name;  // A topic filter, or a user.
 };
 

@@ -36,7 +36,7 @@ po::options_description known_options(const std::vector<CommandSwitch>& switches
 }
 
 Finding error_at(std::string_view place, const std::string& text) {
-  return {Finding::Weight::error, fmt::format("{}: {}", place, text)};
+  return {Finding::Severity::error, fmt::format("{}: {}", place, text)};
 }
 
 std::string unknown_key(const std::string& key) {
@@ -79,9 +79,9 @@ class LineParser {
   static constexpr std::string_view kInclude = "include ";
 
   void include(const std::string& pattern) {
-    if (!read_included_) return complain("an included file cannot include another one");
+    if (!read_included_) return add_error("an included file cannot include another one");
     Result<SettingList> included = read_included_(pattern);
-    if (!included) return complain(fmt::format("include {}: {}", pattern, included.error().text));
+    if (!included) return add_error(fmt::format("include {}: {}", pattern, included.error().text));
     list_.append(std::move(*included));
   }
 
@@ -94,7 +94,7 @@ class LineParser {
       const auto parsed = po::parse_config_file(stream, po::options_description(), true);
       for (const po::option& option : parsed.options) {
         if (find_option(option.string_key) == nullptr)
-          complain(unknown_key(option.string_key));
+          add_error(unknown_key(option.string_key));
         else
           list_.settings.push_back({option.string_key, value, place()});
       }
@@ -103,7 +103,7 @@ class LineParser {
       const std::string first = text.substr(0, text.find(' '));
       const bool is_mosquitto = std::find(std::begin(kMosquittoKeys), std::end(kMosquittoKeys),
                                           first) != std::end(kMosquittoKeys);
-      complain(fmt::format(
+      add_error(fmt::format(
           "'{}' is neither key = value nor [section]{}", text,
           is_mosquitto ? "; this looks like a mosquitto.conf: 'tandemqctl import mosquitto' "
                          "translates it"
@@ -111,7 +111,7 @@ class LineParser {
     }
   }
 
-  void complain(const std::string& text) { list_.findings.push_back(error_at(place(), text)); }
+  void add_error(const std::string& text) { list_.findings.push_back(error_at(place(), text)); }
   std::string place() const { return fmt::format("{}:{}", source_, line_index_); }
 
   std::string_view source_;
@@ -133,8 +133,8 @@ std::string advice_for_word(std::string_view word) {
   return {};
 }
 
-void take_option(const po::option& option, const std::vector<CommandSwitch>& switches,
-                 SettingList& list) {
+void add_option(const po::option& option, const std::vector<CommandSwitch>& switches,
+                SettingList& list) {
   const std::string value = option.value.empty() ? std::string() : option.value.front();
   const bool is_switch =
       std::any_of(switches.begin(), switches.end(),
@@ -152,7 +152,7 @@ void take_option(const po::option& option, const std::vector<CommandSwitch>& swi
 
 // "--KEY=": the key has no value on purpose. Boost would ask for one, so it is not shown these
 // words; a switch that takes none is left to its complaint.
-std::vector<po::option> take_empty_values(std::vector<std::string>& words,
+std::vector<po::option> parse_empty_value(std::vector<std::string>& words,
                                           const std::vector<CommandSwitch>& switches) {
   const auto is_bare = [&](std::string_view name) {
     return std::any_of(switches.begin(), switches.end(), [&](const CommandSwitch& extra) {
@@ -203,11 +203,11 @@ SettingList parse_command_line(const std::vector<std::string>& words,
                             .options(known)
                             .style(style)
                             .extra_style_parser([&](std::vector<std::string>& rest) {
-                              return take_empty_values(rest, switches);
+                              return parse_empty_value(rest, switches);
                             })
                             .allow_unregistered()
                             .run();
-    for (const po::option& option : parsed.options) take_option(option, switches, list);
+    for (const po::option& option : parsed.options) add_option(option, switches, list);
   } catch (const po::error& error) {
     list.findings.push_back(error_at(kCommandLine, error.what()));
   }

@@ -31,9 +31,9 @@ Result<SettingList> read_matching(const std::string& pattern) {
   return all;
 }
 
-SettingList unread(const Error& error) {
+SettingList list_with_error(const Error& error) {
   SettingList list;
-  list.findings.push_back({Finding::Weight::error, error.text});
+  list.findings.push_back({Finding::Severity::error, error.text});
   return list;
 }
 
@@ -45,7 +45,7 @@ SettingList read_settings_file(const std::string& path) {
     return read_matching(std::filesystem::path(path).parent_path() / pattern);
   };
   const auto text = read_text_file(path);
-  return text ? parse_config_text(*text, path, read_included) : unread(text.error());
+  return text ? parse_config_text(*text, path, read_included) : list_with_error(text.error());
 }
 
 }  // namespace tandemq

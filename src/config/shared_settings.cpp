@@ -21,8 +21,8 @@ constexpr std::array<std::string_view, 5> kFiles = {"auth.password_file", "auth.
 
 struct FileParameter {
   std::string_view name;  // In the URL of a listener.
-  std::string ListenerTls::*of_tls;
-  std::optional<std::string> ListenerAuth::*of_auth;
+  std::string ListenerTls::*tls_field;
+  std::optional<std::string> ListenerAuth::*auth_field;
 };
 constexpr std::array<FileParameter, 8> kFileParameters = {
     {{"cert", &ListenerTls::cert, nullptr},
@@ -36,18 +36,18 @@ constexpr std::array<FileParameter, 8> kFileParameters = {
 
 // Empty: the listener names none.
 std::string path_of(const ListenerConfig& listener, const FileParameter& file) {
-  if (file.of_auth != nullptr) return (listener.auth.*file.of_auth).value_or("");
-  return listener.tls ? (*listener.tls).*file.of_tls : std::string();
+  if (file.auth_field != nullptr) return (listener.auth.*file.auth_field).value_or("");
+  return listener.tls ? (*listener.tls).*file.tls_field : std::string();
 }
 
 }  // namespace
 
-bool is_of_pair(std::string_view key) {
+bool is_pair_setting(std::string_view key) {
   return std::find(kPairKeys.begin(), kPairKeys.end(), key) != kPairKeys.end();
 }
 
 bool is_shared(const ConfigOption& option) {
-  return is_of_pair(option.key) ||
+  return is_pair_setting(option.key) ||
          std::find(kKeys.begin(), kKeys.end(), option.key) != kKeys.end() ||
          std::any_of(kGroups.begin(), kGroups.end(),
                      [&](std::string_view group) { return option.key.starts_with(group); });

@@ -16,7 +16,7 @@ namespace tandemq {
 // Not listener: see below.
 bool is_shared(const ConfigOption& option);
 // Of the shared ones those that are about the pair. A follower at another site has the others only.
-bool is_of_pair(std::string_view key);
+bool is_pair_setting(std::string_view key);
 // One at every address of the machine, or at the virtual one. Other addresses are each node's own.
 bool is_shared(const ListenerConfig& listener, const Config& config);
 // Its value is the path of a file whose content counts.

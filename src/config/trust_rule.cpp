@@ -10,15 +10,17 @@
 namespace tandemq {
 
 Result<TrustRule> parse_trust_rule(std::string_view text) {
-  const auto refused = [text](const std::string& why) { return failure("'{}': {}", text, why); };
+  const auto refused = [text](const std::string& reason) {
+    return failure("'{}': {}", text, reason);
+  };
   const RuleText parts = split_rule(text);
   if (parts.word != "bridge" && parts.word != "sink")
     return refused("expected bridge or sink before 'user NAME' or 'address NETWORK'");
-  if ((parts.about != "user" && parts.about != "address") || parts.name.empty())
+  if ((parts.scope != "user" && parts.scope != "address") || parts.name.empty())
     return refused(fmt::format("expected 'user NAME' or 'address NETWORK' after '{}'", parts.word));
   TrustRule rule{parts.word == "sink" ? TrustRule::Role::sink : TrustRule::Role::bridge,
                  std::string(parts.name)};
-  if (parts.about == "user") return rule;
+  if (parts.scope == "user") return rule;
   const auto network = parse_ip_network(rule.name);
   if (!network) return refused(network.error().text);
   rule.network = *network;

@@ -16,7 +16,7 @@ constexpr Milliseconds kPairInterval = 100ms;
 constexpr Milliseconds kUnawaitedInterval = 1s;  // With store.sync = commit.
 
 std::optional<Milliseconds> sync_interval_of(const Config& config) {
-  if (is_linked(config)) return kPairInterval;
+  if (has_remote_node(config)) return kPairInterval;
   const auto policy = parse_sync_policy(config.store.sync);
   ENSURE(policy, "the settings were checked");
   if (policy->mode == SyncPolicy::Mode::never) return std::nullopt;

@@ -57,7 +57,7 @@ Result<void> move_directory(const std::string& from, const std::string& to) {
 
 // If the repaired store is damaged in turn, the original one stays where it is.
 std::string aside_for(const Config& config) {
-  if (!is_linked(config)) return new_quarantine(config.data_dir);
+  if (!has_remote_node(config)) return new_quarantine(config.data_dir);
   const bool is_taken = is_present(fmt::format("{}{}/store", config.data_dir, kDamaged));
   return config.data_dir + (is_taken ? kRefilled : kDamaged);
 }
@@ -157,7 +157,7 @@ class Opener {
     for (LinesView lines(report); lines.next();) log_.warn("{}", lines.line());
     data.missing =
         fmt::format("{}: {}", recovery.damage.front().where, recovery.damage.front().what);
-    if (is_linked(config_)) data.state->forget_terms();
+    if (has_remote_node(config_)) data.state->forget_terms();
     {
       auto fresh = RocksStore::open(options_of("store.new"));
       if (!fresh) return tl::unexpected(std::move(fresh.error()));
@@ -274,7 +274,7 @@ Result<NodeState> note_incomplete(const Config& config, NodeState node, spdlog::
 Result<NodeState> open_node_state(const Config& config, spdlog::logger& log,
                                   const std::function<void(const std::string&)>& progress) {
   auto found = read_node_state(config.data_dir);
-  if (!found && is_linked(config) && is_node_state_damaged(config.data_dir)) {
+  if (!found && has_remote_node(config) && is_node_state_damaged(config.data_dir)) {
     log.error("{}/node.state is damaged", config.data_dir);
     // This node may have led alone.
     return note_incomplete(config, {config.cluster_id, config.node_id, {}, NodeState::Role::solo},
@@ -407,8 +407,8 @@ Result<Data> open_data(const Config& config, bool repair, spdlog::logger& log,
   if (auto retired = retire_damaged(config.data_dir, *node); !retired)
     return tl::unexpected(retired.error());
   const bool tolerant = repair || config.store.on_damage == "quarantine";
-  auto data = is_linked(config) ? open_linked(config, *node, tolerant, log, progress)
-                                : open_single(config, *node, tolerant, log, progress);
+  auto data = has_remote_node(config) ? open_linked(config, *node, tolerant, log, progress)
+                                      : open_single(config, *node, tolerant, log, progress);
   if (!data) return data;
   data->node = std::move(*node);
   data->restored = is_restored(config.data_dir);

@@ -28,7 +28,7 @@ Scrubber::Scrubber(const RocksStore& store, const Config& config, spdlog::logger
       log_(log),
       data_dir_(config.data_dir),
       bytes_per_day_(config.store.scrub_bytes_per_day),
-      clears_damage_(!is_linked(config)),
+      clears_damage_(!has_remote_node(config)),
       began_at_(now) {}
 
 Scrubber::~Scrubber() {

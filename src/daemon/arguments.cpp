@@ -71,7 +71,7 @@ std::string help_text() {
 // What the parts of the daemon would refuse when they are built.
 void check_parts(const Config& config, std::vector<Finding>& findings) {
   const auto take = [&](const std::string& key, const auto& parsed) {
-    if (!parsed) findings.push_back({Finding::Weight::error, key + parsed.error().text});
+    if (!parsed) findings.push_back({Finding::Severity::error, key + parsed.error().text});
   };
   const auto take_file = [&](const std::string& key, const std::string& path, auto parse) {
     if (path.empty()) return;
@@ -112,7 +112,7 @@ Answer check_everything(const Arguments& arguments) {
 void take_switch(const Setting& used, Arguments& arguments) {
   const auto complain = [&](const std::string& text) {
     arguments.command_line.findings.push_back(
-        {Finding::Weight::error, fmt::format("{}: --{}{}", used.place, used.key, text)});
+        {Finding::Severity::error, fmt::format("{}: --{}{}", used.place, used.key, text)});
   };
   if (used.key == kVerboseSwitch) {
     arguments.verbose = true;
@@ -138,7 +138,7 @@ Result<Arguments> parse_arguments(int argc, const char* const* argv) {
   std::vector<Finding>& findings = arguments.command_line.findings;
   for (const Setting& used : arguments.command_line.switches_used) take_switch(used, arguments);
   if (arguments.verbose && arguments.action != Asked::version)
-    findings.push_back({Finding::Weight::error,
+    findings.push_back({Finding::Severity::error,
                         "command line: --verbose needs --version; for a more detailed log, use "
                         "--log.level=debug"});
   // A configuration that is to be checked is judged as a whole, with what its file says.

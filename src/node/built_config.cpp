@@ -115,7 +115,8 @@ Result<ConfigProposal> propose_config(ConfigRequest request, const LocalConfigRe
   if (!built) return tl::unexpected(std::move(built.error()));
   // Settings that are valid one by one, here and in the log, may contradict each other.
   std::vector<Finding> findings = check_config(built->settings.config);
-  std::erase_if(findings, [](const Finding& one) { return one.weight != Finding::Weight::error; });
+  std::erase_if(findings,
+                [](const Finding& one) { return one.severity != Finding::Severity::error; });
   if (!findings.empty()) return failure(report_of(findings));
   proposal.built = std::move(*built);
   return proposal;

@@ -251,9 +251,9 @@ Result<ConfigService::Lines> ConfigService::reload_now(const View& view, bool fo
   if (!proposal) return refuse(proposal.error());
   Lines lines;
   for (const ReloadChange& one : compare(running, proposal->built.settings.config))
-    lines.push_back(sentence_of(one));
+    lines.push_back(describe_change(one));
   for (const ReloadChange& one : compare(local->config, loaded.config))
-    lines.push_back(sentence_of(one));
+    lines.push_back(describe_change(one));
   append_lines(lines, proposal->file_lines);
   lines.emplace_back("users and rights were read again");
   if (proposal->built.certificates.any()) lines.emplace_back("certificates were read again");

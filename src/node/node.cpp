@@ -86,7 +86,7 @@ Node::Node(Configuration& configuration, AdminSocket& admin_socket, Data data,
   log_->set_level(spdlog::level::from_str(config_.log_level));
   set_log_ahead(clock_.ahead());
   keep_logins(known_logins_, config_, log_);
-  if (is_linked(config_)) make_pair();
+  if (has_remote_node(config_)) make_pair();
   server_.emplace(MqttServer::Parts{io_, clock_, config_, certificates_, runner_,
                                     pair_ ? &pair_->clients() : nullptr, log_});
   make_admin(admin_socket);

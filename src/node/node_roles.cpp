@@ -116,7 +116,7 @@ Result<void> Node::lead() {
   primary_ = std::make_unique<Primary>(*data_.state, with_clients_max(config_), settings_.access,
                                        term, begun->end, begun->tables_at);
   feed_ = std::make_unique<Feed>(*data_.state, config_.replication, term, begun->end,
-                                 is_relaxed(config_), incarnation_);
+                                 commits_without_sync(config_), incarnation_);
   feed_->set_recent_bytes(primary_->buffers().recent_log_bytes);
   BrokerContext& context = primary_->broker().context();
   set_up_broker(context);

@@ -70,7 +70,7 @@ void note_disk(Problems& problems, const Config& config, Instant now) {
 void note_damage(Problems& problems, const Config& config, const std::string& damage, Instant now) {
   if (damage.empty()) return problems.end(ProblemKind::store_damaged, config.node_id);
   const std::string_view remedy =
-      is_linked(config)
+      has_remote_node(config)
           ? "The node repairs itself from the other node, which must be running"
           : "If the error persists, restore a backup, or restart once with 'tandemqd --repair', "
             "which drops only the damaged data";

@@ -24,7 +24,7 @@ Result<void> load(SSL_CTX* context, const ClientTlsFiles& files) {
   };
   if (files.ca.empty()) {
     SSL_CTX_set_default_verify_paths(context);
-  } else if (auto used = use_authorities(context, file("ca", files.ca)); !used) {
+  } else if (auto used = use_ca_file(context, file("ca", files.ca)); !used) {
     return used;
   }
   if (files.cert.empty()) return {};

@@ -46,7 +46,7 @@ std::string text_of(const ListenerConfig& listener, const Config& config,
   if (auth.acl_file) text += "\nauth.acl_file " + content(*auth.acl_file);
   if (!listener.tls) return text;
   const ListenerTls& tls = *listener.tls;
-  text += std::to_string(static_cast<int>(tls.client_certificate));
+  text += std::to_string(static_cast<int>(tls.client_cert));
   for (const std::string& file : {tls.ca, tls.crl, tls.psk}) text += "\n" + content(file);
   return text;
 }
@@ -61,7 +61,7 @@ Readiness::Digests keyed_digests(const Config& config, const FileContents& files
   add(kSecretKey, "");
   for (const ConfigOption& option : config_options()) {
     const std::string value = value_of(config, option);
-    if (is_shared(option) && (!is_replicated(option) || is_of_pair(option.key)))
+    if (is_shared(option) && (!is_replicated(option) || is_pair_setting(option.key)))
       add(std::string(option.key), names_file(option) ? content_of(value, config, files) : value);
   }
   std::string listeners;
@@ -84,7 +84,7 @@ Result<NodeSettings> load_settings(const Config& config, const FileContents& fil
     if (!bridges) return failure("bridge.file: " + bridges.error().text);
     settings.bridges = std::move(*bridges);
   }
-  if (!is_linked(config)) return settings;
+  if (!has_remote_node(config)) return settings;
   auto keys = load_follower_keys(config);
   if (!keys) return tl::unexpected(std::move(keys.error()));
   auto secrets = config.follower.of.empty() ? read_secrets(config.replication.secret_file) : keys;

@@ -114,7 +114,8 @@ void PairLinks::add_to(failover::PairView& view) const {
   if (leads()) return;
   view.standby = receiver_->standby().status();
   // Asks the kernel only if the primary seems to be late.
-  const bool is_late = view.now - view.standby.heard_at >= node_.config().failover.silent_after / 2;
+  const bool is_late =
+      view.now - view.standby.heard_at >= node_.config().failover.heartbeat_timeout / 2;
   if (is_late && view.has_link && !view.standby.greeting)
     view.input_at = view.now - receiver_->silence();
   view.takes_snapshot = receiver_->snapshot().has_value();

@@ -101,7 +101,7 @@ bool is_secret(std::string_view name, const ItemContent& content) {
 bool is_replicated(const ConfigOption& option) {
   if (names_file(option))
     return std::ranges::find(kGlobalFiles, option.key, &GlobalFile::key) != kGlobalFiles.end();
-  return is_shared(option) && (!is_of_pair(option.key) || option.key == kFollowerPort) &&
+  return is_shared(option) && (!is_pair_setting(option.key) || option.key == kFollowerPort) &&
          option.reload == ConfigOption::Reload::live;
 }
 

@@ -98,7 +98,7 @@ TEST_CASE("a QoS 2 message reaches no receiver before its commit, and is not ove
 TEST_CASE("a QoS 2 message also waits for its commit if a later step sends it") {
   Config config = quiet();
   config.limits.max_inflight = 1;
-  config.acks.push_back({CommitLevel::memory, AckRule::About::topic, "t"});
+  config.acks.push_back({CommitLevel::memory, AckRule::Scope::topic, "t"});
   Lab lab(config);
   Client& reader = lab.join(v5("reader"));
   Client& publisher = lab.join(v5("p", 10));

@@ -21,7 +21,7 @@ TEST_CASE("a rule has a level and says whom it is about, and is written as it wa
   const auto wide = parse_ack_rule("standby  user  a b");
   REQUIRE(wide.has_value());
   CHECK(wide->level == CommitLevel::written);
-  CHECK(wide->about == AckRule::About::user);
+  CHECK(wide->scope == AckRule::Scope::user);
   CHECK(wide->name == "a b");
 }
 
@@ -56,9 +56,9 @@ TEST_CASE("a node commits as its mode says; alone and relaxed when it has writte
   config.replication.mode = ReplicationMode::flushed;
   CHECK(node_level(config) == CommitLevel::flushed);
   config.store.sync = "interval:100";
-  CHECK(is_relaxed(config));
+  CHECK(commits_without_sync(config));
   CHECK(node_level(config) == CommitLevel::async);
   config.replication.peer = "127.0.0.1:1";
-  CHECK_FALSE(is_relaxed(config));
+  CHECK_FALSE(commits_without_sync(config));
   CHECK(node_level(config) == CommitLevel::flushed);
 }

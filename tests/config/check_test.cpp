@@ -259,7 +259,7 @@ TEST_CASE("gateways are addresses, and leave time between a takeover and a prima
   CHECK(report(config).empty());
   config.failover.policy = FailoverPolicy::gateway;
   CHECK(report(config).empty());
-  config.failover.silent_after = 1'001ms;
+  config.failover.heartbeat_timeout = 1'001ms;
   CHECK(
       report(config).starts_with("error: replication.timeout_ms = '2000': with failover.gateway"));
   config.failover.policy = FailoverPolicy::manual;

@@ -16,8 +16,8 @@ TEST_CASE("a change names its key, both values, and whether it can be taken at o
   wanted.threads_net = "4";
   const auto changes = compare({}, wanted);
   REQUIRE(changes.size() == 2);
-  CHECK(sentence_of(changes[0]) == "threads.net: 'auto' to '4', needs a restart");
-  CHECK(sentence_of(changes[1]) == "log.level: 'info' to 'debug', in force");
+  CHECK(describe_change(changes[0]) == "threads.net: 'auto' to '4', needs a restart");
+  CHECK(describe_change(changes[1]) == "log.level: 'info' to 'debug', in force");
 }
 
 TEST_CASE("the default listener is not a change of the one that is written out") {

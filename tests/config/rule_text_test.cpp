@@ -7,9 +7,9 @@ using namespace tandemq;
 TEST_CASE("a rule is a word, what it is about, and a name that may hold blanks") {
   const RuleText rule = split_rule("  block \t topic  a b ");
   CHECK(rule.word == "block");
-  CHECK(rule.about == "topic");
+  CHECK(rule.scope == "topic");
   CHECK(rule.name == "a b ");
-  CHECK(split_rule("block").about.empty());
+  CHECK(split_rule("block").scope.empty());
   CHECK(split_rule("").word.empty());
 }
 

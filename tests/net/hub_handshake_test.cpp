@@ -223,7 +223,7 @@ TEST_CASE("while as many handshakes as may be are under way others wait, and go 
 
 TEST_CASE("a client is whom its certificate names") {
   TlsLab lab;
-  lab.listener.tls->client_certificate = ClientCertificate::optional;
+  lab.listener.tls->client_cert = ClientCertificate::optional;
   Loopback loop;
   auto alice = enter(loop, lab.context(), lab.client("alice"));
   CHECK(*loop.last<Opened>().origin->certificate_user == "alice");
@@ -242,7 +242,7 @@ TEST_CASE("a client is whom its certificate names") {
 
 TEST_CASE("who shows no certificate, or one of another authority, stays outside") {
   TlsLab lab;
-  lab.listener.tls->client_certificate = ClientCertificate::required;
+  lab.listener.tls->client_cert = ClientCertificate::required;
   Authority other(lab.directory.path(), "other");
   const ReplicationConfig files = other.issue("alice");
   for (const TlsSettings& settings :
@@ -260,7 +260,7 @@ TEST_CASE("who shows no certificate, or one of another authority, stays outside"
 
 TEST_CASE("a session is resumed where the secret is the same, and goes with its certificate") {
   TlsLab lab;
-  lab.listener.tls->client_certificate = ClientCertificate::optional;
+  lab.listener.tls->client_cert = ClientCertificate::optional;
   const Context other = lab.context("another secret");
   for (const int version : {TLS1_2_VERSION, TLS1_3_VERSION}) {
     TlsSettings alice = lab.client("alice");
@@ -287,7 +287,7 @@ TEST_CASE("a ticket of a listener that asks no certificate opens none that does"
   auto peer = enter(loop, lab.context(), lab.client("alice"));
   loop.put_out(loop.last<Opened>().connection, answer_to_ping());
   REQUIRE(loop.run_until([&] { return peer->read() && !peer->received.empty(); }));
-  lab.listener.tls->client_certificate = ClientCertificate::required;
+  lab.listener.tls->client_cert = ClientCertificate::required;
   auto again = enter(loop, lab.context(), lab.client("alice"), peer->session());
   CHECK_FALSE(again->resumed());
   CHECK(*loop.last<Opened>().origin->certificate_user == "alice");

@@ -275,7 +275,7 @@ TEST_CASE("WebSocket over TLS is WebSocket, with the user of the certificate") {
   listener.tls->cert = server.tls_cert;
   listener.tls->key = server.tls_key;
   listener.tls->ca = authority.file();
-  listener.tls->client_certificate = ClientCertificate::required;
+  listener.tls->client_cert = ClientCertificate::required;
   const auto context = TlsContext::make(listener, std::make_shared<const TicketKeys>("a secret"));
   REQUIRE(context.has_value());
 

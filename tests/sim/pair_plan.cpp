@@ -51,7 +51,7 @@ std::vector<AckRule> acks_for(Luck& luck) {
   std::vector<AckRule> rules;
   for (const char* filter : kFilters)
     if (luck.once_in(2))
-      rules.push_back({kLevels[luck.below(kLevels.size())], AckRule::About::topic, filter});
+      rules.push_back({kLevels[luck.below(kLevels.size())], AckRule::Scope::topic, filter});
   return rules;
 }
 
@@ -64,7 +64,7 @@ void draw_paths(PairPlan& pair, Luck& more) {
   failover.policy = FailoverPolicy::gateway;
   failover.gateways = {"the router"};
   Milliseconds& timeout = pair.plan.config.replication.timeout;
-  timeout = std::max(timeout, 2 * failover.silent_after);
+  timeout = std::max(timeout, 2 * failover.heartbeat_timeout);
 }
 
 }  // namespace
@@ -99,11 +99,11 @@ PairPlan pair_plan_for(Luck& luck, Luck& more) {
   const Milliseconds quick = 100ms + 4 * pair.wire_lag + pair.plan.writer_lag;
   if (failover.policy == FailoverPolicy::fence)
     replication.timeout = std::max(replication.timeout, 2 * quick);
-  failover.silent_after = quick + luck.below(500ms);
+  failover.heartbeat_timeout = quick + luck.below(500ms);
   draw_paths(pair, more);
   pair.dies_early = 20;
   // Not drawn, so that the runs without them stay what they were.
-  const auto dice = static_cast<std::uint32_t>(failover.silent_after.count());
+  const auto dice = static_cast<std::uint32_t>(failover.heartbeat_timeout.count());
   if (dice % 7 == 0) pair.state_lost_once_in = 2 + dice % 19;
   pair.witness = dice % 4 == 0;
   if (pair.witness) {

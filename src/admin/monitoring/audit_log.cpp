@@ -37,18 +37,19 @@ AuditLog::~AuditLog() {
 
 Result<void> AuditLog::open() {
   if (!active()) return {};
-  if (config_.to.starts_with('/') && !open_file())
+  if (config_.destination.starts_with('/') && !open_file())
     return failure(
         "audit.destination = {} cannot be opened: {}; it has to be a file that this user may "
         "write, in a directory that is there",
-        config_.to, errno_words());
+        config_.destination, errno_words());
   worker_.start("audit");
   put_entry(Mark{"audit_started", callbacks_.now()});
   return {};
 }
 
 bool AuditLog::open_file() {
-  file_ = Descriptor::open(config_.to, O_WRONLY | O_APPEND | O_CREAT | O_NOCTTY, kAuditMode);
+  file_ =
+      Descriptor::open(config_.destination, O_WRONLY | O_APPEND | O_CREAT | O_NOCTTY, kAuditMode);
   return static_cast<bool>(file_);
 }
 
@@ -64,7 +65,7 @@ void AuditLog::put_entry(Entry&& entry) {
 }
 
 void AuditLog::reopen() {
-  if (!active() || !config_.to.starts_with('/')) return;
+  if (!active() || !config_.destination.starts_with('/')) return;
   worker_.post([this] {
     drain();
     file_.reset();
@@ -97,7 +98,7 @@ void AuditLog::add_line(Waiting& waiting) {
     fields = audit_fields(mark->event, mark->at, node_id_);
   const std::uint64_t lost = waiting.lost_before + std::exchange(unwritten_, 0);
   if (lost > 0) fields["lost"] = lost;
-  if (config_.to == "journal") return write_journal(fields);
+  if (config_.destination == "journal") return write_journal(fields);
   if (std::exchange(torn_, false)) batch_ += "\n";
   batch_ += config_.format == "json" ? audit_json(fields) : audit_text(fields);
   batch_ += "\n";
@@ -107,8 +108,8 @@ void AuditLog::add_line(Waiting& waiting) {
 void AuditLog::write_batch() {
   if (batch_lines_.empty()) return;
   std::size_t written = 0;
-  if (!file_ && config_.to != "stderr") open_file();
-  const int target = config_.to == "stderr" ? STDERR_FILENO : file_.number();
+  if (!file_ && config_.destination != "stderr") open_file();
+  const int target = config_.destination == "stderr" ? STDERR_FILENO : file_.number();
   while (written < batch_.size()) {
     const ssize_t count = ::write(target, batch_.data() + written, batch_.size() - written);
     if (count < 0 && errno == EINTR) continue;
@@ -157,8 +158,8 @@ void AuditLog::lose(std::uint64_t count, const std::string& why) {
   unwritten_ += count;
   lost_ += count;
   if (std::exchange(failing_, true)) return;
-  callbacks_.warn(
-      fmt::format("audit.destination = {}: {}; lines are lost, and counted", config_.to, why));
+  callbacks_.warn(fmt::format("audit.destination = {}: {}; lines are lost, and counted",
+                              config_.destination, why));
 }
 
 }  // namespace tandemq

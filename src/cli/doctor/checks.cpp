@@ -44,7 +44,7 @@ void check_daemon(const Facts& facts, Report& report) {
 
 void check_configuration(const Facts& facts, Report& report) {
   for (const Finding& finding : facts.config_findings) {
-    if (finding.weight == Finding::Weight::error) {
+    if (finding.severity == Finding::Severity::error) {
       report.error(finding.text);
     } else {
       report.warning(finding.text);

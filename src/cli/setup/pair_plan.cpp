@@ -408,7 +408,7 @@ Result<std::string> follower_settings(const std::string& node,
                                   [](const ConfigOption& option) {
                                     return option.key == "cluster.id" ||
                                            option.key == "replication.encrypt" ||
-                                           (is_shared(option) && !is_of_pair(option.key));
+                                           (is_shared(option) && !is_pair_setting(option.key));
                                   }) +
                      metrics_lines() + line_of("follower.key_file", kFollowerKey);
   for (const std::string& address : followed) text += line_of("follower.of", address);

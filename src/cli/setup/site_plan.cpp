@@ -12,7 +12,7 @@ namespace tandemq {
 
 Result<std::string> site_address(const std::string& host) {
   HostPort address{{}, kFollowerPort};
-  if (const std::string_view error = take_host_port(host, address); !error.empty())
+  if (const std::string_view error = read_host_port(host, address); !error.empty())
     return failure("'{}': {}.", host, error);
   return format_host_port(address.host, address.port);
 }

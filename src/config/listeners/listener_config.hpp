@@ -24,7 +24,7 @@ struct ListenerTls {
   std::string key;
   std::string ca;   // Signs the certificates of clients.
   std::string crl;  // Those of them that were revoked; empty: no check.
-  ClientCertificate client_certificate = ClientCertificate::none;
+  ClientCertificate client_cert = ClientCertificate::none;
   UserFrom user_from = UserFrom::cn;
   bool only_tls13 = false;
   std::string ciphers;     // As OpenSSL writes them, those of TLS 1.3 too; empty: its defaults.

@@ -11,8 +11,8 @@ ListenerLimits::ListenerLimits(const Config& config)
     Config own;
     own.limits = config.limits;
     for (const ListenerLimit& limit : listener.limits) {
-      const auto taken = set_value(own, *find_option(limit.key), limit.value);
-      ENSURE(taken.has_value(), "the value was looked at when the URL was read");
+      const auto applied = set_value(own, *find_option(limit.key), limit.value);
+      ENSURE(applied.has_value(), "the value was looked at when the URL was read");
     }
     if (own.limits.max_connections == 0) own.limits.max_connections = config.limits.max_connections;
     own.limits.versions = listener.versions;

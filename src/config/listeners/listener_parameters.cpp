@@ -30,14 +30,14 @@ Result<std::uint8_t> choice_of(std::string_view value, std::span<const std::stri
   return failure("'{}', expected {}", value, allowed);
 }
 
-Result<void> take_text(std::string& text, std::string value) {
+Result<void> set_text(std::string& text, std::string value) {
   if (value.empty()) return failure("it is empty");
   text = std::move(value);
   return {};
 }
 
 // Divided by commas.
-Result<void> take_networks(std::vector<IpNetwork>& networks, const std::string& value) {
+Result<void> parse_networks(std::vector<IpNetwork>& networks, const std::string& value) {
   for (const std::string_view one : split(value, ',')) {
     const auto network = parse_ip_network(one);
     if (!network) return failure(network.error().text);
@@ -47,16 +47,16 @@ Result<void> take_networks(std::vector<IpNetwork>& networks, const std::string& 
 }
 
 template <class Choice>
-Result<void> take_choice(Choice& choice, std::string_view value,
-                         std::span<const std::string_view> words) {
-  const auto taken = choice_of(value, words);
-  if (!taken) return tl::unexpected(taken.error());
-  choice = static_cast<Choice>(*taken);
+Result<void> parse_choice(Choice& choice, std::string_view value,
+                          std::span<const std::string_view> words) {
+  const auto seen = choice_of(value, words);
+  if (!seen) return tl::unexpected(seen.error());
+  choice = static_cast<Choice>(*seen);
   return {};
 }
 
 // "https://example.org,http://localhost:8080", each as a browser writes it.
-Result<void> take_origins(std::vector<std::string>& origins, std::string_view value) {
+Result<void> parse_origins(std::vector<std::string>& origins, std::string_view value) {
   for (const std::string_view one : split(value, ',')) {
     const std::size_t host = one.find("://") + 3;
     const bool has_host = one.find("://") != std::string_view::npos && host < one.size();
@@ -76,7 +76,7 @@ constexpr std::array<std::string_view, 2> kVersions = {"1.2", "1.3"};
 constexpr std::array<std::string_view, 2> kProxyUsers = {"none", "cn"};
 
 // In octal, as chmod has it.
-Result<void> take_mode(std::uint32_t& mode, std::string_view value) {
+Result<void> parse_socket_mode(std::uint32_t& mode, std::string_view value) {
   constexpr std::uint32_t kModeMax = 0777;
   constexpr int kOctal = 8;
   const auto parsed = parse_number<std::uint32_t>(value, kOctal);
@@ -85,25 +85,25 @@ Result<void> take_mode(std::uint32_t& mode, std::string_view value) {
   return failure("'{}', expected octal digits up to 0777, such as 0660", value);
 }
 
-enum class Over : std::uint8_t { any, ip, unix_socket, websocket };
+enum class Transport : std::uint8_t { any, ip, unix_socket, websocket };
 
 // A limit that differs here: its value has to be one that the option takes.
-Result<void> take_limit(ListenerConfig& to, const char* key, std::string value) {
+Result<void> add_limit(ListenerConfig& to, const char* key, std::string value) {
   Config any;
-  if (auto taken = set_value(any, *find_option(key), value); !taken) return taken;
+  if (auto seen = set_value(any, *find_option(key), value); !seen) return seen;
   to.limits.push_back({key, std::move(value)});
   return {};
 }
 
-Result<void> take_auth(std::optional<std::string>& own, const char* key, std::string value) {
+Result<void> set_auth(std::optional<std::string>& own, const char* key, std::string value) {
   Config any;
-  if (auto taken = set_value(any, *find_option(key), value); !taken) return taken;
+  if (auto seen = set_value(any, *find_option(key), value); !seen) return seen;
   own = std::move(value);
   return {};
 }
 
 // "3.1.1,5"
-Result<void> take_versions(MqttVersions& versions, std::string_view value) {
+Result<void> parse_versions(MqttVersions& versions, std::string_view value) {
   versions = {false, false, false};
   while (!value.empty()) {
     const std::string_view one = take_until(value, ',');
@@ -116,7 +116,7 @@ Result<void> take_versions(MqttVersions& versions, std::string_view value) {
 }
 
 // As the beginning of a topic: "kitchen/".
-Result<void> take_mount_point(std::string& mount_point, std::string_view value) {
+Result<void> parse_mount_point(std::string& mount_point, std::string_view value) {
   if (!is_mqtt_utf8(value) || value.empty() || value.front() == '$' ||
       value.find_first_of("+#") != std::string_view::npos)
     return failure("'{}', expected the beginning of a topic without +, # and a leading $", value);
@@ -133,14 +133,14 @@ constexpr std::array kLimits = {
 
 template <std::size_t number>
 Result<void> limit(ListenerConfig& to, std::string value) {
-  return take_limit(to, kLimits[number], std::move(value));
+  return add_limit(to, kLimits[number], std::move(value));
 }
 
 struct Parameter {
   std::string_view name;
-  bool of_tls;
-  Result<void> (*take)(ListenerConfig&, std::string value);
-  Over over = Over::any;
+  bool needs_tls;
+  Result<void> (*parse)(ListenerConfig&, std::string value);
+  Transport transport = Transport::any;
 };
 
 constexpr Parameter kParameters[] = {
@@ -153,62 +153,56 @@ constexpr Parameter kParameters[] = {
      }},
     {"cert", true,
      [](ListenerConfig& to, std::string value) {
-       return take_text(to.tls->cert, std::move(value));
+       return set_text(to.tls->cert, std::move(value));
      }},
     {"key", true,
-     [](ListenerConfig& to, std::string value) {
-       return take_text(to.tls->key, std::move(value));
-     }},
+     [](ListenerConfig& to, std::string value) { return set_text(to.tls->key, std::move(value)); }},
     {"ca", true,
-     [](ListenerConfig& to, std::string value) { return take_text(to.tls->ca, std::move(value)); }},
+     [](ListenerConfig& to, std::string value) { return set_text(to.tls->ca, std::move(value)); }},
     {"crl", true,
-     [](ListenerConfig& to, std::string value) {
-       return take_text(to.tls->crl, std::move(value));
-     }},
+     [](ListenerConfig& to, std::string value) { return set_text(to.tls->crl, std::move(value)); }},
     {"client_cert", true,
      [](ListenerConfig& to, std::string value) {
-       return take_choice(to.tls->client_certificate, value, kCertificates);
+       return parse_choice(to.tls->client_cert, value, kCertificates);
      }},
     {"user_from", true,
      [](ListenerConfig& to, std::string value) {
-       return take_choice(to.tls->user_from, value, kUsers);
+       return parse_choice(to.tls->user_from, value, kUsers);
      }},
     {"min_version", true,
      [](ListenerConfig& to, std::string value) {
-       return take_choice(to.tls->only_tls13, value, kVersions);
+       return parse_choice(to.tls->only_tls13, value, kVersions);
      }},
     {"ciphers", true,
      [](ListenerConfig& to, std::string value) {
-       return take_text(to.tls->ciphers, std::move(value));
+       return set_text(to.tls->ciphers, std::move(value));
      }},
     {"origin", false,
      [](ListenerConfig& to, std::string value) {
-       return take_origins(to.websocket->origins, value);
+       return parse_origins(to.websocket->origins, value);
      },
-     Over::websocket},
+     Transport::websocket},
     {"psk", true,
-     [](ListenerConfig& to, std::string value) {
-       return take_text(to.tls->psk, std::move(value));
-     }},
+     [](ListenerConfig& to, std::string value) { return set_text(to.tls->psk, std::move(value)); }},
     {"psk_hint", true,
      [](ListenerConfig& to, std::string value) {
-       return take_text(to.tls->psk_hint, std::move(value));
+       return set_text(to.tls->psk_hint, std::move(value));
      }},
     {"ocsp", true,
      [](ListenerConfig& to, std::string value) {
-       return take_text(to.tls->ocsp, std::move(value));
+       return set_text(to.tls->ocsp, std::move(value));
      }},
     {"proxy", false,
-     [](ListenerConfig& to, std::string value) { return take_networks(to.proxies, value); },
-     Over::ip},
+     [](ListenerConfig& to, std::string value) { return parse_networks(to.proxies, value); },
+     Transport::ip},
     {"proxy_user", false,
      [](ListenerConfig& to, std::string value) {
-       return take_choice(to.proxy_user, value, kProxyUsers);
+       return parse_choice(to.proxy_user, value, kProxyUsers);
      },
-     Over::ip},
+     Transport::ip},
     {"mode", false,
-     [](ListenerConfig& to, std::string value) { return take_mode(to.unix_mode, value); },
-     Over::unix_socket},
+     [](ListenerConfig& to, std::string value) { return parse_socket_mode(to.unix_mode, value); },
+     Transport::unix_socket},
     {"max_connections", false, limit<0>},
     {"accept_rate", false, limit<1>},
     {"connections_per_address", false, limit<2>},
@@ -221,48 +215,50 @@ constexpr Parameter kParameters[] = {
     {"max_topic_alias", false, limit<9>},
     {"max_qos", false, limit<10>},
     {"versions", false,
-     [](ListenerConfig& to, std::string value) { return take_versions(to.versions, value); }},
+     [](ListenerConfig& to, std::string value) { return parse_versions(to.versions, value); }},
     {"mount_point", false,
-     [](ListenerConfig& to, std::string value) { return take_mount_point(to.mount_point, value); }},
+     [](ListenerConfig& to, std::string value) {
+       return parse_mount_point(to.mount_point, value);
+     }},
     {"client_id_prefix", false,
      [](ListenerConfig& to, std::string value) {
-       return take_text(to.client_id_prefix, std::move(value));
+       return set_text(to.client_id_prefix, std::move(value));
      }},
     {"auth.anonymous", false,
      [](ListenerConfig& to, std::string value) {
-       return take_auth(to.auth.anonymous, "auth.anonymous", std::move(value));
+       return set_auth(to.auth.anonymous, "auth.anonymous", std::move(value));
      }},
     {"auth.password_file", false,
      [](ListenerConfig& to, std::string value) {
-       return take_auth(to.auth.password_file, "auth.password_file", std::move(value));
+       return set_auth(to.auth.password_file, "auth.password_file", std::move(value));
      }},
     {"auth.acl_file", false,
      [](ListenerConfig& to, std::string value) {
-       return take_auth(to.auth.acl_file, "auth.acl_file", std::move(value));
+       return set_auth(to.auth.acl_file, "auth.acl_file", std::move(value));
      }},
 };
 
 bool fits(const Parameter& parameter, const ListenerConfig& listener) {
-  if (listener.scheme == "https") return parameter.of_tls;  // Of admin.http.
-  if (parameter.of_tls && !listener.tls) return false;
+  if (listener.scheme == "https") return parameter.needs_tls;  // Of admin.http.
+  if (parameter.needs_tls && !listener.tls) return false;
   const bool is_unix = listener.scheme == "unix";
-  switch (parameter.over) {
-    case Over::any:
+  switch (parameter.transport) {
+    case Transport::any:
       return true;
-    case Over::ip:
+    case Transport::ip:
       return !is_unix;
-    case Over::unix_socket:
+    case Transport::unix_socket:
       return is_unix;
-    case Over::websocket:
+    case Transport::websocket:
       return listener.websocket.has_value();
   }
   return false;
 }
 
-Result<void> take_parameter(std::string_view pair, ListenerConfig& listener,
-                            std::vector<std::string_view>& taken) {
+Result<void> parse_parameter(std::string_view pair, ListenerConfig& listener,
+                             std::vector<std::string_view>& seen) {
   const std::string_view key = pair.substr(0, pair.find('='));
-  const auto refused = [&](std::string_view why) { return failure("'{}' {}", key, why); };
+  const auto refused = [&](std::string_view reason) { return failure("'{}' {}", key, reason); };
   const auto* const known = std::find_if(std::begin(kParameters), std::end(kParameters),
                                          [&](const Parameter& one) { return one.name == key; });
   if (known == std::end(kParameters)) {
@@ -271,26 +267,27 @@ Result<void> take_parameter(std::string_view pair, ListenerConfig& listener,
       if (fits(one, listener)) append_item(names, one.name);
     return refused("is not a parameter, expected " + names);
   }
-  if (known->of_tls && !listener.tls) return refused("is a parameter of mqtts:// and wss://");
+  if (known->needs_tls && !listener.tls) return refused("is a parameter of mqtts:// and wss://");
   if (!fits(*known, listener))
     return refused(listener.scheme == "https" ? "is a parameter of listeners, not of admin.http"
-                   : known->over == Over::ip  ? "is not a parameter of unix://"
-                   : known->over == Over::unix_socket ? "is a parameter of unix://"
-                                                      : "is a parameter of ws:// and wss://");
-  if (std::find(taken.begin(), taken.end(), key) != taken.end()) return refused("stands twice");
-  taken.push_back(key);
-  auto value = decoded_url_value(pair.substr(std::min(key.size() + 1, pair.size())));
+                   : known->transport == Transport::ip ? "is not a parameter of unix://"
+                   : known->transport == Transport::unix_socket
+                       ? "is a parameter of unix://"
+                       : "is a parameter of ws:// and wss://");
+  if (std::find(seen.begin(), seen.end(), key) != seen.end()) return refused("stands twice");
+  seen.push_back(key);
+  auto value = decode_url_value(pair.substr(std::min(key.size() + 1, pair.size())));
   const Result<void> done =
-      value ? known->take(listener, std::move(*value)) : tl::unexpected(value.error());
+      value ? known->parse(listener, std::move(*value)) : tl::unexpected(value.error());
   return done ? done : failure("{}: {}", key, done.error().text);
 }
 
 Result<void> check_psk_parameters(const ListenerTls& tls,
-                                  const std::vector<std::string_view>& taken) {
+                                  const std::vector<std::string_view>& seen) {
   const auto has = [&](std::string_view key) {
-    return std::find(taken.begin(), taken.end(), key) != taken.end();
+    return std::find(seen.begin(), seen.end(), key) != seen.end();
   };
-  if (tls.client_certificate != ClientCertificate::none || has("ca") || has("crl"))
+  if (tls.client_cert != ClientCertificate::none || has("ca") || has("crl"))
     return failure("psk and the certificates of clients: each needs a listener of its own");
   if (has("user_from") && tls.user_from != UserFrom::none)
     return failure("user_from: with psk the identity is the user; only none can be said instead");
@@ -298,19 +295,19 @@ Result<void> check_psk_parameters(const ListenerTls& tls,
 }
 
 Result<void> check_tls_parameters(const ListenerTls& tls,
-                                  const std::vector<std::string_view>& taken) {
+                                  const std::vector<std::string_view>& seen) {
   const bool both = !tls.cert.empty() && !tls.key.empty();
   if (!both && (tls.psk.empty() || !tls.cert.empty() || !tls.key.empty()))
     return failure("TLS needs cert=FILE and key=FILE, or psk=FILE");
   if (!tls.ocsp.empty() && !both) return failure("'ocsp' is about the certificate of cert=FILE");
   if (tls.psk.empty() && !tls.psk_hint.empty()) return failure("psk_hint needs psk=FILE");
-  if (!tls.psk.empty()) return check_psk_parameters(tls, taken);
-  if (tls.client_certificate != ClientCertificate::none) {
+  if (!tls.psk.empty()) return check_psk_parameters(tls, seen);
+  if (tls.client_cert != ClientCertificate::none) {
     if (tls.ca.empty()) return failure("client_cert needs ca=FILE, the CA of the clients");
     return {};
   }
   for (const std::string_view key : {"ca", "crl", "user_from"})
-    if (std::find(taken.begin(), taken.end(), key) != taken.end())
+    if (std::find(seen.begin(), seen.end(), key) != seen.end())
       return failure(
           "'{}' is about the certificates of clients: say client_cert=required, or optional", key);
   return {};
@@ -320,26 +317,26 @@ Result<void> check_proxy_parameters(const ListenerConfig& listener) {
   if (!listener.proxy_user) return {};
   if (listener.proxies.empty())
     return failure("proxy_user needs proxy=ADDRESS, the proxy that sends the names");
-  if (listener.tls && listener.tls->client_certificate != ClientCertificate::none)
+  if (listener.tls && listener.tls->client_cert != ClientCertificate::none)
     return failure("proxy_user and client_cert: either the proxy asks for certificates, or we do");
   return {};
 }
 
 }  // namespace
 
-Result<void> take_listener_parameters(std::string_view query, ListenerConfig& listener) {
-  std::vector<std::string_view> taken;
+Result<void> parse_listener_parameters(std::string_view query, ListenerConfig& listener) {
+  std::vector<std::string_view> seen;
   while (!query.empty()) {
     query.remove_prefix(1);
     const std::string_view pair = query.substr(0, query.find('&'));
     query.remove_prefix(pair.size());
-    if (auto done = take_parameter(pair, listener, taken); !done) return done;
+    if (auto done = parse_parameter(pair, listener, seen); !done) return done;
   }
   if (auto fits = check_proxy_parameters(listener); !fits) return fits;
-  return listener.tls ? check_tls_parameters(*listener.tls, taken) : Result<void>();
+  return listener.tls ? check_tls_parameters(*listener.tls, seen) : Result<void>();
 }
 
-Result<std::string> decoded_url_value(std::string_view value) {
+Result<std::string> decode_url_value(std::string_view value) {
   std::string text;
   for (std::size_t i = 0; i < value.size(); ++i) {
     if (value[i] != '%') {
@@ -355,7 +352,7 @@ Result<std::string> decoded_url_value(std::string_view value) {
   return text;
 }
 
-std::string url_value(std::string_view value) {
+std::string encode_url_value(std::string_view value) {
   std::string text;
   for (const char c : value) {
     if (std::string_view("%& #,").find(c) == std::string_view::npos) {

@@ -12,9 +12,9 @@ namespace tandemq {
 struct ListenerConfig;
 
 // "?key=value&key=value", or nothing. The scheme of the listener is known. The error is a clause.
-Result<void> take_listener_parameters(std::string_view query, ListenerConfig& listener);
+Result<void> parse_listener_parameters(std::string_view query, ListenerConfig& listener);
 
 // %26 is &, so that a value can hold what divides them.
-Result<std::string> decoded_url_value(std::string_view value);
+Result<std::string> decode_url_value(std::string_view value);
 
 }  // namespace tandemq

@@ -32,7 +32,7 @@ bool take_path(std::string_view& authority, std::string& path) {
 }
 
 // Empty: there is nothing wrong with it.
-std::string objection_to_path(const std::string& path) {
+std::string socket_path_error(const std::string& path) {
   if (!path.starts_with('/') || path.ends_with('/'))
     return "expected unix:///PATH, such as unix:///run/tandemq/mqtt.sock";
   if (path.size() > kSocketPathSizeMax)
@@ -43,7 +43,7 @@ std::string objection_to_path(const std::string& path) {
 }  // namespace
 
 Result<ListenerConfig> parse_listener_url(std::string_view url) {
-  const auto refused = [&](std::string_view why) { return failure("'{}': {}", url, why); };
+  const auto refused = [&](std::string_view reason) { return failure("'{}': {}", url, reason); };
   const std::size_t colon = url.find("://");
   if (colon == std::string_view::npos) return refused(kForm);
   ListenerConfig listener;
@@ -64,13 +64,14 @@ Result<ListenerConfig> parse_listener_url(std::string_view url) {
   }
   std::string_view authority = url.substr(colon + 3);
   const std::size_t query = std::min(authority.find('?'), authority.size());
-  if (auto taken = take_listener_parameters(authority.substr(query), listener); !taken)
-    return refused(taken.error().text);
+  if (auto applied = parse_listener_parameters(authority.substr(query), listener); !applied)
+    return refused(applied.error().text);
   authority = authority.substr(0, query);
   if (listener.scheme == kUnix) {
-    auto path = decoded_url_value(authority);
+    auto path = decode_url_value(authority);
     if (!path) return refused(path.error().text);
-    if (const std::string why = objection_to_path(*path); !why.empty()) return refused(why);
+    if (const std::string reason = socket_path_error(*path); !reason.empty())
+      return refused(reason);
     listener.unix_path = std::move(*path);
     listener.port = 0;
     return listener;
@@ -81,7 +82,8 @@ Result<ListenerConfig> parse_listener_url(std::string_view url) {
   if (authority.find('/') != std::string_view::npos) return refused("a listener has no /path");
 
   HostPort address{{}, listener.port};
-  if (const auto why = take_host_port(authority, address); !why.empty()) return refused(why);
+  if (const auto reason = read_host_port(authority, address); !reason.empty())
+    return refused(reason);
   listener.host = std::move(address.host);
   listener.port = address.port;
   return listener;

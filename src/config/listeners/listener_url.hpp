@@ -20,7 +20,7 @@ Result<ListenerConfig> parse_listener_url(std::string_view url);
 
 // A value of a parameter, with what would end it in a URL, in a line of a configuration file or in
 // a list written as %XX.
-std::string url_value(std::string_view value);
+std::string encode_url_value(std::string_view value);
 
 // Only one of them can be open. Port 0 is another one each time.
 bool have_same_address(const ListenerConfig& one, const ListenerConfig& other);

@@ -109,7 +109,7 @@ struct Setter {
     return static_cast<std::size_t>(word - words.begin());
   }
   [[nodiscard]] Result<void> refused() const {
-    return failure("{} = '{}': expected {}", option.key, text, allowed_of(option));
+    return failure("{} = '{}': expected {}", option.key, text, describe_allowed_values(option));
   }
 };
 
@@ -219,24 +219,24 @@ const ConfigOption* find_option(std::string_view key) {
 }
 
 std::string_view nearest_key(std::string_view wrong) {
-  constexpr std::size_t kSlipsMax = 3;
+  constexpr std::size_t kTyposMax = 3;
   std::string_view nearest;
-  std::size_t least = kSlipsMax + 1;
+  std::size_t least = kTyposMax + 1;
   for (const ConfigOption& option : config_options()) {
     const std::size_t size = option.key.size();
-    if (wrong.size() > size + kSlipsMax || size > wrong.size() + kSlipsMax) continue;
+    if (wrong.size() > size + kTyposMax || size > wrong.size() + kTyposMax) continue;
     // Three slips in a key of five letters make another word.
-    const std::size_t slips = edit_distance(wrong, option.key);
-    if (slips >= least || slips * 3 > size) continue;
-    least = slips;
+    const std::size_t typos = edit_distance(wrong, option.key);
+    if (typos >= least || typos * 3 > size) continue;
+    least = typos;
     nearest = option.key;
   }
   if (!nearest.empty()) return nearest;
   for (const ConfigOption& option : config_options())
     if (last_part(option.key) == last_part(wrong)) return option.key;  // In the wrong section.
-  constexpr std::size_t kBeginSizeMin = 5;
+  constexpr std::size_t kPrefixSizeMin = 5;
   for (const ConfigOption& option : config_options())
-    if (wrong.size() >= kBeginSizeMin && option.key.starts_with(wrong)) return option.key;
+    if (wrong.size() >= kPrefixSizeMin && option.key.starts_with(wrong)) return option.key;
   return {};
 }
 
@@ -276,7 +276,7 @@ std::string default_of(const ConfigOption& option) {
   return value_of(Config{}, option);
 }
 
-std::string allowed_of(const ConfigOption& option) {
+std::string describe_allowed_values(const ConfigOption& option) {
   Config any;
   return std::visit(Allowed{option.range}, option.field(any));
 }

@@ -38,8 +38,8 @@ struct ConfigOption {
   std::string_view key;
   ConfigField (*field)(Config&);
   ConfigRange range;
-  Reload reload;           // When a running process takes a changed value.
-  std::string_view about;  // Sentences for the sample file and the manual page.
+  Reload reload;                 // When a running process takes a changed value.
+  std::string_view description;  // Sentences for the sample file and the manual page.
 };
 
 // In the order in which an operator reads them.
@@ -59,7 +59,7 @@ void copy_value(const Config& from, Config& to, const ConfigOption& option);
 std::vector<std::string> values_of(const Config& config, const ConfigOption& option);
 std::string value_of(const Config& config, const ConfigOption& option);  // Joined by ", ".
 std::string default_of(const ConfigOption& option);
-std::string allowed_of(const ConfigOption& option);  // "a number from 1 to 65535".
+std::string describe_allowed_values(const ConfigOption& option);  // "a number from 1 to 65535".
 
 // Parses a number that may end with K, M, G or T, which stand for powers of 1024.
 std::optional<std::uint64_t> parse_size(std::string_view text);

@@ -130,7 +130,7 @@ constexpr ConfigOption kNodeOptions[] = {
      "A file of bridges to other sites. If it has changed, a start or a reload of the primary "
      "applies it as 'tandemqctl bridge apply' does; see docs/BRIDGES.md."},
 
-    {"audit.destination", [](Config& c) -> ConfigField { return &c.audit.to; }, any(),
+    {"audit.destination", [](Config& c) -> ConfigField { return &c.audit.destination; }, any(),
      kAfterRestart,
      "Where the audit trail is written: none, stderr, journal, or the path of a file. It has a "
      "line for each client that connects, disconnects, is refused or lacks a right, and for "

@@ -125,7 +125,7 @@ constexpr ConfigOption kPairOptions[] = {
     {"heartbeat.interval_ms",
      [](Config& c) -> ConfigField { return &c.replication.heartbeat_interval; }, number(10, 10'000),
      kAfterRestart, "Milliseconds between two heartbeats of the primary."},
-    {"heartbeat.timeout_ms", [](Config& c) -> ConfigField { return &c.failover.silent_after; },
+    {"heartbeat.timeout_ms", [](Config& c) -> ConfigField { return &c.failover.heartbeat_timeout; },
      number(50, 60'000), kAfterRestart,
      "Milliseconds without a heartbeat after which the primary counts as lost. Must be less "
      "than replication.timeout_ms, after which a primary may go on without its standby. If "
@@ -144,18 +144,18 @@ constexpr ConfigOption kPairOptions[] = {
      "witness, "
      "failover.policy = fence still runs the command before a takeover, and manual still waits "
      "for the operator."},
-    {"witness.etcd_user", [](Config& c) -> ConfigField { return &c.witness.user; }, any(),
+    {"witness.etcd_user", [](Config& c) -> ConfigField { return &c.witness.etcd_user; }, any(),
      kAfterRestart, "The user name for etcd. Empty: etcd needs no login."},
     {"witness.etcd_password_file",
-     [](Config& c) -> ConfigField { return &c.witness.password_file; }, any(), kAfterRestart,
+     [](Config& c) -> ConfigField { return &c.witness.etcd_password_file; }, any(), kAfterRestart,
      "A file whose first line is the password of witness.etcd_user."},
-    {"witness.etcd_ca", [](Config& c) -> ConfigField { return &c.witness.ca; }, any(),
+    {"witness.etcd_ca", [](Config& c) -> ConfigField { return &c.witness.etcd_ca; }, any(),
      kAfterRestart,
      "The authority that signed the certificate of etcd, in PEM. Empty: the authorities that "
      "this machine trusts."},
-    {"witness.etcd_cert", [](Config& c) -> ConfigField { return &c.witness.cert; }, any(),
+    {"witness.etcd_cert", [](Config& c) -> ConfigField { return &c.witness.etcd_cert; }, any(),
      kAfterRestart, "The client certificate of this node for etcd, in PEM. Empty: none."},
-    {"witness.etcd_key", [](Config& c) -> ConfigField { return &c.witness.key; }, any(),
+    {"witness.etcd_key", [](Config& c) -> ConfigField { return &c.witness.etcd_key; }, any(),
      kAfterRestart, "The private key of that certificate, in PEM."},
     {"vip.role_file", [](Config& c) -> ConfigField { return &c.failover.vip_role_file; }, any(),
      kAfterRestart,

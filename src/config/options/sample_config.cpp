@@ -34,11 +34,11 @@ std::vector<std::string> wrapped(std::string_view text, std::size_t width) {
 }
 
 // The sentence below an explanation.
-std::string rule_of(const ConfigOption& option) {
+std::string describe_constraints(const ConfigOption& option) {
   const std::string_view reload = option.reload == ConfigOption::Reload::live
                                       ? "Reloaded on SIGHUP."
                                       : "A change needs a restart.";
-  std::string text = allowed_of(option);
+  std::string text = describe_allowed_values(option);
   if (text.starts_with("text")) return std::string(reload);
   if (text.front() >= 'a') text.front() = static_cast<char>(text.front() - 'a' + 'A');
   return text.append(". ").append(reload);
@@ -63,8 +63,9 @@ std::string roff(std::string_view text) {
 void append_man_entry(const ConfigOption& option, std::string& page) {
   const std::string value = default_of(option);
   page += fmt::format(".TP\n.BR {} \" = {}\"\n", roff(option.key), roff(value));
-  for (const std::string& line : wrapped(option.about, kCommentWidth)) page += roff(line) + "\n";
-  page += fmt::format(".br\n{}\n", roff(rule_of(option)));
+  for (const std::string& line : wrapped(option.description, kCommentWidth))
+    page += roff(line) + "\n";
+  page += fmt::format(".br\n{}\n", roff(describe_constraints(option)));
 }
 
 }  // namespace
@@ -73,9 +74,9 @@ std::string sample_config() {
   std::string text(kSampleHead);
   for (const ConfigOption& option : config_options()) {
     text += '\n';
-    for (const std::string& line : wrapped(option.about, kCommentWidth))
+    for (const std::string& line : wrapped(option.description, kCommentWidth))
       text += fmt::format("# {}\n", line);
-    for (const std::string& line : wrapped(rule_of(option), kCommentWidth))
+    for (const std::string& line : wrapped(describe_constraints(option), kCommentWidth))
       text += fmt::format("# {}\n", line);
     const std::string value = default_of(option);
     text += fmt::format("#{}{}\n", option.key, value.empty() ? " =" : " = " + value);

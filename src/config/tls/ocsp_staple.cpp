@@ -17,7 +17,7 @@ namespace {
 using Response = CPtr<OCSP_RESPONSE, OCSP_RESPONSE_free>;
 using Basic = CPtr<OCSP_BASICRESP, OCSP_BASICRESP_free>;
 
-bool is_about(const OCSP_SINGLERESP* single, const X509* certificate) {
+bool covers_certificate(const OCSP_SINGLERESP* single, const X509* certificate) {
   ASN1_OCTET_STRING* issuer = nullptr;
   ASN1_OBJECT* algorithm = nullptr;
   ASN1_INTEGER* serial = nullptr;
@@ -35,22 +35,25 @@ bool is_about(const OCSP_SINGLERESP* single, const X509* certificate) {
                                   static_cast<std::size_t>(ASN1_STRING_length(issuer)));
 }
 
-OCSP_SINGLERESP* find_answer(OCSP_BASICRESP* basic, const X509* certificate) {
+OCSP_SINGLERESP* find_single_response(OCSP_BASICRESP* basic, const X509* certificate) {
   for (int i = 0; i < OCSP_resp_count(basic); ++i)
-    if (OCSP_SINGLERESP* one = OCSP_resp_get0(basic, i); is_about(one, certificate)) return one;
+    if (OCSP_SINGLERESP* one = OCSP_resp_get0(basic, i); covers_certificate(one, certificate))
+      return one;
   return nullptr;
 }
 
-std::int64_t unix_time_of(const ASN1_GENERALIZEDTIME* time, std::int64_t without) {
+std::int64_t unix_time_of(const ASN1_GENERALIZEDTIME* time, std::int64_t fallback) {
   std::tm parts{};
-  if (time == nullptr || ASN1_TIME_to_tm(time, &parts) != 1) return without;
+  if (time == nullptr || ASN1_TIME_to_tm(time, &parts) != 1) return fallback;
   return ::timegm(&parts);
 }
 
 }  // namespace
 
 Result<OcspStaple> read_ocsp_staple(const TlsFile& file, const X509* certificate) {
-  const auto refused = [&](const std::string& why) { return failure("{}: {}", file.name, why); };
+  const auto refused = [&](const std::string& reason) {
+    return failure("{}: {}", file.name, reason);
+  };
   auto der = file.read();
   if (!der) return tl::unexpected(der.error());
   const auto* bytes = reinterpret_cast<const unsigned char*>(der->data());
@@ -66,18 +69,18 @@ Result<OcspStaple> read_ocsp_staple(const TlsFile& file, const X509* certificate
                    OCSP_response_status_str(status));
   const Basic basic(OCSP_response_get1_basic(response.get()));
   ERR_clear_error();
-  OCSP_SINGLERESP* const answer = basic ? find_answer(basic.get(), certificate) : nullptr;
-  if (answer == nullptr) return refused("is not a response for the certificate of the listener");
+  OCSP_SINGLERESP* const single = basic ? find_single_response(basic.get(), certificate) : nullptr;
+  if (single == nullptr) return refused("is not a response for the certificate of the listener");
   ASN1_GENERALIZEDTIME* from = nullptr;
   ASN1_GENERALIZEDTIME* until = nullptr;
-  const int verdict = OCSP_single_get0_status(answer, nullptr, nullptr, &from, &until);
-  if (verdict != V_OCSP_CERTSTATUS_GOOD)
-    return refused(std::string("says of the certificate: ") + OCSP_cert_status_str(verdict));
+  const int cert_status = OCSP_single_get0_status(single, nullptr, nullptr, &from, &until);
+  if (cert_status != V_OCSP_CERTSTATUS_GOOD)
+    return refused(std::string("says of the certificate: ") + OCSP_cert_status_str(cert_status));
   constexpr std::int64_t kForever = std::numeric_limits<std::int64_t>::max();
   return OcspStaple{std::move(*der), unix_time_of(from, kForever), unix_time_of(until, kForever)};
 }
 
-std::string objection_to_times(const OcspStaple& staple, std::int64_t now_s) {
+std::string staple_date_error(const OcspStaple& staple, std::int64_t now_s) {
   if (now_s >= staple.until_s) return "is out of date";
   return now_s < staple.from_s ? "is not valid yet; is the clock of this machine right?" : "";
 }

@@ -24,6 +24,6 @@ struct OcspStaple {
 Result<OcspStaple> read_ocsp_staple(const TlsFile& file, const X509* certificate);
 
 // Why it is not shown now, in words behind its name: "is out of date". Empty: it is.
-std::string objection_to_times(const OcspStaple& staple, std::int64_t now_s);
+std::string staple_date_error(const OcspStaple& staple, std::int64_t now_s);
 
 }  // namespace tandemq

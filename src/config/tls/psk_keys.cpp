@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::size_t kIdentitySizeMax = 128;  // Clients need no more (RFC 4279 section 5.3).
 
-Result<void> take_line(std::string_view line, PskKeys& keys) {
+Result<void> parse_psk_line(std::string_view line, PskKeys& keys) {
   const std::size_t colon = line.find(':');
   if (colon == std::string_view::npos || colon == 0) return failure("expected IDENTITY:KEY");
   const std::string_view identity = line.substr(0, colon);
@@ -34,8 +34,8 @@ Result<PskKeys> parse_psk_keys(std::string_view text) {
     std::string_view line = take_until(text, '\n');
     if (line.ends_with('\r')) line.remove_suffix(1);
     if (line.empty() || line.starts_with('#')) continue;
-    if (auto taken = take_line(line, keys); !taken)
-      return failure("line {}: {}", number, taken.error().text);
+    if (auto parsed = parse_psk_line(line, keys); !parsed)
+      return failure("line {}: {}", number, parsed.error().text);
   }
   if (keys.empty()) return failure("it holds no line IDENTITY:KEY");
   return keys;

@@ -13,7 +13,7 @@
 namespace tandemq {
 
 // RFC 9257 section 6: a shorter key can be tried out.
-inline constexpr std::size_t kPskSizeGood = 16;
+inline constexpr std::size_t kPskSizeRecommended = 16;
 inline constexpr std::size_t kPskSizeMax = 64;
 
 using PskKeys = std::map<std::string, std::string, std::less<>>;  // Bytes by identity.

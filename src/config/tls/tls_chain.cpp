@@ -42,7 +42,7 @@ bool has_signed(X509* authority, X509* certificate) {
   return done;
 }
 
-X509* find_authority(const std::vector<ChainCertificate>& among, X509* certificate) {
+X509* find_issuer(const std::vector<ChainCertificate>& among, X509* certificate) {
   const auto found = std::find_if(among.begin(), among.end(), [&](const ChainCertificate& one) {
     return has_signed(one.get(), certificate);
   });
@@ -59,7 +59,7 @@ std::string pem_of(X509* certificate) {
 X509* end_of_chain(const std::vector<ChainCertificate>& chain) {
   X509* end = chain.empty() ? nullptr : chain.front().get();
   for (std::size_t i = 0; i < kChainMax && end != nullptr && !has_signed(end, end); ++i) {
-    X509* const next = find_authority(chain, end);
+    X509* const next = find_issuer(chain, end);
     if (next == nullptr) break;
     end = next;
   }
@@ -67,7 +67,7 @@ X509* end_of_chain(const std::vector<ChainCertificate>& chain) {
 }
 
 // Is the issuer of the certificate a root of this machine?
-bool is_trusted_here(X509* certificate) {
+bool has_system_issuer(X509* certificate) {
   const CPtr<X509_STORE, X509_STORE_free> store(X509_STORE_new());
   X509_STORE_set_default_paths(store.get());
   const CPtr<X509_STORE_CTX, X509_STORE_CTX_free> context(X509_STORE_CTX_new());
@@ -80,7 +80,7 @@ bool is_trusted_here(X509* certificate) {
 }
 
 // Public authorities say where their certificate can be had; roots of a plant do not.
-bool says_where_authority_is(X509* certificate) {
+bool has_issuer_url(X509* certificate) {
   const CPtr<AUTHORITY_INFO_ACCESS, AUTHORITY_INFO_ACCESS_free> places(
       static_cast<AUTHORITY_INFO_ACCESS*>(
           X509_get_ext_d2i(certificate, NID_info_access, nullptr, nullptr)));
@@ -91,7 +91,7 @@ bool says_where_authority_is(X509* certificate) {
 }
 
 // A file of the same directory with the certificate that is missing; empty: none has it.
-std::string neighbour_with_authority(const std::string& path, X509* certificate) {
+std::string find_issuer_file(const std::string& path, X509* certificate) {
   namespace fs = std::filesystem;
   constexpr std::array<std::string_view, 3> kEndings = {".pem", ".crt", ".cer"};
   const fs::path directory = fs::path(path).parent_path();
@@ -105,7 +105,7 @@ std::string neighbour_with_authority(const std::string& path, X509* certificate)
     if (++count > kNeighboursMax) break;
     const auto text = read_text_file(file.string());
     const auto all = text ? certificates_in(*text) : std::vector<ChainCertificate>();
-    X509* const authority = find_authority(all, certificate);
+    X509* const authority = find_issuer(all, certificate);
     if (authority != nullptr && !has_signed(authority, authority)) return file.string();
   }
   return {};
@@ -119,7 +119,7 @@ std::string missing_chain(std::string_view certificate, std::string_view authori
   std::string missing;
   X509* end = end_of_chain(chain);
   for (std::size_t i = 0; i < kChainMax && end != nullptr && !has_signed(end, end); ++i) {
-    end = find_authority(others, end);
+    end = find_issuer(others, end);
     if (end != nullptr && !has_signed(end, end)) missing += pem_of(end);
   }
   return missing;
@@ -157,15 +157,15 @@ std::vector<std::string> certificate_names(std::string_view pem) {
   return names;
 }
 
-std::string objection_to_chain(std::string_view certificate, const std::string& path) {
+std::string chain_error(std::string_view certificate, const std::string& path) {
   const std::vector<ChainCertificate> chain = certificates_in(certificate);
   X509* const end = end_of_chain(chain);
-  if (end == nullptr || has_signed(end, end) || is_trusted_here(end)) return {};
-  if (const std::string file = neighbour_with_authority(path, end); !file.empty())
+  if (end == nullptr || has_signed(end, end) || has_system_issuer(end)) return {};
+  if (const std::string file = find_issuer_file(path, end); !file.empty())
     return "lacks the certificate of the authority that signed it, so clients cannot verify it: "
            "append " +
            file;
-  if (!says_where_authority_is(end)) return {};
+  if (!has_issuer_url(end)) return {};
   return "lacks the certificates of the authorities that signed it, so clients cannot verify it: "
          "use the file with the full chain, such as fullchain.pem";
 }

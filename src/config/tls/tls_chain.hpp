@@ -23,6 +23,6 @@ std::vector<std::string> certificate_names(std::string_view pem);
 // Why clients cannot verify `certificate`, the content of the file `path`, as a clause after its
 // name; empty: they can, as far as this machine knows. Looks at the certificates beside the file
 // and at the authorities that this machine trusts.
-std::string objection_to_chain(std::string_view certificate, const std::string& path);
+std::string chain_error(std::string_view certificate, const std::string& path);
 
 }  // namespace tandemq

@@ -21,7 +21,7 @@ int no_pass_phrase(char*, int, int, void*) {
 }
 
 // Of the first error that OpenSSL has noted, and forgets the others.
-std::string openssl_text() {
+std::string take_openssl_error() {
   std::array<char, 256> text{};
   const unsigned long error = ERR_get_error();
   ERR_clear_error();
@@ -51,7 +51,7 @@ Result<void> use_each(const TlsFile& file, Object* X509_INFO::*kind, const char*
       free_pem_objects);
   const auto none = [&] {
     return failure("{}: holds no {} in PEM{}", file.name, what,
-                   ERR_peek_error() == 0 ? "" : ": " + openssl_text());
+                   ERR_peek_error() == 0 ? "" : ": " + take_openssl_error());
   };
   int count = 0;
   for (int i = 0; all && i < sk_X509_INFO_num(all.get()); ++i)
@@ -76,8 +76,8 @@ Result<std::string> TlsFile::read() const {
   auto text = contents.read(path, user);
   if (text) return text;
   const std::string named = fmt::format("'{}' ", path);
-  const std::string& why = text.error().text;
-  return failure("{}: {}", name, why.substr(why.starts_with(named) ? named.size() : 0));
+  const std::string& reason = text.error().text;
+  return failure("{}: {}", name, reason.substr(reason.starts_with(named) ? named.size() : 0));
 }
 
 Result<void> use_certificate(SSL_CTX* context, const TlsFile& cert, const TlsFile& key) {
@@ -91,7 +91,8 @@ Result<void> use_certificate(SSL_CTX* context, const TlsFile& cert, const TlsFil
   const CPtr<EVP_PKEY, EVP_PKEY_free> secret(
       PEM_read_bio_PrivateKey(pem_reader(*text).get(), nullptr, no_pass_phrase, nullptr));
   if (!secret)
-    return failure("{}: holds no key in PEM without a pass phrase: {}", key.name, openssl_text());
+    return failure("{}: holds no key in PEM without a pass phrase: {}", key.name,
+                   take_openssl_error());
   // The first call compares the two, but not if their algorithms differ.
   if (SSL_CTX_use_PrivateKey(context, secret.get()) == 1 && SSL_CTX_check_private_key(context) == 1)
     return {};
@@ -99,7 +100,7 @@ Result<void> use_certificate(SSL_CTX* context, const TlsFile& cert, const TlsFil
   return failure("{}: is not the key of the certificate in {}", key.name, cert.name);
 }
 
-Result<void> use_authorities(SSL_CTX* context, const TlsFile& ca, bool announced) {
+Result<void> use_ca_file(SSL_CTX* context, const TlsFile& ca, bool announced) {
   X509_STORE* const store = SSL_CTX_get_cert_store(context);
   return use_each(ca, &X509_INFO::x509, "certificate", [&](X509* one, bool) {
     return X509_STORE_add_cert(store, one) == 1 &&
@@ -107,7 +108,7 @@ Result<void> use_authorities(SSL_CTX* context, const TlsFile& ca, bool announced
   });
 }
 
-Result<void> use_revocations(SSL_CTX* context, const TlsFile& crl) {
+Result<void> use_crl_file(SSL_CTX* context, const TlsFile& crl) {
   X509_STORE* const store = SSL_CTX_get_cert_store(context);
   X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK);
   return use_each(crl, &X509_INFO::crl, "list of revoked certificates",
@@ -126,7 +127,7 @@ SSL_SESSION* make_psk_session(SSL* connection, std::string_view key) {
   return nullptr;
 }
 
-std::string objection_to_dates(const X509* certificate) {
+std::string certificate_date_error(const X509* certificate) {
   const ASN1_TIME* end = X509_get0_notAfter(certificate);
   const ASN1_TIME* begin = X509_get0_notBefore(certificate);
   if (X509_cmp_current_time(end) < 0) return fmt::format("has expired ({})", text_of(end));

@@ -35,16 +35,16 @@ void refuse_pass_phrases(SSL_CTX* context);
 Result<void> use_certificate(SSL_CTX* context, const TlsFile& cert, const TlsFile& key);
 // They sign the certificates of the other side. `announced`: a server names them in its handshake,
 // so that the client knows which certificate to show.
-Result<void> use_authorities(SSL_CTX* context, const TlsFile& ca, bool announced = false);
+Result<void> use_ca_file(SSL_CTX* context, const TlsFile& ca, bool announced = false);
 // Which of those are revoked. The authority of each client has to have its list there.
-Result<void> use_revocations(SSL_CTX* context, const TlsFile& crl);
+Result<void> use_crl_file(SSL_CTX* context, const TlsFile& crl);
 
 // What TLS 1.3 takes for an external pre-shared key, with the hash SHA-256. Null: OpenSSL has no
 // memory.
 ssl_session_st* make_psk_session(SSL* connection, std::string_view key);
 
 // Why the certificate is not valid now: "has expired (Jan  1 00:00:00 2026 GMT)". Empty: it is.
-std::string objection_to_dates(const X509* certificate);
+std::string certificate_date_error(const X509* certificate);
 std::int64_t expiry_s(const X509* certificate);  // As Unix time.
 // From its first to its last moment.
 Seconds validity_of(const X509* certificate);

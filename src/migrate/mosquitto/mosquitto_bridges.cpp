@@ -174,7 +174,7 @@ class BridgeTranslator {
   Result<void> add_addresses() {
     std::string query;
     const auto add_parameter = [&](const std::string& key, const std::string& text) {
-      query += fmt::format("{}{}={}", query.empty() ? "?" : "&", key, url_value(text));
+      query += fmt::format("{}{}={}", query.empty() ? "?" : "&", key, encode_url_value(text));
     };
     const bool has_ca = !value("bridge_cafile", "bridge_capath").empty();
     const bool has_system_ca = own_.is_true("bridge_tls_use_os_certs");

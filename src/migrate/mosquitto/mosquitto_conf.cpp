@@ -91,7 +91,7 @@ class ConfTranslator {
     const std::uint64_t allowed = std::clamp(value, option->range.min, option->range.max);
     if (allowed != value)
       note(Kind::differs, fmt::format("{}{} is {}, so it is {} and not {}.", place, key,
-                                      allowed_of(*option), allowed, value));
+                                      describe_allowed_values(*option), allowed, value));
     set(key, std::to_string(allowed), place);
   }
 
@@ -179,7 +179,7 @@ class ConfTranslator {
   void add_listener(std::string url, const TranslatedListener& listener) {
     char mark = '?';
     for (const auto& [name, value] : listener.parameters) {
-      url += fmt::format("{}{}={}", mark, name, url_value(value));
+      url += fmt::format("{}{}={}", mark, name, encode_url_value(value));
       mark = '&';
     }
     if (const auto parsed = parse_listener_url(url); !parsed)

@@ -235,7 +235,7 @@ class ListenerTranslator {
     std::string origins;
     for (const auto& [origin, line] : own_.origins) {
       if (origin.find(',') == std::string::npos &&
-          parse_listener_url("ws://127.0.0.1:1?origin=" + url_value(origin)))
+          parse_listener_url("ws://127.0.0.1:1?origin=" + encode_url_value(origin)))
         append_item(origins, origin, ",");
       else
         files_.note(Kind::left_out,

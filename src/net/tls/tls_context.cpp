@@ -73,7 +73,7 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::make(const ListenerConfig&
 TlsContext::TlsContext(ListenerContext files, const ListenerTls& settings,
                        std::shared_ptr<const TicketKeys> keys)
     : files_(std::move(files)),
-      client_certificate_(settings.client_certificate),
+      client_certificate_(settings.client_cert),
       user_from_(settings.user_from),
       keys_(std::move(keys)) {}
 
@@ -163,7 +163,7 @@ int TlsContext::Callbacks::find_session(SSL* connection, const unsigned char* id
 
 int TlsContext::Callbacks::staple(SSL* connection, void* context) {
   const OcspStaple& staple = *static_cast<const TlsContext*>(context)->files_.staple;
-  if (!objection_to_times(staple, unix_time_s()).empty()) return SSL_TLSEXT_ERR_NOACK;
+  if (!staple_date_error(staple, unix_time_s()).empty()) return SSL_TLSEXT_ERR_NOACK;
   void* const copy = OPENSSL_memdup(staple.der.data(), staple.der.size());  // OpenSSL frees it.
   if (copy == nullptr) return SSL_TLSEXT_ERR_NOACK;
   SSL_set_tlsext_status_ocsp_resp(connection, copy, static_cast<long>(staple.der.size()));

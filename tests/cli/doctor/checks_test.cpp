@@ -105,7 +105,8 @@ TEST_CASE("a broker of another version than tandemqctl has not been restarted") 
 
 TEST_CASE("what is wrong with the settings is passed on, and without settings little is known") {
   Facts facts = sound_facts();
-  facts.config_findings = {{Finding::Weight::warning, "one"}, {Finding::Weight::error, "two\nx"}};
+  facts.config_findings = {{Finding::Severity::warning, "one"},
+                           {Finding::Severity::error, "two\nx"}};
   CHECK(found(facts, "configuration", Diagnosis::Level::warning, "one"));
   CHECK(found(facts, "configuration", Diagnosis::Level::error, "two x"));
   Facts none = sound_facts();

@@ -17,13 +17,13 @@ TEST_CASE("a listener may take some versions, client ids and a part of the topic
   CHECK(listener->client_id_prefix == "dev-");
   REQUIRE(listener->limits.size() == 1);
   CHECK(listener->limits[0].key == "mqtt.max_qos");
-  CHECK(url_value("/a b#%,&") == "/a%20b%23%25%2C%26");
+  CHECK(encode_url_value("/a b#%,&") == "/a%20b%23%25%2C%26");
 }
 
 TEST_CASE("a value comes back as it was written") {
   for (const char* value : {"", "/a b#%,&", "%41", "plain"})
-    CHECK(decoded_url_value(url_value(value)) == value);
-  CHECK_FALSE(decoded_url_value("%4").has_value());
+    CHECK(decode_url_value(encode_url_value(value)) == value);
+  CHECK_FALSE(decode_url_value("%4").has_value());
 }
 
 }  // namespace tandemq

@@ -234,7 +234,7 @@ TEST_CASE("what is about TLS stands behind the address, too") {
   REQUIRE(plain->tls.has_value());
   CHECK(plain->tls->cert == "/a/c.pem");
   CHECK(plain->tls->key == "/a&b/k%.pem");
-  CHECK(plain->tls->client_certificate == ClientCertificate::none);
+  CHECK(plain->tls->client_cert == ClientCertificate::none);
   CHECK_FALSE(plain->tls->only_tls13);
   const auto whole = parse_listener_url(
       "mqtts://localhost?cert=c&key=k&ca=a&crl=l&client_cert=optional&user_from=fingerprint&"
@@ -242,13 +242,13 @@ TEST_CASE("what is about TLS stands behind the address, too") {
   REQUIRE(whole.has_value());
   CHECK(whole->tls->ca == "a");
   CHECK(whole->tls->crl == "l");
-  CHECK(whole->tls->client_certificate == ClientCertificate::optional);
+  CHECK(whole->tls->client_cert == ClientCertificate::optional);
   CHECK(whole->tls->user_from == UserFrom::fingerprint);
   CHECK(whole->tls->only_tls13);
   CHECK(whole->tls->ciphers == "A:!B");
   CHECK(whole->ack == CommitLevel::local);
   const auto required = parse_listener_url("mqtts://h?cert=c&key=k&ca=a&client_cert=required");
   REQUIRE(required.has_value());
-  CHECK(required->tls->client_certificate == ClientCertificate::required);
+  CHECK(required->tls->client_cert == ClientCertificate::required);
   CHECK(required->tls->user_from == UserFrom::cn);
 }

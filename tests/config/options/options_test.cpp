@@ -71,7 +71,7 @@ TEST_CASE("no two rows have one key or one member of the configuration") {
 TEST_CASE("every row explains itself in sentences") {
   for (const ConfigOption& row : config_options()) {
     CAPTURE(row.key);
-    CHECK(row.about.ends_with('.'));
+    CHECK(row.description.ends_with('.'));
   }
 }
 

@@ -52,7 +52,7 @@ TEST_CASE("a context has the certificate, its end and the least version of the l
   listener.tls->only_tls13 = true;
   listener.tls->ca = files.authority.file();
   for (const bool required : {false, true}) {
-    listener.tls->client_certificate =
+    listener.tls->client_cert =
         required ? ClientCertificate::required : ClientCertificate::optional;
     const auto asks = make_listener_context(listener);
     REQUIRE(asks.has_value());
@@ -68,7 +68,7 @@ TEST_CASE("what is wrong with the files of a listener names it, the parameter an
   const auto with = [&](auto parameter, const std::string& value) {
     ListenerConfig listener = sound;
     listener.tls->ca = files.authority.file();
-    listener.tls->client_certificate = ClientCertificate::required;
+    listener.tls->client_cert = ClientCertificate::required;
     (*listener.tls).*parameter = value;
     return complaint_about(listener);
   };
@@ -105,7 +105,7 @@ TEST_CASE("a certificate that is not valid now is a warning") {
     config.listeners = {files.listener(validity)};
     const auto findings = check_files(config);
     REQUIRE(findings.size() == 1);
-    CHECK(findings.front().weight == Finding::Weight::warning);
+    CHECK(findings.front().severity == Finding::Severity::warning);
     CHECK(findings.front().text.find(words) != std::string::npos);
   }
   config.listeners.front().tls->key = "/nowhere";
@@ -147,10 +147,10 @@ TEST_CASE("an OCSP response that is not valid is refused, and one is shown only 
   std::ofstream(listener.tls->ocsp, std::ios::trunc) << "\x30\x03\x0A\x01\x03";
   CHECK(complaint_about(listener).find("refused to answer: trylater") != std::string::npos);
   const OcspStaple staple{"", 100, 200};
-  CHECK(objection_to_times(staple, 99).starts_with("is not valid yet"));
-  CHECK(objection_to_times(staple, 100).empty());
-  CHECK(objection_to_times(staple, 199).empty());
-  CHECK(objection_to_times(staple, 200) == "is out of date");
+  CHECK(staple_date_error(staple, 99).starts_with("is not valid yet"));
+  CHECK(staple_date_error(staple, 100).empty());
+  CHECK(staple_date_error(staple, 199).empty());
+  CHECK(staple_date_error(staple, 200) == "is out of date");
 }
 
 }  // namespace tandemq
