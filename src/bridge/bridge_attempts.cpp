@@ -14,33 +14,33 @@ BridgeAttempts::BridgeAttempts(const BridgeSettings& settings, bool always_probe
   }
 }
 
-BridgeGreeting BridgeAttempts::greeting(Instant now) {
-  BridgeGreeting greeting{dialects_[tried_], {}};
-  greeting.only_probes = !site_is_up_ && (has_doubt_ || always_probes_);
-  greeting.was_probed = site_is_up_;
-  greeting.after_loss = after_loss_;
-  greeting.session_flag = session_flag_;
-  greeting.echoes = &echoes_;
+BridgeConnectOptions BridgeAttempts::next_options(Instant now) {
+  BridgeConnectOptions options{dialects_[tried_], {}};
+  options.only_probes = !site_is_up_ && (closed_before_connack_ || always_probes_);
+  options.was_probed = site_is_up_;
+  options.after_loss = after_loss_;
+  options.session_flag = session_flag_;
+  options.echoes = &echoes_;
   std::erase_if(fatal_filters_, [now](const auto& one) { return one.second <= now; });
-  for (const auto& one : fatal_filters_) greeting.denied.insert(one.first);
-  return greeting;
+  for (const auto& one : fatal_filters_) options.denied.insert(one.first);
+  return options;
 }
 
-bool BridgeAttempts::note_end(const BridgeProtocol& protocol, Instant now) {
+bool BridgeAttempts::record_end(const BridgeProtocol& protocol, Instant now) {
   using Kind = BridgeProtocol::End::Kind;
   const BridgeProtocol::End& end = *protocol.end();
   if (end.kind == Kind::other_version && tried_ + 1 < dialects_.size()) {
-    has_doubt_ |= end.closed_there;
+    closed_before_connack_ |= end.closed_by_remote;
     ++tried_;
     return true;
   }
-  if (protocol.was_greeted()) after_loss_ = end.found_no_session;
+  if (protocol.was_accepted()) after_loss_ = end.found_no_session;
   if (end.kind == Kind::probed) {
-    if (has_doubt_) tried_ = 0;
+    if (closed_before_connack_) tried_ = 0;
     site_is_up_ = true;
     return true;
   }
-  if (protocol.was_greeted()) {
+  if (protocol.was_accepted()) {
     const auto accepted = dialects_.begin() + static_cast<std::ptrdiff_t>(tried_);
     std::rotate(dialects_.begin(), accepted, accepted + 1);
     // A check counts only if its subscriptions were made.
@@ -48,9 +48,10 @@ bool BridgeAttempts::note_end(const BridgeProtocol& protocol, Instant now) {
       session_flag_ = protocol.session_flag();
   }
   tried_ = 0;
-  has_doubt_ = site_is_up_ = false;
+  closed_before_connack_ = site_is_up_ = false;
   return end.kind == Kind::checked ||
-         (!end.denied.empty() && fatal_filters_.emplace(end.denied, now + kDeniedAgain).second);
+         (!end.denied.empty() &&
+          fatal_filters_.emplace(end.denied, now + kDeniedRetryInterval).second);
 }
 
 }  // namespace tandemq

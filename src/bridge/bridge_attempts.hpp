@@ -4,7 +4,7 @@
 // Old brokers close the connection without a word at a version that they do not know, and so does
 // a proxy whose broker is away. So a dialect that is accepted after such a close only proves that
 // the site is up. The dialects are then tried again from the start.
-// Pure. Owned by a BridgeLink or a BridgeTrial.
+// Pure. Owned by a BridgeLink or a BridgeTester.
 #pragma once
 
 #include "base/time.hpp"
@@ -24,16 +24,16 @@ class BridgeAttempts {
   explicit BridgeAttempts(const BridgeSettings& settings, bool always_probes = false);
 
   // Returns the next greeting, without password, limits and suspects. It refers to this object.
-  BridgeGreeting greeting(Instant now);
+  BridgeConnectOptions next_options(Instant now);
   // The dialogue has ended. Returns true if the next connection follows at once.
-  bool note_end(const BridgeProtocol& protocol, Instant now);
+  bool record_end(const BridgeProtocol& protocol, Instant now);
   void forget_denials() { fatal_filters_.clear(); }
 
  private:
   std::vector<BridgeDialect> dialects_;  // The one that has worked last comes first.
   std::size_t tried_ = 0;                // In this round.
   bool always_probes_;
-  bool has_doubt_ = false;  // A connection of this round was closed before CONNACK.
+  bool closed_before_connack_ = false;  // A connection of this round was closed before CONNACK.
   bool site_is_up_ = false;
   bool after_loss_ = false;
   SessionFlag session_flag_ = SessionFlag::unknown;

@@ -16,10 +16,11 @@ bool is_both_with_qos0(const BridgeTopic& row) {
 
 }  // namespace
 
-bool has_way_back(const std::vector<BridgeTopic>& rows) {
+bool has_round_trip_topics(const std::vector<BridgeTopic>& rows) {
   return std::ranges::any_of(rows, [&rows](const BridgeTopic& out) {
     return goes_out(out) && std::ranges::any_of(rows, [&out](const BridgeTopic& in) {
-             return comes_in(in) && intersection(out.there + out.filter, in.there + in.filter);
+             return comes_in(in) &&
+                    intersection(out.remote_prefix + out.filter, in.remote_prefix + in.filter);
            });
   });
 }
@@ -66,7 +67,7 @@ std::vector<std::string> caveats_of(const BridgeSettings& settings, const SiteLi
                     site.session_expiry_s));
   }
   if (site.hides_session) caveats.emplace_back(kHiddenSessionCaveat);
-  if (site.lacks_bridge_flag && has_way_back(rows))
+  if (site.lacks_bridge_flag && has_round_trip_topics(rows))
     caveats.emplace_back(
         "Echo: the other site may send our own messages back. They are recognised by topic and "
         "payload, so if an echo does not come, an equal message from there can be dropped in its "

@@ -17,7 +17,7 @@ inline constexpr std::string_view kHiddenSessionCaveat =
 std::string_view protocol_name(mqtt::Version version);  // "MQTT 3.1.1"
 
 // Returns true if a message that goes out by one of these lines matches one that comes in.
-bool has_way_back(const std::vector<BridgeTopic>& rows);
+bool has_round_trip_topics(const std::vector<BridgeTopic>& rows);
 
 // Each sentence begins with its subject: "QoS", "Retained", "Session" or "Echo".
 std::vector<std::string> caveats_of(const BridgeSettings& settings, const SiteLimits& site);

@@ -29,31 +29,31 @@ std::string acceptable(std::string_view filter) {
 BridgeDemand::BridgeDemand(const std::vector<BridgeTopic>& topics) {
   for (const BridgeTopic& topic : topics) {
     if (topic.demand) lines_.push_back({topic, {}});
-    if (!topic.demand && comes_in(topic)) fixed_.push_back(topic.there + topic.filter);
+    if (!topic.demand && comes_in(topic)) fixed_.push_back(topic.remote_prefix + topic.filter);
   }
 }
 
-bool BridgeDemand::want(std::string_view filter_here) {
-  if (const auto shared = split_shared(filter_here)) filter_here = shared->filter;
+bool BridgeDemand::want(std::string_view local_filter) {
+  if (const auto shared = split_shared(local_filter)) local_filter = shared->filter;
   bool changed = false;
   for (Line& line : lines_) {
     const BridgeTopic& topic = line.topic;
-    const auto here = intersection(topic.here + topic.filter, filter_here);
-    if (!here || !here->starts_with(topic.here)) continue;
-    changed |= add(line, acceptable(topic.there + here->substr(topic.here.size())));
+    const auto here = intersection(topic.local_prefix + topic.filter, local_filter);
+    if (!here || !here->starts_with(topic.local_prefix)) continue;
+    changed |= add(line, acceptable(topic.remote_prefix + here->substr(topic.local_prefix.size())));
   }
   return changed;
 }
 
-bool BridgeDemand::keep(std::string_view filter_there) {
+bool BridgeDemand::keep(std::string_view remote_filter) {
   bool changed = false;
-  for (Line& line : lines_) changed |= add(line, filter_there);
+  for (Line& line : lines_) changed |= add(line, remote_filter);
   return changed;
 }
 
-bool BridgeDemand::add(Line& line, std::string_view filter_there) const {
-  const std::string whole = line.topic.there + line.topic.filter;
-  const auto filter = intersection(whole, filter_there);
+bool BridgeDemand::add(Line& line, std::string_view remote_filter) const {
+  const std::string whole = line.topic.remote_prefix + line.topic.filter;
+  const auto filter = intersection(whole, remote_filter);
   if (!filter || filter->empty()) return false;
   const auto brings_it = [&](const std::string& one) {
     return intersection(one, *filter) == filter;

@@ -30,8 +30,8 @@ class BridgeDemand {
   explicit BridgeDemand(const std::vector<BridgeTopic>& topics);
 
   // Each returns true if filters() may have changed.
-  bool want(std::string_view filter_here);   // Valid; it may be shared.
-  bool keep(std::string_view filter_there);  // The bridge had it before a restart or a failover.
+  bool want(std::string_view local_filter);   // Valid; it may be shared.
+  bool keep(std::string_view remote_filter);  // The bridge had it before a restart or a failover.
   bool end_scan();
 
   [[nodiscard]] DemandedFilters filters() const;
@@ -47,7 +47,7 @@ class BridgeDemand {
                               const std::string& prefix, LevelsView rest) const;
   };
 
-  bool add(Line& line, std::string_view filter_there) const;
+  bool add(Line& line, std::string_view remote_filter) const;
 
   std::vector<Line> lines_;
   std::vector<std::string> fixed_;  // Filters there of the lines that always come in.

@@ -9,8 +9,8 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kAwaitedEchoesMax = 100'000;  // About 6 MB.
-constexpr Seconds kEchoAwaited = 1h;                // It may wait behind a backlog.
-constexpr Seconds kFirstEchoAwaited = 30s;
+constexpr Seconds kEchoTimeout = 1h;                // It may wait behind a backlog.
+constexpr Seconds kFirstEchoTimeout = 30s;
 
 }  // namespace
 
@@ -24,7 +24,7 @@ void BridgeEchoes::connect(bool is_certain) {
   dropped_before_ = std::exchange(dropped_, {});
 }
 
-void BridgeEchoes::note_sent(const mqtt::Publish& packet) {
+void BridgeEchoes::record_sent(const mqtt::Publish& packet) {
   if (!is_active()) return;
   const std::uint64_t digest = digest_of(packet);
   // The first copy may have been lost. A second echo does less harm than one awaited in vain.
@@ -57,7 +57,7 @@ bool BridgeEchoes::is_echo(const mqtt::Publish& packet) {
 
 void BridgeEchoes::tick(bool is_quiet) {
   ++second_;
-  const Seconds awaited = is_certain_ || matched_ > 0 ? kEchoAwaited : kFirstEchoAwaited;
+  const Seconds awaited = is_certain_ || matched_ > 0 ? kEchoTimeout : kFirstEchoTimeout;
   while (!sent_.empty() && (is_quiet || Seconds(second_ - sent_.front().second) >= awaited))
     forget_oldest();
   if (!is_quiet) return;

@@ -21,8 +21,8 @@ class BridgeEchoes {
 
   // A connection begins. `is_certain`: the site has no bridge flag.
   void connect(bool is_certain);
-  void note_sent(const mqtt::Publish& packet);  // One that matches a subscription there.
-  bool is_echo(const mqtt::Publish& packet);    // To be asked of each message that comes in.
+  void record_sent(const mqtt::Publish& packet);  // One that matches a subscription there.
+  bool is_echo(const mqtt::Publish& packet);      // To be asked of each message that comes in.
   // Once a second while connected. `is_quiet`: nothing has crossed the link for some seconds.
   void tick(bool is_quiet);
   [[nodiscard]] bool is_active() const { return is_certain_ || missed_ <= matched_; }

@@ -62,8 +62,8 @@ Result<BridgeFiles> read_bridge_files(const BridgeSettings& settings,
       return failure("alpn: it is not accepted by OpenSSL");
   }
   if (const X509* const own = SSL_CTX_get0_certificate(files.server.tls->native_handle())) {
-    files.own_objection = certificate_date_error(own);
-    files.own_expires_at_s = expiry_s(own);
+    files.certificate_error = certificate_date_error(own);
+    files.certificate_expires_at_s = expiry_s(own);
   }
   return files;
 }

@@ -14,9 +14,9 @@ namespace tandemq {
 
 struct BridgeFiles {
   std::optional<std::string> password;
-  ServerAddress server;       // For the Dialer, with the TLS context and the login at the proxy.
-  std::string own_objection;  // Why our certificate is not valid now; empty: it is.
-  std::int64_t own_expires_at_s = 0;  // As Unix time; 0: there is none.
+  ServerAddress server;  // For the Dialer, with the TLS context and the login at the proxy.
+  std::string certificate_error;              // Why our certificate is not valid now; empty: it is.
+  std::int64_t certificate_expires_at_s = 0;  // As Unix time; 0: there is none.
 };
 
 // The error names the key of bridge.file and the file.

@@ -16,7 +16,7 @@
 namespace tandemq {
 namespace {
 
-constexpr Milliseconds kProvenAfter = 60s;  // A connection that lasted this long was healthy.
+constexpr Milliseconds kStableAfter = 60s;  // A connection that lasted this long was healthy.
 
 }  // namespace
 
@@ -28,9 +28,9 @@ std::string_view name(BridgeState state) {
 
 template <class Then>
 auto BridgeLink::guarded(Then then) {
-  return [this, alive = std::weak_ptr(alive_), number = number_,
+  return [this, alive = std::weak_ptr(alive_), number = attempt_,
           then = std::move(then)](auto&&... arguments) mutable {
-    if (!alive.expired() && number == number_)
+    if (!alive.expired() && number == attempt_)
       then(std::forward<decltype(arguments)>(arguments)...);
   };
 }
@@ -57,35 +57,35 @@ void BridgeLink::start() {
 }
 
 void BridgeLink::retry_now() {
-  if (!there_ && status_.state != BridgeState::connecting) dial();
+  if (!remote_ && status_.state != BridgeState::connecting) dial();
 }
 
 void BridgeLink::tick() {
   if (!protocol_) return;
   if (protocol_->end()) return finish();  // The other site does not take the rest.
-  if (there_->stream().is_sending()) protocol_->note_traffic(callbacks_.now());
+  if (remote_->stream().is_sending()) protocol_->record_traffic(callbacks_.now());
   protocol_->tick(callbacks_.now());
   report_dropped();
   advance();
-  if (!protocol_ || !protocol_->serves()) return;
+  if (!protocol_ || !protocol_->is_serving()) return;
   status_.caveats = caveats_of(settings_, protocol_->limits());
   widen_window();
 }
 
-void BridgeLink::look_again() {
+void BridgeLink::reconnect() {
   for (BridgeAttempts& one : attempts_) one.forget_denials();
   retry_timer_.cancel();
   if (!protocol_) {
     close();
     return dial();
   }
-  again_ = true;
+  reconnecting_ = true;
   protocol_->fail("it reconnects");
   advance();
 }
 
 // The dialogue gets the result behind the calls that wait already: many clients may come at once.
-void BridgeLink::want(const std::vector<std::string>& filters, bool ends_scan) {
+void BridgeLink::add_demand(const std::vector<std::string>& filters, bool ends_scan) {
   bool changed = false;
   for (const std::string& filter : filters) changed |= demand_.want(filter);
   if (ends_scan) changed |= demand_.end_scan();
@@ -100,11 +100,12 @@ void BridgeLink::want(const std::vector<std::string>& filters, bool ends_scan) {
 
 // A dialogue keeps its window, so a wider one needs a new connection.
 void BridgeLink::widen_window() {
-  if (suspects_.window() == settings_.window || callbacks_.now() - status_.since < kProvenAfter)
+  if (suspects_.window() == settings_.max_inflight ||
+      callbacks_.now() - status_.since < kStableAfter)
     return;
   if (!protocol_->is_idle()) return;  // What is on its way would come twice.
   suspects_.widen_window();
-  look_again();
+  reconnect();
 }
 
 void BridgeLink::stop(std::function<void()> done) {
@@ -120,31 +121,32 @@ void BridgeLink::stop(std::function<void()> done) {
 
 BridgeStatus BridgeLink::status() const {
   BridgeStatus status = status_;
-  if (there_ && !protocol_ && status.why.empty() && callbacks_.now() - dialled_at_ >= kStall)
-    status.why = kDialTimedOut;
+  if (remote_ && !protocol_ && status.reason.empty() &&
+      callbacks_.now() - dialled_at_ >= kStallThreshold)
+    status.reason = kDialTimedOut;
   if (!protocol_) return status;
   status.counts += protocol_->counts();
-  status.denied = protocol_->denied_there();
-  status.subscriptions = protocol_->filters_there().size();
-  if (!there_->is_reading()) return status;  // The responses may be waiting in our own socket.
+  status.denied = protocol_->denied_filters();
+  status.subscriptions = protocol_->remote_filters().size();
+  if (!remote_->is_reading()) return status;  // The responses may be waiting in our own socket.
   std::string_view stall = protocol_->stall(callbacks_.now());
-  if (stall.empty() && there_->stream().is_silent()) stall = "the line has gone silent";
+  if (stall.empty() && remote_->stream().is_silent()) stall = "the line has gone silent";
   if (stall.empty()) return status;
-  status.why = stall;
+  status.reason = stall;
   if (status.state == BridgeState::connected) status.state = BridgeState::stalled;
   return status;
 }
 
-void BridgeLink::enter(BridgeState state, std::string why) {
+void BridgeLink::enter(BridgeState state, std::string reason) {
   if (state != status_.state) status_.since = callbacks_.now();
   status_.state = state;
-  status_.why = std::move(why);
+  status_.reason = std::move(reason);
 }
 
 // ---------------------------------------------------------------- dialling
 
 void BridgeLink::dial() {
-  ++number_;
+  ++attempt_;
   status_.address = settings_.addresses[address_].text;
   callbacks_.find_session(settings_, [&io = io_, next = guarded([this](BridgeSession&& found) {
                                                    dial_with(std::move(found));
@@ -160,7 +162,7 @@ void BridgeLink::dial_with(BridgeSession session) {
     return enter(BridgeState::paused,
                  "it is paused; to connect it, run: tandemqctl bridge resume " +
                      shell_argument(settings_.name));
-  if (status_.state != BridgeState::refused) enter(BridgeState::connecting, status_.why);
+  if (status_.state != BridgeState::refused) enter(BridgeState::connecting, status_.reason);
   const BridgeAddress& address = settings_.addresses[address_];
   auto files = read_bridge_files(settings_, address);
   // Another address may have files that can be read.
@@ -172,101 +174,103 @@ void BridgeLink::dial_with(BridgeSession session) {
     close();
     fail(dialed.error().text);
   };
-  there_ = std::make_shared<MqttConnection>(io_);
-  there_->dial(files->server, std::move(on_dialed));
+  remote_ = std::make_shared<MqttConnection>(io_);
+  remote_->dial(files->server, std::move(on_dialed));
 }
 
 // ---------------------------------------------------------------- the two connections
 
 void BridgeLink::begin(BridgeSession session, std::optional<std::string> password) {
   if (!std::exchange(demand_restored_, true))
-    for (const std::string& filter : filters_marked_there(settings_, session)) demand_.keep(filter);
-  BridgeGreeting greeting = attempts_[address_].greeting(callbacks_.now());
-  greeting.password = std::move(password);
-  greeting.packet_size_max = callbacks_.packet_size_max;
-  greeting.window = suspects_.window();
-  greeting.suspects = &suspects_;
-  greeting.bounds = callbacks_.bounds;
-  protocol_ = std::make_unique<BridgeProtocol>(settings_, std::move(greeting), std::move(session),
+    for (const std::string& filter : marked_remote_filters(settings_, session))
+      demand_.keep(filter);
+  BridgeConnectOptions options = attempts_[address_].next_options(callbacks_.now());
+  options.password = std::move(password);
+  options.packet_size_max = callbacks_.packet_size_max;
+  options.window = suspects_.window();
+  options.suspects = &suspects_;
+  options.bounds = callbacks_.bounds;
+  protocol_ = std::make_unique<BridgeProtocol>(settings_, std::move(options), std::move(session),
                                                callbacks_.now());
   protocol_->set_demand(demand_.filters());
   served_ = demand_posted_ = false;
-  start_there();
-  start_here();
+  start_remote();
+  start_local();
   advance();
 }
 
-void BridgeLink::start_there() {
+void BridgeLink::start_remote() {
   MqttConnection::Handlers handlers;
   handlers.received = [this] {
     const Instant now = callbacks_.now();
-    protocol_->note_traffic(now);
-    while (auto packet = there_->next_packet()) protocol_->from_there(std::move(*packet), now);
+    protocol_->record_traffic(now);
+    while (auto packet = remote_->next_packet())
+      protocol_->on_remote_packet(std::move(*packet), now);
   };
   handlers.failed = [this](MqttConnection::Failure kind, const std::string& detail) {
     if (kind == MqttConnection::Failure::invalid_packet) return protocol_->fail("it " + detail);
-    protocol_->closed_there("it closes the connection: " + detail);
+    protocol_->on_remote_closed("it closes the connection: " + detail);
   };
   handlers.progress = [this] { advance(); };
   handlers.tick = [this] { tick(); };
-  there_->start(protocol_->dialect().version, callbacks_.packet_size_max, std::move(handlers));
+  remote_->start(protocol_->dialect().version, callbacks_.packet_size_max, std::move(handlers));
 }
 
-void BridgeLink::start_here() {
+void BridgeLink::start_local() {
   MqttConnection::Handlers handlers;
   handlers.received = [this] {
-    while (auto packet = here_->next_packet()) protocol_->from_here(std::move(*packet));
+    while (auto packet = local_->next_packet()) protocol_->on_local_packet(std::move(*packet));
   };
   handlers.failed = [this](MqttConnection::Failure kind, const std::string& detail) {
     if (kind == MqttConnection::Failure::invalid_packet) return protocol_->fail("it " + detail);
     protocol_->fail("this broker closes the connection");
   };
   handlers.progress = [this] { advance(); };
-  here_ = std::make_shared<MqttConnection>(io_);
-  here_->start(mqtt::Version::v5, mqtt::kPacketSizeMax, std::move(handlers));
+  local_ = std::make_shared<MqttConnection>(io_);
+  local_->start(mqtt::Version::v5, mqtt::kPacketSizeMax, std::move(handlers));
 }
 
 // Sends the packets of the protocol, and reads as fast as this broker accepts them.
 void BridgeLink::advance() {
   const std::size_t backlog_max = callbacks_.bounds.backlog;
-  protocol_->set_congested(there_->backlog() >= backlog_max);
+  protocol_->set_congested(remote_->backlog() >= backlog_max);
   const auto packets = protocol_->take_packets();
-  there_->queue(packets.there);
-  here_->queue(packets.here);
-  if (!packets.here.empty() && !here_->is_open()) open_here();
-  if (auto question = protocol_->take_question()) compare(std::move(*question));
+  remote_->queue(packets.remote);
+  local_->queue(packets.local);
+  if (!packets.local.empty() && !local_->is_open()) open_local();
+  if (auto request = protocol_->take_comparison_request()) compare(std::move(*request));
   for (const std::string& warning : protocol_->take_warnings()) callbacks_.warn(prefix_ + warning);
-  if (protocol_->serves() && !std::exchange(served_, true)) serves();
+  if (protocol_->is_serving() && !std::exchange(served_, true)) on_serving();
   // Reading cannot pause instead: if both brokers did that, each would wait for the other one.
-  if (there_->queued_response_bytes() > backlog_max) {
+  if (remote_->queued_response_bytes() > backlog_max) {
     protocol_->fail("it sends packets and does not read the responses");
     return finish();
   }
-  there_->flush();
-  here_->flush();
+  remote_->flush();
+  local_->flush();
   if (protocol_->end()) {
-    if (there_->backlog() == 0) finish();
+    if (remote_->backlog() == 0) finish();
     return;
   }
-  if (here_->backlog() < backlog_max) there_->read();
-  protocol_->set_congested(there_->backlog() >= backlog_max);
+  if (local_->backlog() < backlog_max) remote_->read();
+  protocol_->set_congested(remote_->backlog() >= backlog_max);
   // Always: this broker reads from the bridge only as long as the bridge reads from it.
-  here_->read();
+  local_->read();
 }
 
 // Not before there is something to say: this broker waits for CONNECT only for a while.
-void BridgeLink::open_here() {
-  const Result<int> socket = callbacks_.open_here();
+void BridgeLink::open_local() {
+  const Result<int> socket = callbacks_.open_local();
   if (!socket) return protocol_->fail(socket.error().text);
-  here_->adopt(*socket);
+  local_->adopt(*socket);
 }
 
-void BridgeLink::compare(BridgeComparison question) {
+void BridgeLink::compare(BridgeComparison request) {
   const auto on_result = guarded([this](const std::set<std::string>& both) {
-    protocol_->compared(both);
+    protocol_->on_comparison_result(both);
     advance();
   });
-  callbacks_.compare(settings_, std::move(question),
+  callbacks_.compare(settings_, std::move(request),
                      [&io = io_, on_result](std::set<std::string> both) {
                        asio::post(io, std::bind_front(on_result, std::move(both)));
                      });
@@ -277,7 +281,7 @@ void BridgeLink::report_dropped() {
     callbacks_.count_dropped(settings_, std::move(dropped));
 }
 
-void BridgeLink::serves() {
+void BridgeLink::on_serving() {
   ++status_.connects;
   if (protocol_->has_lost_session()) {
     ++status_.sessions_lost;
@@ -294,9 +298,9 @@ void BridgeLink::serves() {
 
 // Closes both connections, or cancels the dial. Calls that were guarded for this try are void.
 void BridgeLink::close() {
-  ++number_;
-  if (there_) std::exchange(there_, nullptr)->close();
-  if (here_) std::exchange(here_, nullptr)->close();
+  ++attempt_;
+  if (remote_) std::exchange(remote_, nullptr)->close();
+  if (local_) std::exchange(local_, nullptr)->close();
 }
 
 // Ends the try whose protocol has ended, and decides when the next one begins.
@@ -307,25 +311,26 @@ void BridgeLink::finish() {
   const std::unique_ptr<BridgeProtocol> protocol = std::move(protocol_);
   const BridgeProtocol::End& end = *protocol->end();
   status_.counts += protocol->counts();
-  const bool goes_on = attempts_[address_].note_end(*protocol, callbacks_.now());
+  const bool redial_now = attempts_[address_].record_end(*protocol, callbacks_.now());
   if (stopped_) return std::exchange(stopped_, nullptr)();
-  if (std::exchange(again_, false)) {
-    suspects_.note_end({}, false, callbacks_.now());
+  if (std::exchange(reconnecting_, false)) {
+    suspects_.record_end({}, false, callbacks_.now());
     return dial();
   }
-  if (goes_on && !served_) return dial();
-  const bool lasted =
-      status_.state == BridgeState::connected && callbacks_.now() - status_.since >= kProvenAfter;
-  pauses_.note_end(end, lasted);
-  const bool has_sent = served_ || end.unanswered > 0;
+  if (redial_now && !served_) return dial();
+  const bool was_stable =
+      status_.state == BridgeState::connected && callbacks_.now() - status_.since >= kStableAfter;
+  backoff_.record_end(end, was_stable);
+  const bool has_sent = served_ || end.unacknowledged > 0;
   if (has_sent &&
-      (suspects_.note_end(goes_on ? BridgeProtocol::End() : end, lasted, callbacks_.now()) ||
-       goes_on) &&
-      pauses_.skip_pause(callbacks_.now())) {
-    note_failure(end.why, false);
+      (suspects_.record_end(redial_now ? BridgeProtocol::End() : end, was_stable,
+                            callbacks_.now()) ||
+       redial_now) &&
+      backoff_.skip_delay(callbacks_.now())) {
+    record_failure(end.error, false);
     return dial();
   }
-  fail(end.why, end.kind == Kind::refused, find_address(end.elsewhere));
+  fail(end.error, end.kind == Kind::refused, find_address(end.server_reference));
 }
 
 // The server that the other site names is used only if it is one of the addresses.
@@ -337,28 +342,28 @@ std::optional<std::size_t> BridgeLink::find_address(const std::string& server) c
   return std::nullopt;
 }
 
-void BridgeLink::note_failure(const std::string& why, bool refused) {
-  if (why != status_.why)
-    callbacks_.warn(fmt::format("{}no connection to {}: {}", prefix_, status_.address, why));
-  enter(refused ? BridgeState::refused : BridgeState::waiting, why);
-  status_.last_error = why;
+void BridgeLink::record_failure(const std::string& error, bool refused) {
+  if (error != status_.reason)
+    callbacks_.warn(fmt::format("{}no connection to {}: {}", prefix_, status_.address, error));
+  enter(refused ? BridgeState::refused : BridgeState::waiting, error);
+  status_.last_error = error;
   status_.last_error_at = callbacks_.now();
 }
 
-void BridgeLink::fail(const std::string& why, bool refused, std::optional<std::size_t> next) {
-  note_failure(why, refused);
+void BridgeLink::fail(const std::string& error, bool refused, std::optional<std::size_t> next) {
+  record_failure(error, refused);
   const bool others = !refused && !next && address_ + 1 < settings_.addresses.size();
   address_ = next.value_or(others ? address_ + 1 : 0);
-  const Milliseconds pause = pauses_.next_pause(refused);
+  const Milliseconds delay = backoff_.next_delay(refused);
   if (others) return dial();
   // Not all bridges of a site that is back should come at the same moment.
-  const auto spread = std::uniform_int_distribution<std::int64_t>(0, pause.count() / 4)(random_);
-  retry_in(pause - Milliseconds(spread));
+  const auto spread = std::uniform_int_distribution<std::int64_t>(0, delay.count() / 4)(random_);
+  retry_in(delay - Milliseconds(spread));
 }
 
-void BridgeLink::retry_in(Milliseconds pause) {
-  retry_timer_.expires_after(pause);
-  ++number_;
+void BridgeLink::retry_in(Milliseconds delay) {
+  retry_timer_.expires_after(delay);
+  ++attempt_;
   retry_timer_.async_wait(guarded([this](const asio::error_code& error) {
     if (!error) dial();
   }));

@@ -7,7 +7,7 @@
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "bridge/bridge_attempts.hpp"
-#include "bridge/bridge_pauses.hpp"
+#include "bridge/bridge_backoff.hpp"
 #include "bridge/bridge_protocol.hpp"
 #include "bridge/bridge_settings.hpp"
 #include "bridge/bridge_suspects.hpp"
@@ -43,7 +43,7 @@ struct BridgeStatus {
   BridgeState state{};
   Instant since;        // Of the state.
   std::string address;  // The one that is tried, or serves.
-  std::string why;      // It is not connected, as a clause; empty while it is.
+  std::string reason;   // It is not connected, as a clause; empty while it is.
   BridgeCounts counts;  // Since the process has started.
   std::uint64_t connects = 0;
   std::uint64_t sessions_lost = 0;              // That the other site has forgotten.
@@ -59,15 +59,15 @@ struct BridgeStatus {
 struct BridgeCallbacks {
   std::function<Instant()> now;
   // A new connection to this broker, by a client with all rights. Any thread.
-  std::function<Result<int>()> open_here;
+  std::function<Result<int>()> open_local;
   // What the broker holds of its session, which is made if there is none. Any thread, and so the
   // answer.
-  std::function<void(const BridgeSettings&, std::function<void(BridgeSession)> answer)>
+  std::function<void(const BridgeSettings&, std::function<void(BridgeSession)> response)>
       find_session;
   // Queues the retained messages that the other site lacks, and answers with the topics that both
   // have. Any thread, and so the answer.
   std::function<void(const BridgeSettings&, BridgeComparison,
-                     std::function<void(std::set<std::string>)> answer)>
+                     std::function<void(std::set<std::string>)> response)>
       compare;
   std::function<void(const BridgeSettings&, BridgeProtocol::Dropped)> count_dropped;
   std::function<void(const std::string&)> inform;
@@ -84,11 +84,11 @@ class BridgeLink {
   BridgeLink& operator=(const BridgeLink&) = delete;
 
   void start();
-  void retry_now();   // If it waits for its next try.
-  void look_again();  // An operator has paused or resumed it.
-  void tick();        // Checks timeouts and reports drops. The link calls it once a second.
+  void retry_now();  // If it waits for its next try.
+  void reconnect();  // An operator has paused or resumed it.
+  void tick();       // Checks timeouts and reports drops. The link calls it once a second.
   // Clients here have these subscriptions. `ends_scan`: see BridgeDemand.
-  void want(const std::vector<std::string>& filters, bool ends_scan);
+  void add_demand(const std::vector<std::string>& filters, bool ends_scan);
   // Says goodbye to the other site; `done` is called when that is sent, or after a second.
   void stop(std::function<void()> done);
   [[nodiscard]] const BridgeSettings& settings() const { return settings_; }
@@ -98,25 +98,25 @@ class BridgeLink {
   void dial();
   void dial_with(BridgeSession session);
   void begin(BridgeSession session, std::optional<std::string> password);
-  void start_there();
-  void start_here();
+  void start_remote();
+  void start_local();
   void advance();
-  void open_here();
-  void compare(BridgeComparison question);
+  void open_local();
+  void compare(BridgeComparison request);
   void report_dropped();
   void close();
-  void serves();
+  void on_serving();
   void finish();
   // `next`: of the addresses, after a pause.
-  void fail(const std::string& why, bool refused = false, std::optional<std::size_t> next = {});
-  void note_failure(const std::string& why, bool refused);
-  void retry_in(Milliseconds pause);
+  void fail(const std::string& error, bool refused = false, std::optional<std::size_t> next = {});
+  void record_failure(const std::string& error, bool refused);
+  void retry_in(Milliseconds delay);
   void widen_window();
   [[nodiscard]] std::optional<std::size_t> find_address(const std::string& server) const;
   // Calls `then` if the link is still there, and at the same try.
   template <class Then>
   auto guarded(Then then);
-  void enter(BridgeState state, std::string why);
+  void enter(BridgeState state, std::string reason);
 
   const std::shared_ptr<const int> alive_ = std::make_shared<const int>(0);
   asio::io_context& io_;
@@ -124,19 +124,19 @@ class BridgeLink {
   const BridgeCallbacks& callbacks_;
   const std::string prefix_;  // "bridge 'west': "
   asio::steady_timer retry_timer_;
-  std::shared_ptr<MqttConnection> there_;  // The connection to the other site; null between tries.
+  std::shared_ptr<MqttConnection> remote_;  // The connection to the other site; null between tries.
   Instant dialled_at_;
   // The next two are null until the dial has succeeded.
-  std::shared_ptr<MqttConnection> here_;  // The connection to this broker.
+  std::shared_ptr<MqttConnection> local_;  // The connection to this broker.
   std::unique_ptr<BridgeProtocol> protocol_;
   bool served_ = false;                   // Whether the present connection has begun to serve.
   bool demand_posted_ = false;            // Whether a call of set_demand() waits in the io_context.
-  std::uint64_t number_ = 0;              // Of the try; what comes of an older one is not for us.
+  std::uint64_t attempt_ = 0;             // Of the try; what comes of an older one is not for us.
   std::size_t address_ = 0;               // Of the addresses.
   std::vector<BridgeAttempts> attempts_;  // For each of them.
-  BridgePauses pauses_;
-  BridgeSuspects suspects_{settings_.window};
-  bool again_ = false;  // It reconnects as soon as this connection has ended.
+  BridgeBackoff backoff_;
+  BridgeSuspects suspects_{settings_.max_inflight};
+  bool reconnecting_ = false;  // It reconnects as soon as this connection has ended.
   BridgeDemand demand_{settings_.topics};
   bool demand_restored_ = false;  // From the session, before the first connection.
   BridgeStatus status_;

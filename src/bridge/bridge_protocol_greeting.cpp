@@ -56,79 +56,79 @@ void announce_bridge(mqtt::Connect& connect, const std::string& name) {
 // old session, which is not its own, with a connection of its own.
 bool BridgeProtocol::is_probe() const {
   const bool is_new = !joined_ && !settings_.resume && is_persistent();
-  return greeting_.only_probes || (is_new && !is_v5() && !greeting_.was_probed);
+  return options_.only_probes || (is_new && !is_v5() && !options_.was_probed);
 }
 
-void BridgeProtocol::greet() {
+void BridgeProtocol::send_connect() {
   mqtt::Connect connect;
-  connect.version = greeting_.dialect.version;
-  if (greeting_.dialect.says_bridge) announce_bridge(connect, settings_.name);
+  connect.version = options_.dialect.version;
+  if (options_.dialect.announces_bridge) announce_bridge(connect, settings_.name);
   connect.clean_start =
       !is_persistent() || (!joined_ && !settings_.resume && (is_v5() || is_probe()));
   connect.keep_alive_s = settings_.keep_alive_s;
   connect.client_id = settings_.client_id;
   if (!is_probe()) connect.will = state_will(settings_.state_topic, settings_.retain);
   if (!settings_.user.empty()) connect.user_name = settings_.user;
-  connect.password = greeting_.password;
+  connect.password = options_.password;
   connect.properties.add(PropertyId::session_expiry_interval,
                          settings_.clean_session ? 0 : settings_.session_expiry_s);
   connect.properties.add(PropertyId::receive_maximum, std::uint32_t{kReceiveMaximum});
-  connect.properties.add(PropertyId::maximum_packet_size, greeting_.packet_size_max);
-  packets_.there.emplace_back(std::move(connect));
+  connect.properties.add(PropertyId::maximum_packet_size, options_.packet_size_max);
+  packets_.remote.emplace_back(std::move(connect));
 }
 
-void BridgeProtocol::take_connack(const mqtt::Connack& packet) {
+void BridgeProtocol::on_connack(const mqtt::Connack& packet) {
   if (packet.reason != ReasonCode::success) {
     const End::Kind kind = kind_of(packet.reason);
     finish(kind, fmt::format("it refuses the connection: {}{}", name(packet.reason),
                              kind == End::Kind::refused
                                  ? "; check user, password_file and client_id of the bridge"
                                  : ""));
-    return name_other_server(packet.properties);
+    return record_server_reference(packet.properties);
   }
   phase_ = Phase::joining;
-  take_limits(packet.properties);
-  session_present_ = packet.session_present && !greeting_.after_loss;
+  read_limits(packet.properties);
+  session_present_ = packet.session_present && !options_.after_loss;
   if (is_probe()) return finish(End::Kind::probed, "it connects again");
-  take_session_flag();
+  update_session_flag();
   // A site that has lost the session may be a newer one.
   if (!is_v5() && !has_lost_session_ && session_.filters.contains(client_of(settings_) + "/qos1"))
-    note_lack_of_qos2();
+    disable_qos2();
   if (session_flag_ == SessionFlag::checking) return join();
   compare();
 }
 
-void BridgeProtocol::take_limits(const mqtt::Properties& properties) {
+void BridgeProtocol::read_limits(const mqtt::Properties& properties) {
   const auto number = [&properties](PropertyId id, std::uint32_t absent) {
     return properties.number(id).value_or(absent);
   };
   // A clean session would end in the middle of a QoS 2 handshake, and take the message with it.
-  const bool lacks_qos2 = settings_.clean_session ||
-                          (greeting_.suspects != nullptr && greeting_.suspects->lacks_qos2());
+  const bool lacks_qos2 =
+      settings_.clean_session || (options_.suspects != nullptr && options_.suspects->lacks_qos2());
   limits_.qos_max =
       std::min(settings_.max_qos,
                static_cast<std::uint8_t>(number(PropertyId::maximum_qos, lacks_qos2 ? 1 : 2)));
   limits_.retains = settings_.retain && number(PropertyId::retain_available, 1) == 1;
   limits_.subscription_ids =
       is_v5() && number(PropertyId::subscription_identifier_available, 1) == 1;
-  window_here_ = static_cast<std::uint16_t>(
-      std::min<std::uint32_t>(settings_.window, number(PropertyId::receive_maximum, UINT16_MAX)));
+  full_window_ = static_cast<std::uint16_t>(std::min<std::uint32_t>(
+      settings_.max_inflight, number(PropertyId::receive_maximum, UINT16_MAX)));
   // Mosquitto cannot refuse a message in MQTT 3, and drops those of QoS 2 beyond its limit.
   const auto sends_qos2 = [](const BridgeTopic& row) { return goes_out(row) && row.qos == 2; };
   if (!is_v5() && limits_.qos_max == 2 && std::ranges::any_of(settings_.topics, sends_qos2))
-    window_here_ = std::min(window_here_, kMosquittoInflightMax);
-  limits_.window = std::min(limits_.window, window_here_);
+    full_window_ = std::min(full_window_, kMosquittoInflightMax);
+  limits_.window = std::min(limits_.window, full_window_);
   limits_.keep_alive_s =
       static_cast<std::uint16_t>(number(PropertyId::server_keep_alive, limits_.keep_alive_s));
   limits_.packet_size_max =
       std::min(settings_.max_packet_size, number(PropertyId::maximum_packet_size, UINT32_MAX));
   limits_.session_expiry_s = number(PropertyId::session_expiry_interval, UINT32_MAX);
-  if (is_v5() || greeting_.echoes == nullptr) return;
-  greeting_.echoes->connect(!greeting_.dialect.says_bridge);
-  limits_.lacks_bridge_flag = greeting_.echoes->is_active();
+  if (is_v5() || options_.echoes == nullptr) return;
+  options_.echoes->connect(!options_.dialect.announces_bridge);
+  limits_.lacks_bridge_flag = options_.echoes->is_active();
 }
 
-void BridgeProtocol::take_session_flag() {
+void BridgeProtocol::update_session_flag() {
   if (session_present_) {
     has_lost_session_ = session_flag_ == SessionFlag::checking;
     session_flag_ = SessionFlag::reliable;
@@ -146,29 +146,29 @@ void BridgeProtocol::take_session_flag() {
 }
 
 // MQTT 3 cannot announce this limit. The mark keeps it for later connections, also of the standby.
-void BridgeProtocol::note_lack_of_qos2() {
+void BridgeProtocol::disable_qos2() {
   limits_.qos_max = std::min<std::uint8_t>(limits_.qos_max, 1);
   if (is_v5() || std::exchange(lacks_qos2_, true) || phase_ != Phase::serving) return;
   mqtt::Subscribe mark;
   mark.packet_id = free_packet_id();
   mark.entries.push_back({client_of(settings_) + "/qos1", mqtt::QoS::at_most_once, true, true, 2});
-  packets_.here.emplace_back(std::move(mark));
+  packets_.local.emplace_back(std::move(mark));
 }
 
-void BridgeProtocol::connect_here() {
-  if (std::exchange(early_.connected_here, true)) return;
+void BridgeProtocol::connect_local() {
+  if (std::exchange(early_.connected_locally, true)) return;
   mqtt::Connect connect;
   connect.version = mqtt::Version::v5;
   connect.clean_start = false;
   connect.client_id = client_of(settings_);
   connect.will = state_will(settings_.state_topic, true);
   connect.properties.add(PropertyId::session_expiry_interval, UINT32_MAX);
-  const std::uint32_t ahead = std::min(window_here_, kAheadMax);
+  const std::uint32_t ahead = std::min(full_window_, kAheadMax);
   connect.properties.add(PropertyId::receive_maximum,
-                         std::min<std::uint32_t>(window_here_ + ahead, UINT16_MAX));
+                         std::min<std::uint32_t>(full_window_ + ahead, UINT16_MAX));
   if (has_lost_session_ || (!session_present_ && !limits_.hides_session))
     connect.properties.add_user(mqtt::kNewSessionProperty, "");
-  packets_.here.emplace_back(std::move(connect));
+  packets_.local.emplace_back(std::move(connect));
 }
 
 // With QoS 0, so that a site without room for the state does not hold up the messages behind it.
@@ -181,8 +181,8 @@ void BridgeProtocol::announce_state() {
     packet.retain = retain;
     return packet;
   };
-  packets_.here.emplace_back(state(true));
-  packets_.there.emplace_back(state(limits_.retains));
+  packets_.local.emplace_back(state(true));
+  packets_.remote.emplace_back(state(limits_.retains));
 }
 
 }  // namespace tandemq

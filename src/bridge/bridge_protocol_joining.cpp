@@ -18,7 +18,7 @@ namespace {
 using mqtt::PropertyId;
 using mqtt::QoS;
 
-constexpr std::size_t kFiltersOfPacket = 8;     // AWS takes no more.
+constexpr std::size_t kFiltersPerPacket = 8;    // AWS takes no more.
 constexpr std::size_t kDemandedAtOnce = 1'000;  // Filters that wait for their SUBACK.
 constexpr std::size_t kDeniedLogged = 20;       // Filters.
 // The memory of an element of a std::set or std::map, without its text.
@@ -38,19 +38,19 @@ bool may_come_twice(const std::vector<BridgeTopic>& rows, std::string_view filte
   });
 }
 
-std::string mark_there(const BridgeSettings& settings, std::string_view filter) {
+std::string remote_mark(const BridgeSettings& settings, std::string_view filter) {
   return fmt::format("{}/there/{}", client_of(settings), filter);
 }
 
-std::string mark_here(const BridgeSettings& settings, std::string_view filter) {
+std::string local_mark(const BridgeSettings& settings, std::string_view filter) {
   return fmt::format("{}/here/{}", client_of(settings), filter);
 }
 
 }  // namespace
 
-std::vector<std::string> filters_marked_there(const BridgeSettings& settings,
-                                              const BridgeSession& session) {
-  const std::string mark = mark_there(settings, "");
+std::vector<std::string> marked_remote_filters(const BridgeSettings& settings,
+                                               const BridgeSession& session) {
+  const std::string mark = remote_mark(settings, "");
   std::vector<std::string> filters;
   for (const std::string& one : session.filters)
     if (one.starts_with(mark)) filters.push_back(one.substr(mark.size()));
@@ -63,115 +63,118 @@ std::vector<std::string> filters_marked_there(const BridgeSettings& settings,
 // PINGREQ that comes later. With QoS 0 none waits for an acknowledgement.
 void BridgeProtocol::compare() {
   std::vector<mqtt::SubscribeEntry> wanted;
-  const std::vector<mqtt::SubscribeEntry> all = subscriptions_there();
+  const std::vector<mqtt::SubscribeEntry> all = remote_subscriptions();
   // The other site may have lost retained messages that it was sent.
   const bool again = has_lost_session_;
   for (const BridgeTopic& row : settings_.topics) {
-    if (!goes_out(row) || !limits_.retains || !greeting_.wants_retained) continue;
-    const std::string filter = row.there + row.filter;
+    if (!goes_out(row) || !limits_.retains || !options_.wants_retained) continue;
+    const std::string filter = row.remote_prefix + row.filter;
     const bool comes = row.direction == BridgeDirection::both &&
                        std::ranges::count(all, filter, &mqtt::SubscribeEntry::filter) > 0 &&
                        !denied_.contains(filter);
-    const bool was_sent = session_.filters.contains(mark_here(settings_, row.here + row.filter));
+    const bool was_sent =
+        session_.filters.contains(local_mark(settings_, row.local_prefix + row.filter));
     if (was_sent ? !again : !comes) continue;
-    compare_.question.filters.push_back(row.here + row.filter);
+    compare_.request.filters.push_back(row.local_prefix + row.filter);
     if (comes) wanted.push_back({filter, QoS::at_most_once, true, true, 0});
   }
-  if (compare_.question.filters.empty()) return join();
+  if (compare_.request.filters.empty()) return join();
   phase_ = Phase::comparing;
   if (!is_v5())
     for (const mqtt::SubscribeEntry& one : wanted) compare_.subscribed.push_back(one.filter);
-  ask_with(std::move(wanted), 0);
-  packets_.there.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});
+  send_subscribe(std::move(wanted), 0);
+  packets_.remote.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});
 }
 
-void BridgeProtocol::take_comparing(mqtt::Packet&& packet) {
+void BridgeProtocol::on_packet_while_comparing(mqtt::Packet&& packet) {
   if (const auto* suback = std::get_if<mqtt::SubscriptionAck>(&packet)) {
-    if (const auto asked = asked_.extract(suback->packet_id)) note_denial(asked.mapped(), *suback);
+    if (const auto pending = pending_subscribes_.extract(suback->packet_id))
+      record_denial(pending.mapped(), *suback);
     return;
   }
   if (std::holds_alternative<mqtt::Ping>(packet)) {
     if (std::exchange(compare_.more, false))  // They may come in pages.
-      packets_.there.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});
+      packets_.remote.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});
     else if (!std::exchange(compare_.complete, true))
-      compare_.asks = true;
+      compare_.request_ready = true;
     return;
   }
   auto* const message = std::get_if<mqtt::Publish>(&packet);
   if (message == nullptr || !message->retain || message->qos != QoS::at_most_once)
-    return take_joining(std::move(packet));
-  if (!compare_.complete) note_retained(std::move(*message));
+    return on_packet_while_joining(std::move(packet));
+  if (!compare_.complete) record_retained(std::move(*message));
 }
 
-void BridgeProtocol::note_retained(mqtt::Publish&& message) {
+void BridgeProtocol::record_retained(mqtt::Publish&& message) {
   compare_.more = true;
-  auto name = topic_here(settings_.topics, message.topic);
+  auto name = to_local_topic(settings_.topics, message.topic);
   if (!name) return;
-  if (compare_.topics_bytes <= greeting_.bounds.comparison &&
-      compare_.question.there.insert(name->topic).second) {
+  if (compare_.topics_bytes <= options_.bounds.comparison &&
+      compare_.request.remote_topics.insert(name->topic).second) {
     compare_.topics_bytes += kNodeBytes + name->topic.size();
     if (!is_v5()) compare_.repeats.insert(BridgeEchoes::digest_of(message));
   }
   // Only a new line fetches them. Else the message may be on its way by another path, with a higher
   // QoS, or its deletion may wait here.
   const auto is_new = [&](const BridgeTopic& row) {
-    const std::string filter = row.here + row.filter;
+    const std::string filter = row.local_prefix + row.filter;
     return row.direction == BridgeDirection::both && matches(filter, name->topic) &&
-           !session_.filters.contains(mark_here(settings_, filter));
+           !session_.filters.contains(local_mark(settings_, filter));
   };
   if (std::ranges::none_of(settings_.topics, is_new)) return;
-  compare_.theirs_bytes += kNodeBytes + name->topic.size() + memory_of(message);
-  if (compare_.theirs_bytes > greeting_.bounds.comparison)
+  compare_.remote_messages_bytes += kNodeBytes + name->topic.size() + memory_of(message);
+  if (compare_.remote_messages_bytes > options_.bounds.comparison)
     return drop(name->topic,
                 "the other site has more than 64 MB of retained messages; this one comes when it "
                 "is published again");
-  compare_.theirs.insert_or_assign(std::move(name->topic), std::move(message));
+  compare_.remote_messages.insert_or_assign(std::move(name->topic), std::move(message));
 }
 
-std::optional<BridgeComparison> BridgeProtocol::take_question() {
-  if (!std::exchange(compare_.asks, false)) return std::nullopt;
-  BridgeComparison question{compare_.question.filters, std::exchange(compare_.question.there, {})};
-  if (compare_.topics_bytes <= greeting_.bounds.comparison) return question;
+std::optional<BridgeComparison> BridgeProtocol::take_comparison_request() {
+  if (!std::exchange(compare_.request_ready, false)) return std::nullopt;
+  BridgeComparison request{compare_.request.filters,
+                           std::exchange(compare_.request.remote_topics, {})};
+  if (compare_.topics_bytes <= options_.bounds.comparison) return request;
   // With an incomplete list, our retained messages could replace those of the other site.
-  drop(question.filters.front(),
+  drop(request.filters.front(),
        "the other site has too many retained topics to compare them with ours; retained messages "
        "cross when they are published again");
-  compare_.theirs.clear();
+  compare_.remote_messages.clear();
   return BridgeComparison{};
 }
 
-void BridgeProtocol::compared(const std::set<std::string>& both) {
+void BridgeProtocol::on_comparison_result(const std::set<std::string>& both) {
   if (end_ || phase_ != Phase::comparing) return;
   if (!both.empty())
     warnings_.push_back(
         fmt::format("{} retained topics exist on both sides, such as '{}'; each side keeps its "
                     "message until the next one is published",
                     both.size(), excerpt(*both.begin(), 200)));
-  for (auto& [topic, message] : std::exchange(compare_.theirs, {}))
+  for (auto& [topic, message] : std::exchange(compare_.remote_messages, {}))
     if (!both.contains(topic)) early_.packets.emplace_back(std::move(message));
-  if (early_.connected_here) forward_early();
-  give_up(compare_.subscribed);
+  if (early_.connected_locally) forward_early();
+  unsubscribe_remote(compare_.subscribed);
   join();
 }
 
 void BridgeProtocol::join() {
   phase_ = Phase::joining;
   begun_at_ = now_;
-  subscribe_there(session_present_);
-  if (asked_.empty()) join_here();
+  restore_remote_subscriptions(session_present_);
+  if (pending_subscribes_.empty()) join_local();
 }
 
 // ---------------------------------------------------------------- subscriptions
 
-std::vector<mqtt::SubscribeEntry> BridgeProtocol::subscriptions_there() {
+std::vector<mqtt::SubscribeEntry> BridgeProtocol::remote_subscriptions() {
   std::vector<mqtt::SubscribeEntry> all;
   std::set<std::string, std::less<>> filters;
   for (const BridgeTopic& row : settings_.topics) {
-    const std::string filter = row.there + row.filter;
+    const std::string filter = row.remote_prefix + row.filter;
     if (!comes_in(row) || row.demand) continue;
     if (!filters.insert(filter).second) continue;
     // Retained messages of a `both` row come from here: else each side would get the other's.
-    const bool from_here = row.direction == BridgeDirection::both || !greeting_.wants_retained;
+    const bool from_here = row.direction == BridgeDirection::both || !options_.wants_retained;
     const std::uint8_t retain_handling = from_here ? 2 : 1;
     const auto qos = static_cast<QoS>(std::min(row.qos, settings_.max_qos));
     all.push_back({filter, qos, true, true, retain_handling});
@@ -182,10 +185,10 @@ std::vector<mqtt::SubscribeEntry> BridgeProtocol::subscriptions_there() {
 // With MQTT 5 it subscribes to everything again, which brings no retained message twice. If the
 // last connection ended before SUBSCRIBE arrived, the session there is a new one without
 // subscriptions.
-void BridgeProtocol::subscribe_there(bool session_present) {
-  std::vector<mqtt::SubscribeEntry> wanted = subscriptions_there();
+void BridgeProtocol::restore_remote_subscriptions(bool session_present) {
+  std::vector<mqtt::SubscribeEntry> wanted = remote_subscriptions();
   std::vector<std::string> old;
-  for (const std::string& filter : filters_marked_there(settings_, session_)) {
+  for (const std::string& filter : marked_remote_filters(settings_, session_)) {
     if (!session_present) break;
     const auto is_it = [&](const mqtt::SubscribeEntry& entry) { return entry.filter == filter; };
     const auto fixed = std::find_if(wanted.begin(), wanted.end(), is_it);
@@ -198,12 +201,12 @@ void BridgeProtocol::subscribe_there(bool session_present) {
       old.push_back(filter);
     } else if (!is_fixed || !again) {  // follow_demand() decides about those that are not fixed.
       std::erase_if(wanted, is_it);
-      held_there_.insert(filter);
+      remote_filters_.insert(filter);
     }
   }
   std::erase_if(wanted, [this](const auto& one) { return denied_.contains(one.filter); });
-  ask_for(std::move(wanted));
-  give_up(old);
+  subscribe_remote(std::move(wanted));
+  unsubscribe_remote(old);
 }
 
 void BridgeProtocol::set_demand(DemandedFilters filters) {
@@ -214,16 +217,16 @@ void BridgeProtocol::set_demand(DemandedFilters filters) {
 
 // Old filters are given up when the new ones are answered, so that no message falls between them.
 void BridgeProtocol::follow_demand() {
-  if (!demand_.changed || !serves() || !asked_.empty()) return;
+  if (!demand_.changed || !is_serving() || !pending_subscribes_.empty()) return;
   std::vector<mqtt::SubscribeEntry> added;
   for (const auto& [filter, qos] : demand_.wanted)
     if (added.size() < kDemandedAtOnce && demand_.subscribed.insert(filter).second &&
-        !(greeting_.denied.contains(filter) && now_ - begun_at_ < kDeniedAgain))
+        !(options_.denied.contains(filter) && now_ - begun_at_ < kDeniedRetryInterval))
       added.push_back({filter, static_cast<QoS>(qos), true, true, 2});
-  if (!added.empty()) return ask_for(std::move(added), true);
+  if (!added.empty()) return subscribe_remote(std::move(added), true);
   demand_.changed = false;
 
-  const auto is_old = [&, fixed = subscriptions_there()](const std::string& filter) {
+  const auto is_old = [&, fixed = remote_subscriptions()](const std::string& filter) {
     return !demand_.wanted.contains(filter) &&
            std::ranges::count(fixed, filter, &mqtt::SubscribeEntry::filter) == 0;
   };
@@ -231,33 +234,33 @@ void BridgeProtocol::follow_demand() {
   std::erase_if(demand_.subscribed, is_old);
   std::vector<std::string> old;
   mqtt::Unsubscribe marks;
-  for (const std::string& filter : held_there_) {
+  for (const std::string& filter : remote_filters_) {
     const auto was_to_replace_it = [&](const std::string& one) {
       return intersection(one, filter) == filter;
     };
     if (!is_old(filter) || std::ranges::any_of(denied_, was_to_replace_it)) continue;
     old.push_back(filter);
-    marks.filters.push_back(mark_there(settings_, filter));
+    marks.filters.push_back(remote_mark(settings_, filter));
   }
   if (old.empty()) return;
-  for (const std::string& filter : old) held_there_.erase(filter);
-  give_up(old);
+  for (const std::string& filter : old) remote_filters_.erase(filter);
+  unsubscribe_remote(old);
   marks.packet_id = free_packet_id();
-  packets_.here.emplace_back(std::move(marks));
+  packets_.local.emplace_back(std::move(marks));
 }
 
-void BridgeProtocol::give_up(const std::vector<std::string>& filters) {
-  for (std::size_t i = 0; i < filters.size(); i += kFiltersOfPacket) {
+void BridgeProtocol::unsubscribe_remote(const std::vector<std::string>& filters) {
+  for (std::size_t i = 0; i < filters.size(); i += kFiltersPerPacket) {
     mqtt::Unsubscribe packet;
     packet.packet_id = free_packet_id();
-    for (std::size_t k = i; k < std::min(filters.size(), i + kFiltersOfPacket); ++k)
+    for (std::size_t k = i; k < std::min(filters.size(), i + kFiltersPerPacket); ++k)
       packet.filters.push_back(filters[k]);
-    packets_.there.emplace_back(std::move(packet));
+    packets_.remote.emplace_back(std::move(packet));
   }
 }
 
 // Filters that overlap get one QoS and an identifier each, so that BridgeCopies knows their copies.
-void BridgeProtocol::ask_for(std::vector<mqtt::SubscribeEntry> wanted, bool on_demand) {
+void BridgeProtocol::subscribe_remote(std::vector<mqtt::SubscribeEntry> wanted, bool on_demand) {
   std::vector<mqtt::SubscribeEntry> others;
   for (mqtt::SubscribeEntry& one : wanted) {
     const auto rows = overlapping_rows(settings_.topics, one.filter);
@@ -265,7 +268,7 @@ void BridgeProtocol::ask_for(std::vector<mqtt::SubscribeEntry> wanted, bool on_d
     if (overlaps && limits_.subscription_ids)
       for (const BridgeTopic* row : rows) one.qos = std::max(one.qos, static_cast<QoS>(row->qos));
     if (overlaps && !on_demand && limits_.subscription_ids) {
-      ask_with({one}, BridgeCopies::identifier_of(one.filter));
+      send_subscribe({one}, BridgeCopies::identifier_of(one.filter));
       continue;
     }
     if (overlaps && !on_demand)
@@ -275,88 +278,91 @@ void BridgeProtocol::ask_for(std::vector<mqtt::SubscribeEntry> wanted, bool on_d
                       one.filter));
     others.push_back(std::move(one));
   }
-  ask_with(std::move(others), on_demand && limits_.subscription_ids ? mqtt::kDemandIdentifier : 0);
+  send_subscribe(std::move(others),
+                 on_demand && limits_.subscription_ids ? mqtt::kDemandIdentifier : 0);
 }
 
-void BridgeProtocol::ask_with(std::vector<mqtt::SubscribeEntry> wanted, std::uint32_t identifier) {
-  for (std::size_t i = 0; i < wanted.size(); i += kFiltersOfPacket) {
+void BridgeProtocol::send_subscribe(std::vector<mqtt::SubscribeEntry> wanted,
+                                    std::uint32_t identifier) {
+  for (std::size_t i = 0; i < wanted.size(); i += kFiltersPerPacket) {
     mqtt::Subscribe packet;
     packet.packet_id = free_packet_id();
     if (identifier != 0) packet.properties.add(PropertyId::subscription_identifier, identifier);
-    const std::size_t end = std::min(wanted.size(), i + kFiltersOfPacket);
+    const std::size_t end = std::min(wanted.size(), i + kFiltersPerPacket);
     for (std::size_t k = i; k < end; ++k) {
-      asked_[packet.packet_id].push_back(wanted[k]);
+      pending_subscribes_[packet.packet_id].push_back(wanted[k]);
       packet.entries.push_back(std::move(wanted[k]));
     }
-    packets_.there.emplace_back(std::move(packet));
+    packets_.remote.emplace_back(std::move(packet));
   }
 }
 
 // RabbitMQ closes the connection after such a SUBACK.
-void BridgeProtocol::note_denial(const std::vector<mqtt::SubscribeEntry>& asked,
-                                 const mqtt::SubscriptionAck& packet) {
+void BridgeProtocol::record_denial(const std::vector<mqtt::SubscribeEntry>& pending,
+                                   const mqtt::SubscriptionAck& packet) {
   const auto first = static_cast<std::size_t>(std::ranges::find_if(packet.reasons, mqtt::is_error) -
                                               packet.reasons.begin());
-  if (first < std::min(asked.size(), packet.reasons.size())) last_denied_ = asked[first].filter;
+  if (first < std::min(pending.size(), packet.reasons.size())) last_denied_ = pending[first].filter;
 }
 
-void BridgeProtocol::take_suback(const mqtt::SubscriptionAck& packet) {
-  const auto asked = asked_.find(packet.packet_id);
-  if (asked == asked_.end()) return;  // Of an UNSUBSCRIBE.
+void BridgeProtocol::on_suback(const mqtt::SubscriptionAck& packet) {
+  const auto pending = pending_subscribes_.find(packet.packet_id);
+  if (pending == pending_subscribes_.end()) return;  // Of an UNSUBSCRIBE.
   if (denied_.empty()) denied_at_ = now_;
-  note_denial(asked->second, packet);
+  record_denial(pending->second, packet);
   mqtt::Subscribe marks;
-  for (std::size_t i = 0; i < asked->second.size(); ++i) {
-    const std::string& filter = asked->second[i].filter;
+  for (std::size_t i = 0; i < pending->second.size(); ++i) {
+    const std::string& filter = pending->second[i].filter;
     if (i < packet.reasons.size() && !is_error(packet.reasons[i])) {
       // MQTT 3 has no other way to say that it lacks QoS 2.
-      if (!is_v5() && asked->second[i].qos == QoS::exactly_once &&
+      if (!is_v5() && pending->second[i].qos == QoS::exactly_once &&
           packet.reasons[i] == mqtt::ReasonCode::granted_qos1)
-        note_lack_of_qos2();
-      held_there_.insert(filter);
+        disable_qos2();
+      remote_filters_.insert(filter);
       denied_.erase(filter);
-      marks.entries.push_back({mark_there(settings_, filter), QoS::at_most_once, true, true, 2});
+      marks.entries.push_back({remote_mark(settings_, filter), QoS::at_most_once, true, true, 2});
     } else if (denied_.insert(filter).second && denied_.size() <= kDeniedLogged) {
       warnings_.push_back(fmt::format(
           "the other site denies a subscription to '{}'; it is tried again every 5 minutes",
           filter));
     }
   }
-  asked_.erase(asked);
-  if (phase_ == Phase::joining && asked_.empty()) return join_here();
+  pending_subscribes_.erase(pending);
+  if (phase_ == Phase::joining && pending_subscribes_.empty()) return join_local();
   if (phase_ == Phase::joining) return;
   marks.packet_id = free_packet_id();
-  if (!marks.entries.empty()) packets_.here.emplace_back(std::move(marks));
+  if (!marks.entries.empty()) packets_.local.emplace_back(std::move(marks));
   follow_demand();
 }
 
 // A broker may send all that has waited for the bridge before it responds to SUBSCRIBE. Ending the
 // connection would only repeat that, so a full buffer or the next tick starts the forwarding early.
 // During a check of the session the packets are ignored: the site repeats them afterwards.
-void BridgeProtocol::take_joining(mqtt::Packet&& packet) {
-  if (const auto* suback = std::get_if<mqtt::SubscriptionAck>(&packet)) return take_suback(*suback);
-  if (early_.connected_here) return take_serving(std::move(packet));
+void BridgeProtocol::on_packet_while_joining(mqtt::Packet&& packet) {
+  if (const auto* suback = std::get_if<mqtt::SubscriptionAck>(&packet)) return on_suback(*suback);
+  if (early_.connected_locally) return on_packet_while_serving(std::move(packet));
   const auto* const message = std::get_if<mqtt::Publish>(&packet);
   auto* const ack = std::get_if<mqtt::Ack>(&packet);
   if ((message == nullptr && ack == nullptr) || session_flag_ == SessionFlag::checking) return;
   if (ack != nullptr) ack->properties = {};
   early_.bytes += message != nullptr ? memory_of(*message) : sizeof packet;
   early_.packets.push_back(std::move(packet));
-  if (early_.bytes < greeting_.bounds.backlog) return;
-  connect_here();
+  if (early_.bytes < options_.bounds.backlog) return;
+  connect_local();
   forward_early();
 }
 
 void BridgeProtocol::forward_early() {
-  for (mqtt::Packet& packet : std::exchange(early_.packets, {})) take_serving(std::move(packet));
+  for (mqtt::Packet& packet : std::exchange(early_.packets, {}))
+    on_packet_while_serving(std::move(packet));
 }
 
-void BridgeProtocol::join_here() {
+void BridgeProtocol::join_local() {
   if (session_flag_ == SessionFlag::checking)
     return finish(End::Kind::checked, "it connects again");
-  connect_here();
+  connect_local();
   mqtt::Subscribe wanted;
-  wanted.entries = subscriptions_here(settings_);
+  wanted.entries = local_subscriptions(settings_);
   std::vector<std::string> marks;
   if (!settings_.clean_session) marks.push_back(client_of(settings_) + "/joined");
   if (lacks_qos2_) marks.push_back(client_of(settings_) + "/qos1");
@@ -364,11 +370,11 @@ void BridgeProtocol::join_here() {
   for (mqtt::SubscribeEntry& one : wanted.entries) {
     // Not below QoS 1, so that messages still wait; and not while the lack of QoS 2 is only a
     // guess.
-    if (limits_.qos_max < 2 && (greeting_.suspects == nullptr || !greeting_.suspects->lacks_qos2()))
+    if (limits_.qos_max < 2 && (options_.suspects == nullptr || !options_.suspects->lacks_qos2()))
       one.qos = std::min(one.qos, QoS::at_least_once);
-    std::string mark = mark_here(settings_, one.filter);
+    std::string mark = local_mark(settings_, one.filter);
     // Retained messages are sent once. Retain Handling 1 lets an interrupted delivery continue.
-    const bool is_compared = std::ranges::count(compare_.question.filters, one.filter) > 0;
+    const bool is_compared = std::ranges::count(compare_.request.filters, one.filter) > 0;
     const bool has_begun = session_.filters.contains(mark);
     const bool continues = has_begun && !is_compared && session_.filters.contains(one.filter);
     one.retain_handling = continues ? 1 : has_begun || is_compared ? 2 : 0;
@@ -378,7 +384,7 @@ void BridgeProtocol::join_here() {
       marks.push_back(std::move(mark));
     }
   }
-  for (const std::string& filter : held_there_) marks.push_back(mark_there(settings_, filter));
+  for (const std::string& filter : remote_filters_) marks.push_back(remote_mark(settings_, filter));
   for (std::string& mark : marks)
     wanted.entries.push_back({std::move(mark), QoS::at_most_once, true, true, 2});
   std::set<std::string, std::less<>> filters;
@@ -388,15 +394,15 @@ void BridgeProtocol::join_here() {
     if (!filters.contains(filter)) old.filters.push_back(filter);
   wanted.packet_id = free_packet_id();
   old.packet_id = free_packet_id();
-  if (!old.filters.empty()) packets_.here.emplace_back(std::move(old));
-  if (!wanted.entries.empty()) packets_.here.emplace_back(std::move(wanted));
+  if (!old.filters.empty()) packets_.local.emplace_back(std::move(old));
+  if (!wanted.entries.empty()) packets_.local.emplace_back(std::move(wanted));
   phase_ = Phase::serving;
   announce_state();
   forward_early();
   // After a takeover before this packet, the next primary fetches the messages again.
   if (!fetched.entries.empty()) {
     fetched.packet_id = free_packet_id();
-    packets_.here.emplace_back(std::move(fetched));
+    packets_.local.emplace_back(std::move(fetched));
   }
   follow_demand();
 }

@@ -12,15 +12,15 @@
 namespace tandemq {
 namespace {
 
-constexpr Milliseconds kGreetingMax = 10s;     // The longest silence while connecting.
-constexpr Milliseconds kComparingMax = 15min;  // Retained messages may never stop coming.
-constexpr Milliseconds kAnswerMax = 60s;
+constexpr Milliseconds kConnectSilenceMax = 10s;  // The longest silence while connecting.
+constexpr Milliseconds kComparingMax = 15min;     // Retained messages may never stop coming.
+constexpr Milliseconds kResponseTimeout = 60s;
 constexpr Milliseconds kPongOverdue = 5s;
 constexpr Milliseconds kNoRoomTimeout = 60s;  // As long as messages go out meanwhile.
-constexpr Milliseconds kBacklogOver = 1s;
-constexpr Milliseconds kFetchAnyway = 45s;
-constexpr Milliseconds kEchoesOver = 10s;
-constexpr std::size_t kPingsNoted = 1'000;
+constexpr Milliseconds kBacklogQuietTime = 1s;
+constexpr Milliseconds kFetchDelayMax = 45s;
+constexpr Milliseconds kEchoQuietTime = 10s;
+constexpr std::size_t kPingsTrackedMax = 1'000;
 
 }  // namespace
 
@@ -31,26 +31,26 @@ void BridgeProtocol::tick(Instant now) {
   if (end_) return;
   // SUBACK may stand behind a backlog that takes longer than the connection lasts.
   if (phase_ != Phase::serving && !early_.packets.empty()) {
-    connect_here();
+    connect_local();
     forward_early();
   }
   if (phase_ == Phase::joining || phase_ == Phase::serving) ping();
   if (phase_ != Phase::serving) return;
-  ask_again();
+  retry_denied();
   fetch_retained();
   watch_echoes();
 }
 
 void BridgeProtocol::check_deadlines() {
-  const Milliseconds silence = now_ - heard_at_;
+  const Milliseconds silence = now_ - received_at_;
   if (phase_ != Phase::serving) {
     // A site that responds to a later PINGREQ has left the SUBSCRIBE unanswered.
-    const bool is_ignored = phase_ == Phase::joining && answers_.answered_ping > begun_at_ &&
-                            now_ - std::max(begun_at_, message_at_) > kAnswerMax;
+    const bool is_ignored = phase_ == Phase::joining && acks_.last_answered_ping > begun_at_ &&
+                            now_ - std::max(begun_at_, message_at_) > kResponseTimeout;
     const bool is_endless =
         phase_ != Phase::joining &&
-        now_ - begun_at_ > (phase_ == Phase::greeting ? kAnswerMax : kComparingMax);
-    if (silence > kGreetingMax || is_ignored || is_endless)
+        now_ - begun_at_ > (phase_ == Phase::connecting ? kResponseTimeout : kComparingMax);
+    if (silence > kConnectSilenceMax || is_ignored || is_endless)
       finish(End::Kind::lost, "it does not answer CONNECT and SUBSCRIBE in time");
     return;
   }
@@ -58,33 +58,33 @@ void BridgeProtocol::check_deadlines() {
   if (keep_alive > 0ms && silence > keep_alive * 3 / 2)
     return finish(End::Kind::lost, fmt::format("it has said nothing for {} s", silence / 1s));
   // The acknowledgement may still be on its way, unless the response to a later PINGREQ has come.
-  if (!is_idle() && now_ - answers_.at > kAnswerMax &&
-      (answers_.answered_ping > answers_.at || silence > kAnswerMax))
+  if (!is_idle() && now_ - acks_.at > kResponseTimeout &&
+      (acks_.last_answered_ping > acks_.at || silence > kResponseTimeout))
     return finish(End::Kind::lost, "it does not acknowledge messages");
   // Outgoing messages may free room here. The site repeats a message only on a new connection.
-  const bool goes_out = answers_.missing > 0 || now_ - answers_.at < kSilence;
-  if (!no_room_here_.empty() && (!goes_out || now_ - no_room_at_ > kNoRoomTimeout))
-    finish(End::Kind::lost, no_room_here_);
+  const bool goes_out = acks_.missing > 0 || now_ - acks_.at < kSilenceBeforePing;
+  if (!local_full_error_.empty() && (!goes_out || now_ - local_full_at_ > kNoRoomTimeout))
+    finish(End::Kind::lost, local_full_error_);
 }
 
 std::string_view BridgeProtocol::stall(Instant now) const {
-  const auto is_old = [now](Instant since) { return now - since >= kStall; };
-  const bool lacks_ack = !is_idle() && is_old(answers_.at);
-  const bool lacks_pong = !answers_.pings.empty() && now - answers_.pings.front() >= kPongOverdue;
-  if (is_old(heard_at_) && (phase_ != Phase::serving || lacks_ack || lacks_pong))
+  const auto is_old = [now](Instant since) { return now - since >= kStallThreshold; };
+  const bool lacks_ack = !is_idle() && is_old(acks_.at);
+  const bool lacks_pong = !acks_.pings.empty() && now - acks_.pings.front() >= kPongOverdue;
+  if (is_old(received_at_) && (phase_ != Phase::serving || lacks_ack || lacks_pong))
     return "the other site has stopped responding";
   // On a slow line the acknowledgement may be on its way, but not behind a later PINGRESP.
-  if (lacks_ack && answers_.answered_ping > answers_.at)
+  if (lacks_ack && acks_.last_answered_ping > acks_.at)
     return "the other site responds to pings, but does not acknowledge messages";
   return {};
 }
 
-void BridgeProtocol::ask_again() {
-  if (denied_.empty() || now_ - denied_at_ < kDeniedAgain) return;
+void BridgeProtocol::retry_denied() {
+  if (denied_.empty() || now_ - denied_at_ < kDeniedRetryInterval) return;
   denied_at_ = now_;
   // One by one, because RabbitMQ denies the rest of a SUBSCRIBE together with its first denial.
-  for (mqtt::SubscribeEntry& one : subscriptions_there())
-    if (denied_.contains(one.filter)) ask_for({std::move(one)});
+  for (mqtt::SubscribeEntry& one : remote_subscriptions())
+    if (denied_.contains(one.filter)) subscribe_remote({std::move(one)});
   for (const std::string& filter : denied_) demand_.changed |= demand_.subscribed.erase(filter) > 0;
   follow_demand();
 }
@@ -92,34 +92,37 @@ void BridgeProtocol::ask_again() {
 // Retained messages of QoS 1 join the queue at the other site. They wait for the end of a backlog,
 // so that a link that is cut again and again does not lengthen that queue each time.
 void BridgeProtocol::fetch_retained() {
-  const bool is_calm = now_ - backlog_at_ >= kBacklogOver || now_ - begun_at_ >= kFetchAnyway;
+  const bool is_calm =
+      now_ - backlog_at_ >= kBacklogQuietTime || now_ - begun_at_ >= kFetchDelayMax;
   std::vector<mqtt::SubscribeEntry> due;
   for (mqtt::SubscribeEntry& one : std::exchange(stale_, {}))
-    if (held_there_.contains(one.filter))
+    if (remote_filters_.contains(one.filter))
       (is_calm || one.qos == mqtt::QoS::at_most_once ? due : stale_).push_back(std::move(one));
-  ask_for(std::move(due));
+  subscribe_remote(std::move(due));
 }
 
 void BridgeProtocol::watch_echoes() {
-  if (is_v5() || greeting_.echoes == nullptr) return;
-  const Instant last = std::max(message_at_, answers_.at);
-  greeting_.echoes->tick(is_idle() && now_ - last >= kEchoesOver && answers_.answered_ping > last);
-  limits_.lacks_bridge_flag = greeting_.echoes->is_active();
+  if (is_v5() || options_.echoes == nullptr) return;
+  const Instant last = std::max(message_at_, acks_.at);
+  options_.echoes->tick(is_idle() && now_ - last >= kEchoQuietTime &&
+                        acks_.last_answered_ping > last);
+  limits_.lacks_bridge_flag = options_.echoes->is_active();
 }
 
 void BridgeProtocol::ping() {
   // If another node of that site has its address now, this ends the connection at once.
   // Neither TCP nor QoS 0 notices a broker that hangs.
-  const bool is_silent = (answers_.missing > 0 || checks_silence_) && now_ - heard_at_ >= kSilence;
+  const bool is_silent =
+      (acks_.missing > 0 || checks_silence_) && now_ - received_at_ >= kSilenceBeforePing;
   const Milliseconds usual =
       (limits_.keep_alive_s > 0 ? limits_.keep_alive_s : settings_.keep_alive_s) * 500ms;
-  if (now_ - pinged_at_ < (is_silent ? std::min(usual, kSilence) : usual)) return;
+  if (now_ - pinged_at_ < (is_silent ? std::min(usual, kSilenceBeforePing) : usual)) return;
   pinged_at_ = now_;
   if (is_silent) checks_silence_ = false;
-  if (answers_.pings.size() < kPingsNoted) answers_.pings.push_back(now_);
-  if (greeting_.suspects != nullptr) greeting_.suspects->note_ping();
-  packets_.there.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});
-  if (early_.connected_here) packets_.here.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});
+  if (acks_.pings.size() < kPingsTrackedMax) acks_.pings.push_back(now_);
+  if (options_.suspects != nullptr) options_.suspects->record_ping();
+  packets_.remote.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});
+  if (early_.connected_locally) packets_.local.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});
 }
 
 }  // namespace tandemq

@@ -46,9 +46,9 @@ BridgePublishCheck::BridgePublishCheck(const BridgeSettings& settings, std::stri
 mqtt::Publish BridgePublishCheck::message(const std::string& level, std::uint8_t qos) {
   mqtt::Publish packet;
   packet.topic = fmt::format("{}/{}", topic_, level);
-  packet.payload = std::string(kTestPayload) + std::to_string(++numbered_);
+  packet.payload = std::string(kTestPayload) + std::to_string(++message_count_);
   packet.qos = static_cast<mqtt::QoS>(qos);
-  packet.packet_id = qos == 0 ? 0 : static_cast<std::uint16_t>(numbered_);
+  packet.packet_id = qos == 0 ? 0 : static_cast<std::uint16_t>(message_count_);
   return packet;
 }
 
@@ -89,7 +89,7 @@ bool BridgePublishCheck::acts_as_bridge() const {
          purpose == Purpose::resume_again;
 }
 
-mqtt::Connect BridgePublishCheck::greeting() const {
+mqtt::Connect BridgePublishCheck::make_connect() const {
   mqtt::Connect connect;
   connect.version = dialect_.version;
   // No Local would withhold messages that were published under the client id of the session.
@@ -100,7 +100,7 @@ mqtt::Connect BridgePublishCheck::greeting() const {
   if (!settings_.user.empty()) connect.user_name = settings_.user;
   connect.password = password_;
   if (!acts_as_bridge()) return connect;
-  if (dialect_.says_bridge) announce_bridge(connect, settings_.name);
+  if (dialect_.announces_bridge) announce_bridge(connect, settings_.name);
   if (settings_.clean_session) return connect;
   connect.clean_start = false;
   connect.properties.add(mqtt::PropertyId::session_expiry_interval, std::uint32_t{600});
@@ -115,7 +115,7 @@ void BridgePublishCheck::on_connected(Instant now) {
   released_.clear();
   connected_at_ = progress_at_ = now;
   packets_.clear();
-  packets_.emplace_back(greeting());
+  packets_.emplace_back(make_connect());
 }
 
 std::vector<mqtt::Packet> BridgePublishCheck::take_packets() {
@@ -146,7 +146,7 @@ void BridgePublishCheck::on_packet(const mqtt::Packet& packet, Instant now) {
 
 void BridgePublishCheck::on_connack(const mqtt::Connack& packet) {
   if (packet.reason != mqtt::ReasonCode::success)
-    return close(fmt::format("it refuses the client id '{}': {}", greeting().client_id,
+    return close(fmt::format("it refuses the client id '{}': {}", make_connect().client_id,
                              name(packet.reason)));
   phase_ = Phase::publishing;
   session_present_ = packet.session_present;
@@ -187,7 +187,7 @@ void BridgePublishCheck::on_message(const mqtt::Publish& packet) {
     packets_.emplace_back(
         mqtt::Ack{is_qos2 ? PacketType::pubrec : PacketType::puback, packet.packet_id, {}, {}});
   }
-  if (packet.payload.starts_with(kTestPayload) && arrived_.size() < numbered_)
+  if (packet.payload.starts_with(kTestPayload) && arrived_.size() < message_count_)
     arrived_.emplace(packet.payload, packet.topic);
 }
 
@@ -219,26 +219,26 @@ void BridgePublishCheck::tick(Instant now) {
 // A connection that ends before its CONNACK is tried a second time. NATS may take quick reconnects
 // for takeovers, and closes the second one in a row
 // (findings/nats_after_takeover.sh).
-void BridgePublishCheck::on_lost(const std::string& why) {
+void BridgePublishCheck::on_lost(const std::string& error) {
   if (phase_ == Phase::connecting && std::exchange(repeated_, next_) != next_)
     phase_ = Phase::closed;
-  if (is_connected()) close(why);
+  if (is_connected()) close(error);
 }
 
 // ---------------------------------------------------------------- the verdicts
 
-void BridgePublishCheck::close(const std::string& fault) {
+void BridgePublishCheck::close(const std::string& failure_text) {
   const bool was_publishing = phase_ == Phase::publishing || phase_ == Phase::fencing;
-  if (fault.empty()) packets_.emplace_back(mqtt::Disconnect{});
+  if (failure_text.empty()) packets_.emplace_back(mqtt::Disconnect{});
   phase_ = Phase::closed;
-  if (current().purpose == Purpose::character && was_publishing && fault != kNoResponse) {
-    judge_character(fault);
-  } else if (fault.empty()) {
-    judge();
+  if (current().purpose == Purpose::character && was_publishing && failure_text != kNoResponse) {
+    evaluate_character(failure_text);
+  } else if (failure_text.empty()) {
+    evaluate();
   } else if (error_.empty()) {
-    error_ = fault;
+    error_ = failure_text;
   }
-  if (current().purpose == Purpose::clean_up && !fault.empty())
+  if (current().purpose == Purpose::clean_up && !failure_text.empty())
     error_ += fmt::format(
         "; the session '{}' and a retained message below '{}' may remain until the test is "
         "repeated",
@@ -256,19 +256,19 @@ std::size_t BridgePublishCheck::count_arrived(const std::vector<mqtt::Publish>& 
       messages, [this](const mqtt::Publish& one) { return arrived_.contains(one.payload); }));
 }
 
-void BridgePublishCheck::judge_character(const std::string& fault) {
+void BridgePublishCheck::evaluate_character(const std::string& failure_text) {
   const mqtt::Publish& sent = current().messages.front();
   const auto arrived = arrived_.find(sent.payload);
   const std::string subject = fmt::format("Topic: a message to '{}' ", sent.topic);
   if (arrived == arrived_.end()) {
-    caveats_.push_back(
-        fmt::format("{}does not arrive{}.", subject, fault.empty() ? "" : ", because " + fault));
+    caveats_.push_back(fmt::format("{}does not arrive{}.", subject,
+                                   failure_text.empty() ? "" : ", because " + failure_text));
   } else if (arrived->second != sent.topic) {
     caveats_.push_back(fmt::format("{}arrives as '{}'.", subject, excerpt(arrived->second)));
   }
 }
 
-void BridgePublishCheck::judge() {
+void BridgePublishCheck::evaluate() {
   const Connection& connection = current();
   const std::size_t arrived = count_arrived(connection.awaited);
   const bool lacks_some = arrived < connection.awaited.size();

@@ -3,7 +3,7 @@
 // a burst, a retained message, a backlog for an offline session, and unusual characters in topics.
 //
 // The check is a series of connections, one at a time. The last one deletes the retained message
-// and the session. Pure: packets and time come in, packets go out. Owned by a BridgeTrial.
+// and the session. Pure: packets and time come in, packets go out. Owned by a BridgeTester.
 #pragma once
 
 #include "base/time.hpp"
@@ -28,8 +28,8 @@ class BridgePublishCheck {
 
   void on_connected(Instant now);  // Starts the next connection. The check must not be done.
   void on_packet(const mqtt::Packet& packet, Instant now);
-  void tick(Instant now);                // Once a second.
-  void on_lost(const std::string& why);  // `why` is a clause.
+  void tick(Instant now);                  // Once a second.
+  void on_lost(const std::string& error);  // `why` is a clause.
   std::vector<mqtt::Packet> take_packets();
 
   // Returns false when the connection can be closed, after the last packets have been sent.
@@ -61,15 +61,15 @@ class BridgePublishCheck {
 
   void plan();
   [[nodiscard]] mqtt::Publish message(const std::string& level, std::uint8_t qos);
-  [[nodiscard]] mqtt::Connect greeting() const;
+  [[nodiscard]] mqtt::Connect make_connect() const;
   [[nodiscard]] bool acts_as_bridge() const;
   void on_connack(const mqtt::Connack& packet);
   void on_ack(const mqtt::Ack& packet);
   void on_message(const mqtt::Publish& packet);
   void advance(bool is_quiet);
-  void close(const std::string& fault);
-  void judge();
-  void judge_character(const std::string& fault);
+  void close(const std::string& failure_text);
+  void evaluate();
+  void evaluate_character(const std::string& failure_text);
   [[nodiscard]] std::size_t count_arrived(const std::vector<mqtt::Publish>& messages) const;
   [[nodiscard]] const Connection& current() const { return plan_[next_]; }
 
@@ -79,7 +79,7 @@ class BridgePublishCheck {
   const SiteLimits limits_;
   const std::optional<std::string> password_;
   std::uint8_t qos_ = 0;  // The highest QoS that the bridge uses.
-  std::size_t numbered_ = 0;
+  std::size_t message_count_ = 0;
   std::vector<Connection> plan_;
   std::size_t next_ = 0;  // The index of the open connection, or of the next one.
 

@@ -29,26 +29,26 @@ Result<void> set_number(Number& number, std::string_view value, Number min, Numb
   return {};
 }
 
-Result<void> take_size(std::uint64_t& bytes, std::string_view value) {
+Result<void> parse_queue_size(std::uint64_t& bytes, std::string_view value) {
   bytes = parse_size(value).value_or(0);
   if (bytes >= 1U << 10U && bytes <= std::uint64_t{1} << 40U) return {};
   return failure(quote(value) + ": expected a size from 1K to 1T, such as 500M");
 }
 
-Result<void> take_flag(bool& flag, std::string_view value) {
+Result<void> parse_flag(bool& flag, std::string_view value) {
   if (value != "true" && value != "false")
     return failure(quote(value) + ": expected true or false");
   flag = value == "true";
   return {};
 }
 
-Result<void> take_text(std::string& text, std::string_view value) {
+Result<void> set_text(std::string& text, std::string_view value) {
   if (value.empty() || !is_mqtt_utf8(value)) return failure("it is empty or not UTF-8");
   text = value;
   return {};
 }
 
-Result<void> take_packet_size(std::uint32_t& bytes, std::string_view value) {
+Result<void> parse_packet_size(std::uint32_t& bytes, std::string_view value) {
   const std::uint64_t size = parse_size(value).value_or(0);
   if (size < 128 || size > 256U << 20U)
     return failure(quote(value) + ": expected a size from 128 to 256M, such as 128K");
@@ -56,7 +56,7 @@ Result<void> take_packet_size(std::uint32_t& bytes, std::string_view value) {
   return {};
 }
 
-Result<void> take_protocol(std::optional<mqtt::Version>& version, std::string_view value) {
+Result<void> parse_protocol(std::optional<mqtt::Version>& version, std::string_view value) {
   version.reset();
   if (value == "5") version = mqtt::Version::v5;
   if (value == "3.1.1") version = mqtt::Version::v311;
@@ -65,7 +65,7 @@ Result<void> take_protocol(std::optional<mqtt::Version>& version, std::string_vi
   return failure(quote(value) + ": expected auto, 5, 3.1.1 or 3.1");
 }
 
-Result<void> take_state_topic(std::string& topic, std::string_view value) {
+Result<void> parse_state_topic(std::string& topic, std::string_view value) {
   if (!is_mqtt_utf8(value) || !is_valid_name(value) || is_reserved(value))
     return failure(quote(value) +
                    ": expected a topic without wildcards to which clients may publish");
@@ -87,7 +87,7 @@ Result<void> parse_proxy(BridgeAddress& address, std::string_view url) {
   return {};
 }
 
-Result<void> take_parameters(BridgeAddress& address, std::string_view query) {
+Result<void> parse_address_parameters(BridgeAddress& address, std::string_view query) {
   std::string proxy;
   while (!query.empty()) {
     const std::string_view one = take_until(query, '&');
@@ -164,8 +164,10 @@ Result<BridgeAddress> parse_address(std::string_view text) {
     return failure(quote(address.text) + ": expected a host and a port from 1 to 65535");
   address.host = parsed->host;
   address.port = parsed->port;
-  if (auto taken = take_parameters(address, text.substr(std::min(query + 1, text.size()))); !taken)
-    return tl::unexpected(std::move(taken.error()));
+  if (auto applied =
+          parse_address_parameters(address, text.substr(std::min(query + 1, text.size())));
+      !applied)
+    return tl::unexpected(std::move(applied.error()));
   return address;
 }
 
@@ -173,9 +175,10 @@ Result<BridgeAddress> parse_address(std::string_view text) {
 std::vector<std::string> words_of(std::string_view text) {
   std::vector<std::string> words;
   while (!(text = trim(text, kBlanksAndCr)).empty()) {
-    const bool marks = text.front() == '"';
-    if (marks) text.remove_prefix(1);
-    const std::size_t end = std::min(text.find_first_of(marks ? "\"" : kBlanksAndCr), text.size());
+    const bool is_quoted = text.front() == '"';
+    if (is_quoted) text.remove_prefix(1);
+    const std::size_t end =
+        std::min(text.find_first_of(is_quoted ? "\"" : kBlanksAndCr), text.size());
     words.emplace_back(text.substr(0, end));
     text.remove_prefix(std::min(end + 1, text.size()));
   }
@@ -203,11 +206,11 @@ Result<BridgeTopic> parse_topic(std::string_view text) {
   topic.demand = demand;
   if (demand && topic.direction != BridgeDirection::in)
     return failure("'demand' needs the direction 'in', not " + quote(words[1]));
-  if (auto taken = set_number<std::uint8_t>(topic.qos, words[2], 0, 2); !taken)
-    return tl::unexpected(std::move(taken.error()));
-  if (words.size() > 3) topic.here = words[3];
-  if (words.size() > 4) topic.there = words[4];
-  for (const std::string& prefix : {topic.here, topic.there}) {
+  if (auto applied = set_number<std::uint8_t>(topic.qos, words[2], 0, 2); !applied)
+    return tl::unexpected(std::move(applied.error()));
+  if (words.size() > 3) topic.local_prefix = words[3];
+  if (words.size() > 4) topic.remote_prefix = words[4];
+  for (const std::string& prefix : {topic.local_prefix, topic.remote_prefix}) {
     const std::string whole = prefix + topic.filter;
     if (!is_prefix(prefix) || !is_valid_filter(whole) || is_shared(whole))
       return failure(quote(whole) + " is not a topic filter that a bridge can have");
@@ -215,7 +218,7 @@ Result<BridgeTopic> parse_topic(std::string_view text) {
   return topic;
 }
 
-Result<void> take_key(BridgeSettings& bridge, std::string_view key, std::string_view value) {
+Result<void> set_key(BridgeSettings& bridge, std::string_view key, std::string_view value) {
   if (key == "address") {
     auto address = parse_address(value);
     if (!address) return tl::unexpected(std::move(address.error()));
@@ -228,26 +231,27 @@ Result<void> take_key(BridgeSettings& bridge, std::string_view key, std::string_
     bridge.topics.push_back(std::move(*topic));
     return {};
   }
-  if (key == "client_id") return take_text(bridge.client_id, value);
-  if (key == "resume") return take_flag(bridge.resume, value);
-  if (key == "user") return take_text(bridge.user, value);
-  if (key == "password_file") return take_text(bridge.password_file, value);
-  if (key == "max_inflight") return set_number<std::uint16_t>(bridge.window, value, 1, 10'000);
+  if (key == "client_id") return set_text(bridge.client_id, value);
+  if (key == "resume") return parse_flag(bridge.resume, value);
+  if (key == "user") return set_text(bridge.user, value);
+  if (key == "password_file") return set_text(bridge.password_file, value);
+  if (key == "max_inflight")
+    return set_number<std::uint16_t>(bridge.max_inflight, value, 1, 10'000);
   if (key == "keep_alive_s")
     return set_number<std::uint16_t>(bridge.keep_alive_s, value, 5, UINT16_MAX);
   if (key == "session_expiry_s")
     return set_number<std::uint32_t>(bridge.session_expiry_s, value, 60, UINT32_MAX);
   if (key == "queue.messages")
     return set_number<std::uint64_t>(bridge.queue_messages, value, 1, UINT32_MAX);
-  if (key == "queue.bytes") return take_size(bridge.queue_bytes, value);
-  if (key == "queue.qos0") return take_flag(bridge.queue_qos0, value);
-  if (key == "protocol") return take_protocol(bridge.protocol, value);
-  if (key == "try_private") return take_flag(bridge.try_private, value);
-  if (key == "clean_session") return take_flag(bridge.clean_session, value);
-  if (key == "retain") return take_flag(bridge.retain, value);
+  if (key == "queue.bytes") return parse_queue_size(bridge.queue_bytes, value);
+  if (key == "queue.qos0") return parse_flag(bridge.queue_qos0, value);
+  if (key == "protocol") return parse_protocol(bridge.protocol, value);
+  if (key == "try_private") return parse_flag(bridge.try_private, value);
+  if (key == "clean_session") return parse_flag(bridge.clean_session, value);
+  if (key == "retain") return parse_flag(bridge.retain, value);
   if (key == "max_qos") return set_number<std::uint8_t>(bridge.max_qos, value, 0, 2);
-  if (key == "max_packet_size") return take_packet_size(bridge.max_packet_size, value);
-  if (key == "state_topic") return take_state_topic(bridge.state_topic, value);
+  if (key == "max_packet_size") return parse_packet_size(bridge.max_packet_size, value);
+  if (key == "state_topic") return parse_state_topic(bridge.state_topic, value);
   return failure(
       "the key is not known: expected address, topic, client_id, resume, user, password_file, "
       "max_inflight, keep_alive_s, session_expiry_s, queue.messages, queue.bytes, queue.qos0, "
@@ -303,8 +307,8 @@ Result<std::vector<BridgeSettings>> parse_bridges(std::string_view text, const s
       return failure("{}{}: expected [NAME], then lines with KEY = VALUE", place, quote(line));
     const std::string_view key = trim(line.substr(0, equals), kBlanksAndCr);
     const std::string_view value = trim(line.substr(equals + 1), kBlanksAndCr);
-    if (auto taken = take_key(bridges.back(), key, value); !taken)
-      return failure("{}{}: {}", place, key, taken.error().text);
+    if (auto applied = set_key(bridges.back(), key, value); !applied)
+      return failure("{}{}: {}", place, key, applied.error().text);
     bridges.back().text.append(key).append(" = ").append(value).append("\n");
   }
   for (const BridgeSettings& bridge : bridges)

@@ -26,9 +26,9 @@ struct BridgeTopic {
   std::string filter;
   BridgeDirection direction{};
   std::uint8_t qos = 0;
-  std::string here;     // Before the filter in this broker,
-  std::string there;    // and at the other site.
-  bool demand = false;  // Only what clients here subscribe to comes in.
+  std::string local_prefix;   // Before the filter in this broker,
+  std::string remote_prefix;  // and at the other site.
+  bool demand = false;        // Only what clients here subscribe to comes in.
 
   bool operator==(const BridgeTopic&) const = default;
 };
@@ -58,7 +58,7 @@ struct BridgeSettings {
   bool resume = false;  // Take over the session that the other site has, at the first connection.
   std::string user;
   std::string password_file;  // Its first line.
-  std::uint16_t window = 100;
+  std::uint16_t max_inflight = 100;
   std::uint16_t keep_alive_s = 60;
   std::uint32_t session_expiry_s = 604'800;
   std::uint64_t queue_messages = 0;  // 0: limits.bridge_queued_messages.

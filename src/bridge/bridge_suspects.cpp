@@ -33,13 +33,13 @@ BridgeSuspects::Shape BridgeSuspects::shape_of(const mqtt::Publish& packet) {
 std::string_view BridgeSuspects::check(const mqtt::Publish& packet, Instant now,
                                        bool may_lack_qos2) {
   if (strikes_ == kStrikesMax && packet.dup && packet.packet_id == suspect_id_) {
-    if (may_lack_qos2 && !has_taken_qos2_ && packet.qos == mqtt::QoS::exactly_once) {
+    if (may_lack_qos2 && !has_accepted_qos2_ && packet.qos == mqtt::QoS::exactly_once) {
       lowered_id_ = packet.packet_id;
       strikes_ = 0;
       return {};
     }
     if (lowered_id_ == packet.packet_id) lowered_id_ = 0;  // Its QoS was not the cause.
-    convict(packet, now);
+    blame_message(packet, now);
     return "the other site closes the connection each time that it gets it";
   }
   const auto applies = [&](const Bans& bans) {
@@ -54,7 +54,7 @@ std::string_view BridgeSuspects::check(const mqtt::Publish& packet, Instant now,
   return {};
 }
 
-void BridgeSuspects::convict(const mqtt::Publish& packet, Instant now) {
+void BridgeSuspects::blame_message(const mqtt::Publish& packet, Instant now) {
   strikes_ = 0;
   if (ban(bans_, shape_of(packet), now) || !topic_blamed_) return;
   std::erase_if(banned_topics_, [now](const auto& one) { return one.second <= now; });
@@ -71,36 +71,39 @@ bool BridgeSuspects::ban(Bans& bans, const Shape& shape, Instant now) const {
   return false;
 }
 
-void BridgeSuspects::note_sent(const mqtt::Publish& packet) {
+void BridgeSuspects::record_sent(const mqtt::Publish& packet) {
   const Shape shape = shape_of(packet);
   raise_to(sent_, shape);
   if (packet.qos == mqtt::QoS::at_most_once) return raise_to(sent_qos0_, shape);
   if (!probe_) probe_ = Probe{packet.packet_id, sent_};
 }
 
-void BridgeSuspects::note_ping() {
+void BridgeSuspects::record_ping() {
   if (!probe_) probe_ = Probe{0, sent_};
 }
 
-void BridgeSuspects::note_response(std::uint16_t packet_id) {
+void BridgeSuspects::record_response(std::uint16_t packet_id) {
   if (packet_id == suspect_id_) strikes_ = 0;
   if (!probe_ || probe_->packet_id != packet_id) return;
   raise_to(accepted_, probe_->sent);
   probe_.reset();
 }
 
-bool BridgeSuspects::note_end(const BridgeProtocol::End& end, bool lasted, Instant now) {
+bool BridgeSuspects::record_end(const BridgeProtocol::End& end, bool was_stable, Instant now) {
   using enum mqtt::ReasonCode;
-  topic_blamed_ = end.reason == topic_name_invalid || end.reason == not_authorized;
-  const bool blamed = topic_blamed_ || end.reason == packet_too_large ||
-                      end.reason == malformed_packet || end.reason == payload_format_invalid;
-  const bool unexplained = end.reason == success || end.reason == unspecified_error ||
-                           end.reason == protocol_error || end.reason == receive_maximum_exceeded;
-  const bool suspicious = end.closed_there && (blamed || unexplained) && end.elsewhere.empty();
+  topic_blamed_ = end.reason_code == topic_name_invalid || end.reason_code == not_authorized;
+  const bool blamed = topic_blamed_ || end.reason_code == packet_too_large ||
+                      end.reason_code == malformed_packet ||
+                      end.reason_code == payload_format_invalid;
+  const bool unexplained = end.reason_code == success || end.reason_code == unspecified_error ||
+                           end.reason_code == protocol_error ||
+                           end.reason_code == receive_maximum_exceeded;
+  const bool suspicious =
+      end.closed_by_remote && (blamed || unexplained) && end.server_reference.empty();
   const Shape qos0 = std::exchange(sent_qos0_, {});
   sent_ = {};
   probe_.reset();
-  if (lasted) window_ = window_max_;
+  if (was_stable) window_ = window_max_;
 
   // QoS 0 is not repeated, so there is no second chance to test it.
   const bool banned_qos0 = suspicious && ban(qos0_bans_, qos0, now);
@@ -110,12 +113,12 @@ bool BridgeSuspects::note_end(const BridgeProtocol::End& end, bool lasted, Insta
     strikes_ = 0;
     window_ = blamed ? std::uint16_t{1} : static_cast<std::uint16_t>(window_ / 2);
   } else {
-    const bool same = end.only_unanswered != 0 && end.only_unanswered == suspect_id_;
+    const bool same = end.sole_unacknowledged_id != 0 && end.sole_unacknowledged_id == suspect_id_;
     strikes_ = same ? std::min(strikes_ + 1, kStrikesMax) : 1;
-    suspect_id_ = end.only_unanswered;
+    suspect_id_ = end.sole_unacknowledged_id;
     if (strikes_ == kStrikesMax) window_ = window_max_;  // The window was not the cause.
   }
-  return banned_qos0 || (suspicious && end.unanswered > 0);
+  return banned_qos0 || (suspicious && end.unacknowledged > 0);
 }
 
 void BridgeSuspects::widen_window() {

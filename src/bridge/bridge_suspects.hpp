@@ -30,18 +30,18 @@ class BridgeSuspects {
   // culprit of QoS 2 gets a second chance with QoS 1, unless the site has taken QoS 2 before.
   std::string_view check(const mqtt::Publish& packet, Instant now, bool may_lack_qos2 = false);
   [[nodiscard]] bool lacks_qos2() const { return lowered_id_ != 0; }
-  void note_qos2_taken() { has_taken_qos2_ = true; }
+  void record_qos2_accepted() { has_accepted_qos2_ = true; }
 
   // A response proves that the broker has read all earlier packets without closing. The packet id
   // of PINGRESP is 0.
-  void note_sent(const mqtt::Publish& packet);
-  void note_ping();
-  void note_response(std::uint16_t packet_id);
+  void record_sent(const mqtt::Publish& packet);
+  void record_ping();
+  void record_response(std::uint16_t packet_id);
 
   // Records the end of a connection that has carried messages. `lasted`: for a minute or more.
   // Returns true if a message may have caused the end, so that the next connection continues the
   // search.
-  bool note_end(const BridgeProtocol::End& end, bool lasted, Instant now);
+  bool record_end(const BridgeProtocol::End& end, bool was_stable, Instant now);
 
   [[nodiscard]] std::uint16_t window() const { return window_; }  // For the next connection.
   void widen_window();
@@ -63,14 +63,14 @@ class BridgeSuspects {
   static Shape shape_of(const mqtt::Publish& packet);
   // Bans the first measure that is above all accepted messages. Returns false if there is none.
   bool ban(Bans& bans, const Shape& shape, Instant now) const;
-  void convict(const mqtt::Publish& packet, Instant now);
+  void blame_message(const mqtt::Publish& packet, Instant now);
 
   const std::uint16_t window_max_;
   std::uint16_t window_;
   std::uint16_t suspect_id_ = 0;  // The packet id that has the strikes; 0: none.
   int strikes_ = 0;
   std::uint16_t lowered_id_ = 0;  // The culprit that got the second chance; 0: none.
-  bool has_taken_qos2_ = false;
+  bool has_accepted_qos2_ = false;
   bool topic_blamed_ = false;  // The last DISCONNECT has named the topic as its reason.
   Shape accepted_;             // The maxima that the broker is known to accept.
   Shape sent_{};               // The maxima of this connection,

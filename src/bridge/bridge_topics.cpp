@@ -26,42 +26,43 @@ std::string text_of(const BridgeTopic& row) {
   const auto word = [](const std::string& text) { return text.empty() ? "\"\"" : text; };
   std::string text = fmt::format("{} {} {}", word(row.filter),
                                  kDirections[static_cast<std::size_t>(row.direction)], row.qos);
-  if (!row.here.empty() || !row.there.empty())
-    text += fmt::format(" {} {}", word(row.here), word(row.there));
+  if (!row.local_prefix.empty() || !row.remote_prefix.empty())
+    text += fmt::format(" {} {}", word(row.local_prefix), word(row.remote_prefix));
   return row.demand ? text + " demand" : text;
 }
 
 }  // namespace
 
-std::optional<CarriedTopic> topic_there(const std::vector<BridgeTopic>& rows,
-                                        std::string_view topic_here) {
+std::optional<CarriedTopic> to_remote_topic(const std::vector<BridgeTopic>& rows,
+                                            std::string_view local_topic) {
   for (const BridgeTopic& row : rows)
     if (goes_out(row))
-      if (auto name = renamed(topic_here, row, row.here, row.there))
+      if (auto name = renamed(local_topic, row, row.local_prefix, row.remote_prefix))
         return CarriedTopic{std::move(*name), &row};
   return std::nullopt;
 }
 
-std::optional<CarriedTopic> topic_here(const std::vector<BridgeTopic>& rows,
-                                       std::string_view topic_there) {
+std::optional<CarriedTopic> to_local_topic(const std::vector<BridgeTopic>& rows,
+                                           std::string_view remote_topic) {
   for (const BridgeTopic& row : rows)
     if (comes_in(row))
-      if (auto name = renamed(topic_there, row, row.there, row.here))
+      if (auto name = renamed(remote_topic, row, row.remote_prefix, row.local_prefix))
         return CarriedTopic{std::move(*name), &row};
   return std::nullopt;
 }
 
 std::vector<const BridgeTopic*> overlapping_rows(const std::vector<BridgeTopic>& rows,
-                                                 std::string_view filter_there) {
+                                                 std::string_view remote_filter) {
   std::vector<const BridgeTopic*> found;
   const auto add_rows_of = [&](std::string_view filter) {
     for (const BridgeTopic& row : rows)
-      if (comes_in(row) && intersection(row.there + row.filter, filter) &&
+      if (comes_in(row) && intersection(row.remote_prefix + row.filter, filter) &&
           std::ranges::count(found, &row) == 0)
         found.push_back(&row);
   };
-  add_rows_of(filter_there);
-  for (std::size_t i = 0; i < found.size(); ++i) add_rows_of(found[i]->there + found[i]->filter);
+  add_rows_of(remote_filter);
+  for (std::size_t i = 0; i < found.size(); ++i)
+    add_rows_of(found[i]->remote_prefix + found[i]->filter);
   return found;
 }
 
@@ -77,8 +78,8 @@ std::vector<std::string> explain_topic(const std::vector<BridgeTopic>& rows,
   const auto line = [](const CarriedTopic& to) {
     return fmt::format(" (topic = {})", text_of(*to.row));
   };
-  const auto out = topic_there(rows, topic);
-  const auto in = topic_here(rows, topic);
+  const auto out = to_remote_topic(rows, topic);
+  const auto in = to_local_topic(rows, topic);
   return {"published here: " +
               (out ? fmt::format("{} goes out and is '{}' there{}", name, out->topic, line(*out))
                    : name + " does not go out: no line with out or both matches"),

@@ -24,15 +24,15 @@ struct CarriedTopic {
 };
 
 // Nothing: no row carries it.
-std::optional<CarriedTopic> topic_there(const std::vector<BridgeTopic>& rows,
-                                        std::string_view topic_here);
-std::optional<CarriedTopic> topic_here(const std::vector<BridgeTopic>& rows,
-                                       std::string_view topic_there);
+std::optional<CarriedTopic> to_remote_topic(const std::vector<BridgeTopic>& rows,
+                                            std::string_view local_topic);
+std::optional<CarriedTopic> to_local_topic(const std::vector<BridgeTopic>& rows,
+                                           std::string_view remote_topic);
 
 // The rows that come in and share topics with this filter of the other site, directly or through
 // another such row. Its own row is among them.
 std::vector<const BridgeTopic*> overlapping_rows(const std::vector<BridgeTopic>& rows,
-                                                 std::string_view filter_there);
+                                                 std::string_view remote_filter);
 
 // Returns true for text with control characters or Unicode non-characters, which a broker may
 // refuse (MQTT 1.5.4). It also returns true for a few harmless characters.

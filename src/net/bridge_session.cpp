@@ -34,8 +34,8 @@ std::vector<BridgeSet> unwanted(const State& state, const std::vector<BridgeSett
 void drop_changed_lines(Step& step, const BridgeSettings& next) {
   const auto before = parse_bridges(text_in_force(step.state, next.name), next.name, "");
   std::vector<mqtt::SubscribeEntry> kept;
-  if (before && !before->empty()) kept = subscriptions_here(before->front());
-  const std::vector<mqtt::SubscribeEntry> wanted = subscriptions_here(next);
+  if (before && !before->empty()) kept = local_subscriptions(before->front());
+  const std::vector<mqtt::SubscribeEntry> wanted = local_subscriptions(next);
   std::erase_if(kept, [&](const auto& one) { return std::ranges::count(wanted, one) == 0; });
   prepare_session(step, client_of(next), kept);
 }
@@ -57,7 +57,7 @@ std::string count_without_line(const Outgoing& queue, const BridgeSettings& next
   for (std::size_t i = 0; i < looked_at; ++i) {
     const Delivery delivery = queue[i];
     if (delivery.on_disk()) ++unknown;
-    if (delivery.message() && !topic_there(next.topics, delivery.message()->topic)) ++count;
+    if (delivery.message() && !to_remote_topic(next.topics, delivery.message()->topic)) ++count;
   }
   if (unknown > 0) return fmt::format("up to {}", count + unknown);
   return count > 0 ? std::to_string(count) : "";
@@ -73,12 +73,12 @@ void add_losses(std::vector<std::string>& lines, const State& state, const Bridg
   };
   bool less_goes_out = false;
   for (const BridgeTopic& old : before.topics) {
-    less_goes_out |= is_gone(old, goes_out, &BridgeTopic::here);
-    if (is_gone(old, comes_in, &BridgeTopic::there))
+    less_goes_out |= is_gone(old, goes_out, &BridgeTopic::local_prefix);
+    if (is_gone(old, comes_in, &BridgeTopic::remote_prefix))
       lines.push_back(
           fmt::format("! Messages to '{}{}' that wait at the other site are dropped, unless "
                       "another line takes them.",
-                      old.there, old.filter));
+                      old.remote_prefix, old.filter));
   }
   const Session* const session = state.find_session(client_of(next));
   if (less_goes_out && session != nullptr)
@@ -149,7 +149,7 @@ std::vector<std::string> set_bridges(Step& step, const std::vector<BridgeSetting
     if (text_in_force(step.state, one.name) == one.text) continue;
     drop_changed_lines(step, one);
     step.apply(BridgeSet{one.name, one.text, one.queue_messages, one.queue_bytes, one.queue_qos0});
-    prepare_session(step, client_of(one), subscriptions_here(one));
+    prepare_session(step, client_of(one), local_subscriptions(one));
   }
   return changes;
 }
@@ -159,7 +159,7 @@ BridgeSession bridge_session(Primary& primary, const BridgeSettings& settings, I
   Step step(primary.broker().context(), now, primary.effects());
   name_site(step, entropy);
   const std::string client_id = client_of(settings);
-  prepare_session(step, client_id, subscriptions_here(settings));
+  prepare_session(step, client_id, local_subscriptions(settings));
   const Session& session = *step.state.find_session(client_id);
   BridgeSession known{session.filters, {}};
   for (std::size_t i = 0; i < session.outgoing.inflight_count(); ++i)

@@ -50,7 +50,7 @@ void compare_page(Runner& runner, const std::shared_ptr<Comparison>& work) {
 
 std::vector<std::string> pause_bridges(Step& step, const std::string& cluster) {
   for (const BridgeSettings& one : bridges_in_force(step.state, cluster))
-    prepare_session(step, client_of(one), subscriptions_here(one));
+    prepare_session(step, client_of(one), local_subscriptions(one));
   std::vector<std::string> names;
   for (const auto& [name, bridge] : step.state.bridges()) {  // Stopped ones may be applied again.
     const std::string client_id = std::string(kBridgePrefix) + name;
@@ -66,7 +66,7 @@ Bridges::Bridges(Runner& runner, const Clock& clock, std::shared_ptr<spdlog::log
     : runner_(runner) {
   callbacks_.packet_size_max = packet_size_max;
   callbacks_.now = [&clock] { return clock.now(); };
-  callbacks_.open_here = std::move(open_here);
+  callbacks_.open_local = std::move(open_here);
   callbacks_.find_session = [&runner](const BridgeSettings& settings,
                                       std::function<void(BridgeSession)> reply) {
     runner.post([settings, reply = std::move(reply)](Primary& primary, Instant now) {
@@ -80,14 +80,14 @@ Bridges::Bridges(Runner& runner, const Clock& clock, std::shared_ptr<spdlog::log
     compare_page(runner, std::make_shared<Comparison>(Comparison{client_of(settings),
                                                                  std::move(request.filters),
                                                                  {},
-                                                                 {std::move(request.there)},
+                                                                 {std::move(request.remote_topics)},
                                                                  std::move(reply)}));
   };
   callbacks_.count_dropped = [&runner](const BridgeSettings& settings,
                                        BridgeProtocol::Dropped dropped) {
     runner.post([client_id = client_of(settings), dropped](Primary& primary, Instant now) {
       Step step(primary.broker().context(), now, primary.effects());
-      note_not_carried(step, client_id, dropped.topic, dropped.why, dropped.count);
+      note_not_carried(step, client_id, dropped.topic, dropped.reason, dropped.count);
     });
   };
   callbacks_.inform = [log](const std::string& text) { log->info("{}", text); };
@@ -161,7 +161,7 @@ void Bridges::scan(std::uint64_t number, DemandCursor cursor) {
 }
 
 void Bridges::want(const std::vector<std::string>& filters, bool ends_scan) {
-  for (const auto& link : links_) link->want(filters, ends_scan);
+  for (const auto& link : links_) link->add_demand(filters, ends_scan);
 }
 
 // A new link of the same name takes its session over, so it need not wait.
@@ -186,14 +186,14 @@ void Bridges::set_packet_size_max(std::uint32_t bytes) {
   }
   worker_.post([this, bytes] {
     if (std::exchange(callbacks_.packet_size_max, bytes) == bytes) return;
-    for (const auto& link : links_) link->look_again();
+    for (const auto& link : links_) link->reconnect();
   });
 }
 
 void Bridges::on_pause_changed(const std::string& name) {
   worker_.post([this, name] {
     for (const auto& link : links_)
-      if (link->settings().name == name) link->look_again();
+      if (link->settings().name == name) link->reconnect();
   });
 }
 
@@ -218,8 +218,8 @@ void Bridges::watch() {
       const std::string client_id = std::string(kBridgePrefix) + status.name;
       report_refused(context, client_id, now);
       Problems& problems = context.telemetry.notes.problems;
-      if (!status.why.empty())
-        problems.see({ProblemKind::bridge_down, client_id, {}, status.why, status.address}, now);
+      if (!status.reason.empty())
+        problems.see({ProblemKind::bridge_down, client_id, {}, status.reason, status.address}, now);
       if (has_lost_session)
         problems.see({ProblemKind::bridge_session_lost, client_id, {}, status.address, {}, 0}, now);
       if (!status.denied.empty())

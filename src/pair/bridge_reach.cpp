@@ -72,8 +72,8 @@ void BridgeReach::go_on() {
 void BridgeReach::begin_next() {
   trial_.reset();
   if (left_.empty()) return keep(std::exchange(found_, {}));
-  trial_ = std::make_unique<BridgeTrial>(node_.io, left_.back(), BridgeTrial::Depth::as_far_as_tls,
-                                         [this] { return node_.clock.now(); });
+  trial_ = std::make_unique<BridgeTester>(node_.io, left_.back(), BridgeTester::Depth::transport,
+                                          [this] { return node_.clock.now(); });
 }
 
 void BridgeReach::keep(Steps steps) {

@@ -7,7 +7,7 @@
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "bridge/bridge_settings.hpp"
-#include "bridge/bridge_trial.hpp"
+#include "bridge/bridge_tester.hpp"
 #include "pair/node_parts.hpp"
 #include "replication/protocol.hpp"
 
@@ -48,8 +48,8 @@ class BridgeReach {
   Instant compared_at_;                // The bridges in force
   std::vector<BridgeSettings> tried_;  // with these.
   // Of a standby, while it tries.
-  std::vector<BridgeSettings> left_;    // The last one is tried.
-  std::unique_ptr<BridgeTrial> trial_;  // Null: it does not.
+  std::vector<BridgeSettings> left_;     // The last one is tried.
+  std::unique_ptr<BridgeTester> trial_;  // Null: it does not.
   Steps found_;
   std::uint64_t answers_ = 0;  // The question of the primary; 0: none.
   // Of the standby, whichever node it is.

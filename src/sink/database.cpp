@@ -18,7 +18,7 @@ namespace {
 struct Clear {
   void operator()(PGresult* result) const { PQclear(result); }
 };
-using Answer = std::unique_ptr<PGresult, Clear>;
+using QueryResult = std::unique_ptr<PGresult, Clear>;
 
 // On one line: libpq ends some texts with a new line, and begins others with a hint.
 std::string one_line(std::string text) {
@@ -28,18 +28,18 @@ std::string one_line(std::string text) {
   return text;
 }
 
-std::string_view field(const Answer& answer, int name) {
-  const char* const text = PQresultErrorField(answer.get(), name);
+std::string_view field(const QueryResult& response, int name) {
+  const char* const text = PQresultErrorField(response.get(), name);
   return text == nullptr ? std::string_view() : std::string_view(text);
 }
 
-Insertion judge(const Answer& answer, PGconn* connection) {
+Insertion classify_error(const QueryResult& response, PGconn* connection) {
   const std::string text = one_line(PQerrorMessage(connection));
-  const std::string_view primary = field(answer, PG_DIAG_MESSAGE_PRIMARY);
+  const std::string_view primary = field(response, PG_DIAG_MESSAGE_PRIMARY);
   const bool lost = PQstatus(connection) != CONNECTION_OK;
-  return judge(DatabaseError{lost ? std::string_view() : field(answer, PG_DIAG_SQLSTATE),
-                             primary.empty() ? std::string_view(text) : primary,
-                             !field(answer, PG_DIAG_CONSTRAINT_NAME).empty()});
+  return classify_error(DatabaseError{lost ? std::string_view() : field(response, PG_DIAG_SQLSTATE),
+                                      primary.empty() ? std::string_view(text) : primary,
+                                      !field(response, PG_DIAG_CONSTRAINT_NAME).empty()});
 }
 
 }  // namespace
@@ -82,9 +82,9 @@ Result<void> Database::connect() {
         connection_.get(), [](void*, const char*) {}, nullptr);
     return {};
   }
-  std::string why = one_line(PQerrorMessage(connection_.get()));
+  std::string reason = one_line(PQerrorMessage(connection_.get()));
   connection_ = nullptr;
-  return failure(std::move(why));
+  return failure(std::move(reason));
 }
 
 void Database::close_if_lost() {
@@ -94,23 +94,23 @@ void Database::close_if_lost() {
 Result<bool> Database::exists(const std::string& table) {
   const std::string name = quoted_table(table);
   const char* const value = name.c_str();
-  const Answer found(PQexecParams(connection_.get(), "SELECT to_regclass($1)", 1, nullptr, &value,
-                                  nullptr, nullptr, 0));
+  const QueryResult found(PQexecParams(connection_.get(), "SELECT to_regclass($1)", 1, nullptr,
+                                       &value, nullptr, nullptr, 0));
   if (PQresultStatus(found.get()) == PGRES_TUPLES_OK) return PQgetisnull(found.get(), 0, 0) == 0;
-  std::string why = judge(found, connection_.get()).explained();
+  std::string reason = classify_error(found, connection_.get()).with_advice();
   close_if_lost();
-  return failure(std::move(why));
+  return failure(std::move(reason));
 }
 
 Result<void> Database::create_if_missing(const std::string& table, const std::string& statement) {
   const auto found = exists(table);
   if (!found) return failure(found.error().text);
   if (*found) return {};
-  const Answer made(PQexec(connection_.get(), statement.c_str()));
+  const QueryResult made(PQexec(connection_.get(), statement.c_str()));
   if (PQresultStatus(made.get()) == PGRES_COMMAND_OK) return {};
-  const std::string why = judge(made, connection_.get()).explained();
+  const std::string reason = classify_error(made, connection_.get()).with_advice();
   close_if_lost();
-  return failure("the table {} cannot be created: {}", table, why);
+  return failure("the table {} cannot be created: {}", table, reason);
 }
 
 Result<void> Database::check() {
@@ -120,7 +120,7 @@ Result<void> Database::check() {
     return found;
   const Insertion tried = insert({});
   ready_ = tried.kind == Insertion::Kind::done;
-  return ready_ ? Result<void>() : failure(tried.explained());
+  return ready_ ? Result<void>() : failure(tried.with_advice());
 }
 
 StoredRows Database::write(std::span<SinkRow> rows) {
@@ -146,7 +146,7 @@ void Database::count_refused() {
   const std::string query =
       fmt::format("SELECT count(*) FROM (SELECT FROM {} LIMIT {}) AS first_rows",
                   quoted_table(refused_table_), kCountMax);
-  const Answer counted(PQexec(connection_.get(), query.c_str()));
+  const QueryResult counted(PQexec(connection_.get(), query.c_str()));
   if (PQresultStatus(counted.get()) == PGRES_TUPLES_OK)
     refused_count_ = parse_number<std::uint64_t>(PQgetvalue(counted.get(), 0, 0)).value_or(0);
   close_if_lost();
@@ -162,19 +162,20 @@ Insertion Database::insert(std::span<const SinkRow> rows) {
 
 // store_rows() calls probe() and keep() only while the connection is open.
 Insertion Database::probe(std::int64_t time_ms) {
-  const Answer answer(PQexec(connection_.get(), probe_statement(settings_.table, time_ms).c_str()));
+  const QueryResult response(
+      PQexec(connection_.get(), probe_statement(settings_.table, time_ms).c_str()));
   Insertion result{Insertion::Kind::done, {}, 1};
-  const std::string_view state = field(answer, PG_DIAG_SQLSTATE);
-  if (PQresultStatus(answer.get()) == PGRES_TUPLES_OK) {
-    result.rows = static_cast<std::uint64_t>(PQntuples(answer.get()));
+  const std::string_view state = field(response, PG_DIAG_SQLSTATE);
+  if (PQresultStatus(response.get()) == PGRES_TUPLES_OK) {
+    result.rows = static_cast<std::uint64_t>(PQntuples(response.get()));
   } else if (state != "23505" && state != "23P01") {  // A copy may well break a unique key.
-    result = judge(answer, connection_.get());
+    result = classify_error(response, connection_.get());
   }
-  const Answer ended(PQexec(connection_.get(), "ROLLBACK"));
+  const QueryResult ended(PQexec(connection_.get(), "ROLLBACK"));
   if (PQresultStatus(ended.get()) == PGRES_COMMAND_OK) return result;
   // Later rows must not join the open transaction: they would be acknowledged without a commit.
   if (result.kind != Insertion::Kind::failed)
-    result = {Insertion::Kind::failed, judge(ended, connection_.get()).why};
+    result = {Insertion::Kind::failed, classify_error(ended, connection_.get()).reason};
   connection_ = nullptr;
   return result;
 }
@@ -196,14 +197,14 @@ Insertion Database::execute(const std::string& statement, const ColumnArrays& co
     sizes.push_back(static_cast<int>(column.size()));
   }
   const std::vector<int> formats(columns.size(), 1);  // Binary.
-  const Answer answer(PQexecParams(connection_.get(), statement.c_str(),
-                                   static_cast<int>(columns.size()), nullptr, values.data(),
-                                   sizes.data(), formats.data(), 0));
-  if (PQresultStatus(answer.get()) == PGRES_COMMAND_OK)
+  const QueryResult response(PQexecParams(connection_.get(), statement.c_str(),
+                                          static_cast<int>(columns.size()), nullptr, values.data(),
+                                          sizes.data(), formats.data(), 0));
+  if (PQresultStatus(response.get()) == PGRES_COMMAND_OK)
     return {Insertion::Kind::done,
             {},
-            parse_number<std::uint64_t>(PQcmdTuples(answer.get())).value_or(0)};
-  Insertion result = judge(answer, connection_.get());
+            parse_number<std::uint64_t>(PQcmdTuples(response.get())).value_or(0)};
+  Insertion result = classify_error(response, connection_.get());
   close_if_lost();
   return result;
 }

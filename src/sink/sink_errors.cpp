@@ -31,16 +31,17 @@ constexpr std::array kAdvice = {
 
 // No row causes these errors: connection, transaction state, deadlock, resources, locks, shutdown,
 // I/O and corruption. Any other code may come from a trigger that dislikes one row.
-constexpr std::array<std::string_view, 9> kOfServer = {"08", "25", "40",    "53",   "55",
-                                                       "57", "58", "XX001", "XX002"};
+constexpr std::array<std::string_view, 9> kServerErrorStates = {"08", "25", "40",    "53",   "55",
+                                                                "57", "58", "XX001", "XX002"};
 
 }  // namespace
 
-Insertion judge(const DatabaseError& error) {
+Insertion classify_error(const DatabaseError& error) {
   const auto begins = [&](std::string_view prefix) { return error.state.starts_with(prefix); };
   Insertion result{Insertion::Kind::refused, std::string(error.text)};
   if (error.state == "22P05") result.kind = Insertion::Kind::untranslatable;
-  if (error.state.empty() || std::any_of(kOfServer.begin(), kOfServer.end(), begins))
+  if (error.state.empty() ||
+      std::any_of(kServerErrorStates.begin(), kServerErrorStates.end(), begins))
     result.kind = Insertion::Kind::failed;
   const auto advice = std::find_if(kAdvice.begin(), kAdvice.end(),
                                    [&](const Advice& one) { return begins(one.state); });

@@ -14,6 +14,6 @@ struct DatabaseError {
   bool names_constraint = false;  // Of the table, which the row breaks.
 };
 
-Insertion judge(const DatabaseError& error);
+Insertion classify_error(const DatabaseError& error);
 
 }  // namespace tandemq

@@ -60,11 +60,11 @@ Result<void> SinkLink::load_tls_files() {
 }
 
 void SinkLink::dial() {
-  if (const auto loaded = load_tls_files(); !loaded) return ended(loaded.error().text, true);
+  if (const auto loaded = load_tls_files(); !loaded) return on_ended(loaded.error().text, true);
   connection_ = std::make_shared<MqttConnection>(io_);
   connection_->dial({settings_.broker_host, settings_.broker_port, tls_},
                     [this](const Result<void>& dialed) {
-                      if (!dialed) return ended(dialed.error().text, false);
+                      if (!dialed) return on_ended(dialed.error().text, false);
                       begin();
                     });
 }
@@ -74,7 +74,7 @@ void SinkLink::begin() {
   std::optional<std::string> password;
   if (!settings_.password_file.empty()) {
     auto line = read_first_line(settings_.password_file, kSinkServiceUser);
-    if (!line) return ended("broker.password_file: " + line.error().text, true);
+    if (!line) return on_ended("broker.password_file: " + line.error().text, true);
     password = std::move(*line);
   }
   protocol_.emplace(settings_, std::move(password), wall_clock());
@@ -82,7 +82,7 @@ void SinkLink::begin() {
   MqttConnection::Handlers handlers;
   handlers.received = [this] {
     const Instant now = wall_clock();
-    while (auto packet = connection_->next_packet()) protocol_->take(std::move(*packet), now);
+    while (auto packet = connection_->next_packet()) protocol_->on_packet(std::move(*packet), now);
   };
   handlers.failed = [this](MqttConnection::Failure kind, const std::string& detail) {
     const bool is_invalid = kind == MqttConnection::Failure::invalid_packet;
@@ -103,24 +103,24 @@ void SinkLink::advance() {
     callbacks_.rows(std::move(rows));
   connection_->queue(protocol_->take_packets());
   for (const std::string& warning : protocol_->take_warnings()) callbacks_.warn(warning);
-  if (protocol_->serves() && (!served_ || unsubscribed_ != protocol_->unsubscribed())) {
+  if (protocol_->is_serving() && (!served_ || unsubscribed_ != protocol_->unsubscribed())) {
     served_ = true;
     unsubscribed_ = protocol_->unsubscribed();
     callbacks_.changed();
   }
-  if (!protocol_->end().empty()) return ended(protocol_->end(), protocol_->was_refused());
+  if (!protocol_->end().empty()) return on_ended(protocol_->end(), protocol_->was_refused());
   connection_->flush();
   if (callbacks_.has_room()) connection_->read();
 }
 
-void SinkLink::ended(std::string why, bool refused) {
-  const bool is_new = served_ || why != why_;
+void SinkLink::on_ended(std::string reason, bool refused) {
+  const bool is_new = served_ || reason != last_error_;
   const bool had_begun = protocol_.has_value();
   if (connection_) std::exchange(connection_, nullptr)->close();
   protocol_.reset();
   served_ = false;
   unsubscribed_.clear();
-  why_ = std::move(why);
+  last_error_ = std::move(reason);
   if (had_begun) callbacks_.lost();
   if (is_new) callbacks_.changed();
   retry_timer_.expires_after(refused ? kRefusedPause : kRetryPause);

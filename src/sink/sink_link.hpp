@@ -31,7 +31,7 @@ class SinkLink {
     std::function<void(std::vector<SinkRow>&&)> rows;  // The broker has sent them.
     std::function<bool()> has_room;                    // For more.
     std::function<void()> lost;     // The connection: the broker sends again what it has sent.
-    std::function<void()> changed;  // connected(), unsubscribed() or why().
+    std::function<void()> changed;  // connected(), unsubscribed() or last_error().
     std::function<void(const std::string&)> warn;  // A sentence for the log.
   };
 
@@ -48,14 +48,16 @@ class SinkLink {
   [[nodiscard]] bool connected() const { return served_; }
   // Returns SinkProtocol::unsubscribed() as of the last call of Callbacks::changed.
   [[nodiscard]] const std::string& unsubscribed() const { return unsubscribed_; }
-  [[nodiscard]] const std::string& why() const { return why_; }  // It is not connected.
+  [[nodiscard]] const std::string& last_error() const {
+    return last_error_;
+  }  // It is not connected.
 
  private:
   Result<void> load_tls_files();
   void dial();
   void begin();
   void advance();
-  void ended(std::string why, bool refused);
+  void on_ended(std::string reason, bool refused);
 
   asio::io_context& io_;
   const SinkSettings& settings_;
@@ -67,7 +69,7 @@ class SinkLink {
   std::string unsubscribed_;
   std::shared_ptr<asio::ssl::context> tls_;  // Null without TLS.
   std::chrono::steady_clock::time_point tls_loaded_at_;
-  std::string why_;
+  std::string last_error_;
   std::map<mqtt::SinkReport, std::string> reports_;
 };
 

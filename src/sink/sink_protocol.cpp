@@ -15,8 +15,8 @@ using mqtt::PropertyId;
 using mqtt::ReasonCode;
 
 constexpr std::uint16_t kKeepAlive_s = 60;
-constexpr Milliseconds kGreetingMax = 30s;     // The broker may have many logins to check.
-constexpr std::uint32_t kBatchesOnTheWay = 2;  // One is being written, one is coming.
+constexpr Milliseconds kConnectTimeout = 30s;  // The broker may have many logins to check.
+constexpr std::uint32_t kBatchesInFlight = 2;  // One is being written, one is coming.
 constexpr std::uint16_t kSubscribeId = 1;
 constexpr std::uint16_t kUnsubscribeId = 2;
 constexpr std::uint32_t kSubscribePauseMax = 30;  // Ticks.
@@ -55,22 +55,22 @@ SinkProtocol::SinkProtocol(const SinkSettings& settings, std::optional<std::stri
   if (!settings.user.empty()) connect.user_name = settings.user;
   connect.password = std::move(password);
   connect.properties.add(PropertyId::session_expiry_interval, UINT32_MAX);
-  connect.properties.add(PropertyId::receive_maximum, kBatchesOnTheWay * settings.batch);
+  connect.properties.add(PropertyId::receive_maximum, kBatchesInFlight * settings.batch);
   connect.properties.add_user(mqtt::kIdentityProperty, "1");
   packets_.emplace_back(std::move(connect));
 }
 
-void SinkProtocol::take(mqtt::Packet&& packet, Instant now) {
+void SinkProtocol::on_packet(mqtt::Packet&& packet, Instant now) {
   if (!end_.empty()) return;
   received_at_ = now;
-  if (auto* message = std::get_if<mqtt::Publish>(&packet)) return take_message(std::move(*message));
-  if (const auto* connack = std::get_if<mqtt::Connack>(&packet)) return take_connack(*connack);
-  if (const auto* suback = std::get_if<mqtt::SubscriptionAck>(&packet)) return take_suback(*suback);
+  if (auto* message = std::get_if<mqtt::Publish>(&packet)) return on_publish(std::move(*message));
+  if (const auto* connack = std::get_if<mqtt::Connack>(&packet)) return on_connack(*connack);
+  if (const auto* suback = std::get_if<mqtt::SubscriptionAck>(&packet)) return on_suback(*suback);
   if (const auto* disconnect = std::get_if<mqtt::Disconnect>(&packet))
     fail("the broker ends the connection: " + std::string(name(disconnect->reason)));
 }
 
-void SinkProtocol::take_connack(const mqtt::Connack& packet) {
+void SinkProtocol::on_connack(const mqtt::Connack& packet) {
   refused_ = is_error(packet.reason) || !announces(packet, mqtt::kIdentityProperty);
   if (is_error(packet.reason)) return fail(refusal(packet.reason));
   if (refused_)
@@ -103,7 +103,7 @@ void SinkProtocol::subscribe() {
   packets_.emplace_back(std::move(packet));
 }
 
-void SinkProtocol::take_suback(const mqtt::SubscriptionAck& packet) {
+void SinkProtocol::on_suback(const mqtt::SubscriptionAck& packet) {
   if (packet.type != PacketType::suback) return;
   if (packet.reasons.size() != ungranted_.size())
     return fail("the broker answers SUBSCRIBE with another number of reasons");
@@ -140,7 +140,7 @@ void SinkProtocol::report(mqtt::SinkReport kind, std::string_view text) {
 }
 
 void SinkProtocol::send_report(std::size_t kind) {
-  if (!may_report_ || !serves()) return;
+  if (!may_report_ || !is_serving()) return;
   mqtt::Publish packet;
   packet.topic = "$SYS/sink";
   packet.payload = reports_[kind];
@@ -148,13 +148,13 @@ void SinkProtocol::send_report(std::size_t kind) {
   packets_.emplace_back(std::move(packet));
 }
 
-void SinkProtocol::take_message(mqtt::Publish&& packet) {
+void SinkProtocol::on_publish(mqtt::Publish&& packet) {
   std::optional<SinkRow> row = make_row(std::move(packet));
   if (!row) return fail("the broker sends a message without its identity");
   // It comes once. Only if the outcome of a commit is not known it is written twice.
   if (row->id == 0) {
-    constexpr std::int64_t kIdsOf_ms = 1'000;
-    last_id_ = std::max(last_id_ + 1, INT64_MIN + received_at_.ms * kIdsOf_ms);
+    constexpr std::int64_t kIdsPerMs = 1'000;
+    last_id_ = std::max(last_id_ + 1, INT64_MIN + received_at_.ms * kIdsPerMs);
     row->id = last_id_;
   }
   rows_.push_back(std::move(*row));
@@ -168,7 +168,7 @@ void SinkProtocol::acknowledge(const std::vector<std::uint16_t>& packet_ids) {
 void SinkProtocol::tick(Instant now, bool reads) {
   if (!end_.empty()) return;
   if (!reads) received_at_ = now;
-  if (phase_ != Phase::serving && now - begun_at_ > kGreetingMax)
+  if (phase_ != Phase::serving && now - begun_at_ > kConnectTimeout)
     return fail("the broker does not answer CONNECT and SUBSCRIBE in time");
   constexpr Milliseconds kSilenceMax = kKeepAlive_s * 1'500ms;
   if (now - received_at_ > kSilenceMax)
@@ -183,8 +183,8 @@ void SinkProtocol::tick(Instant now, bool reads) {
   packets_.emplace_back(mqtt::Ping{PacketType::pingreq});
 }
 
-void SinkProtocol::fail(std::string why) {
-  if (end_.empty()) end_ = std::move(why);
+void SinkProtocol::fail(std::string reason) {
+  if (end_.empty()) end_ = std::move(reason);
 }
 
 std::vector<mqtt::Packet> SinkProtocol::take_packets() {

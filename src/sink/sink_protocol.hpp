@@ -26,13 +26,13 @@ class SinkProtocol {
   // Begins with CONNECT.
   SinkProtocol(const SinkSettings& settings, std::optional<std::string> password, Instant now);
 
-  void take(mqtt::Packet&& packet, Instant now);
+  void on_packet(mqtt::Packet&& packet, Instant now);
   // Once a second or so. `reads`: what the broker sends is read, so its silence means something.
   void tick(Instant now, bool reads);
   void acknowledge(const std::vector<std::uint16_t>& packet_ids);
   // Sends the problem to the broker when it changes, and repeats it. An empty text ends it.
   void report(mqtt::SinkReport kind, std::string_view text);
-  void fail(std::string why);
+  void fail(std::string reason);
 
   std::vector<mqtt::Packet> take_packets();
   std::vector<SinkRow> take_rows();
@@ -41,24 +41,24 @@ class SinkProtocol {
   [[nodiscard]] const std::string& end() const { return end_; }
   // It ends in this way each time, until a setting changes.
   [[nodiscard]] bool was_refused() const { return refused_; }
-  [[nodiscard]] bool serves() const { return phase_ == Phase::serving && end_.empty(); }
+  [[nodiscard]] bool is_serving() const { return phase_ == Phase::serving && end_.empty(); }
   // Returns the first filter that the broker refuses, with the reason; empty: there is none.
   [[nodiscard]] const std::string& unsubscribed() const {
     return reports_[static_cast<std::size_t>(mqtt::SinkReport::unsubscribed)];
   }
 
  private:
-  enum class Phase : std::uint8_t { greeting, subscribing, serving };
+  enum class Phase : std::uint8_t { connecting, subscribing, serving };
 
-  void take_connack(const mqtt::Connack& packet);
-  void take_suback(const mqtt::SubscriptionAck& packet);
-  void take_message(mqtt::Publish&& packet);
+  void on_connack(const mqtt::Connack& packet);
+  void on_suback(const mqtt::SubscriptionAck& packet);
+  void on_publish(mqtt::Publish&& packet);
   void subscribe();
   void send_report(std::size_t kind);
 
   const SinkSettings& settings_;
   const Instant begun_at_;
-  Phase phase_ = Phase::greeting;
+  Phase phase_ = Phase::connecting;
   std::vector<mqtt::Packet> packets_;
   std::vector<SinkRow> rows_;
   std::vector<std::string> warnings_;

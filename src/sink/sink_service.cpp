@@ -31,11 +31,11 @@ SinkService::SinkService(asio::io_context& io, const SinkSettings& settings, Cal
       link_(io, settings_,
             {[this](std::vector<SinkRow>&& rows) {
                queue_.add(std::move(rows));
-               feed();
+               write_next_batch();
              },
              [this] { return queue_.bytes() < kHeldBytes; }, [this] { queue_.connection_lost(); },
-             [this] { tell_broker_state(); }, callbacks_.warn}),
-      timer_(io),
+             [this] { log_broker_state(); }, callbacks_.warn}),
+      poll_timer_(io),
       slow_timer_(io),
       pace_timer_(io) {
   worker_.start("database");
@@ -47,14 +47,14 @@ void SinkService::start() {
 }
 
 // One batch at a time. The first row after a pause is written at once.
-void SinkService::feed() {
-  if (writing_ || database_why_ != "") return;
+void SinkService::write_next_batch() {
+  if (writing_ || database_error_ != "") return;
   if (std::chrono::steady_clock::now() < pace_timer_.expiry() && !queue_.has_full_batch()) return;
   std::vector<SinkRow> batch = queue_.begin();
   if (batch.empty()) return;
   pace_timer_.expires_after(kBatchInterval);
   pace_timer_.async_wait([this](const asio::error_code& error) {
-    if (!error) feed();
+    if (!error) write_next_batch();
   });
   write(std::move(batch));
 }
@@ -64,7 +64,7 @@ void SinkService::write(std::vector<SinkRow>&& batch) {
   slow_timer_.expires_after(kSlowWrite);
   slow_timer_.async_wait([this](const asio::error_code& error) {
     if (error || !writing_ || slow_timer_.expiry() > std::chrono::steady_clock::now()) return;
-    if (database_why_.value_or("") != "") return;  // That reason is more precise.
+    if (database_error_.value_or("") != "") return;  // That reason is more precise.
     set_database_state(fmt::format(
         "a write has not finished within {} s; look for a lock on the table in pg_stat_activity",
         kSlowWrite.count()));
@@ -73,13 +73,13 @@ void SinkService::write(std::vector<SinkRow>&& batch) {
     StoredRows result = database_.write(rows);
     asio::post(io_, [this, rows = std::move(rows), result = std::move(result),
                      refused = database_.refused_count()]() mutable {
-      take_result(std::move(rows), result, refused);
+      on_write_done(std::move(rows), result, refused);
     });
   });
 }
 
-void SinkService::take_result(std::vector<SinkRow>&& batch, const StoredRows& result,
-                              std::uint64_t refused_count) {
+void SinkService::on_write_done(std::vector<SinkRow>&& batch, const StoredRows& result,
+                                std::uint64_t refused_count) {
   rows_ += result.rows;
   if (!result.refused.empty())
     callbacks_.warn(
@@ -93,7 +93,7 @@ void SinkService::take_result(std::vector<SinkRow>&& batch, const StoredRows& re
   } else if (!batch.empty()) {
     queue_.failed(std::move(batch));
   }
-  feed();
+  write_next_batch();
 }
 
 void SinkService::set_refused_count(std::uint64_t count) {
@@ -103,56 +103,56 @@ void SinkService::set_refused_count(std::uint64_t count) {
                                count == Database::kCountMax ? " or more" : "");
   if (std::exchange(refused_, text) == text) return;
   link_.report(mqtt::SinkReport::refused_rows, text);
-  look_in(poll_interval());
-  tell_status();
+  schedule_poll(poll_interval());
+  update_status();
 }
 
 Milliseconds SinkService::poll_interval() const {
   return refused_.empty() ? kDatabasePoll : kRefusedPoll;
 }
 
-void SinkService::set_database_state(const std::string& why) {
-  const bool is_new = why != database_why_;
-  database_why_ = why;
-  if (is_new && why.empty())
+void SinkService::set_database_state(const std::string& reason) {
+  const bool is_new = reason != database_error_;
+  database_error_ = reason;
+  if (is_new && reason.empty())
     callbacks_.inform(fmt::format("The database takes rows for {}.", settings_.table));
-  if (is_new && !why.empty())
-    callbacks_.warn("The database takes no rows, so messages wait in the broker: " + why);
-  pause_ = why.empty() ? 0ms : std::clamp(pause_ * 2, kPauseMin, kPauseMax);
-  if (!is_new && why.empty()) return;
-  link_.report(mqtt::SinkReport::stalled, why);
-  look_in(why.empty() ? poll_interval() : pause_);
-  tell_status();
+  if (is_new && !reason.empty())
+    callbacks_.warn("The database takes no rows, so messages wait in the broker: " + reason);
+  pause_ = reason.empty() ? 0ms : std::clamp(pause_ * 2, kPauseMin, kPauseMax);
+  if (!is_new && reason.empty()) return;
+  link_.report(mqtt::SinkReport::stalled, reason);
+  schedule_poll(reason.empty() ? poll_interval() : pause_);
+  update_status();
 }
 
-void SinkService::look_in(Milliseconds pause) {
-  timer_.expires_after(pause);
-  timer_.async_wait([this](const asio::error_code& error) {
+void SinkService::schedule_poll(Milliseconds pause) {
+  poll_timer_.expires_after(pause);
+  poll_timer_.async_wait([this](const asio::error_code& error) {
     if (error) return;
-    tell_status();
+    update_status();
     if (!writing_) write(queue_.begin());
-    if (database_why_ == "") look_in(poll_interval());
+    if (database_error_ == "") schedule_poll(poll_interval());
   });
 }
 
-void SinkService::tell_broker_state() {
+void SinkService::log_broker_state() {
   if (link_.connected()) {
     callbacks_.inform(fmt::format("Connected to the broker at {}.", settings_.broker));
   } else {
     callbacks_.inform(fmt::format("Waits for the broker at {}, as on the standby of a pair: {}",
-                                  settings_.broker, link_.why()));
+                                  settings_.broker, link_.last_error()));
   }
-  tell_status();
+  update_status();
 }
 
-void SinkService::tell_status() {
+void SinkService::update_status() {
   std::string status = fmt::format("Writes to {}: {} rows.", settings_.table, rows_);
   if (!refused_.empty()) status += fmt::format(" Refused rows: {}.", refused_);
   if (const std::string filter = link_.unsubscribed(); !filter.empty())
     status += fmt::format(" Cannot subscribe to {}.", filter);
-  if (!link_.connected()) status = "Waits for the broker: " + link_.why();
-  if (database_why_.value_or("") != "")
-    status = "Messages wait, the database takes none: " + *database_why_;
+  if (!link_.connected()) status = "Waits for the broker: " + link_.last_error();
+  if (database_error_.value_or("") != "")
+    status = "Messages wait, the database takes none: " + *database_error_;
   if (std::exchange(status_, status) != status) callbacks_.set_status(status);
 }
 

@@ -34,16 +34,16 @@ class SinkService {
   void start();
 
  private:
-  void feed();
+  void write_next_batch();
   void write(std::vector<SinkRow>&& batch);
-  void take_result(std::vector<SinkRow>&& batch, const StoredRows& result,
-                   std::uint64_t refused_count);
+  void on_write_done(std::vector<SinkRow>&& batch, const StoredRows& result,
+                     std::uint64_t refused_count);
   void set_refused_count(std::uint64_t count);
   [[nodiscard]] Milliseconds poll_interval() const;
-  void set_database_state(const std::string& why);
-  void look_in(Milliseconds pause);
-  void tell_broker_state();
-  void tell_status();
+  void set_database_state(const std::string& reason);
+  void schedule_poll(Milliseconds pause);
+  void log_broker_state();
+  void update_status();
 
   asio::io_context& io_;
   const SinkSettings settings_;
@@ -51,13 +51,13 @@ class SinkService {
   Database database_;  // Only the worker thread uses it.
   SinkQueue queue_;
   SinkLink link_;
-  asio::steady_timer timer_;                 // Of the next look at the database.
-  asio::steady_timer slow_timer_;            // Expires when a write takes too long.
-  asio::steady_timer pace_timer_;            // Until it expires, only a full batch begins.
-  bool writing_ = false;                     // The thread is busy.
-  std::optional<std::string> database_why_;  // It takes nothing; empty: it does. None: not known.
-  Milliseconds pause_{};                     // Before the next try.
-  std::uint64_t rows_ = 0;                   // Written since the start.
+  asio::steady_timer poll_timer_;              // Of the next look at the database.
+  asio::steady_timer slow_timer_;              // Expires when a write takes too long.
+  asio::steady_timer pace_timer_;              // Until it expires, only a full batch begins.
+  bool writing_ = false;                       // The thread is busy.
+  std::optional<std::string> database_error_;  // It takes nothing; empty: it does. None: not known.
+  Milliseconds pause_{};                       // Before the next try.
+  std::uint64_t rows_ = 0;                     // Written since the start.
   std::string refused_;  // How many refused rows are kept, and where; empty: none.
   std::string status_;
   WorkerThread worker_;  // Last: it ends first.

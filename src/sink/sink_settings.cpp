@@ -17,14 +17,14 @@ namespace {
 
 constexpr std::uint32_t kBatchMax = 1'000;  // The broker sends no more before the first answer.
 
-Result<void> take_topic(SinkSettings& settings, std::string_view value) {
+Result<void> parse_topic(SinkSettings& settings, std::string_view value) {
   if (!is_valid_filter(value) || is_shared(value))
     return failure(quote(value) + " is not a topic filter, such as hall/# or +/temperature");
   settings.topics.emplace_back(value);
   return {};
 }
 
-Result<void> take_broker(SinkSettings& settings, std::string_view value) {
+Result<void> parse_broker(SinkSettings& settings, std::string_view value) {
   const bool tls = value.starts_with("mqtts://");
   const std::string_view scheme = tls ? "mqtts://" : "mqtt://";
   const auto refused = [&] {
@@ -44,7 +44,7 @@ Result<void> take_broker(SinkSettings& settings, std::string_view value) {
   return {};
 }
 
-Result<void> take_table(SinkSettings& settings, std::string_view value) {
+Result<void> parse_table(SinkSettings& settings, std::string_view value) {
   const std::size_t dot = value.find('.');
   const bool is_name = !value.empty() && dot != 0 && dot != value.size() - 1 &&
                        dot == value.rfind('.') && is_mqtt_utf8(value);
@@ -57,7 +57,7 @@ Result<void> take_table(SinkSettings& settings, std::string_view value) {
   return {};
 }
 
-Result<void> take_batch(SinkSettings& settings, std::string_view value) {
+Result<void> parse_batch(SinkSettings& settings, std::string_view value) {
   const std::uint32_t number = parse_number<std::uint32_t>(value).value_or(0);
   if (number == 0 || number > kBatchMax)
     return failure("{}: expected a number from 1 to {}", quote(value), kBatchMax);
@@ -66,7 +66,7 @@ Result<void> take_batch(SinkSettings& settings, std::string_view value) {
 }
 
 template <std::string SinkSettings::*kMember>
-Result<void> take_words(SinkSettings& settings, std::string_view value) {
+Result<void> parse_text(SinkSettings& settings, std::string_view value) {
   if (value.empty() || !is_mqtt_utf8(value)) return failure("the value is empty or not UTF-8");
   if (value.size() > UINT16_MAX) return failure("the value has more than 65,535 bytes");
   settings.*kMember = value;
@@ -75,24 +75,24 @@ Result<void> take_words(SinkSettings& settings, std::string_view value) {
 
 struct Key {
   std::string_view name;
-  Result<void> (*take)(SinkSettings&, std::string_view);
+  Result<void> (*parse)(SinkSettings&, std::string_view);
 };
 constexpr std::array kKeys = {
-    Key{"topic", take_topic},
-    Key{"database", take_words<&SinkSettings::database>},
-    Key{"database.password_file", take_words<&SinkSettings::database_password_file>},
-    Key{"database.table", take_table},
-    Key{"database.batch", take_batch},
-    Key{"broker", take_broker},
-    Key{"broker.ca", take_words<&SinkSettings::ca>},
-    Key{"broker.cert", take_words<&SinkSettings::cert>},
-    Key{"broker.key", take_words<&SinkSettings::key>},
-    Key{"broker.user", take_words<&SinkSettings::user>},
-    Key{"broker.password_file", take_words<&SinkSettings::password_file>},
-    Key{"broker.client_id", take_words<&SinkSettings::client_id>},
+    Key{"topic", parse_topic},
+    Key{"database", parse_text<&SinkSettings::database>},
+    Key{"database.password_file", parse_text<&SinkSettings::database_password_file>},
+    Key{"database.table", parse_table},
+    Key{"database.batch", parse_batch},
+    Key{"broker", parse_broker},
+    Key{"broker.ca", parse_text<&SinkSettings::ca>},
+    Key{"broker.cert", parse_text<&SinkSettings::cert>},
+    Key{"broker.key", parse_text<&SinkSettings::key>},
+    Key{"broker.user", parse_text<&SinkSettings::user>},
+    Key{"broker.password_file", parse_text<&SinkSettings::password_file>},
+    Key{"broker.client_id", parse_text<&SinkSettings::client_id>},
 };
 
-std::string unknown(std::string_view name) {
+std::string unknown_key_error(std::string_view name) {
   std::string text = "the key is not known; the keys are:";
   const Key* nearest = &kKeys.front();
   for (const Key& key : kKeys) {
@@ -104,16 +104,16 @@ std::string unknown(std::string_view name) {
   return fmt::format("the key is not known; did you mean {}?", quote(nearest->name));
 }
 
-Result<void> take_line(SinkSettings& settings, std::string_view line) {
+Result<void> parse_line(SinkSettings& settings, std::string_view line) {
   const std::size_t equals = line.find('=');
   if (equals == std::string_view::npos) return failure(quote(line) + ": expected KEY = VALUE");
   const std::string_view name = trim(line.substr(0, equals), kBlanksAndCr);
   const auto key =
       std::find_if(kKeys.begin(), kKeys.end(), [&](const Key& one) { return one.name == name; });
   const std::string place = std::string(name) + ": ";
-  if (key == kKeys.end()) return failure(place + unknown(name));
-  const auto taken = key->take(settings, trim(line.substr(equals + 1), kBlanksAndCr));
-  return taken ? Result<void>() : failure(place + taken.error().text);
+  if (key == kKeys.end()) return failure(place + unknown_key_error(name));
+  const auto parsed = key->parse(settings, trim(line.substr(equals + 1), kBlanksAndCr));
+  return parsed ? Result<void>() : failure(place + parsed.error().text);
 }
 
 }  // namespace
@@ -124,8 +124,8 @@ Result<SinkSettings> parse_sink_settings(std::string_view text, const std::strin
   for (std::size_t number = 1; !text.empty(); ++number) {
     const std::string_view line = trim(take_until(text, '\n'), kBlanksAndCr);
     if (line.empty() || line.front() == '#') continue;
-    if (const auto taken = take_line(settings, line); !taken)
-      errors += fmt::format("{}:{}: {}\n", path, number, taken.error().text);
+    if (const auto parsed = parse_line(settings, line); !parsed)
+      errors += fmt::format("{}:{}: {}\n", path, number, parsed.error().text);
   }
   if (!settings.broker_tls && !(settings.ca + settings.cert + settings.key).empty())
     errors += path + ": broker.ca, broker.cert and broker.key need broker = mqtts://HOST:PORT\n";

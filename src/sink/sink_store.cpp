@@ -32,7 +32,7 @@ bool store_part(std::span<SinkRow> rows, const SinkTables& tables, StoredRows& a
   all.rows += result.rows;
   if (result.kind == Outcome::done) return true;
   if (result.kind == Outcome::failed) {
-    all.failure = result.explained();
+    all.failure = result.with_advice();
     return false;
   }
   if (const std::size_t half = rows.size() / 2; half > 0)
@@ -45,7 +45,7 @@ bool store_part(std::span<SinkRow> rows, const SinkTables& tables, StoredRows& a
   }
   SinkRow& kept = refused.rows.emplace_back(rows.front());
   if (untranslatable) kept.topic = percent_encoded(kept.topic);
-  refused.reasons.push_back(std::move(result.why));
+  refused.reasons.push_back(std::move(result.reason));
   return true;
 }
 
@@ -61,7 +61,7 @@ bool accepts_rows(std::span<SinkRow> rows, const SinkTables& tables, std::size_t
     all.rows += last.rows;
     if (last.kind == Outcome::done) return true;
     if (last.kind == Outcome::failed) {
-      all.failure = last.explained();
+      all.failure = last.with_advice();
       return false;
     }
     // The table may be empty, or its newest row may break a new rule. Give it another one.
@@ -73,7 +73,7 @@ bool accepts_rows(std::span<SinkRow> rows, const SinkTables& tables, std::size_t
     if (all.rows > 0) probed = tables.probe(time_ms);
   }
   if (probed.rows > 0) return true;
-  all.failure = (probed.kind == Outcome::done ? refusal : probed).explained();
+  all.failure = (probed.kind == Outcome::done ? refusal : probed).with_advice();
   return false;
 }
 
@@ -84,7 +84,7 @@ StoredRows store_rows(std::span<SinkRow> rows, const SinkTables& tables, std::si
   if (rows.empty()) return all;
   const Insertion whole = tables.insert(rows);
   if (whole.kind == Outcome::done) return {{}, whole.rows, {}};
-  if (whole.kind == Outcome::failed) return {whole.explained(), 0, {}};
+  if (whole.kind == Outcome::failed) return {whole.with_advice(), 0, {}};
   RefusedRows refused;
   if (!accepts_rows(rows, tables, attempt, whole, all) || !store_part(rows, tables, all, refused) ||
       refused.rows.empty())
@@ -93,7 +93,7 @@ StoredRows store_rows(std::span<SinkRow> rows, const SinkTables& tables, std::si
   if (!accepts_rows(rows, tables, attempt, whole, all)) return all;
   if (const Insertion kept = tables.keep(refused); kept.kind != Outcome::done) {
     all.failure = fmt::format("a refused row ({}) cannot be kept: {}",
-                              excerpt(refused.reasons.front(), 200), kept.explained());
+                              excerpt(refused.reasons.front(), 200), kept.with_advice());
     return all;
   }
   all.refused = fmt::format("The database refuses {} of the messages, such as one to '{}': {}",

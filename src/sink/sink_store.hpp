@@ -24,11 +24,13 @@ struct Insertion {
     failed,          // Nothing is wrong with the rows: it may work later.
   };
   Kind kind{};
-  std::string why;         // A clause, if it is not done.
+  std::string reason;      // A clause, if it is not done.
   std::uint64_t rows = 0;  // New ones: others were there.
   std::string advice{};    // What to do if the table or the server is at fault; may be empty.
 
-  [[nodiscard]] std::string explained() const { return advice.empty() ? why : why + "; " + advice; }
+  [[nodiscard]] std::string with_advice() const {
+    return advice.empty() ? reason : reason + "; " + advice;
+  }
 };
 
 struct RefusedRows {

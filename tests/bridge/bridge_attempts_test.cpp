@@ -25,27 +25,27 @@ struct Site {
     if (!attempts) attempts.emplace(settings);
     Lines connects;
     for (bool goes_on = true; goes_on && connects.size() < 20;) {
-      BridgeProtocol protocol(settings, attempts->greeting(now), session, now);
-      const auto connect = std::get<mqtt::Connect>(std::move(protocol.take_packets().there.at(0)));
+      BridgeProtocol protocol(settings, attempts->next_options(now), session, now);
+      const auto connect = std::get<mqtt::Connect>(std::move(protocol.take_packets().remote.at(0)));
       connects.push_back(std::to_string(static_cast<int>(connect.version)) +
                          (connect.bridge ? "b" : "") + (connect.clean_start ? " clean" : ""));
       if (const auto reason = respond(connect)) {
-        protocol.from_there(mqtt::Connack{*reason == ReasonCode::success && present(), *reason, {}},
-                            now);
+        protocol.on_remote_packet(
+            mqtt::Connack{*reason == ReasonCode::success && present(), *reason, {}}, now);
         grant(protocol);
       }
-      served = protocol.serves();
+      served = protocol.is_serving();
       lost = protocol.has_lost_session();
       limits = protocol.limits();
-      protocol.closed_there("closed");
-      goes_on = attempts->note_end(protocol, now);
+      protocol.on_remote_closed("closed");
+      goes_on = attempts->record_end(protocol, now);
     }
     return connects;
   }
 
   void grant(BridgeProtocol& protocol) {
     asked.clear();
-    for (const mqtt::Packet& packet : protocol.take_packets().there) {
+    for (const mqtt::Packet& packet : protocol.take_packets().remote) {
       const auto* subscribe = std::get_if<mqtt::Subscribe>(&packet);
       if (subscribe == nullptr) continue;
       std::vector<ReasonCode> reasons;
@@ -54,7 +54,7 @@ struct Site {
         reasons.push_back(one.filter == denied ? ReasonCode::not_authorized
                                                : ReasonCode::granted_qos1);
       }
-      protocol.from_there(
+      protocol.on_remote_packet(
           mqtt::SubscriptionAck{mqtt::PacketType::suback, subscribe->packet_id, {}, reasons}, now);
     }
   }

@@ -26,7 +26,7 @@ TEST_CASE("a message that its prefix makes too large for MQTT is not encoded") {
   talk.answer(message("t", std::string(985, 'x'), 1, 7));
   CHECK(talk.there<mqtt::Ack>().packet_id == 7);
   CHECK(talk.protocol.take_dropped().at(0).topic == "prefix/t");
-  talk.protocol.from_here(message("t", std::string(985, 'x'), 1, 8));
+  talk.protocol.on_local_packet(message("t", std::string(985, 'x'), 1, 8));
   CHECK(is_error(talk.here<mqtt::Ack>().reason));
   CHECK(talk.silent());
 }
@@ -42,9 +42,9 @@ TEST_CASE("a backlog in front of SUBACK is forwarded in order as soon as the buf
   }
   talk.here<mqtt::Connect>();
   for (int id = 1; id <= 5; ++id) CHECK(talk.here<mqtt::Publish>().packet_id == id);
-  CHECK_FALSE(talk.protocol.serves());
+  CHECK_FALSE(talk.protocol.is_serving());
   talk.answer(mqtt::SubscriptionAck{PacketType::suback, wanted.packet_id, {}, {{}}});
-  CHECK(talk.protocol.serves());
+  CHECK(talk.protocol.is_serving());
   talk.here<mqtt::Subscribe>();
 }
 
@@ -56,7 +56,7 @@ TEST_CASE("with too many retained topics at the other site, none is compared or 
   for (int i = 0; i < 100; ++i) theirs.push_back(retained(std::to_string(i), ""));
   talk.compare(std::move(theirs));
   CHECK(talk.question->filters.empty());
-  CHECK(talk.protocol.take_dropped().back().why.starts_with("the other site has too many"));
+  CHECK(talk.protocol.take_dropped().back().reason.starts_with("the other site has too many"));
   const auto wanted = talk.there<mqtt::Subscribe>();
   talk.answer(mqtt::SubscriptionAck{PacketType::suback, wanted.packet_id, {}, {{}}});
   talk.here<mqtt::Connect>();
@@ -69,24 +69,24 @@ TEST_CASE("the other site causes one comparison, however often it sends PINGRESP
   talk.answer(mqtt::Connack{});
   for (const bool is_first : {true, false}) {
     talk.answer(mqtt::Ping{PacketType::pingresp});
-    CHECK(talk.protocol.take_question().has_value() == is_first);
+    CHECK(talk.protocol.take_comparison_request().has_value() == is_first);
   }
 }
 
 TEST_CASE("a site that does not read gets no more messages, and cannot acknowledge them") {
   Talk talk = talk_with({"#", out, 1, "", ""});
   talk.begin();
-  talk.protocol.from_here(message("a", "1", 1, 7));
+  talk.protocol.on_local_packet(message("a", "1", 1, 7));
   talk.there<mqtt::Publish>();
   talk.answer(ack(PacketType::puback, 7));
   talk.here<mqtt::Ack>();
   talk.protocol.set_congested(true);
-  talk.protocol.from_here(message("a", "2", 1, 7));
+  talk.protocol.on_local_packet(message("a", "2", 1, 7));
   talk.answer(ack(PacketType::puback, 7));
   CHECK(talk.silent());
   talk.pass_time(70);
   REQUIRE(talk.protocol.end());
-  CHECK(talk.protocol.end()->why == "it does not acknowledge messages");
+  CHECK(talk.protocol.end()->error == "it does not acknowledge messages");
 }
 
 }  // namespace tandemq

@@ -50,7 +50,7 @@ void answer_subscribe(Talk& talk, const std::string& filter, mqtt::ReasonCode re
 
 TEST_CASE("demand is a word at the end of a line that comes in") {
   CHECK(topics("# in 1 a/ b/ demand")[0].demand);
-  CHECK(topics("/# in 1 \"demand\"")[0].here == "demand");
+  CHECK(topics("/# in 1 \"demand\"")[0].local_prefix == "demand");
   CHECK_FALSE(with_topic("# both 1 demand"));
 }
 

@@ -19,8 +19,8 @@ mqtt::Publish value(const char* payload, std::uint16_t packet_id = 1) {
 TEST_CASE("each message that goes out cancels one equal message that comes in") {
   BridgeEchoes echoes;
   echoes.connect(true);
-  echoes.note_sent(value("on"));
-  echoes.note_sent(value("on"));
+  echoes.record_sent(value("on"));
+  echoes.record_sent(value("on"));
   CHECK_FALSE(echoes.is_echo(value("off")));
   CHECK(echoes.is_echo(value("on")));
   CHECK(echoes.is_echo(value("on")));
@@ -30,8 +30,8 @@ TEST_CASE("each message that goes out cancels one equal message that comes in") 
 TEST_CASE("an echo is recognised on the next connection, also if it is repeated") {
   BridgeEchoes echoes;
   echoes.connect(true);
-  echoes.note_sent(value("a"));
-  echoes.note_sent(value("b"));
+  echoes.record_sent(value("a"));
+  echoes.record_sent(value("b"));
   CHECK(echoes.is_echo(value("a", 1)));
   echoes.connect(true);
   CHECK(echoes.is_echo(value("a", 1)));
@@ -43,10 +43,10 @@ TEST_CASE("an echo that does not come is forgotten, and shows that the bridge fl
   for (const bool is_certain : {true, false}) {
     BridgeEchoes echoes;
     echoes.connect(is_certain);
-    echoes.note_sent(value("on"));
+    echoes.record_sent(value("on"));
     echoes.tick(true);
     CHECK_FALSE(echoes.is_echo(value("on")));
-    echoes.note_sent(value("on"));
+    echoes.record_sent(value("on"));
     CHECK(echoes.is_active() == is_certain);
     CHECK(echoes.is_echo(value("on")) == is_certain);
   }

@@ -46,12 +46,12 @@ TEST_CASE("a new bridge greets the other site, subscribes there, and then here")
   CHECK(wanted.entries[0] == mqtt::SubscribeEntry{"sensors/#", QoS::at_least_once, true, true, 2});
   CHECK(wanted.entries[1] == mqtt::SubscribeEntry{"site7/cmd/#", QoS::exactly_once, true, true, 1});
   talk.answer(message("site7/cmd/early"));
-  CHECK_FALSE(talk.protocol.serves());
+  CHECK_FALSE(talk.protocol.is_serving());
   talk.answer(mqtt::SubscriptionAck{PacketType::suback,
                                     wanted.packet_id,
                                     {},
                                     {ReasonCode::granted_qos1, ReasonCode::not_authorized}});
-  CHECK(talk.protocol.serves());
+  CHECK(talk.protocol.is_serving());
   CHECK(talk.protocol.take_warnings() ==
         std::vector<std::string>{"the other site denies a subscription to 'site7/cmd/#'; it is "
                                  "tried again every 5 minutes"});
@@ -127,13 +127,13 @@ TEST_CASE("a bridge reports to its own broker that the other site has lost the s
 TEST_CASE("a bridge hands handshakes over with their packet ids, and renames topics") {
   Talk talk({{"t/#", both, 2, "here/", "there/"}});
   talk.begin();
-  talk.protocol.from_here(message("here/t/1", QoS::exactly_once, 9));
+  talk.protocol.on_local_packet(message("here/t/1", QoS::exactly_once, 9));
   const auto sent = talk.there<mqtt::Publish>();
   CHECK(sent.topic == "there/t/1");
   CHECK(sent.packet_id == 9);
   talk.answer(Ack{PacketType::pubrec, 9, {}, {}});
   CHECK(talk.here<Ack>().type == PacketType::pubrec);
-  talk.protocol.from_here(Ack{PacketType::pubrel, 9, {}, {}});
+  talk.protocol.on_local_packet(Ack{PacketType::pubrel, 9, {}, {}});
   CHECK(talk.there<Ack>().type == PacketType::pubrel);
   talk.answer(Ack{PacketType::pubcomp, 9, ReasonCode::packet_identifier_not_found, {}});
   CHECK(talk.here<Ack>().reason == ReasonCode::success);
@@ -141,7 +141,7 @@ TEST_CASE("a bridge hands handshakes over with their packet ids, and renames top
   talk.answer(message("there/t/2", QoS::at_least_once, 9));
   const auto taken = talk.here<mqtt::Publish>();
   CHECK(taken.topic == "here/t/2");
-  talk.protocol.from_here(Ack{PacketType::puback, 9, ReasonCode::not_authorized, {}});
+  talk.protocol.on_local_packet(Ack{PacketType::puback, 9, ReasonCode::not_authorized, {}});
   CHECK(talk.there<Ack>().reason == ReasonCode::success);  // It could do nothing about it.
   CHECK(talk.protocol.counts().dropped == 1);
 
@@ -156,13 +156,13 @@ TEST_CASE("a bridge hands handshakes over with their packet ids, and renames top
 TEST_CASE("a message that the other site refuses is counted, one that it cannot take now is kept") {
   Talk talk({{"#", out, 1, "", ""}});
   talk.begin();
-  talk.protocol.from_here(message("a"));
+  talk.protocol.on_local_packet(message("a"));
   talk.there<mqtt::Publish>();
   SUBCASE("for good") {
     talk.answer(Ack{PacketType::puback, 7, ReasonCode::not_authorized, {}});
     CHECK(talk.here<Ack>().reason == ReasonCode::not_authorized);
     CHECK(talk.protocol.counts().refused == 1);
-    CHECK(talk.protocol.serves());
+    CHECK(talk.protocol.is_serving());
   }
   SUBCASE("for now") {
     talk.answer(Ack{PacketType::puback, 7, ReasonCode::quota_exceeded, {}});
@@ -199,12 +199,12 @@ TEST_CASE("the limits of the other site are kept") {
   CHECK(talk.here<mqtt::Subscribe>().entries[0].qos == QoS::at_least_once);
   auto kept = message("a");
   kept.retain = true;
-  talk.protocol.from_here(std::move(kept));
+  talk.protocol.on_local_packet(std::move(kept));
   talk.there<mqtt::Connect>();
   CHECK_FALSE(talk.there<mqtt::Publish>().retain);
   auto large = message("b");
   large.payload.resize(100'000);
-  talk.protocol.from_here(std::move(large));
+  talk.protocol.on_local_packet(std::move(large));
   CHECK(is_error(talk.here<Ack>().reason));
   CHECK(talk.protocol.take_warnings()[0] ==
         "a message of 'b' is not sent, and kept in '$bridge/west/refused': it is larger than the "
@@ -215,7 +215,7 @@ TEST_CASE("a site that says nothing, or acknowledges nothing, is given up") {
   Talk talk({{"#", out, 1, "", ""}});
   SUBCASE("while it is greeted") {
     talk.protocol.tick(talk.now + 11s);
-    CHECK(talk.protocol.end()->why == "it does not answer CONNECT and SUBSCRIBE in time");
+    CHECK(talk.protocol.end()->error == "it does not answer CONNECT and SUBSCRIBE in time");
   }
   SUBCASE("later") {
     talk.begin();
@@ -226,18 +226,18 @@ TEST_CASE("a site that says nothing, or acknowledges nothing, is given up") {
     talk.protocol.tick(talk.now + 89s);
     CHECK_FALSE(talk.protocol.end());
     talk.protocol.tick(talk.now + 91s);
-    CHECK(talk.protocol.end()->why == "it has said nothing for 91 s");
+    CHECK(talk.protocol.end()->error == "it has said nothing for 91 s");
   }
   SUBCASE("with a message on its way") {
     talk.begin();
-    talk.protocol.from_here(message("a"));
+    talk.protocol.on_local_packet(message("a"));
     for (int i = 0; i < 7; ++i) {
       CHECK_FALSE(talk.protocol.end());
       talk.now += 10s;
       talk.answer(mqtt::Ping{PacketType::pingresp});
       talk.protocol.tick(talk.now);
     }
-    CHECK(talk.protocol.end()->why == "it does not acknowledge messages");
+    CHECK(talk.protocol.end()->error == "it does not acknowledge messages");
   }
 }
 
@@ -252,15 +252,15 @@ TEST_CASE("a subscription that was denied is asked for again, and works once it 
     talk.answer(mqtt::SubscriptionAck{PacketType::suback, wanted.packet_id, {}, {reason}});
   };
   deny(ReasonCode::not_authorized);
-  CHECK(talk.protocol.serves());
-  CHECK(talk.protocol.denied_there().contains("cmd/#"));
+  CHECK(talk.protocol.is_serving());
+  CHECK(talk.protocol.denied_filters().contains("cmd/#"));
   talk.begun();
   talk.now += 20s;
   talk.protocol.tick(talk.now);
   CHECK(talk.silent());
   talk.pass_time(300);
   deny(ReasonCode::granted_qos1);
-  CHECK(talk.protocol.denied_there().empty());
+  CHECK(talk.protocol.denied_filters().empty());
   CHECK(talk.here<mqtt::Subscribe>().entries[0].filter == "$bridge/west/there/cmd/#");
 }
 
@@ -268,11 +268,11 @@ TEST_CASE("refused messages do not stop the ones behind them, however many there
   Talk talk({{"#", out, 1, "", ""}});
   talk.begin();
   for (std::uint16_t id = 1; id <= 200; ++id) {
-    talk.protocol.from_here(message("a", QoS::at_least_once, id));
+    talk.protocol.on_local_packet(message("a", QoS::at_least_once, id));
     talk.there<mqtt::Publish>();
     talk.answer(Ack{PacketType::puback, id, ReasonCode::not_authorized, {}});
   }
-  CHECK(talk.protocol.serves());
+  CHECK(talk.protocol.is_serving());
   CHECK(talk.protocol.counts().refused == 200);
 }
 
@@ -284,21 +284,21 @@ TEST_CASE("a site that ends the connection may say why") {
     goodbye.reason = ReasonCode::session_taken_over;
     talk.answer(std::move(goodbye));
     CHECK(talk.protocol.end()->taken_over);
-    CHECK(talk.protocol.end()->why.find("does the other node of the pair lead") !=
+    CHECK(talk.protocol.end()->error.find("does the other node of the pair lead") !=
           std::string::npos);
   }
   SUBCASE("a message is too large for it") {
-    talk.protocol.from_here(message("a"));
+    talk.protocol.on_local_packet(message("a"));
     goodbye.reason = ReasonCode::packet_too_large;
     talk.answer(std::move(goodbye));
-    CHECK(talk.protocol.end()->reason == ReasonCode::packet_too_large);
-    CHECK(talk.protocol.end()->only_unanswered == 7);
+    CHECK(talk.protocol.end()->reason_code == ReasonCode::packet_too_large);
+    CHECK(talk.protocol.end()->sole_unacknowledged_id == 7);
   }
   SUBCASE("it has moved") {
     goodbye.reason = ReasonCode::server_moved;
     goodbye.properties.add(PropertyId::server_reference, "b.example.com:1883");
     talk.answer(std::move(goodbye));
-    CHECK(talk.protocol.end()->elsewhere == "b.example.com:1883");
+    CHECK(talk.protocol.end()->server_reference == "b.example.com:1883");
   }
 }
 
@@ -313,7 +313,7 @@ TEST_CASE("retained messages that both sides have replace each other on neither"
   };
   talk.compare({retained("x/t/1"), retained("x/t/2")}, {"t/1"});
   CHECK(talk.question->filters == std::vector<std::string>{"t/#"});
-  CHECK(talk.question->there == std::set<std::string>{"t/1", "t/2"});
+  CHECK(talk.question->remote_topics == std::set<std::string>{"t/1", "t/2"});
   CHECK(talk.protocol.take_warnings()[0].starts_with("1 retained topics exist on both sides"));
   const auto wanted = talk.there<mqtt::Subscribe>();
   CHECK(wanted.entries[0] == mqtt::SubscribeEntry{"x/t/#", QoS::at_least_once, true, true, 2});
@@ -336,10 +336,10 @@ TEST_CASE("the other site has no more unanswered messages than the window, and t
   connack.properties.add(PropertyId::receive_maximum, 2U);
   talk.answer(std::move(connack));
   talk.begun();
-  talk.protocol.from_here(Ack{PacketType::pubrel, 9, {}, {}});  // Of the last connection.
+  talk.protocol.on_local_packet(Ack{PacketType::pubrel, 9, {}, {}});  // Of the last connection.
   talk.there<Ack>();
   for (std::uint16_t id = 1; id <= 3; ++id)
-    talk.protocol.from_here(message(std::to_string(id), QoS::exactly_once, id));
+    talk.protocol.on_local_packet(message(std::to_string(id), QoS::exactly_once, id));
   CHECK(talk.there<mqtt::Publish>().topic == "1");
   CHECK(talk.there_is_silent());
   talk.answer(Ack{PacketType::pubcomp, 9, {}, {}});
@@ -351,9 +351,9 @@ TEST_CASE("the other site has no more unanswered messages than the window, and t
 TEST_CASE("a broker without room answers no message, and its own go out") {
   Talk talk({{"#", both, 1, "", ""}});
   talk.begin();
-  talk.protocol.from_here(message("out", QoS::at_least_once, 3));
+  talk.protocol.on_local_packet(message("out", QoS::at_least_once, 3));
   talk.there<mqtt::Publish>();
-  talk.protocol.from_here(Ack{PacketType::puback, 7, ReasonCode::quota_exceeded, {}});
+  talk.protocol.on_local_packet(Ack{PacketType::puback, 7, ReasonCode::quota_exceeded, {}});
   talk.answer(message("b", QoS::at_least_once, 8));
   CHECK(talk.silent());
   talk.protocol.tick(talk.now + 10s);
@@ -363,7 +363,7 @@ TEST_CASE("a broker without room answers no message, and its own go out") {
   CHECK_FALSE(talk.protocol.end());  // The next one may be on its way.
   talk.protocol.tick(talk.now + 3s);
   REQUIRE(talk.protocol.end());
-  CHECK(talk.protocol.end()->why == "this broker has no room now: Quota exceeded");
+  CHECK(talk.protocol.end()->error == "this broker has no room now: Quota exceeded");
 }
 
 TEST_CASE("a site that was killed gets a PUBREL for the old messages that fill it") {
@@ -371,7 +371,7 @@ TEST_CASE("a site that was killed gets a PUBREL for the old messages that fill i
   talk.there<mqtt::Connect>();
   talk.answer(mqtt::Connack{true, {}, {}});
   talk.begun();
-  talk.protocol.from_here(message("a", QoS::exactly_once, 7));
+  talk.protocol.on_local_packet(message("a", QoS::exactly_once, 7));
   talk.there<mqtt::Publish>();
   talk.answer(Ack{PacketType::pubrec, 7, ReasonCode::quota_exceeded, {}});
   const std::set<std::uint16_t> released = talk.releases();
@@ -384,7 +384,7 @@ TEST_CASE("a site that was killed gets a PUBREL for the old messages that fill i
   CHECK(talk.silent());
   talk.answer(mqtt::Ping{PacketType::pingresp});
   REQUIRE(talk.protocol.end());
-  CHECK(talk.protocol.end()->why == "it cannot take messages now: Quota exceeded");
+  CHECK(talk.protocol.end()->error == "it cannot take messages now: Quota exceeded");
   CHECK_FALSE(talk.protocol.end()->stuck);
 }
 
@@ -392,10 +392,10 @@ TEST_CASE("a slow site loses messages of QoS 0 alone") {
   Talk talk({{"#", out, 1, "", ""}});
   talk.begin();
   talk.protocol.set_congested(true);
-  talk.protocol.from_here(message("a", QoS::at_most_once, 0));
+  talk.protocol.on_local_packet(message("a", QoS::at_most_once, 0));
   CHECK(talk.silent());
   CHECK(talk.protocol.counts().dropped == 1);
-  talk.protocol.from_here(message("b"));
+  talk.protocol.on_local_packet(message("b"));
   talk.protocol.set_congested(false);
   CHECK(talk.there<mqtt::Publish>().topic == "b");
 }

@@ -37,19 +37,19 @@ TEST_CASE("a backlog ahead of the SUBACK is forwarded, however long it takes") {
   for (int i = 0; i < 200; ++i) {
     talk.now += 9s;
     talk.protocol.tick(talk.now);
-    talk.protocol.note_traffic(talk.now);
+    talk.protocol.record_traffic(talk.now);
   }
   grant(talk, asked);
-  CHECK(talk.protocol.serves());
+  CHECK(talk.protocol.is_serving());
 }
 
 TEST_CASE("an acknowledgement is awaited while bytes move and no later PINGREQ is answered") {
   Talk talk({{"#", out, 1, "", ""}});
   talk.begin();
-  talk.protocol.from_here(message("large"));
+  talk.protocol.on_local_packet(message("large"));
   for (int i = 0; i < 100; ++i) {
     talk.now += 10s;
-    talk.protocol.note_traffic(talk.now);
+    talk.protocol.record_traffic(talk.now);
     talk.protocol.tick(talk.now);
   }
   CHECK_FALSE(talk.protocol.end());
@@ -58,19 +58,19 @@ TEST_CASE("an acknowledgement is awaited while bytes move and no later PINGREQ i
 
 TEST_CASE("a site that owes a response stalls the bridge, and an idle one does not") {
   Talk talk({{"#", out, 1, "", ""}});
-  CHECK_FALSE(talk.protocol.stall(talk.now + kStall).empty());  // No CONNACK.
+  CHECK_FALSE(talk.protocol.stall(talk.now + kStallThreshold).empty());  // No CONNACK.
   talk.begin();
   CHECK(talk.protocol.stall(talk.now + 20s).empty());
-  talk.protocol.from_here(message("alarm"));
-  CHECK(talk.protocol.stall(talk.now + (kStall - 1ms)).empty());
-  talk.now += kStall;
+  talk.protocol.on_local_packet(message("alarm"));
+  CHECK(talk.protocol.stall(talk.now + (kStallThreshold - 1ms)).empty());
+  talk.now += kStallThreshold;
   talk.protocol.tick(talk.now);
   CHECK(talk.protocol.stall(talk.now).ends_with("has stopped responding"));
   talk.answer(mqtt::Ping{PacketType::pingresp});
   CHECK(talk.protocol.stall(talk.now).ends_with("does not acknowledge messages"));
   talk.answer(Ack{PacketType::puback, 7, {}, {}});
   CHECK(talk.protocol.stall(talk.now).empty());
-  CHECK(talk.protocol.serves());
+  CHECK(talk.protocol.is_serving());
 }
 
 TEST_CASE("a steady flow that stops is followed by one PINGREQ, and then by a stall") {
@@ -80,21 +80,21 @@ TEST_CASE("a steady flow that stops is followed by one PINGREQ, and then by a st
   const Instant stopped = talk.now;
   talk.protocol.tick(stopped + 3s);
   talk.there<mqtt::Ping>();
-  talk.protocol.tick(stopped + kStall);
+  talk.protocol.tick(stopped + kStallThreshold);
   CHECK(talk.there_is_silent());
-  CHECK(talk.protocol.stall(stopped + kStall).ends_with("has stopped responding"));
+  CHECK(talk.protocol.stall(stopped + kStallThreshold).ends_with("has stopped responding"));
 }
 
 TEST_CASE("an outgoing message of QoS 0 is followed by one PINGREQ, and then by a stall") {
   Talk talk({{"#", out, 0, "", ""}});
   talk.begin();
-  talk.protocol.from_here(message("t", QoS::at_most_once, 0));
+  talk.protocol.on_local_packet(message("t", QoS::at_most_once, 0));
   talk.there<mqtt::Publish>();
   talk.protocol.tick(talk.now + 3s);
   talk.there<mqtt::Ping>();
-  talk.protocol.tick(talk.now + kStall);
+  talk.protocol.tick(talk.now + kStallThreshold);
   CHECK(talk.there_is_silent());
-  CHECK(talk.protocol.stall(talk.now + kStall).ends_with("has stopped responding"));
+  CHECK(talk.protocol.stall(talk.now + kStallThreshold).ends_with("has stopped responding"));
 }
 
 TEST_CASE("retained messages of `in` lines are fetched again, those of QoS 1 after the backlog") {
@@ -122,11 +122,11 @@ TEST_CASE("a message above the QoS of the other site goes out with a lower one")
     limits.max_qos = static_cast<std::uint8_t>(most);
     Talk talk({{"#", out, 2, "", ""}}, {}, mqtt::Version::v5, {}, limits);
     talk.begin();
-    talk.protocol.from_here(message("a", QoS::exactly_once));
+    talk.protocol.on_local_packet(message("a", QoS::exactly_once));
     CHECK(talk.there<mqtt::Publish>().qos == most);
     if (most == QoS::at_least_once) talk.answer(Ack{PacketType::puback, 7, {}, {}});
     CHECK(talk.here<Ack>() == Ack{PacketType::pubrec, 7, {}, {}});
-    talk.protocol.from_here(Ack{PacketType::pubrel, 7, {}, {}});
+    talk.protocol.on_local_packet(Ack{PacketType::pubrel, 7, {}, {}});
     CHECK(talk.here<Ack>() == Ack{PacketType::pubcomp, 7, {}, {}});
     CHECK(talk.silent());
     CHECK(talk.protocol.is_idle());
@@ -146,7 +146,7 @@ TEST_CASE("a PUBACK for QoS 2 lowers the limit, and the next connection knows th
   Talk talk({{"up", out, 2, "", ""}}, {}, mqtt::Version::v311);
   talk.begin();
   CHECK(talk.protocol.limits().window == 20);
-  talk.protocol.from_here(message("up", QoS::exactly_once));
+  talk.protocol.on_local_packet(message("up", QoS::exactly_once));
   talk.answer(Ack{PacketType::puback, 7, {}, {}});
   CHECK(talk.here<mqtt::Subscribe>().entries.at(0).filter == mark);
   CHECK(talk.here<Ack>().type == PacketType::pubrec);
@@ -161,7 +161,7 @@ TEST_CASE("a handshake of QoS 2 from before max_qos was lowered is completed at 
   limits.max_qos = 1;
   Talk talk({{"#", out, 2, "", ""}}, {{}, {7}}, mqtt::Version::v5, {}, limits);
   talk.begin();
-  talk.protocol.from_here(Ack{PacketType::pubrel, 7, {}, {}});
+  talk.protocol.on_local_packet(Ack{PacketType::pubrel, 7, {}, {}});
   CHECK(talk.there<Ack>().type == PacketType::pubrel);
   CHECK(talk.here<Ack>().type == PacketType::pubcomp);
 }
@@ -178,7 +178,7 @@ TEST_CASE("with MQTT 3.1.1 a line that was compared is subscribed again") {
 TEST_CASE("without No Local a line goes both ways, and our own messages are dropped") {
   Talk talk({{"a", both, 1, "", ""}}, {}, mqtt::Version::v311);
   talk.begin();
-  talk.protocol.from_here(message("a"));
+  talk.protocol.on_local_packet(message("a"));
   talk.there<mqtt::Publish>();
   talk.answer(message("a", QoS::at_least_once, 1));
   CHECK(talk.there<Ack>().packet_id == 1);

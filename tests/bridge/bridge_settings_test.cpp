@@ -56,7 +56,7 @@ TEST_CASE("a file of bridges is read with the words of Mosquitto") {
   CHECK(east.name == "east-2");
   CHECK(east.client_id == "plant 7");
   CHECK(east.addresses[0].port == 1883);
-  CHECK(east.window == 20);
+  CHECK(east.max_inflight == 20);
 }
 
 TEST_CASE("what is wrong in a file of bridges is named with its line") {

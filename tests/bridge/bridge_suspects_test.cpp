@@ -12,11 +12,11 @@ const std::string kDeep = "a" + std::string(40, '/');
 
 BridgeProtocol::End closed(std::uint16_t unanswered_id, mqtt::ReasonCode reason = {}) {
   BridgeProtocol::End end;
-  end.closed_there = true;
-  end.reason = reason;
+  end.closed_by_remote = true;
+  end.reason_code = reason;
   end.stuck = unanswered_id != 0;
-  end.unanswered = end.stuck ? 1 : 0;
-  end.only_unanswered = unanswered_id;
+  end.unacknowledged = end.stuck ? 1 : 0;
+  end.sole_unacknowledged_id = unanswered_id;
   return end;
 }
 
@@ -25,8 +25,8 @@ int search(BridgeSuspects& suspects, const std::string& topic, mqtt::ReasonCode 
   mqtt::Publish culprit = message(topic, "x", 1, 7);
   int ends = 0;
   for (; ends < 100 && suspects.check(culprit, kNow).empty(); ++ends) {
-    suspects.note_sent(culprit);
-    CHECK(suspects.note_end(closed(7, reason), false, kNow));
+    suspects.record_sent(culprit);
+    CHECK(suspects.record_end(closed(7, reason), false, kNow));
     culprit.dup = true;
   }
   return ends;
@@ -53,7 +53,7 @@ TEST_CASE("a culprit of QoS 2 is tried with QoS 1 at a site that cannot announce
   mqtt::Publish culprit = message("a", "x", 2, 7);
   culprit.dup = true;
   const auto strike_out = [&] {
-    for (int i = 0; i < 3; ++i) suspects.note_end(closed(7), false, kNow);
+    for (int i = 0; i < 3; ++i) suspects.record_end(closed(7), false, kNow);
   };
   strike_out();
   CHECK(suspects.check(culprit, kNow, true).empty());
@@ -67,7 +67,7 @@ TEST_CASE("a payload of 20 KB that closes the connection holds back others of it
   BridgeSuspects suspects(1);
   mqtt::Publish large = message("a", std::string(20'000, 'x'), 1, 7);
   large.dup = true;
-  for (int i = 0; i < 3; ++i) suspects.note_end(closed(7), false, kNow);
+  for (int i = 0; i < 3; ++i) suspects.record_end(closed(7), false, kNow);
   CHECK_FALSE(suspects.check(large, kNow).empty());
   large.packet_id = 8;
   CHECK_FALSE(suspects.check(large, kNow).empty());
@@ -93,15 +93,15 @@ TEST_CASE("an ordinary culprit bans its topic only if the other site has blamed 
 
 TEST_CASE("a measure that the other site has accepted is not banned") {
   BridgeSuspects suspects(1);
-  suspects.note_sent(message(kDeep, "x", 1, 3));
-  suspects.note_response(3);
+  suspects.record_sent(message(kDeep, "x", 1, 3));
+  suspects.record_response(3);
   CHECK(search(suspects, kDeep) == 3);
   CHECK(passes(suspects, kDeep));
 }
 
 TEST_CASE("strikes against different messages convict none") {
   BridgeSuspects suspects(1);
-  for (std::uint16_t id = 6; id <= 8; ++id) suspects.note_end(closed(id), false, kNow);
+  for (std::uint16_t id = 6; id <= 8; ++id) suspects.record_end(closed(id), false, kNow);
   mqtt::Publish last = message("a", "x", 1, 8);
   last.dup = true;
   CHECK(suspects.check(last, kNow).empty());
@@ -109,20 +109,21 @@ TEST_CASE("strikes against different messages convict none") {
 
 TEST_CASE("an unusual message of QoS 0 before an unexplained end bans such messages of QoS 0") {
   BridgeSuspects suspects(100);
-  suspects.note_sent(message(kDeep, "x"));
+  suspects.record_sent(message(kDeep, "x"));
   SUBCASE("the connection is closed") {
-    CHECK(suspects.note_end(closed(0), false, kNow));
+    CHECK(suspects.record_end(closed(0), false, kNow));
     CHECK_FALSE(passes(suspects, kDeep, 0));
     CHECK(passes(suspects, kDeep, 1));
   }
   SUBCASE("the other site has responded to a later ping") {
-    suspects.note_ping();
-    suspects.note_response(0);
-    CHECK_FALSE(suspects.note_end(closed(0), false, kNow));
+    suspects.record_ping();
+    suspects.record_response(0);
+    CHECK_FALSE(suspects.record_end(closed(0), false, kNow));
     CHECK(passes(suspects, kDeep, 0));
   }
   SUBCASE("the other site shuts down") {
-    CHECK_FALSE(suspects.note_end(closed(7, mqtt::ReasonCode::server_shutting_down), false, kNow));
+    CHECK_FALSE(
+        suspects.record_end(closed(7, mqtt::ReasonCode::server_shutting_down), false, kNow));
     CHECK(passes(suspects, kDeep, 0));
   }
 }

@@ -29,15 +29,15 @@ struct Talk {
 
   template <class Packet>
   Packet there() {
-    return next<Packet>(packets().there);
+    return next<Packet>(packets().remote);
   }
   template <class Packet>
   Packet here() {
-    return next<Packet>(packets().here);
+    return next<Packet>(packets().local);
   }
-  bool silent() { return there_is_silent() && kept.here.empty(); }
-  bool there_is_silent() { return packets().there.empty(); }
-  void answer(mqtt::Packet packet) { protocol.from_there(std::move(packet), now); }
+  bool silent() { return there_is_silent() && kept.local.empty(); }
+  bool there_is_silent() { return packets().remote.empty(); }
+  void answer(mqtt::Packet packet) { protocol.on_remote_packet(std::move(packet), now); }
   // As far as both sides have greeted and subscribed.
   void begin() {
     there<mqtt::Connect>();
@@ -46,15 +46,15 @@ struct Talk {
       return row.direction == BridgeDirection::both;
     };
     if (std::ranges::any_of(settings.topics, goes_both_ways)) compare();
-    while (!packets().there.empty()) {
+    while (!packets().remote.empty()) {
       const auto asked = there<mqtt::Subscribe>();
       answer(mqtt::SubscriptionAck{mqtt::PacketType::suback,
                                    asked.packet_id,
                                    {},
                                    std::vector<mqtt::ReasonCode>(asked.entries.size())});
     }
-    REQUIRE(protocol.serves());
-    packets().here.clear();
+    REQUIRE(protocol.is_serving());
+    packets().local.clear();
   }
 
   // The other site has no retained messages, or these.
@@ -67,21 +67,21 @@ struct Talk {
     for (mqtt::Publish& one : theirs) answer(std::move(one));
     answer(mqtt::Ping{mqtt::PacketType::pingresp});
     if (any) {
-      CHECK_FALSE(protocol.take_question());
+      CHECK_FALSE(protocol.take_comparison_request());
       there<mqtt::Ping>();
       answer(mqtt::Ping{mqtt::PacketType::pingresp});
     }
-    question = protocol.take_question();
+    question = protocol.take_comparison_request();
     REQUIRE(question);
-    protocol.compared(both);
+    protocol.on_comparison_result(both);
     if (protocol.dialect().version != mqtt::Version::v5) there<mqtt::Unsubscribe>();
   }
-  void begun() { packets().here.clear(); }
+  void begun() { packets().local.clear(); }
   std::set<std::uint16_t> releases() {
     std::set<std::uint16_t> ids;
-    for (const mqtt::Packet& packet : packets().there)
+    for (const mqtt::Packet& packet : packets().remote)
       if (const auto* ack = std::get_if<mqtt::Ack>(&packet)) ids.insert(ack->packet_id);
-    std::erase_if(kept.there,
+    std::erase_if(kept.remote,
                   [](const auto& one) { return std::holds_alternative<mqtt::Ack>(one); });
     return ids;
   }
@@ -91,10 +91,10 @@ struct Talk {
       now += 10s;
       protocol.tick(now);
       answer(mqtt::Ping{mqtt::PacketType::pingresp});
-      std::erase_if(packets().there,
+      std::erase_if(packets().remote,
                     [](const auto& one) { return std::holds_alternative<mqtt::Ping>(one); });
     }
-    std::erase_if(kept.here,
+    std::erase_if(kept.local,
                   [](const auto& one) { return std::holds_alternative<mqtt::Ping>(one); });
   }
 
@@ -106,8 +106,8 @@ struct Talk {
   BridgeProtocol::Packets kept;
 
  private:
-  BridgeGreeting greeting_with(mqtt::Version version, BridgeBounds bounds) {
-    BridgeGreeting greeting{{version, version == mqtt::Version::v5}, {}, 2'000'000};
+  BridgeConnectOptions greeting_with(mqtt::Version version, BridgeBounds bounds) {
+    BridgeConnectOptions greeting{{version, version == mqtt::Version::v5}, {}, 2'000'000};
     greeting.bounds = bounds;
     greeting.was_probed = true;
     greeting.echoes = &echoes;
@@ -121,8 +121,8 @@ struct Talk {
   }
   BridgeProtocol::Packets& packets() {
     auto more = protocol.take_packets();
-    std::move(more.there.begin(), more.there.end(), std::back_inserter(kept.there));
-    std::move(more.here.begin(), more.here.end(), std::back_inserter(kept.here));
+    std::move(more.remote.begin(), more.remote.end(), std::back_inserter(kept.remote));
+    std::move(more.local.begin(), more.local.end(), std::back_inserter(kept.local));
     return kept;
   }
   template <class Packet>

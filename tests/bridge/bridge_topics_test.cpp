@@ -11,22 +11,22 @@ TEST_CASE("a topic has the name that the first matching row gives it") {
                                          {"", out, 1, "state", "plant7/state"},
                                          {"clients/total", in, 0, "west/", "$SYS/broker/"},
                                          {"#", both, 1, "", ""}};
-  CHECK(topic_there(rows, "plant/line1/t")->topic == "site7/line1/t");
-  CHECK(topic_there(rows, "state")->topic == "plant7/state");
-  CHECK(topic_there(rows, "cmd/stop")->topic == "cmd/stop");
-  CHECK(topic_here(rows, "site7/cmd/stop")->topic == "cmd/stop");
-  CHECK(topic_here(rows, "$SYS/broker/clients/total")->topic == "west/clients/total");
-  CHECK(topic_here(rows, "site7/line1/t")->topic == "site7/line1/t");
-  CHECK_FALSE(topic_there(rows, "$SYS/broker/uptime"));
-  CHECK(topic_there(rows, "plant/line1/t")->row == &rows[0]);
+  CHECK(to_remote_topic(rows, "plant/line1/t")->topic == "site7/line1/t");
+  CHECK(to_remote_topic(rows, "state")->topic == "plant7/state");
+  CHECK(to_remote_topic(rows, "cmd/stop")->topic == "cmd/stop");
+  CHECK(to_local_topic(rows, "site7/cmd/stop")->topic == "cmd/stop");
+  CHECK(to_local_topic(rows, "$SYS/broker/clients/total")->topic == "west/clients/total");
+  CHECK(to_local_topic(rows, "site7/line1/t")->topic == "site7/line1/t");
+  CHECK_FALSE(to_remote_topic(rows, "$SYS/broker/uptime"));
+  CHECK(to_remote_topic(rows, "plant/line1/t")->row == &rows[0]);
 }
 
 // Mosquitto 2.0.11 sends "hall" as "plant1/hall": findings/mosquitto_bridge_prefixes.sh.
 TEST_CASE("the parent of a prefix does not get the name of another topic") {
   const std::vector<BridgeTopic> rows = {{"#", BridgeDirection::both, 1, "hall/", "plant1/"}};
-  CHECK(topic_there(rows, "hall/hall")->topic == "plant1/hall");
-  CHECK_FALSE(topic_there(rows, "hall"));
-  CHECK_FALSE(topic_here(rows, "plant1"));
+  CHECK(to_remote_topic(rows, "hall/hall")->topic == "plant1/hall");
+  CHECK_FALSE(to_remote_topic(rows, "hall"));
+  CHECK_FALSE(to_local_topic(rows, "plant1"));
 }
 
 TEST_CASE("an operator reads what becomes of a topic, and by which line") {

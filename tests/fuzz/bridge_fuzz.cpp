@@ -200,7 +200,7 @@ class Script {
         link_.retry_now();
         break;
       default:
-        link_.want({"west/t/" + std::to_string(a % 8U)}, b % 2U == 1);
+        link_.add_demand({"west/t/" + std::to_string(a % 8U)}, b % 2U == 1);
     }
     settle();
   }
@@ -209,7 +209,7 @@ class Script {
   BridgeCallbacks make_callbacks() {
     BridgeCallbacks callbacks;
     callbacks.now = [this] { return now_; };
-    callbacks.open_here = [this]() -> Result<int> {
+    callbacks.open_local = [this]() -> Result<int> {
       std::array<int, 2> ends{};
       ENSURE(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends.data()) == 0,
              "the fuzzer has sockets");
@@ -221,7 +221,7 @@ class Script {
     callbacks.find_session = [this](const auto&, const auto& respond) { respond(session_); };
     callbacks.compare = [](const auto&, const auto&, const auto& respond) { respond({"t/1"}); };
     callbacks.count_dropped = [](const auto&, const BridgeProtocol::Dropped& dropped) {
-      ENSURE(dropped.count > 0 && !dropped.why.empty(), "a drop has a reason");
+      ENSURE(dropped.count > 0 && !dropped.reason.empty(), "a drop has a reason");
     };
     callbacks.inform = callbacks.warn = [](const std::string&) {};
     callbacks.packet_size_max = kPacketBytes;

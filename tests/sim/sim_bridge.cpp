@@ -14,7 +14,7 @@ namespace tandemq::sim {
 void SimBridge::begin(Instant now) {
   BridgeSession session = bridge_session(here_.primary(), settings_, now, here_.entropy());
   here_.finish(now, false);
-  BridgeGreeting greeting{{mqtt::Version::v5, true}, {}, UINT32_MAX};
+  BridgeConnectOptions greeting{{mqtt::Version::v5, true}, {}, UINT32_MAX};
   protocol_.emplace(settings_, std::move(greeting), std::move(session), now);
   link_there_ = &there_.open(false);
 }
@@ -47,12 +47,12 @@ void SimBridge::act(Instant now, bool all) {
   protocol_->tick(now);
   compare(now);
   auto packets = protocol_->take_packets();
-  if (!packets.here.empty() && link_here_ == nullptr) link_here_ = &here_.open(true);
-  for (mqtt::Packet& packet : packets.there) tamper(packet);
-  for (mqtt::Packet& packet : packets.here)
+  if (!packets.local.empty() && link_here_ == nullptr) link_here_ = &here_.open(true);
+  for (mqtt::Packet& packet : packets.remote) tamper(packet);
+  for (mqtt::Packet& packet : packets.local)
     if (std::holds_alternative<mqtt::Connect>(packet)) tamper(packet);
-  if (link_here_ != nullptr) std::ranges::move(packets.here, std::back_inserter(link_here_->up));
-  std::ranges::move(packets.there, std::back_inserter(link_there_->up));
+  if (link_here_ != nullptr) std::ranges::move(packets.local, std::back_inserter(link_here_->up));
+  std::ranges::move(packets.remote, std::back_inserter(link_there_->up));
   if (protocol_->end()) cut();
 }
 
@@ -62,9 +62,9 @@ void SimBridge::take(Link* link, bool from_there, std::size_t count, Instant now
     link->down.pop_front();
     if (from_there) {
       tamper(packet);
-      protocol_->from_there(std::move(packet), now);
+      protocol_->on_remote_packet(std::move(packet), now);
     } else {
-      protocol_->from_here(std::move(packet));
+      protocol_->on_local_packet(std::move(packet));
     }
   }
   if (link->closed && link->down.empty()) protocol_->fail("a broker has closed the connection");
@@ -72,15 +72,15 @@ void SimBridge::take(Link* link, bool from_there, std::size_t count, Instant now
 
 // As net/bridges does it.
 void SimBridge::compare(Instant now) {
-  const auto question = protocol_->take_question();
+  const auto question = protocol_->take_comparison_request();
   if (!question) return;
-  Seeding seeding{question->there};
+  Seeding seeding{question->remote_topics};
   Step step(here_.primary().broker().context(), now, here_.primary().effects());
   for (const std::string& filter : question->filters)
     for (TopicCursor cursor; !cursor.done;)
       seed_bridge(step, client_of(settings_), filter, cursor, seeding);
   here_.finish(now, false);
-  protocol_->compared(seeding.both);
+  protocol_->on_comparison_result(seeding.both);
 }
 
 void SimBridge::tamper(mqtt::Packet& packet) {

@@ -28,10 +28,10 @@ TEST_CASE("an error is one of the server, or a row may have caused it; the opera
            Row{"", false, Kind::failed, ""},       // The connection is lost.
        }) {
     CAPTURE(row.state);
-    const Insertion result = judge({row.state, "text", row.names_constraint});
+    const Insertion result = classify_error({row.state, "text", row.names_constraint});
     CHECK(result.kind == row.kind);
-    CHECK(result.explained().starts_with("text"));
-    CHECK(result.explained().find(row.advice) != std::string::npos);
-    CHECK((result.explained() == "text") == (std::string_view(row.advice).empty()));
+    CHECK(result.with_advice().starts_with("text"));
+    CHECK(result.with_advice().find(row.advice) != std::string::npos);
+    CHECK((result.with_advice() == "text") == (std::string_view(row.advice).empty()));
   }
 }

@@ -59,7 +59,7 @@ TEST_CASE("the session lasts, its filters become those of the settings, and mess
   CHECK(connect.properties.number(mqtt::PropertyId::session_expiry_interval) == UINT32_MAX);
   CHECK(connect.properties.number(mqtt::PropertyId::receive_maximum) == 1'000);
 
-  protocol.take(welcome({"a", "old"}), kStart);
+  protocol.on_packet(welcome({"a", "old"}), kStart);
   const auto packets = protocol.take_packets();
   REQUIRE(packets.size() == 2);
   const auto& subscribe = std::get<mqtt::Subscribe>(packets[0]);
@@ -69,10 +69,10 @@ TEST_CASE("the session lasts, its filters become those of the settings, and mess
   CHECK(std::get<mqtt::Unsubscribe>(packets[1]).filters == std::vector<std::string>{"old"});
 
   // What has waited comes before the answer.
-  protocol.take(message(5, "7"), kStart);
-  CHECK_FALSE(protocol.serves());
-  protocol.take(suback({ReasonCode::granted_qos1, ReasonCode::not_authorized}), kStart);
-  CHECK(protocol.serves());
+  protocol.on_packet(message(5, "7"), kStart);
+  CHECK_FALSE(protocol.is_serving());
+  protocol.on_packet(suback({ReasonCode::granted_qos1, ReasonCode::not_authorized}), kStart);
+  CHECK(protocol.is_serving());
   const auto warnings = protocol.take_warnings();
   REQUIRE(warnings.size() == 1);
   CHECK(warnings.front().find("'b/#'") != std::string::npos);
@@ -88,8 +88,8 @@ TEST_CASE("the session lasts, its filters become those of the settings, and mess
 TEST_CASE("messages of QoS 0 get rising ids that no other message has") {
   const SinkSettings settings = settings_of({"#"});
   SinkProtocol protocol(settings, {}, kStart);
-  for (int i = 0; i < 2; ++i) protocol.take(message(0, "0"), kStart);
-  protocol.take(message(0, "0"), kStart + 1ms);
+  for (int i = 0; i < 2; ++i) protocol.on_packet(message(0, "0"), kStart);
+  protocol.on_packet(message(0, "0"), kStart + 1ms);
   const auto rows = protocol.take_rows();
   REQUIRE(rows.size() == 3);
   CHECK(rows[0].id < rows[1].id);
@@ -103,27 +103,27 @@ TEST_CASE("it ends with a reason that says what to do") {
   std::string part;
   bool refused = false;
   SUBCASE("a wrong password") {
-    protocol.take(mqtt::Connack{false, ReasonCode::bad_user_name_or_password, {}}, kStart);
+    protocol.on_packet(mqtt::Connack{false, ReasonCode::bad_user_name_or_password, {}}, kStart);
     part = "check broker.user and broker.password_file";
     refused = true;
   }
   SUBCASE("a client id that is not ours") {
-    protocol.take(mqtt::Connack{false, ReasonCode::client_identifier_not_valid, {}}, kStart);
+    protocol.on_packet(mqtt::Connack{false, ReasonCode::client_identifier_not_valid, {}}, kStart);
     part = "auth.trust = sink user NAME";
     refused = true;
   }
   SUBCASE("another broker") {
-    protocol.take(mqtt::Connack{}, kStart);
+    protocol.on_packet(mqtt::Connack{}, kStart);
     part = "is not a tandemq";
     refused = true;
   }
   SUBCASE("a message without identity") {
-    protocol.take(welcome(), kStart);
-    protocol.take(mqtt::Publish{}, kStart);
+    protocol.on_packet(welcome(), kStart);
+    protocol.on_packet(mqtt::Publish{}, kStart);
     part = "without its identity";
   }
   SUBCASE("a DISCONNECT") {
-    protocol.take(mqtt::Disconnect{ReasonCode::session_taken_over, {}}, kStart);
+    protocol.on_packet(mqtt::Disconnect{ReasonCode::session_taken_over, {}}, kStart);
     part = "the broker ends the connection";
   }
   SUBCASE("no answer") {
@@ -133,14 +133,14 @@ TEST_CASE("it ends with a reason that says what to do") {
   CAPTURE(protocol.end());
   CHECK(protocol.end().find(part) != std::string::npos);
   CHECK(protocol.was_refused() == refused);
-  CHECK_FALSE(protocol.serves());
+  CHECK_FALSE(protocol.is_serving());
 }
 
 TEST_CASE("it sends pings, and silence ends it only while it reads") {
   const SinkSettings settings = settings_of({"#"});
   SinkProtocol protocol(settings, {}, kStart);
-  protocol.take(welcome(), kStart);
-  protocol.take(suback({ReasonCode::granted_qos1}), kStart);
+  protocol.on_packet(welcome(), kStart);
+  protocol.on_packet(suback({ReasonCode::granted_qos1}), kStart);
   protocol.take_packets();
   protocol.tick(kStart + 29s, true);
   CHECK(protocol.take_packets().empty());
@@ -148,7 +148,7 @@ TEST_CASE("it sends pings, and silence ends it only while it reads") {
   CHECK(sole<mqtt::Ping>(protocol) == mqtt::Ping{PacketType::pingreq});
   protocol.tick(kStart + 89s, false);
   protocol.tick(kStart + 178s, true);
-  CHECK(protocol.serves());
+  CHECK(protocol.is_serving());
   protocol.tick(kStart + 180s, true);
   CHECK(protocol.end() == "the broker has sent nothing for 90 s");
 }
@@ -156,8 +156,8 @@ TEST_CASE("it sends pings, and silence ends it only while it reads") {
 TEST_CASE("a refused filter is requested again, at growing intervals, until it has QoS 1") {
   const SinkSettings settings = settings_of({"a", "b"});
   SinkProtocol protocol(settings, {}, kStart);
-  protocol.take(welcome(), kStart);
-  protocol.take(suback({ReasonCode::granted_qos1, ReasonCode::not_authorized}), kStart);
+  protocol.on_packet(welcome(), kStart);
+  protocol.on_packet(suback({ReasonCode::granted_qos1, ReasonCode::not_authorized}), kStart);
   protocol.take_packets();
   std::vector<int> times;
   for (int tick = 1; tick <= 200; ++tick) {
@@ -169,7 +169,8 @@ TEST_CASE("a refused filter is requested again, at growing intervals, until it h
       CHECK(protocol.unsubscribed().starts_with("'b' ("));
       times.push_back(tick);
       // Success means QoS 0.
-      protocol.take(suback({tick < 90 ? ReasonCode::success : ReasonCode::granted_qos1}), kStart);
+      protocol.on_packet(suback({tick < 90 ? ReasonCode::success : ReasonCode::granted_qos1}),
+                         kStart);
     }
   }
   CHECK(times == std::vector<int>{1, 3, 7, 15, 31, 61, 91});
@@ -184,9 +185,9 @@ TEST_CASE("problems are reported on connecting, when they change, and while they
   sole<mqtt::Connect>(protocol);
   mqtt::Connack connack = welcome();
   connack.properties.add_user(mqtt::kReportProperty, "1");
-  protocol.take(connack, kStart);
+  protocol.on_packet(connack, kStart);
   sole<mqtt::Subscribe>(protocol);
-  protocol.take(suback({ReasonCode::granted_qos1}), kStart);
+  protocol.on_packet(suback({ReasonCode::granted_qos1}), kStart);
   CHECK(protocol.take_packets().size() == mqtt::kSinkReports.size());
   for (int i = 0; i < 10; ++i) protocol.tick(kStart, true);
   const auto report = sole<mqtt::Publish>(protocol);

@@ -4,8 +4,8 @@
 #include "base/excerpt.hpp"
 #include "base/shell_word.hpp"
 #include "base/text.hpp"
+#include "bridge/bridge_tester.hpp"
 #include "bridge/bridge_topics.hpp"
-#include "bridge/bridge_trial.hpp"
 #include "broker/bridging/refused_messages.hpp"
 #include "broker/bridging/site.hpp"
 #include "broker/operate.hpp"
@@ -47,7 +47,7 @@ Json to_json(const BridgeReport& report) {
             {"refused", status.counts.refused},
             {"dropped", status.counts.dropped}};
   if (!status.protocol.empty()) json["protocol"] = status.protocol;
-  if (!status.why.empty()) json["reason"] = status.why;
+  if (!status.reason.empty()) json["reason"] = status.reason;
   return json;
 }
 
@@ -105,7 +105,7 @@ class BridgeTest {
       : name_(settings.name),
         node_(std::move(node)),
         standby_(test_from_standby(admin)),
-        trial_(io_, std::move(settings), BridgeTrial::Depth::all, steady_now,
+        trial_(io_, std::move(settings), BridgeTester::Depth::all, steady_now,
                std::move(test_topic)) {}
 
   // False: that was all.
@@ -158,7 +158,7 @@ class BridgeTest {
   std::future<Result<Json>> standby_;
   std::string failed_;  // The first step that has; empty: none.
   asio::io_context io_{1};
-  BridgeTrial trial_;
+  BridgeTester trial_;
 };
 
 Result<RowSource> test_bridge(const AdminContext& admin, const Json& arguments) {
@@ -234,7 +234,7 @@ Result<Json> set_paused(const AdminContext& admin, const Json& arguments) {
   if (!settings) return tl::unexpected(settings.error());
   const auto done = change(admin, [settings](Step& step) {
     const std::string client_id = client_of(*settings);
-    prepare_session(step, client_id, subscriptions_here(*settings));
+    prepare_session(step, client_id, local_subscriptions(*settings));
     set_mark(step, client_id, client_id + std::string(kPausedMark), kPaused);
     return true;
   });
@@ -280,7 +280,7 @@ std::string end_session_there(BridgeSettings settings) {
   const std::uint32_t expiry_s = settings.session_expiry_s;
   settings.addresses.resize(1);
   asio::io_context io{1};
-  BridgeTrial farewell(io, std::move(settings), BridgeTrial::Depth::ends_session, steady_now);
+  BridgeTester farewell(io, std::move(settings), BridgeTester::Depth::ends_session, steady_now);
   std::string failed;
   while (!farewell.done()) {
     io.run_for(kRowsWait);
@@ -347,13 +347,13 @@ std::string sentence_of(const BridgeStatus& status) {
     case BridgeState::connecting:
       return "connecting";
     case BridgeState::waiting:
-      return "waiting for its next try, within a minute: " + status.why;
+      return "waiting for its next try, within a minute: " + status.reason;
     case BridgeState::refused:
-      return "refused, the next try comes within 15 minutes: " + status.why;
+      return "refused, the next try comes within 15 minutes: " + status.reason;
     case BridgeState::stalled:
-      return "stalled: " + status.why;
+      return "stalled: " + status.reason;
     case BridgeState::paused:
-      return status.why;
+      return status.reason;
   }
   return {};
 }

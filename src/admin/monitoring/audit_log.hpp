@@ -40,7 +40,7 @@ class AuditLog {
 
   // The error names the key and the file.
   Result<void> open();
-  [[nodiscard]] bool active() const { return config_.to != "none"; }
+  [[nodiscard]] bool active() const { return config_.destination != "none"; }
   void put(AuditEvent&& event) { put_entry(std::move(event)); }
   void put(AdminCall&& call) { put_entry(std::move(call)); }
   // Closes the file and opens it by its name again: it was moved away, as log rotation does.

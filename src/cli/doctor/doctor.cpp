@@ -313,8 +313,8 @@ std::vector<doctor::BridgeFacts> look_at_bridges(const std::optional<std::string
       facts.address = address.text;
       const auto files = read_bridge_files(bridge, address);
       if (!files) facts.problem = files.error().text;
-      if (files && files->own_expires_at_s != 0)
-        facts.expires_in = Seconds(files->own_expires_at_s - now.ms / kMsPerSecond);
+      if (files && files->certificate_expires_at_s != 0)
+        facts.expires_in = Seconds(files->certificate_expires_at_s - now.ms / kMsPerSecond);
     }
   }
   return all;

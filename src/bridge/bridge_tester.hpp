@@ -1,4 +1,4 @@
-// BridgeTrial connects to the other site of a bridge step by step, and reports each result: files,
+// BridgeTester connects to the other site of a bridge step by step, and reports each result: files,
 // name, TCP, proxy, TLS, WebSocket, CONNECT, limits, subscriptions, round trip. It uses a client id
 // of its own, so a running bridge is not disturbed. It publishes only if it is given a test topic.
 // One io_context, one thread.
@@ -37,36 +37,36 @@ struct BridgeStep {
   std::string found;  // A clause; why it has failed.
 };
 
-class BridgeTrial {
+class BridgeTester {
  public:
   enum class Depth : std::uint8_t {
-    as_far_as_tls,  // And WebSocket: all steps before MQTT.
+    transport,  // And WebSocket: all steps before MQTT.
     all,
     ends_session,  // Of the bridge itself, which must not be connected.
   };
 
   // Begins at once, with the first address. For `test_topic`, see BridgePublishCheck.
-  BridgeTrial(asio::io_context& io, BridgeSettings settings, Depth depth,
-              std::function<Instant()> now, std::string test_topic = "");
-  ~BridgeTrial();
-  BridgeTrial(const BridgeTrial&) = delete;
-  BridgeTrial& operator=(const BridgeTrial&) = delete;
+  BridgeTester(asio::io_context& io, BridgeSettings settings, Depth depth,
+               std::function<Instant()> now, std::string test_topic = "");
+  ~BridgeTester();
+  BridgeTester(const BridgeTester&) = delete;
+  BridgeTester& operator=(const BridgeTester&) = delete;
 
   std::vector<BridgeStep> take_steps();  // Since the last call.
   [[nodiscard]] bool done() const { return address_ == settings_.addresses.size(); }
 
  private:
-  struct Talk;
+  struct Exchange;
   struct Login;
   struct Publishing;
 
   void begin();
   void dial();
-  void on_dial_failed(const std::string& error);
-  std::unique_ptr<Talk> make_talk();
-  void start_talk();
+  void on_dial_failed(const std::string& dial_error);
+  std::unique_ptr<Exchange> make_exchange();
+  void start_exchange();
   void advance();
-  void finish_talk();
+  void finish_exchange();
   void report_login(const BridgeProtocol& protocol, Microseconds round_trip);
   void continue_check();
   void report_untested();
@@ -84,7 +84,7 @@ class BridgeTrial {
   std::optional<BridgePublishCheck> check_;      // The running check of the current address.
   BridgeFiles files_;
   std::shared_ptr<MqttConnection> connection_;  // The latest connection, or null.
-  std::unique_ptr<Talk> talk_;                  // Null unless that connection is open.
+  std::unique_ptr<Exchange> exchange_;          // Null unless that connection is open.
   std::vector<BridgeStep> steps_;
 };
 

@@ -1,4 +1,4 @@
-#include "bridge/bridge_trial.hpp"
+#include "bridge/bridge_tester.hpp"
 
 #include "bridge/bridge_caveats.hpp"
 #include "bridge/bridge_topics.hpp"
@@ -14,22 +14,22 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::uint32_t kTrialPacketMax = 1U << 20U;  // It wants no messages.
+constexpr std::uint32_t kTestPacketMax = 1U << 20U;  // It wants no messages.
 constexpr int kPings = 3;
-constexpr Seconds kTalkMax = 30s;
+constexpr Seconds kLoginTimeout = 30s;
 constexpr std::string_view kConnect = "CONNECT";
 
 // Only the probe asks for a persistent session, and it does not subscribe. With MQTT 3 the SUBACK
 // for an `out` line shows whether the other site has QoS 2.
-BridgeSettings settings_of_talk(BridgeSettings settings, const BridgeGreeting& greeting) {
-  if (!greeting.only_probes) settings.session_expiry_s = 0;
+BridgeSettings login_test_settings(BridgeSettings settings, const BridgeConnectOptions& options) {
+  if (!options.only_probes) settings.session_expiry_s = 0;
   for (BridgeTopic& row : settings.topics)
-    if (row.qos == 2 && greeting.dialect.version != mqtt::Version::v5)
+    if (row.qos == 2 && options.dialect.version != mqtt::Version::v5)
       row.direction = BridgeDirection::in;
   return settings;
 }
 
-std::string sentence_of(const SiteLimits& limits) {
+std::string describe_limits(const SiteLimits& limits) {
   std::string text = fmt::format("the bridge sends {} unanswered messages, QoS up to {}",
                                  limits.window, limits.qos_max);
   if (limits.packet_size_max != UINT32_MAX)
@@ -52,27 +52,28 @@ std::string round_trip_text(Microseconds time, std::uint16_t window) {
 }  // namespace
 
 // The client's side of one MQTT connection.
-struct BridgeTrial::Talk {
-  Talk(BridgeTrial& owner, mqtt::Version spoken) : trial(owner), version(spoken) {}
-  virtual ~Talk() = default;
+struct BridgeTester::Exchange {
+  Exchange(BridgeTester& owner, mqtt::Version mqtt_version)
+      : tester(owner), version(mqtt_version) {}
+  virtual ~Exchange() = default;
 
   virtual void on_packet(mqtt::Packet&& packet) = 0;
   virtual void on_tick() = 0;
-  virtual void on_lost(std::string why, bool closed_there) = 0;
+  virtual void on_lost(std::string error, bool closed_by_remote) = 0;
   virtual std::vector<mqtt::Packet> take_packets() = 0;
-  [[nodiscard]] virtual bool is_over() const = 0;
+  [[nodiscard]] virtual bool is_done() const = 0;
   virtual void report() = 0;  // Called once, after the connection is closed.
 
-  BridgeTrial& trial;
+  BridgeTester& tester;
   const mqtt::Version version;
 };
 
 // Connects and subscribes as the bridge does, and measures the round trip.
-struct BridgeTrial::Login final : Talk {
-  Login(BridgeTrial& owner, BridgeGreeting greeting)
-      : Talk(owner, greeting.dialect.version),
-        settings(settings_of_talk(owner.settings_, greeting)),
-        protocol(settings, std::move(greeting), {}, owner.now_()) {}
+struct BridgeTester::Login final : Exchange {
+  Login(BridgeTester& owner, BridgeConnectOptions options)
+      : Exchange(owner, options.dialect.version),
+        settings(login_test_settings(owner.settings_, options)),
+        protocol(settings, std::move(options), {}, owner.now_()) {}
 
   void on_packet(mqtt::Packet&& packet) override {
     if (pinged_at && std::holds_alternative<mqtt::Ping>(packet)) {
@@ -80,30 +81,31 @@ struct BridgeTrial::Login final : Talk {
       round_trip = std::min(round_trip, std::chrono::floor<Microseconds>(took));
       ++pings;
     }
-    protocol.from_there(std::move(packet), trial.now_());
+    protocol.on_remote_packet(std::move(packet), tester.now_());
   }
 
   void on_tick() override {
-    protocol.tick(trial.now_());
-    if (++elapsed == kTalkMax) protocol.fail("it does not answer SUBSCRIBE and PINGREQ in 30 s");
+    protocol.tick(tester.now_());
+    if (++elapsed == kLoginTimeout)
+      protocol.fail("it does not answer SUBSCRIBE and PINGREQ in 30 s");
   }
 
-  void on_lost(std::string why, bool closed_there) override {
-    if (closed_there) return protocol.closed_there(std::move(why));
-    protocol.fail(std::move(why));
+  void on_lost(std::string error, bool closed_by_remote) override {
+    if (closed_by_remote) return protocol.on_remote_closed(std::move(error));
+    protocol.fail(std::move(error));
   }
 
   std::vector<mqtt::Packet> take_packets() override {
-    std::vector<mqtt::Packet> packets = protocol.take_packets().there;
-    if (protocol.serves() && !pinged_at && !is_over()) {
+    std::vector<mqtt::Packet> packets = protocol.take_packets().remote;
+    if (protocol.is_serving() && !pinged_at && !is_done()) {
       pinged_at = Clock::now();
       packets.emplace_back(mqtt::Ping{mqtt::PacketType::pingreq});
     }
     return packets;
   }
 
-  [[nodiscard]] bool is_over() const override { return protocol.end() || pings == kPings; }
-  void report() override { trial.report_login(protocol, round_trip); }
+  [[nodiscard]] bool is_done() const override { return protocol.end() || pings == kPings; }
+  void report() override { tester.report_login(protocol, round_trip); }
 
   const BridgeSettings settings;
   BridgeProtocol protocol;
@@ -114,24 +116,24 @@ struct BridgeTrial::Login final : Talk {
 };
 
 // One connection of the BridgePublishCheck.
-struct BridgeTrial::Publishing final : Talk {
-  explicit Publishing(BridgeTrial& owner)
-      : Talk(owner, owner.check_->version()), check(*owner.check_) {
+struct BridgeTester::Publishing final : Exchange {
+  explicit Publishing(BridgeTester& owner)
+      : Exchange(owner, owner.check_->version()), check(*owner.check_) {
     check.on_connected(owner.now_());
   }
 
-  void on_packet(mqtt::Packet&& packet) override { check.on_packet(packet, trial.now_()); }
-  void on_tick() override { check.tick(trial.now_()); }
-  void on_lost(std::string why, bool /*closed_there*/) override { check.on_lost(why); }
+  void on_packet(mqtt::Packet&& packet) override { check.on_packet(packet, tester.now_()); }
+  void on_tick() override { check.tick(tester.now_()); }
+  void on_lost(std::string error, bool /*closed_by_remote*/) override { check.on_lost(error); }
   std::vector<mqtt::Packet> take_packets() override { return check.take_packets(); }
-  [[nodiscard]] bool is_over() const override { return !check.is_connected(); }
-  void report() override { trial.continue_check(); }
+  [[nodiscard]] bool is_done() const override { return !check.is_connected(); }
+  void report() override { tester.continue_check(); }
 
   BridgePublishCheck& check;
 };
 
-BridgeTrial::BridgeTrial(asio::io_context& io, BridgeSettings settings, Depth depth,
-                         std::function<Instant()> now, std::string test_topic)
+BridgeTester::BridgeTester(asio::io_context& io, BridgeSettings settings, Depth depth,
+                           std::function<Instant()> now, std::string test_topic)
     : io_(io),
       settings_(std::move(settings)),
       depth_(depth),
@@ -148,27 +150,27 @@ BridgeTrial::BridgeTrial(asio::io_context& io, BridgeSettings settings, Depth de
   begin();
 }
 
-BridgeTrial::~BridgeTrial() {
+BridgeTester::~BridgeTester() {
   if (connection_) connection_->close();
 }
 
-std::vector<BridgeStep> BridgeTrial::take_steps() {
+std::vector<BridgeStep> BridgeTester::take_steps() {
   return std::exchange(steps_, {});
 }
 
-void BridgeTrial::add(std::string_view step, bool passed, std::string found) {
+void BridgeTester::add(std::string_view step, bool passed, std::string found) {
   steps_.push_back(
       {settings_.addresses[address_].text, std::string(step), passed, std::move(found)});
 }
 
-void BridgeTrial::next_address() {
+void BridgeTester::next_address() {
   attempts_.reset();
   check_.reset();
   ++address_;
   if (!done()) begin();
 }
 
-void BridgeTrial::begin() {
+void BridgeTester::begin() {
   constexpr std::string_view kFiles = "files";
   auto files = read_bridge_files(settings_, settings_.addresses[address_]);
   if (!files) {
@@ -177,22 +179,22 @@ void BridgeTrial::begin() {
   }
   files_ = std::move(*files);
   const std::string& cert = settings_.addresses[address_].cert;
-  if (!files_.own_objection.empty()) {  // Some sites do not look at it.
-    add(kFiles, false, fmt::format("our certificate '{}' {}", cert, files_.own_objection));
+  if (!files_.certificate_error.empty()) {  // Some sites do not look at it.
+    add(kFiles, false, fmt::format("our certificate '{}' {}", cert, files_.certificate_error));
   } else if (files_.server.tls || files_.password || !files_.server.proxy_login.empty()) {
     add(kFiles, true, "all can be read");
   }
   dial();
 }
 
-void BridgeTrial::dial() {
+void BridgeTester::dial() {
   const bool again = attempts_.has_value();  // What was found is known.
   connection_ = std::make_shared<MqttConnection>(io_);
   connection_->dial(
       files_.server,
       [this](const Result<void>& dialed) {
         if (!dialed) return on_dial_failed(dialed.error().text);
-        if (depth_ != Depth::as_far_as_tls) return start_talk();
+        if (depth_ != Depth::transport) return start_exchange();
         connection_ = nullptr;
         next_address();
       },
@@ -201,99 +203,100 @@ void BridgeTrial::dial() {
       });
 }
 
-void BridgeTrial::on_dial_failed(const std::string& error) {
-  const std::string why = error == kDialTimedOut ? "it does not answer in 10 s" : error;
+void BridgeTester::on_dial_failed(const std::string& dial_error) {
+  const std::string error = dial_error == kDialTimedOut ? "it does not answer in 10 s" : dial_error;
   if (!check_) {
-    add(connection_->failed_step(), false, why);
+    add(connection_->failed_step(), false, error);
     return next_address();
   }
   check_->on_connected(now_());  // The check fails, and may still have to clean up.
-  check_->on_lost(why);
+  check_->on_lost(error);
   continue_check();
 }
 
-std::unique_ptr<BridgeTrial::Talk> BridgeTrial::make_talk() {
+std::unique_ptr<BridgeTester::Exchange> BridgeTester::make_exchange() {
   if (check_) return std::make_unique<Publishing>(*this);
   if (!attempts_) attempts_.emplace(settings_, depth_ == Depth::all);
-  BridgeGreeting greeting = attempts_->greeting(now_());
-  greeting.password = files_.password;
-  greeting.packet_size_max = kTrialPacketMax;
-  greeting.wants_retained = false;
-  return std::make_unique<Login>(*this, std::move(greeting));
+  BridgeConnectOptions options = attempts_->next_options(now_());
+  options.password = files_.password;
+  options.packet_size_max = kTestPacketMax;
+  options.wants_retained = false;
+  return std::make_unique<Login>(*this, std::move(options));
 }
 
-void BridgeTrial::start_talk() {
+void BridgeTester::start_exchange() {
   using Failure = MqttConnection::Failure;
   MqttConnection::Handlers handlers;
   handlers.received = [this] {
     while (auto packet = connection_->next_packet())
-      if (!talk_->is_over()) talk_->on_packet(std::move(*packet));
+      if (!exchange_->is_done()) exchange_->on_packet(std::move(*packet));
   };
   // After a failed write the read fails too, but it first gets the last packets of the other site.
   handlers.failed = [this](Failure kind, const std::string& detail) {
-    if (talk_->is_over()) return;
-    if (kind == Failure::read) talk_->on_lost("it closes the connection: " + detail, true);
-    if (kind == Failure::invalid_packet) talk_->on_lost("it " + detail, false);
+    if (exchange_->is_done()) return;
+    if (kind == Failure::read) exchange_->on_lost("it closes the connection: " + detail, true);
+    if (kind == Failure::invalid_packet) exchange_->on_lost("it " + detail, false);
   };
   handlers.progress = [this] { advance(); };
   handlers.tick = [this] {
-    if (talk_->is_over()) return finish_talk();
-    talk_->on_tick();
+    if (exchange_->is_done()) return finish_exchange();
+    exchange_->on_tick();
     advance();
   };
-  talk_ = make_talk();
-  connection_->start(talk_->version, kTrialPacketMax, std::move(handlers));
+  exchange_ = make_exchange();
+  connection_->start(exchange_->version, kTestPacketMax, std::move(handlers));
   advance();
 }
 
-void BridgeTrial::advance() {
-  connection_->queue(talk_->take_packets());
+void BridgeTester::advance() {
+  connection_->queue(exchange_->take_packets());
   connection_->flush();
-  if (connection_->queued_response_bytes() > kTrialPacketMax && !talk_->is_over())
-    talk_->on_lost("it sends packets and does not read the responses", false);
-  if (!talk_->is_over()) return connection_->read();
+  if (connection_->queued_response_bytes() > kTestPacketMax && !exchange_->is_done())
+    exchange_->on_lost("it sends packets and does not read the responses", false);
+  if (!exchange_->is_done()) return connection_->read();
   if (connection_->backlog() == 0)
-    finish_talk();  // Otherwise after the write, or at the next tick.
+    finish_exchange();  // Otherwise after the write, or at the next tick.
 }
 
-void BridgeTrial::finish_talk() {
+void BridgeTester::finish_exchange() {
   connection_->close();
-  std::exchange(talk_, nullptr)->report();
+  std::exchange(exchange_, nullptr)->report();
 }
 
-void BridgeTrial::report_login(const BridgeProtocol& protocol, Microseconds round_trip) {
+void BridgeTester::report_login(const BridgeProtocol& protocol, Microseconds round_trip) {
   const auto& end = protocol.end();
   if (end && end->kind == BridgeProtocol::End::Kind::probed)
     session_expiry_s_ = protocol.limits().session_expiry_s;
-  if (end && end->denied.empty() && attempts_->note_end(protocol, now_())) return dial();
-  if (end && !protocol.was_greeted()) {
-    add(kConnect, false, end->why);
+  if (end && end->denied.empty() && attempts_->record_end(protocol, now_())) return dial();
+  if (end && !protocol.was_accepted()) {
+    add(kConnect, false, end->error);
     return next_address();
   }
   add(kConnect, true,
       fmt::format("it accepts '{}' with {}", settings_.client_id,
                   protocol_name(protocol.dialect().version)));
-  add("limits", true, sentence_of(protocol.limits()));
+  add("limits", true, describe_limits(protocol.limits()));
   SiteLimits limits = protocol.limits();
   limits.session_expiry_s = session_expiry_s_;
   for (std::string& caveat : caveats_of(settings_, limits))
     add(kCaveatStep, true, std::move(caveat));
   for (const BridgeTopic& row : settings_.topics) {
-    const std::string filter = row.there + row.filter;
-    if (comes_in(row) && protocol.filters_there().contains(filter))
+    const std::string filter = row.remote_prefix + row.filter;
+    if (comes_in(row) && protocol.remote_filters().contains(filter))
       add("subscribe", true, fmt::format("'{}' is granted", filter));
-    if (comes_in(row) && protocol.denied_there().contains(filter))
+    if (comes_in(row) && protocol.denied_filters().contains(filter))
       add("subscribe", false,
           fmt::format("'{}' is denied: the login there may not read it", filter));
   }
   if (end) {
-    add("subscribe", false, end->why);
+    add("subscribe", false, end->error);
     return next_address();
   }
   add("round trip", true, round_trip_text(round_trip, protocol.limits().window));
   // The loss depends on a race in aedes 1.2.0, so test messages would miss it most of the time.
   const BridgeDialect& dialect = protocol.dialect();
-  if (dialect.version != mqtt::Version::v5 && dialect.says_bridge && has_way_back(settings_.topics))
+  if (dialect.version != mqtt::Version::v5 && dialect.announces_bridge &&
+      has_round_trip_topics(settings_.topics))
     add(kUntestedStep, true,
         "whether the other site handles Mosquitto's bridge flag correctly; aedes accepts the flag "
         "and then loses messages of topics that go both ways, so it needs try_private = false");
@@ -302,7 +305,7 @@ void BridgeTrial::report_login(const BridgeProtocol& protocol, Microseconds roun
   dial();
 }
 
-void BridgeTrial::continue_check() {
+void BridgeTester::continue_check() {
   if (!check_->done()) return dial();
   const bool is_complete = check_->error().empty();
   add("publish", is_complete,
@@ -312,7 +315,7 @@ void BridgeTrial::continue_check() {
   report_untested();
 }
 
-void BridgeTrial::report_untested() {
+void BridgeTester::report_untested() {
   if (test_topic_.empty())
     add(kUntestedStep, true,
         "whether messages arrive, and retained ones too; to find out, add --publish=TOPIC");
