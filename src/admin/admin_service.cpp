@@ -66,7 +66,7 @@ Result<void> AdminService::start() {
       std::make_unique<AdminServer>(socket_, std::move(handlers), std::move(report_call));
   if (auto started = admin_server_->start(); !started) return started;
   const bool is_default = config_.admin_group == Config{}.admin_group;
-  if (const auto given = give_to_group(config_.admin_socket, config_.admin_group, is_default);
+  if (const auto given = set_socket_group(config_.admin_socket, config_.admin_group, is_default);
       !given)
     parts_.log->warn("{}", given.error().text);
   return {};
@@ -121,7 +121,7 @@ void AdminService::start_http(const CommandHandlers& handlers, const CallReport&
   callbacks.console.log_in = [this, log_in = callbacks.console.log_in](const std::string& code,
                                                                        const std::string& address) {
     auto session = log_in(code, address);
-    if (!session && session.error().why != ConsoleRefusal::Why::no_answer)
+    if (!session && session.error().cause != ConsoleRefusal::Cause::no_response)
       report_problem(ProblemKind::console_login, network_of(address), 1);
     return session;
   };

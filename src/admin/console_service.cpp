@@ -20,26 +20,26 @@ namespace tandemq {
 namespace {
 
 constexpr const char* kConsoleFile = "/console";
-constexpr Seconds kNewsLifetime = 25s;  // The peer sends its news every ten seconds.
+constexpr Seconds kPeerNewsLifetime = 25s;  // The peer sends its news every ten seconds.
 
 ConsoleRefusal refusal_of(ConsoleLogins::Refusal refusal) {
-  using Why = ConsoleRefusal::Why;
+  using Cause = ConsoleRefusal::Cause;
   constexpr const char* kAgain = " Run 'tandemqctl console' on a node for a new one.";
   switch (refusal) {
     case ConsoleLogins::Refusal::unknown:
-      return {Why::denied, std::string("This code or session is not valid here.") + kAgain};
+      return {Cause::denied, std::string("This code or session is not valid here.") + kAgain};
     case ConsoleLogins::Refusal::used:
-      return {Why::denied, std::string("This code was used already.") + kAgain};
+      return {Cause::denied, std::string("This code was used already.") + kAgain};
     case ConsoleLogins::Refusal::maybe_used:
-      return {Why::denied,
+      return {Cause::denied,
               "This code is from before a restart, or from a node that is not connected. Run "
               "'tandemqctl console' on this node for a new one."};
     case ConsoleLogins::Refusal::expired:
-      return {Why::denied, std::string("This code or session has ended.") + kAgain};
+      return {Cause::denied, std::string("This code or session has ended.") + kAgain};
     case ConsoleLogins::Refusal::throttled:
       break;
   }
-  return {Why::paused, "Too many wrong codes came from this address. Try again in a minute."};
+  return {Cause::paused, "Too many wrong codes came from this address. Try again in a minute."};
 }
 
 ConsoleSession session_of(const ConsolePass& pass, std::string token) {
@@ -48,11 +48,11 @@ ConsoleSession session_of(const ConsolePass& pass, std::string token) {
 
 // Any thread.
 template <class Question>
-ConsoleCallbacks::Answer ask_console(asio::io_context& io, Question question) {
-  auto answer = ask_core(io, std::move(question));
-  if (!answer)
-    return tl::unexpected(ConsoleRefusal{ConsoleRefusal::Why::no_answer, answer.error().text});
-  return std::move(*answer);
+ConsoleCallbacks::SessionResult ask_console(asio::io_context& io, Question question) {
+  auto result = ask_core(io, std::move(question));
+  if (!result)
+    return tl::unexpected(ConsoleRefusal{ConsoleRefusal::Cause::no_response, result.error().text});
+  return std::move(*result);
 }
 
 std::string random_text(Entropy& entropy) {
@@ -110,7 +110,7 @@ Result<void> ConsoleService::write_file(std::int64_t ended_ms) const {
                       fmt::format("{} {}\n", own_secret_, ended_ms));
 }
 
-LoginThrottle::Rules ConsoleService::brake_rules() const {
+LoginThrottle::Rules ConsoleService::throttle_rules() const {
   return {config_.auth.max_failures, config_.auth.max_failure_delay};
 }
 
@@ -124,16 +124,17 @@ Instant ConsoleService::informed_since() const {
 ConsoleCallbacks ConsoleService::callbacks() {
   ConsoleCallbacks callbacks;
   callbacks.log_in = [this](const std::string& code, const std::string& address) {
-    return ask_console(io_, [this, code, address]() -> ConsoleCallbacks::Answer {
-      auto session = logins_->log_in(code, address, brake_rules(), clock_.wall(), informed_since());
+    return ask_console(io_, [this, code, address]() -> ConsoleCallbacks::SessionResult {
+      auto session =
+          logins_->log_in(code, address, throttle_rules(), clock_.wall(), informed_since());
       if (!session) return tl::unexpected(refusal_of(session.error()));
       changed_();
       return session_of(session->pass, std::move(session->token));
     });
   };
   callbacks.find = [this](const std::string& token, const std::string& address) {
-    return ask_console(io_, [this, token, address]() -> ConsoleCallbacks::Answer {
-      const auto pass = logins_->find(token, address, brake_rules(), clock_.wall());
+    return ask_console(io_, [this, token, address]() -> ConsoleCallbacks::SessionResult {
+      const auto pass = logins_->find(token, address, throttle_rules(), clock_.wall());
       if (!pass) return tl::unexpected(refusal_of(pass.error()));
       return session_of(*pass, token);
     });
@@ -177,15 +178,16 @@ ConsoleNews ConsoleService::news() const {
   return news;
 }
 
-void ConsoleService::take(const DoctorFindings& theirs) {
-  if (!theirs.findings.empty()) findings_.take_news(theirs.findings);
+void ConsoleService::on_peer_findings(const DoctorFindings& theirs) {
+  if (!theirs.findings.empty()) findings_.set_peer_report(theirs.findings);
 }
 
-void ConsoleService::take(const ConsoleNews& news) {
+void ConsoleService::on_peer_news(const ConsoleNews& news) {
   if (!logins_) return;
   const Instant now = clock_.wall();
   // News with samples comes without the list of used codes.
-  if (news.samples.empty()) news_fresh_until_ = std::chrono::steady_clock::now() + kNewsLifetime;
+  if (news.samples.empty())
+    news_fresh_until_ = std::chrono::steady_clock::now() + kPeerNewsLifetime;
   for (const std::uint64_t code : news.used)
     logins_->use(code, (now + ConsoleLogins::kCodeLifetime).ms);
   // A clock that is ahead must not end sessions of the future. What is not written is in force.
@@ -197,8 +199,8 @@ std::vector<Json> ConsoleService::findings() const {
   return findings_.rows(config_.node_id, !config_.replication.peer.empty());
 }
 
-Result<Json> ConsoleService::take_findings(const Json& arguments) {
-  auto taken = findings_.take(config_.node_id, text_of(arguments, "findings"), clock_.now());
+Result<Json> ConsoleService::store_findings(const Json& arguments) {
+  auto taken = findings_.store(config_.node_id, text_of(arguments, "findings"), clock_.now());
   if (!taken) return tl::unexpected(taken.error());
   changed_();
   return Json{{"node", config_.node_id}};

@@ -37,18 +37,18 @@ class ConsoleService {
   [[nodiscard]] ConsoleCallbacks callbacks();   // They ask the core thread.
   Result<Json> execute(const Json& arguments);  // `tandemqctl console`
   [[nodiscard]] ConsoleNews news() const;
-  void take(const ConsoleNews& news);  // Of the other node.
-  [[nodiscard]] DoctorFindings own_findings() const { return {findings_.news()}; }
-  void take(const DoctorFindings& theirs);
+  void on_peer_news(const ConsoleNews& news);  // Of the other node.
+  [[nodiscard]] DoctorFindings own_findings() const { return {findings_.own_report()}; }
+  void on_peer_findings(const DoctorFindings& theirs);
   [[nodiscard]] std::vector<Json> findings() const;
-  Result<Json> take_findings(const Json& arguments);  // Of the doctor on this machine.
+  Result<Json> store_findings(const Json& arguments);  // Of the doctor on this machine.
 
  private:
   Result<void> end_sessions(Instant until);
   Result<void> write_file(std::int64_t ended_ms) const;
   [[nodiscard]] Instant informed_since() const;  // See ConsoleLogins::log_in().
   [[nodiscard]] std::string origin() const;
-  [[nodiscard]] LoginThrottle::Rules brake_rules() const;
+  [[nodiscard]] LoginThrottle::Rules throttle_rules() const;
 
   asio::io_context& io_;
   const Clock& clock_;

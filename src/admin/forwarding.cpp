@@ -67,7 +67,7 @@ Result<const Command*> find_forwarded(const AdminCall& call) {
     return failure(
         "The primary does not take '{}' from its standby. Do both nodes have the same version?",
         call.command);
-  if (!call.console.empty() && command->effect == Command::Effect::admits)
+  if (!call.console.empty() && command->effect == Command::Effect::grants_access)
     return failure("Run 'tandemqctl {}' on the node instead.", call.command);
   return command;
 }
@@ -85,7 +85,7 @@ Result<Json> execute_forwarded(const CommandHandlers& handlers, std::string_view
   if (const auto checked = check_arguments(**command, *arguments); !checked)
     return tl::unexpected(checked.error());
   call.arguments = arguments_for_audit(*arguments);
-  if ((*command)->answer == Command::Answer::record) {
+  if ((*command)->response == Command::Response::record) {
     Result<Json> record = handlers.records.at(call.command)(*arguments);
     if (!record) return record;
     return Json{{"record", std::move(*record)}};

@@ -47,7 +47,7 @@ std::string socket_of(const Request& request) {
 // Sends the command to the broker, and prints the response as it arrives.
 int run_on_broker(const AdminClient& client, const Request& request, const Json& arguments) {
   const Command& command = *request.command;
-  const bool live = command.answer == Command::Answer::live || arguments.value("follow", false);
+  const bool live = command.response == Command::Response::live || arguments.value("follow", false);
   // The columns of a table that soon ends are made to fit all its rows.
   const bool row_by_row = live && command.name != "bridge test";
   Printer printer(command, request.json, row_by_row, screen_of_output());

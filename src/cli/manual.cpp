@@ -100,8 +100,9 @@ constexpr std::string_view kManTail =
     ".SH SEE ALSO\n"
     ".BR tandemq.conf (5)\n";
 
-std::string first_sentence(std::string_view about) {
-  return std::string(about.substr(0, std::min(about.find(". "), about.size() - 1) + 1));
+std::string first_sentence(std::string_view description) {
+  return std::string(
+      description.substr(0, std::min(description.find(". "), description.size() - 1) + 1));
 }
 
 // Returns a line of two columns. The second one is wrapped, and begins after `indent` characters.
@@ -126,9 +127,9 @@ std::string overview() {
 std::string details_of(const Command& command) {
   std::string text =
       fmt::format("{}\n{}\n", wrap("Usage: tandemqctl " + usage_of(command), kHelpColumns),
-                  wrap(command.about, kHelpColumns));
+                  wrap(command.description, kHelpColumns));
   for (const CommandArgument& argument : command.arguments)
-    text += help_row(name_of(argument), argument.about, 20);
+    text += help_row(name_of(argument), argument.description, 20);
   return text;
 }
 
@@ -148,8 +149,8 @@ std::string man_entry(const Command& command) {
   };
   std::string arguments;
   for (const CommandArgument& argument : command.arguments)
-    arguments += item(name_of(argument), argument.about);
-  return item(usage_of(command), command.about) +
+    arguments += item(name_of(argument), argument.description);
+  return item(usage_of(command), command.description) +
          (arguments.empty() ? "" : fmt::format(".RS\n{}.RE\n", arguments));
 }
 
@@ -163,7 +164,7 @@ std::string help_text(std::string_view topic) {
   for (const Command& command : public_commands())
     if (is_group ? command.group == group->group
                  : command.name.starts_with(std::string(topic) + " "))
-      list += help_row(command.name, first_sentence(command.about), 22);
+      list += help_row(command.name, first_sentence(command.description), 22);
   if (const Command* command = find_command(topic))
     return details_of(*command) + (list.empty() ? "" : "\nSee also:\n" + list);
   if (list.empty()) return {};

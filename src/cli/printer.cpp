@@ -38,7 +38,7 @@ std::string Printer::take(std::string_view line, Instant now) {
     return fmt::format("{}{}\n", rows,
                        wrap(harmless((*value)["note"].get<std::string>()), screen_.columns));
   }
-  if (command_.answer == Command::Answer::record)
+  if (command_.response == Command::Response::record)
     return show_record(command_.columns, *value, now, screen_);
   const std::string heading = live_ && command_.name == "clients top" ? begin_second(*value) : "";
   rows_.push_back(std::move(*value));
@@ -54,7 +54,7 @@ std::string Printer::begin_second(const Json& row) {
 }
 
 std::string Printer::finish(bool whole, Instant now) {
-  const bool is_table = !json_ && command_.answer != Command::Answer::record;
+  const bool is_table = !json_ && command_.response != Command::Response::record;
   const bool only_titles = is_table && whole && error_.empty() && !printed_;
   return only_titles || !rows_.empty() ? flush(now) : std::string();
 }

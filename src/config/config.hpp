@@ -25,7 +25,7 @@ inline constexpr std::size_t kNodeIdSizeMax = 32;
 struct Config {
   std::vector<ListenerConfig> listeners;  // Empty in the file: mqtt://127.0.0.1:1883.
   std::string data_dir = "/var/lib/tandemq";
-  std::string node_id;                 // Empty in the file: see name_node().
+  std::string node_id;                 // Empty in the file: see set_default_node_id().
   std::string cluster_id = "tandemq";  // The same on both nodes, and on no others.
   std::string log_level = "info";      // trace | debug | info | warn | error
   std::string threads_net = "auto";    // See parse_net_threads().

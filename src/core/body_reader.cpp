@@ -4,14 +4,14 @@
 
 namespace tandemq {
 
-BodyReader::BodyReader(const Store& store, std::function<void(BodiesRead)> answer)
-    : store_(store), answer_(std::move(answer)) {
+BodyReader::BodyReader(const Store& store, std::function<void(BodiesRead)> on_read)
+    : store_(store), on_read_(std::move(on_read)) {
   worker_.start("body-reader");
 }
 
 void BodyReader::read(BodyRequest request) {
-  worker_.post([this, asked = std::move(request)] {
-    answer_(read_bodies(store_, asked.ids, asked.number));
+  worker_.post([this, queued = std::move(request)] {
+    on_read_(read_bodies(store_, queued.ids, queued.number));
   });
 }
 

@@ -13,13 +13,13 @@ namespace tandemq {
 
 class BodyReader {
  public:
-  BodyReader(const Store& store, std::function<void(BodiesRead)> answer);
+  BodyReader(const Store& store, std::function<void(BodiesRead)> on_read);
 
   void read(BodyRequest request);
 
  private:
   const Store& store_;
-  std::function<void(BodiesRead)> answer_;
+  std::function<void(BodiesRead)> on_read_;
   WorkerThread worker_;
 };
 

@@ -25,24 +25,24 @@ void ConnectionLog::connected(const Connection& connection, Instant now) {
              connection.keep_alive_s);
 }
 
-void ConnectionLog::closed(const Connection& connection, const std::string& why, Instant now) {
+void ConnectionLog::closed(const Connection& connection, const std::string& reason, Instant now) {
   if (!log_->should_log(spdlog::level::info) || !may_write(now)) return;
   if (connection.client_id.empty()) {
     log_->info("connection from {} closed before it was accepted: {}", address_of(connection),
-               excerpt(why));
+               excerpt(reason));
   } else {
     log_->info("client '{}' from {} disconnected: {}", excerpt(connection.client_id),
-               address_of(connection), excerpt(why));
+               address_of(connection), excerpt(reason));
   }
 }
 
 void ConnectionLog::warn(const AuditEvent& event, Instant now) {
   if (now - warned_at_ < kWarningInterval) {
-    ++unwarned_;
+    ++suppressed_warnings_;
     return;
   }
   warned_at_ = now;
-  const std::uint32_t others = std::exchange(unwarned_, 0);
+  const std::uint32_t others = std::exchange(suppressed_warnings_, 0);
   if (others == 0) return log_->warn("{}", event.why);
   log_->warn("{}; {} more such lines were not logged", event.why, others);
 }

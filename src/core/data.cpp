@@ -35,7 +35,7 @@ constexpr const char* kDamaged = "/store.damaged";
 // The same after the refill. Each automatic repair replaces that of the one before.
 constexpr const char* kRefilled = "/quarantine/refilled";
 // A repair holds all messages in memory. Larger tables are repaired only if the operator asks.
-constexpr std::uint64_t kUnaskedRepairBytes = 256U << 20U;
+constexpr std::uint64_t kAutoRepairBytesMax = 256U << 20U;
 
 bool is_present(const std::string& path) {
   std::error_code error;
@@ -76,8 +76,8 @@ class Opener {
   Result<Data> open(bool tolerant) {
     RocksOptions options = options_of("store");
     if (tolerant)
-      options.skipped = [this](const std::string& sentence) {
-        skipped_.push_back({"store", sentence, {}});
+      options.skipped = [this](const std::string& message) {
+        skipped_.push_back({"store", message, {}});
       };
     auto store = RocksStore::open(std::move(options));
     if (!store) return tl::unexpected(std::move(store.error()));
@@ -85,13 +85,13 @@ class Opener {
       log_.warn("recovery: cut {} bytes of an interrupted write off the log after record {}", torn,
                 (*store)->last_lsn());
     Data data;
-    take(data, std::move(*store));
+    set_store(data, std::move(*store));
     data.state = std::make_unique<State>();
     const auto begin = std::chrono::steady_clock::now();
-    RecoverOptions how;
-    how.message_cache_bytes = tolerant ? UINT64_MAX : buffers_.bodies_bytes;
-    how.progress = [this](const std::string& text) { tell(text); };
-    Recovery recovery = recover(*data.store, *data.state, how);
+    RecoverOptions recover_options;
+    recover_options.message_cache_bytes = tolerant ? UINT64_MAX : buffers_.bodies_bytes;
+    recover_options.progress = [this](const std::string& text) { report_progress(text); };
+    Recovery recovery = recover(*data.store, *data.state, recover_options);
     if (auto checked = check_repairable(recovery); !checked) return tl::unexpected(checked.error());
     if (tolerant && recovery.damage.empty() && skipped_.empty())
       static_cast<void>(read_whole_log(*data.store));  // Damage goes to `skipped_`.
@@ -116,9 +116,9 @@ class Opener {
       data.store.reset();
       auto strict = RocksStore::open(options_of("store"));
       if (!strict) return tl::unexpected(std::move(strict.error()));
-      take(data, std::move(*strict));
+      set_store(data, std::move(*strict));
     }
-    tell_outcome(recovery, *data.state, std::chrono::steady_clock::now() - begin);
+    log_outcome(recovery, *data.state, std::chrono::steady_clock::now() - begin);
     return data;
   }
 
@@ -137,7 +137,7 @@ class Opener {
     return options;
   }
 
-  static void take(Data& data, std::unique_ptr<RocksStore> store) {
+  static void set_store(Data& data, std::unique_ptr<RocksStore> store) {
     data.on_disk = store.get();
     data.store = std::move(store);
   }
@@ -169,19 +169,19 @@ class Opener {
     if (error) return failure("the repaired store cannot be put in place: " + error.message());
     auto opened = RocksStore::open(options_of("store"));
     if (!opened) return tl::unexpected(std::move(opened.error()));
-    take(data, std::move(*opened));
+    set_store(data, std::move(*opened));
     data.tables_at = recovery.position.lsn;
     data.state->keep_bodies_within(buffers_.bodies_bytes);
     return {};
   }
 
-  void tell(const std::string& text) {
+  void report_progress(const std::string& text) {
     log_.info("recovery: {}", text);
     progress_("recovery: " + text);
   }
 
-  void tell_outcome(const Recovery& recovery, const State& state,
-                    std::chrono::steady_clock::duration took) {
+  void log_outcome(const Recovery& recovery, const State& state,
+                   std::chrono::steady_clock::duration took) {
     const auto ms = std::chrono::duration_cast<Milliseconds>(took).count();
     log_.info(
         "recovered {} sessions, {} messages, {} retained topics at log position {} in {} ms: {} "
@@ -244,7 +244,7 @@ bool is_unused(const Config& config, const NodeState& state, spdlog::logger& log
 }
 
 // The log goes too: its terms bear the name of the other node.
-Result<NodeState> take_unused(const Config& config, const NodeState& old, spdlog::logger& log) {
+Result<NodeState> adopt_unused(const Config& config, const NodeState& old, spdlog::logger& log) {
   log.warn(
       "data.dir = {} was that of node.id = {} of cluster.id = {} and is empty: now {} of {} has it",
       config.data_dir, old.node, old.cluster, config.node_id, config.cluster_id);
@@ -292,7 +292,7 @@ Result<NodeState> open_node_state(const Config& config, spdlog::logger& log,
   }
   NodeState state = std::move(**found);
   if (!belongs_to(state, config)) {
-    if (is_unused(config, state, log, progress)) return take_unused(config, state, log);
+    if (is_unused(config, state, log, progress)) return adopt_unused(config, state, log);
     return failure(
         "data.dir = {} belongs to node.id = {} of cluster.id = {}, not to {} of {}; choose the "
         "data.dir of this node, or, if it has been renamed, remove node.state there",
@@ -335,7 +335,7 @@ Result<Data> replace_damaged(const Config& config, bool tolerant, spdlog::logger
                              const std::function<void(const std::string&)>& progress) {
   const std::string store = config.data_dir + "/store";
   if (is_present(store)) {
-    if (tolerant || directory_bytes(store, ".sst") <= kUnaskedRepairBytes) {
+    if (tolerant || directory_bytes(store, ".sst") <= kAutoRepairBytesMax) {
       auto repaired = Opener(config, log, progress).open(true);
       if (repaired) return repaired;
       log.warn("the store cannot be repaired: {}", repaired.error().text);
@@ -393,7 +393,7 @@ Result<Data> open_linked(const Config& config, NodeState& node, bool tolerant, s
 
 }  // namespace
 
-void name_node(Config& config) {
+void set_default_node_id(Config& config) {
   if (!config.node_id.empty()) return;
   const auto found = read_node_state(config.data_dir);
   config.node_id = found && *found ? (*found)->node : node_id_of_host();
@@ -416,7 +416,7 @@ Result<Data> open_data(const Config& config, bool repair, spdlog::logger& log,
   return data;
 }
 
-Result<std::string> keep_damaged_store(const Data& data, const std::string& data_dir) {
+Result<std::string> quarantine_damaged_store(const Data& data, const std::string& data_dir) {
   const std::string aside = new_quarantine(data_dir);
   const bool is_aside = is_present(data_dir + kDamaged);
   Result<void> kept =
@@ -428,7 +428,7 @@ Result<std::string> keep_damaged_store(const Data& data, const std::string& data
   return tl::unexpected(kept.error());
 }
 
-Result<void> keep_bridge_file(Data& data, const std::string& directory, const std::string& text) {
+Result<void> save_bridge_file(Data& data, const std::string& directory, const std::string& text) {
   if (std::exchange(data.bridge_file, text) == text) return {};
   return replace_file(directory + kSeenBridges, text);
 }

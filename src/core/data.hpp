@@ -35,16 +35,16 @@ struct Data {
 
 // Moves the damaged store to a directory of data.dir/quarantine that only an operator deletes, or
 // links the store in use there. Returns the directory.
-Result<std::string> keep_damaged_store(const Data& data, const std::string& data_dir);
+Result<std::string> quarantine_damaged_store(const Data& data, const std::string& data_dir);
 
 // Sets Data::bridge_file, also on the disk.
-Result<void> keep_bridge_file(Data& data, const std::string& directory, const std::string& text);
+Result<void> save_bridge_file(Data& data, const std::string& directory, const std::string& text);
 
 // Removes the mark of a restored backup, when the operator has decided or this node leads.
 Result<void> end_restore(Data& data, const std::string& directory);
 
 // An empty node.id becomes the name that data.dir belongs to, or that of the host.
-void name_node(Config& config);
+void set_default_node_id(Config& config);
 
 // Opens data.dir and recovers. The data of another node.id or cluster.id are refused, unless they
 // hold no session and no message: a broker may have run before it was configured. For a single

@@ -60,7 +60,7 @@ DiskGuard::~DiskGuard() {
 
 void DiskGuard::start() {
   set_free_bytes(check_space());
-  fails_ = !write_probe(false);
+  probe_failed_ = !write_probe(false);
   worker_.start("disk");
   poll();
 }
@@ -74,7 +74,7 @@ void DiskGuard::run(Job job) {
 
 void DiskGuard::prove(Instant now) {
   proof_wanted_at_ = now;
-  if (!checks_) check(true);
+  if (!is_checking_) check(true);
 }
 
 // Counts polls and not the time, which also passes while the process is stopped.
@@ -88,9 +88,10 @@ void DiskGuard::poll() {
   sync_.poll(writes_.log_sync.running());
   tables_.poll(writes_.table_write.running());
   job_.poll(running_job_.running());
-  failure_.poll(fails_ ? 1 : 0);
+  failure_.poll(probe_failed_ ? 1 : 0);
   if (is_stalled() != stalled_) callbacks_.stalled(stalled_ = !stalled_);
-  if (++polls_ % kPollsPerCheck == 0 && !checks_) check(fails_ || polls_ % kPollsPerSync == 0);
+  if (++polls_ % kPollsPerCheck == 0 && !is_checking_)
+    check(probe_failed_ || polls_ % kPollsPerSync == 0);
   timer_.expires_after(kDiskPoll);
   timer_.async_wait([this](const asio::error_code& error) {
     if (!error) poll();
@@ -98,13 +99,13 @@ void DiskGuard::poll() {
 }
 
 void DiskGuard::check(bool syncs) {
-  checks_ = true;
+  is_checking_ = true;
   run([this, syncs, wanted_at = proof_wanted_at_] {
     const std::uint64_t bytes = check_space();
     const bool written = write_probe(syncs);
     asio::post(io_, [this, bytes, written, wanted_at] {
-      checks_ = false;
-      fails_ = !written;
+      is_checking_ = false;
+      probe_failed_ = !written;
       set_free_bytes(bytes);
       if (!written) return;  // poll() tries again.
       if (wanted_at < proof_wanted_at_) check(true);

@@ -94,9 +94,9 @@ class DiskGuard {
   std::uint64_t low_checks_ = 0;
   std::uint64_t free_bytes_ = 0;
   bool low_ = false;
-  bool checks_ = false;   // A check is queued or running.
-  bool fails_ = false;    // The last probe ended with an I/O error.
-  bool stalled_ = false;  // As last reported.
+  bool is_checking_ = false;   // A check is queued or running.
+  bool probe_failed_ = false;  // The last probe ended with an I/O error.
+  bool stalled_ = false;       // As last reported.
   Instant proof_wanted_at_;
   Instant proved_at_;
   Wait log_, sync_, tables_, job_, failure_;

@@ -13,8 +13,8 @@ namespace {
 constexpr Milliseconds kRoundTime = 1s;
 // Each busy session costs a row in each round, so thousands of them get half as many rounds. Beyond
 // that range a round of two seconds would hold up the core for too long.
-constexpr std::size_t kCrowdMin = 1'000;
-constexpr std::size_t kCrowdMax = 8'192;
+constexpr std::size_t kManySessionsMin = 1'000;
+constexpr std::size_t kManySessionsMax = 8'192;
 // While queues grow, rounds follow each other closely. They are kept to about half a millisecond.
 // A round writes the last block of each queue again, so more sessions need larger rounds.
 constexpr std::size_t kGrowthMin = 2'048;
@@ -75,8 +75,8 @@ Instant Materialiser::next_due(Lsn last) const {
   if (under_way_ || (last <= collected_at_ && state_.marks().sparse.empty()))
     return Instant::never();
   const std::size_t sessions = state_.marks().sessions.size();
-  const bool crowded = sessions >= kCrowdMin && sessions <= kCrowdMax;
-  return crowded ? next_round_ + kRoundTime : next_round_;
+  const bool has_many_sessions = sessions >= kManySessionsMin && sessions <= kManySessionsMax;
+  return has_many_sessions ? next_round_ + kRoundTime : next_round_;
 }
 
 void Materialiser::collect(const Position& at, Instant now) {

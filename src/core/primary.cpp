@@ -8,9 +8,10 @@
 namespace tandemq {
 namespace {
 
-constexpr Milliseconds kRideTime = 10ms;
-constexpr std::size_t kRideBytes = 65'536;   // A draft of this size is worth a record of its own.
-constexpr std::size_t kRideOutputs = 1'000;  // So is one with this many outputs.
+constexpr Milliseconds kDeferTime = 10ms;
+constexpr std::size_t kDeferBytesMax =
+    65'536;  // A draft of this size is worth a record of its own.
+constexpr std::size_t kDeferOutputsMax = 1'000;  // So is one with this many outputs.
 
 // The next batch will want about as much room as this one had.
 Outputs take_all(Outputs& outputs) {
@@ -64,25 +65,25 @@ void Primary::step(Event&& event, Instant now) {
 }
 
 void Primary::tick(Instant now) {
-  if (rests_) return;
+  if (frozen_) return;
   broker_.tick(now, effects_);
 }
 
 Instant Primary::next_due() const {
-  if (rests_) return Instant::never();
+  if (frozen_) return Instant::never();
   return std::min({broker_.next_due(), draft_due(), materialiser_.next_due(position_.lsn)});
 }
 
 Instant Primary::draft_due() const {
-  return effects_.gathered_count > 0 ? window_end_ : draft_since_ + kRideTime;
+  return effects_.gathered_count > 0 ? window_end_ : draft_since_ + kDeferTime;
 }
 
 std::optional<Record> Primary::seal(Instant now, bool at_once) {
-  if (!rests_) broker_.retry_blocked(now, effects_);
+  if (!frozen_) broker_.retry_blocked(now, effects_);
   ++broker_.context().telemetry.counters.batches;
   Outputs& free = effects_.at(CommitLevel::memory);
   if (!free.empty()) ready_.push_back(take_all(free));
-  if (rests_) {
+  if (frozen_) {
     effects_.record = {};  // Of clients that disconnect now; this State ends with the role.
     hold_outputs();
     return std::nullopt;
@@ -95,10 +96,10 @@ std::optional<Record> Primary::seal(Instant now, bool at_once) {
       wait_only_for(position_.lsn, outputs, broker_.context().clients.connections);
   } else {
     draft_since_ = std::min(draft_since_, now);
-    const bool rides = !at_once && !round && held <= effects_.gathered_count &&
-                       held < kRideOutputs && effects_.record.size() < kRideBytes &&
-                       now < draft_due();
-    if (rides) return std::nullopt;
+    const bool defers = !at_once && !round && held <= effects_.gathered_count &&
+                        held < kDeferOutputsMax && effects_.record.size() < kDeferBytesMax &&
+                        now < draft_due();
+    if (defers) return std::nullopt;
     record = effects_.record.seal(position_, term_, now);
     position_ = record->position;
     effects_.next_lsn = position_.lsn + 1;

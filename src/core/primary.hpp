@@ -47,7 +47,7 @@ class Primary {
   void set_syncing(bool syncs) { syncs_ = syncs; }
   // While set, no timer runs and nothing is sealed, so the peer can lead from this position.
   // Outputs are still released.
-  void rest(bool rests) { rests_ = rests; }
+  void set_frozen(bool frozen) { frozen_ = frozen; }
   // How far the log is durable, at each level.
   void committed(const Committed& committed);
   // For a role that ends before its records can be committed: closes the connections whose end
@@ -90,7 +90,7 @@ class Primary {
   Instant window_end_;    // Of the commit window behind the last record with outputs.
   Lsn last_awaited_ = 0;  // See Awaited::last.
   bool syncs_ = true;
-  bool rests_ = false;
+  bool frozen_ = false;
   std::vector<Outputs> ready_;
 };
 

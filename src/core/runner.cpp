@@ -77,7 +77,7 @@ void Runner::lead(const Config& config, Role role) {
 std::uint8_t Runner::add_sink(Sink sink) {
   ENSURE(sinks_.size() < 256, "a connection id has 8 bits for its sink");
   sinks_.push_back(std::move(sink));
-  owed_.push_back(0);
+  unreported_events_.push_back(0);
   return static_cast<std::uint8_t>(sinks_.size() - 1);
 }
 
@@ -85,9 +85,9 @@ void Runner::put_events(std::uint8_t sink, std::vector<Event>& events) {
   batches_.mailbox.put({sink, true, std::exchange(events, {})});
 }
 
-void Runner::put_answer(PasswordChecked answer) {
-  Batch batch{connection_sink(answer.connection), false, {}};
-  batch.events.emplace_back(std::move(answer));
+void Runner::put_login_result(PasswordChecked result) {
+  Batch batch{connection_sink(result.connection), false, {}};
+  batch.events.emplace_back(std::move(result));
   batches_.mailbox.put(std::move(batch));
 }
 
@@ -124,7 +124,7 @@ void Runner::loop() {
     } else if (role_ && !retired_) {
       run_slice();
     } else {
-      turn_away();
+      reject_pending();
     }
   }
 }
@@ -148,7 +148,7 @@ void Runner::serve_others(StepTimer& timer) {
   pause_ = {};
 }
 
-void Runner::turn_away() {
+void Runner::reject_pending() {
   batches_.drain();
   batches_.drained.clear();
   closures_.drain();
@@ -199,8 +199,8 @@ void Runner::step_events(Instant now) {
     }
     step(batch.events[next_event_++], now);
     if (batch.counted) {
-      ++owed_[batch.sink];
-      owes_ = true;
+      ++unreported_events_[batch.sink];
+      has_unreported_events_ = true;
     }
     // A fan-out multiplies: its outputs leave, and are bounded by the outboxes, as they come.
     const Effects& effects = role_->primary.effects();
@@ -258,7 +258,7 @@ void Runner::finish_batch(Instant now) {
   Feed& feed = role_->feed;
   const auto [written, flushed] = progress_.take(feed.quorum().write_awaited());
   feed.local(written, flushed);
-  primary.rest(feed.switchover().has_offered_lead());
+  primary.set_frozen(feed.switchover().has_offered_lead());
   primary.set_syncing(feed.quorum().syncs_commits());
   log_accepted(now);
   const std::size_t held_before = primary.gate().held_count();
@@ -278,7 +278,7 @@ void Runner::finish_batch(Instant now) {
   if (auto request = primary.take_body_request()) body_reader_->read(std::move(*request));
   for (LoginToCheck& check : primary.take_login_checks()) role_->check_login(std::move(check));
   for (Outputs& outputs : primary.take_outputs()) execute(std::move(outputs));
-  if (owes_) pay_events();
+  if (has_unreported_events_) report_processed_events();
   tick_is_due_ = primary.next_due() <= now;
   set_timer(now);
 }
@@ -296,12 +296,12 @@ void Runner::commit() {
 }
 
 // A disk that is slower than the clients slows them down, and so may a standby.
-void Runner::pay_events() {
+void Runner::report_processed_events() {
   const std::uint64_t backlog_max = role_->primary.buffers().backlog_bytes;
   if (committer_->backlog_bytes() > backlog_max || role_->feed.is_lagging()) return;
-  owes_ = false;
-  for (std::size_t sink = 0; sink < owed_.size(); ++sink) {
-    const std::size_t count = std::exchange(owed_[sink], 0);
+  has_unreported_events_ = false;
+  for (std::size_t sink = 0; sink < unreported_events_.size(); ++sink) {
+    const std::size_t count = std::exchange(unreported_events_[sink], 0);
     if (count > 0) sinks_[sink].events_taken(count);
   }
 }
@@ -309,10 +309,10 @@ void Runner::pay_events() {
 void Runner::finish() {
   if (!role_) return;
   const Instant now = clock_.now();
-  const bool rests = role_->feed.switchover().has_offered_lead();
-  role_->primary.rest(rests);
+  const bool frozen = role_->feed.switchover().has_offered_lead();
+  role_->primary.set_frozen(frozen);
   // Deferred work includes dead letters, whose messages are already dropped.
-  while (!rests && role_->primary.broker().has_deferred() &&
+  while (!frozen && role_->primary.broker().has_deferred() &&
          role_->primary.effects().record.size() < kRecordBytes) {
     slice_ = {};
     role_->primary.tick(now);

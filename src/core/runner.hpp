@@ -51,7 +51,7 @@ class Runner {
     Store& store;
     std::function<Lsn()> archived;           // See Committer.
     std::function<void(Instant)> replicate;  // Carries out what the feed wants; once a batch.
-    std::function<void(LoginToCheck&&)> check_login;  // Answered by put_answer().
+    std::function<void(LoginToCheck&&)> check_login;  // Answered by put_login_result().
   };
 
   Runner(asio::io_context& io, const Clock& clock, ConnectionLog& log);
@@ -80,7 +80,7 @@ class Runner {
 
   // Any thread: with the next batch.
   void put_events(std::uint8_t sink, std::vector<Event>& events);  // Takes the content.
-  void put_answer(PasswordChecked answer);
+  void put_login_result(PasswordChecked result);
   // `otherwise` is called in its place by a node that does not lead.
   void post(Closure closure, std::function<void()> otherwise = nullptr);
   // Keeps the log from `from` on for followers, with `allowance` extra bytes: see SiteLogSender.
@@ -125,7 +125,7 @@ class Runner {
   [[nodiscard]] bool has_work() const;
   void run_slice();
   void serve_others(StepTimer& timer);
-  void turn_away();
+  void reject_pending();
   void step_events(Instant now);
   void run_closures(Instant now);
   void step(Event& event, Instant now);
@@ -134,7 +134,7 @@ class Runner {
   [[nodiscard]] const Connection* find_connection(ConnectionId id) const;  // Null: it is gone.
   void finish_batch(Instant now);
   void commit();
-  void pay_events();
+  void report_processed_events();
   void execute(Outputs&& outputs);
   void set_timer(Instant now);
 
@@ -162,8 +162,9 @@ class Runner {
   Instant first_client_at_ = Instant::never();
   CommitTimings timings_;
   CommitTimer commit_timer_{timings_.commit_ns};
-  std::vector<std::size_t> owed_;  // By sink: processed events that are not reported yet.
-  bool owes_ = false;
+  std::vector<std::size_t>
+      unreported_events_;  // By sink: processed events that are not reported yet.
+  bool has_unreported_events_ = false;
   // Declared last, because their threads use the members above.
   std::optional<Committer> committer_;
   std::optional<BodyReader> body_reader_;

@@ -10,7 +10,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::uint32_t kSilenceParts = 8;  // It lasts replication.timeout_ms divided by this.
+constexpr std::uint32_t kAckPauseDivisor = 8;  // It lasts replication.timeout_ms divided by this.
 
 }  // namespace
 Standby::Standby(State& state, const Config& config, const Position& end, Lsn tables_at,
@@ -18,7 +18,7 @@ Standby::Standby(State& state, const Config& config, const Position& end, Lsn ta
     : state_(state),
       buffers_(buffer_sizes(config.memory)),
       timeout_(config.replication.timeout),
-      answers_at_once_(config.replication.mode < ReplicationMode::written),
+      acks_on_receipt_(config.replication.mode < ReplicationMode::written),
       replay_(state, end),
       materialiser_(state, tables_at),
       tables_at_(tables_at),
@@ -38,7 +38,7 @@ Hello Standby::connected(Hello hello, Instant now) {
   }
   phase_ = Phase::greeting;
   ping_ = 0;
-  heard_at_ = now_ = now;
+  last_frame_at_ = now_ = now;
   return hello;
 }
 
@@ -47,9 +47,9 @@ void Standby::disconnected() {
   frames_.clear();
 }
 
-void Standby::take(Frame&& frame, Instant now) {
+void Standby::on_frame(Frame&& frame, Instant now) {
   if (phase_ == Phase::absent) return;  // What was on its way when we hung up.
-  heard_at_ = now_ = now;
+  last_frame_at_ = now_ = now;
   if (auto* records = std::get_if<Records>(&frame)) {
     on(std::move(*records));
   } else if (const auto* ping = std::get_if<Ping>(&frame)) {
@@ -60,18 +60,18 @@ void Standby::take(Frame&& frame, Instant now) {
     on(*refused);
   } else if (const auto* digest = std::get_if<StateDigest>(&frame)) {
     on(*digest);
-  } else if (const auto* said = std::get_if<HandOver>(&frame)) {
-    on(*said);
+  } else if (const auto* hand_over = std::get_if<HandOver>(&frame)) {
+    on(*hand_over);
   } else if (std::holds_alternative<Outdated>(frame)) {
     in_sync_ = false;
-    demands_.emplace_back(NoteOutdated{});
+    actions_.emplace_back(PersistOutdated{});
   } else if (const auto* begin = std::get_if<SnapshotBegin>(&frame);
              begin && phase_ == Phase::snapshot) {
-    demands_.emplace_back(StartSnapshot{*begin});
+    actions_.emplace_back(StartSnapshot{*begin});
   } else if (auto* rows = std::get_if<SnapshotRows>(&frame); rows && phase_ == Phase::snapshot) {
-    demands_.emplace_back(std::move(*rows));
+    actions_.emplace_back(std::move(*rows));
   } else if (const auto* end = std::get_if<SnapshotEnd>(&frame); end && phase_ == Phase::snapshot) {
-    demands_.emplace_back(*end);
+    actions_.emplace_back(*end);
   } else {
     hang_up("the primary has sent a frame that does not belong here");
   }
@@ -79,7 +79,7 @@ void Standby::take(Frame&& frame, Instant now) {
 
 void Standby::outdated() {
   in_sync_ = false;
-  demands_.emplace_back(NoteOutdated{});
+  actions_.emplace_back(PersistOutdated{});
   if (phase_ != Phase::absent) hang_up("the primary goes on alone");
 }
 
@@ -96,7 +96,7 @@ void Standby::on(Welcome&& welcome) {
     return hang_up("it leads in a term that is over: a newer one is known here", true);
   // Each time: it may not have been possible to write it down at the last one.
   term_seen_ = welcome.term;
-  demands_.emplace_back(NoteTerm{welcome.term});
+  actions_.emplace_back(PersistTerm{welcome.term});
   in_sync_ = false;  // It may have gone on alone; it says so when it needs this node again.
   switch (welcome.way) {
     case Welcome::Way::stream:
@@ -104,12 +104,12 @@ void Standby::on(Welcome&& welcome) {
         return hang_up("it would go on at another position than this log");
       replay_.begin(welcome.term);
       phase_ = Phase::following;
-      answers_ = true;
+      ack_pending_ = true;
       break;
     case Welcome::Way::cut:
       if (welcome.lsn >= replay_.end().lsn || welcome.lsn < tables_at_)
         return hang_up("it would have a tail cut off that is not there");
-      demands_.emplace_back(CutTail{welcome.lsn});
+      actions_.emplace_back(CutTail{welcome.lsn});
       phase_ = Phase::absent;
       break;
     case Welcome::Way::snapshot:
@@ -124,7 +124,7 @@ void Standby::on(const Refused& refused) {
   // The peer may need the end of this log in order to lead. A start checks what is readable here.
   if (damaged_ && wants_snapshot_ && refused.why == Refused::Why::not_primary) {
     phase_ = Phase::absent;
-    demands_.emplace_back(HangUp{"no primary can refill the damaged store", false, true});
+    actions_.emplace_back(HangUp{"no primary can refill the damaged store", false, true});
     return;
   }
   // Two standbys that greet each other are no news.
@@ -136,13 +136,13 @@ void Standby::on(Records&& records) {
   primary_end_.lsn = std::max(primary_end_.lsn, records.committed);
   const auto taken = replay_.receive(std::move(records));
   primary_end_.lsn = std::max(primary_end_.lsn, replay_.end().lsn);
-  answers_ = answers_ || answers_at_once_;
-  if (!taken) differ(taken.error().text);
+  ack_pending_ = ack_pending_ || acks_on_receipt_;
+  if (!taken) report_mismatch(taken.error().text);
 }
 
 void Standby::on(const Ping& ping) {
   ping_ = ping.number;
-  if (phase_ == Phase::snapshot) return answer();
+  if (phase_ == Phase::snapshot) return send_progress();
   if (phase_ != Phase::following) return;
   if (damaged_) {
     wants_snapshot_ = true;
@@ -151,32 +151,32 @@ void Standby::on(const Ping& ping) {
   }
   replay_.receive(ping);
   primary_end_.lsn = std::max(primary_end_.lsn, ping.committed);
-  answers_ = true;
-  if (ping.in_sync && !in_sync_) demands_.emplace_back(NoteInSync{});
+  ack_pending_ = true;
+  if (ping.in_sync && !in_sync_) actions_.emplace_back(PersistInSync{});
   in_sync_ = ping.in_sync;
 }
 
 void Standby::on(const StateDigest& digest) {
   if (phase_ != Phase::following) return hang_up("a digest without a welcome");
   const auto ours = replay_.digest_like(digest);
-  if (!ours) return differ(ours.error().text);
+  if (!ours) return report_mismatch(ours.error().text);
   frames_.emplace_back(*ours);
   if (*ours != digest)
-    differ(fmt::format("the digest of the sessions from {} to {} is another one",
-                       digest.first_session, digest.last_session));
+    report_mismatch(fmt::format("the digest of the sessions from {} to {} is another one",
+                                digest.first_session, digest.last_session));
 }
 
-void Standby::on(const HandOver& said) {
+void Standby::on(const HandOver& hand_over) {
   if (phase_ != Phase::following) return hang_up("an offer without a welcome");
-  if (said.say == HandOver::Say::refused) {
-    demands_.emplace_back(MoveRefused{said.text});
-  } else if (said.say != HandOver::Say::offered) {
+  if (hand_over.say == HandOver::Say::refused) {
+    actions_.emplace_back(SwitchoverRefused{hand_over.text});
+  } else if (hand_over.say != HandOver::Say::offered) {
     hang_up("the primary says what is the standby's to say");
-  } else if (!in_sync_ || said.end != replay_.end()) {
+  } else if (!in_sync_ || hand_over.end != replay_.end()) {
     decline(fmt::format("its log ends at {}, not at {}, or it is not in sync", replay_.end().lsn,
-                        said.end.lsn));
+                        hand_over.end.lsn));
   } else {
-    demands_.emplace_back(TakeOver{said.text});
+    actions_.emplace_back(TakeOver{hand_over.text});
   }
 }
 
@@ -184,27 +184,27 @@ void Standby::ask_to_lead() {
   frames_.emplace_back(HandOver{HandOver::Say::asked, replay_.end(), {}});
 }
 
-void Standby::decline(const std::string& why) {
-  frames_.emplace_back(HandOver{HandOver::Say::declined, replay_.end(), why});
+void Standby::decline(const std::string& reason) {
+  frames_.emplace_back(HandOver{HandOver::Say::declined, replay_.end(), reason});
 }
 
 // What is here cannot be trusted to be what the log says: a full sync is needed.
-void Standby::differ(const std::string& why) {
+void Standby::report_mismatch(const std::string& reason) {
   wants_snapshot_ = true;
   in_sync_ = false;
-  frames_.emplace_back(Differs{replay_.end().lsn, why});
-  hang_up("this node differs from the primary: " + why, true);
+  frames_.emplace_back(Differs{replay_.end().lsn, reason});
+  hang_up("this node differs from the primary: " + reason, true);
 }
 
-void Standby::hang_up(std::string why, bool alarm) {
+void Standby::hang_up(std::string reason, bool alarm) {
   phase_ = Phase::absent;
-  demands_.emplace_back(HangUp{std::move(why), alarm});
+  actions_.emplace_back(HangUp{std::move(reason), alarm});
 }
 
 void Standby::tick(Instant now) {
   now_ = now;
   if (phase_ == Phase::absent) return;
-  if (now - heard_at_ >= timeout_)
+  if (now - last_frame_at_ >= timeout_)
     hang_up(fmt::format("the primary has said nothing for {} ms", timeout_.count()));
 }
 
@@ -212,14 +212,14 @@ Instant Standby::next_due() const {
   // take_tables() begins no round while a full sync is wanted.
   const Instant round =
       wants_snapshot_ ? Instant::never() : materialiser_.next_due(replay_.settled());
-  return phase_ == Phase::absent ? round : std::min(round, heard_at_ + timeout_);
+  return phase_ == Phase::absent ? round : std::min(round, last_frame_at_ + timeout_);
 }
 
 // ---------------------------------------------------------------- the store
 
-void Standby::local(Lsn written, Lsn flushed) {
+void Standby::on_log_progress(Lsn written, Lsn flushed) {
   replay_.local(written, flushed);
-  answers_ = phase_ == Phase::following;
+  ack_pending_ = phase_ == Phase::following;
 }
 
 void Standby::tables_written() {
@@ -231,7 +231,7 @@ void Standby::snapshot_taken(std::uint64_t rows) {
   if (phase_ == Phase::snapshot) frames_.emplace_back(SnapshotTaken{rows});
 }
 
-void Standby::answer() {
+void Standby::send_progress() {
   Durable progress = replay_.progress();
   progress.ping = ping_;
   frames_.emplace_back(progress);
@@ -264,17 +264,17 @@ std::optional<TableChanges> Standby::finish_tables() {
 std::vector<Frame> Standby::take_frames() {
   // While the tables are behind, the primary gets no acknowledgement and slows its clients down.
   // It must not give this node up, so a later ping or record ends the silence in any case.
-  if (answers_ && materialiser_.is_out_of_memory()) {
-    silent_until_ = std::min(silent_until_, now_ + timeout_ / kSilenceParts);
-    if (now_ < silent_until_) return std::exchange(frames_, {});
+  if (ack_pending_ && materialiser_.is_out_of_memory()) {
+    acks_paused_until_ = std::min(acks_paused_until_, now_ + timeout_ / kAckPauseDivisor);
+    if (now_ < acks_paused_until_) return std::exchange(frames_, {});
   }
-  silent_until_ = Instant::never();
-  if (std::exchange(answers_, false) && phase_ == Phase::following) answer();
+  acks_paused_until_ = Instant::never();
+  if (std::exchange(ack_pending_, false) && phase_ == Phase::following) send_progress();
   return std::exchange(frames_, {});
 }
 
-std::vector<Demand> Standby::take_demands() {
-  return std::exchange(demands_, {});
+std::vector<StandbyAction> Standby::take_actions() {
+  return std::exchange(actions_, {});
 }
 
 }  // namespace tandemq

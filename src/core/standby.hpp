@@ -21,12 +21,12 @@ namespace tandemq {
 struct Config;
 
 // ---- What the shell has to do, in order.
-struct NoteTerm {  // Before anything is answered: node.state.
+struct PersistTerm {  // Before anything is answered: node.state.
   Term term;
 };
-struct NoteOutdated {};  // The primary goes on alone: node.state.
-struct NoteInSync {};    // Everything that was ever committed is here.
-struct CutTail {         // Export what follows, cut it off, recover, start again.
+struct PersistOutdated {};  // The primary goes on alone: node.state.
+struct PersistInSync {};    // Everything that was ever committed is here.
+struct CutTail {            // Export what follows, cut it off, recover, start again.
   Lsn lsn = 0;
 };
 struct StartSnapshot {
@@ -36,16 +36,17 @@ struct StartSnapshot {
 struct TakeOver {
   std::string reach;  // Empty: an operator wants it. See PairController::hand_over().
 };
-struct MoveRefused {  // The primary goes on, although it was asked.
-  std::string why;
+struct SwitchoverRefused {  // The primary goes on, although it was asked.
+  std::string reason;
 };
 struct HangUp {
-  std::string why;
+  std::string reason;
   bool alarm = false;     // This belongs in the log.
   bool restarts = false;  // The node starts again with the data on its disk.
 };
-using Demand = std::variant<NoteTerm, NoteOutdated, NoteInSync, CutTail, StartSnapshot,
-                            SnapshotRows, SnapshotEnd, TakeOver, MoveRefused, HangUp>;
+using StandbyAction =
+    std::variant<PersistTerm, PersistOutdated, PersistInSync, CutTail, StartSnapshot, SnapshotRows,
+                 SnapshotEnd, TakeOver, SwitchoverRefused, HangUp>;
 
 class Standby {
  public:
@@ -55,13 +56,13 @@ class Standby {
   Standby(State& state, const Config& config, const Position& end, Lsn tables_at, Term term_seen);
 
   // ---- The link to the primary.
-  // `about_us` identifies this node. The fields that describe the log are filled in here,
+  // `hello` identifies this node. The fields that describe the log are filled in here,
   // unless it wants a snapshot: then they describe the log of a damaged store.
-  [[nodiscard]] Hello connected(Hello about_us, Instant now);
+  [[nodiscard]] Hello connected(Hello hello, Instant now);
   void disconnected();
-  void take(Frame&& frame, Instant now);
+  void on_frame(Frame&& frame, Instant now);
   // Restarts the timeout. Call it for every frame, also for one that is not passed to take().
-  void note_traffic(Instant now) { heard_at_ = now; }
+  void note_traffic(Instant now) { last_frame_at_ = now; }
   // Like the frame of that name, but received on another path. Frames still in transit on this link
   // are older and are ignored.
   void outdated();
@@ -70,10 +71,10 @@ class Standby {
 
   // ---- Planned switchover.
   void ask_to_lead();  // Only of a primary that is followed.
-  void decline(const std::string& why);
+  void decline(const std::string& reason);
 
   // ---- The store.
-  void local(Lsn written, Lsn flushed);
+  void on_log_progress(Lsn written, Lsn flushed);
   void tables_written();
   // The store is damaged: at the next Ping of a primary this node leaves and asks for a full sync.
   void store_damaged() { damaged_ = true; }
@@ -82,12 +83,12 @@ class Standby {
   [[nodiscard]] std::vector<Record> take_records();
   [[nodiscard]] std::optional<TableChanges> take_tables();
   [[nodiscard]] std::vector<Frame> take_frames();
-  [[nodiscard]] std::vector<Demand> take_demands();
+  [[nodiscard]] std::vector<StandbyAction> take_actions();
 
   [[nodiscard]] StandbyStatus status() const {
-    return {end(),     phase_ == Phase::greeting,
-            in_sync_,  wants_snapshot_,
-            heard_at_, replay_.progress().flushed >= end().lsn};
+    return {end(),          phase_ == Phase::greeting,
+            in_sync_,       wants_snapshot_,
+            last_frame_at_, replay_.progress().flushed >= end().lsn};
   }
   [[nodiscard]] Phase phase() const { return phase_; }
   [[nodiscard]] const Position& end() const { return replay_.end(); }
@@ -96,7 +97,9 @@ class Standby {
   // What is behind it is not in the primary's log, of the last Welcome to a snapshot.
   [[nodiscard]] Lsn snapshot_fork() const { return snapshot_fork_; }
   [[nodiscard]] Term term_seen() const { return term_seen_; }
-  [[nodiscard]] Instant heard_at() const { return heard_at_; }  // The primary; zero: never.
+  [[nodiscard]] Instant last_frame_at() const {
+    return last_frame_at_;
+  }  // The primary; zero: never.
   // The primary has said so, and may have gone on since if the link is lost.
   [[nodiscard]] bool in_sync() const { return in_sync_; }
   // The local data do not match the log, so this node must not lead.
@@ -116,15 +119,15 @@ class Standby {
   void on(Records&& records);
   void on(const Ping& ping);
   void on(const StateDigest& digest);
-  void on(const HandOver& said);
-  void hang_up(std::string why, bool alarm = false);
-  void differ(const std::string& why);
-  void answer();
+  void on(const HandOver& hand_over);
+  void hang_up(std::string reason, bool alarm = false);
+  void report_mismatch(const std::string& reason);
+  void send_progress();
 
   State& state_;
   const BufferSizes buffers_;
   const Milliseconds timeout_;
-  const bool answers_at_once_;  // The primary waits for less than a write.
+  const bool acks_on_receipt_;  // The primary waits for less than a write.
   StandbyReplay replay_;
   Materialiser materialiser_;
   Lsn tables_at_;
@@ -132,16 +135,16 @@ class Standby {
   Term term_seen_;
   Position primary_end_;
   Lsn snapshot_fork_ = 0;
-  Instant heard_at_;
+  Instant last_frame_at_;
   Instant now_;
-  Instant silent_until_ = Instant::never();  // See take_frames().
-  std::uint64_t ping_ = 0;                   // The last one of this link.
+  Instant acks_paused_until_ = Instant::never();  // See take_frames().
+  std::uint64_t ping_ = 0;                        // The last one of this link.
   bool in_sync_ = false;
   bool wants_snapshot_ = false;  // What it has is not what the log says.
   bool damaged_ = false;
-  bool answers_ = false;  // Something has come since the last Durable.
+  bool ack_pending_ = false;  // Something has come since the last Durable.
   std::vector<Frame> frames_;
-  std::vector<Demand> demands_;
+  std::vector<StandbyAction> actions_;
 };
 
 }  // namespace tandemq

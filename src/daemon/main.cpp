@@ -98,7 +98,7 @@ int serve(const Arguments& arguments) {
   set_table_secret(Entropy().take_number());
   const auto load = [&arguments] {
     LoadedConfig loaded = load_config(arguments.config_path, arguments.command_line);
-    name_node(loaded.config);
+    set_default_node_id(loaded.config);
     return loaded;
   };
   const LoadedConfig loaded = load();
@@ -128,7 +128,7 @@ int serve(const Arguments& arguments) {
   while (again) {
     if (const auto room = check_disk_floor(config); !room) return fail(room.error().text);
     auto data = open_data(config, std::exchange(repair, false), *log,
-                          [](const std::string& text) { Supervisor::tell_progress(text); });
+                          [](const std::string& text) { Supervisor::report_progress(text); });
     if (!data) return fail(data.error().text);
     if (!signals) {
       if (const auto opened = configuration.open(loaded.config, data->state->config(), *log);

@@ -33,7 +33,7 @@ MqttServer::MqttServer(Parts parts)
       config_(parts_.config),
       password_workers_(
           buffer_sizes(with_memory_limit(config_).memory).hashes_bytes,
-          [this](PasswordChecked checked) { parts_.runner.put_answer(std::move(checked)); }),
+          [this](PasswordChecked checked) { parts_.runner.put_login_result(std::move(checked)); }),
       bridges_(parts_.runner, parts_.clock, parts_.log, config_.limits.max_packet_size,
                [this] { return connect_bridge(); }) {}
 
@@ -47,7 +47,7 @@ Result<void> MqttServer::start() {
     const auto random = Entropy().take();
     auto made = HttpLogins::make(
         config_.auth, std::string(random.begin(), random.end()),
-        {[this](PasswordChecked checked) { parts_.runner.put_answer(std::move(checked)); },
+        {[this](PasswordChecked checked) { parts_.runner.put_login_result(std::move(checked)); },
          [this] { return parts_.clock.now(); },
          [log = parts_.log](const std::string& text) {
            log->warn("{}: logins are refused", text);

@@ -70,13 +70,13 @@ const std::string& ConfigService::problem() const {
 
 template <class Value>
 void ConfigService::post(std::function<Result<Value>(const View&)> job, Done<Value> done) {
-  const auto look = [this] {
+  const auto read_view = [this] {
     return std::tuple(configuration_.in_force, parts_.entries.snapshot(), parts_.runner.leads(),
                       parts_.runner.clock().now());
   };
-  worker_.post([this, look, job = std::move(job), done = std::move(done),
+  worker_.post([this, read_view, job = std::move(job), done = std::move(done),
                 busy = asio::make_work_guard(parts_.io)] {
-    auto result = ask_core(parts_.io, look).and_then([&](auto seen) {
+    auto result = ask_core(parts_.io, read_view).and_then([&](auto seen) {
       auto& [in_force, snapshot, leads, now] = seen;
       return job(View{std::move(in_force), ConfigHistory(snapshot), leads, now});
     });
@@ -144,9 +144,9 @@ Result<std::vector<ConfigPut>> ConfigService::prepare_lead() {
   lead_edits_.clear();
   if (!proposes && stamp_of(parts_.entries) == in_force.stamp) return {};
   const ConfigHistory history(parts_.entries.snapshot());
-  const auto take = [&](BuiltConfig& built) {
+  const auto put_in_force = [&](BuiltConfig& built) {
     std::swap(in_force, built);
-    parts_.node.use_new_config(nullptr);
+    parts_.node.apply_new_config(nullptr);
     worker_.post([old = std::move(built)] {});
   };
   if (proposes) {
@@ -158,7 +158,7 @@ Result<std::vector<ConfigPut>> ConfigService::prepare_lead() {
     });
     set_refusal({proposal ? "" : proposal.error().text, !edits});
     if (proposal) {
-      take(proposal->built);
+      put_in_force(proposal->built);
       for (const Lines* const lines : {&proposal->setting_lines, &proposal->file_lines})
         for (const std::string& line : *lines) parts_.log->info("start: {}", line);
       lead_edits_ = std::move(proposal->edits);
@@ -171,7 +171,7 @@ Result<std::vector<ConfigPut>> ConfigService::prepare_lead() {
   }
   auto built = build_config(in_force.local, history, in_force);
   if (!built) return tl::unexpected(std::move(built.error()));
-  take(*built);
+  put_in_force(*built);
   return {};
 }
 
@@ -195,7 +195,7 @@ Result<std::vector<LocalCopy>> ConfigService::review_files(const View& view) {
   std::vector<LocalCopy> reviewed = configuration_.review(*local, view.history);
   if (const auto edits = edits_of(reviewed, view.history, false); edits && edits->empty())
     asio::post(parts_.io, [this] {
-      if (configuration_.refusal.is_of_copies) set_refusal({});
+      if (configuration_.refusal.is_about_copies) set_refusal({});
     });
   return reviewed;
 }
@@ -230,12 +230,14 @@ void ConfigService::run(std::string command, Json arguments, Done<Rows> done) {
 }
 
 Result<ConfigService::Lines> ConfigService::reload_now(const View& view, bool force) {
-  const auto note = [this](const Error& error, bool is_of_copies) {
-    asio::post(parts_.io, [this, error, is_of_copies] { set_refusal({error.text, is_of_copies}); });
+  const auto note = [this](const Error& error, bool is_about_copies) {
+    asio::post(parts_.io, [this, error, is_about_copies] {
+      set_refusal({error.text, is_about_copies});
+    });
     return tl::unexpected(error);
   };
-  const auto refuse = [&](const Error& error, bool is_of_copies = false) {
-    return failure(std::string(kUnchanged) + note(error, is_of_copies).value().text);
+  const auto refuse = [&](const Error& error, bool is_about_copies = false) {
+    return failure(std::string(kUnchanged) + note(error, is_about_copies).value().text);
   };
   const LoadedConfig loaded = configuration_.reread();
   if (any_error(loaded.findings)) return refuse({report_of(loaded.findings)});
@@ -327,17 +329,17 @@ Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
   const auto swapped = std::make_shared<Swapped>(std::move(built), Lines());
   const auto swap = [this, swapped](Primary* primary) {
     std::swap(configuration_.in_force, swapped->first);
-    swapped->second = parts_.node.use_new_config(primary);
+    swapped->second = parts_.node.apply_new_config(primary);
   };
-  const auto answer = [reply, swapped] { reply(std::move(*swapped)); };
+  const auto respond = [reply, swapped] { reply(std::move(*swapped)); };
   const auto refuse = [reply] { reply(failure(kRoleChanged)); };
   if (recorded == nullptr) {
     parts_.runner.post(
         [=, this](Primary& primary, Instant) {
           if (stamp_of(parts_.entries) != swapped->first.stamp) return refuse();
-          swap(&primary), answer();
+          swap(&primary), respond();
         },
-        [=] { swap(nullptr), answer(); });
+        [=] { swap(nullptr), respond(); });
   } else {
     parts_.runner.post(
         [=, this, based_on = recorded->based_on, puts = recorded->change.commit,
@@ -353,7 +355,7 @@ Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
             swapped->second.push_back(
                 fmt::format("version {} is in force{}", version,
                             holders(parts_.node.pair(), configuration_.in_force.settings.config)));
-            answer();
+            respond();
           };
           parts_.node.streams().when_committed(primary, report, CommitLevel::flushed);
         },

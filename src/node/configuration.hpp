@@ -36,8 +36,8 @@ class Configuration {
 
   // ---- Core thread.
   struct Refusal {
-    std::string reason;         // Empty: the last reload has succeeded.
-    bool is_of_copies = false;  // A conflict or an unreadable copy, which `config pull` may end.
+    std::string reason;            // Empty: the last reload has succeeded.
+    bool is_about_copies = false;  // A conflict or an unreadable copy, which `config pull` may end.
   };
   BuiltConfig in_force;
   Refusal refusal;

@@ -7,7 +7,7 @@ namespace {
 
 constexpr Milliseconds kLimitLineInterval = 10s;
 
-std::string_view what_happens(Limit limit) {
+std::string_view effect_of(Limit limit) {
   switch (limit) {
     case Limit::max_connections:
     case Limit::connections_per_address:
@@ -38,13 +38,13 @@ std::string_view what_happens(Limit limit) {
 
 }  // namespace
 
-void LimitLog::look(const LimitHits& hits, Instant now) {
+void LimitLog::poll(const LimitHits& hits, Instant now) {
   for (std::size_t i = 0; i < kLimits; ++i) {
     const auto limit = static_cast<Limit>(i);
     const std::uint64_t count = hits.count(limit);
     if (count == logged_[i]) continue;
     if (logged_[i] > 0 && now - logged_at_[i] < kLimitLineInterval) continue;
-    std::string text = fmt::format("{} was reached, {}: {}{}", key(limit), what_happens(limit),
+    std::string text = fmt::format("{} was reached, {}: {}{}", key(limit), effect_of(limit),
                                    count - logged_[i], logged_[i] > 0 ? " times more" : " times");
     if (!hits.last(limit).empty()) text += fmt::format(", last '{}'", hits.last(limit));
     warn_(text);

@@ -17,7 +17,7 @@ class LimitLog {
  public:
   explicit LimitLog(std::function<void(const std::string&)> warn) : warn_(std::move(warn)) {}
 
-  void look(const LimitHits& hits, Instant now);
+  void poll(const LimitHits& hits, Instant now);
 
  private:
   std::function<void(const std::string&)> warn_;

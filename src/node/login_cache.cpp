@@ -86,7 +86,8 @@ class LoginCacheFile {
 
 }  // namespace
 
-void keep_logins(LoginMemory& logins, const Config& config, std::shared_ptr<spdlog::logger> log) {
+void persist_logins(LoginMemory& logins, const Config& config,
+                    std::shared_ptr<spdlog::logger> log) {
   const std::string& setting = config.memory.login_cache_dir;
   auto file = std::make_shared<LoginCacheFile>(
       setting.empty() || setting == "auto" ? automatic_cache_directory() : setting,

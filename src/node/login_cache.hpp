@@ -14,6 +14,6 @@ namespace tandemq {
 // Restores `logins` from the file of this data.dir, and saves each further login before its client
 // gets a response. The first login creates the file. A failure is logged once and costs only
 // hashes.
-void keep_logins(LoginMemory& logins, const Config& config, std::shared_ptr<spdlog::logger> log);
+void persist_logins(LoginMemory& logins, const Config& config, std::shared_ptr<spdlog::logger> log);
 
 }  // namespace tandemq

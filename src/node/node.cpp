@@ -18,13 +18,13 @@
 namespace tandemq {
 namespace {
 
-constexpr Milliseconds kGoodbyeMax = 5s;            // For the clients to take their last packets.
-constexpr Milliseconds kAddressKept = 300ms;        // Of that, at the most.
+constexpr Milliseconds kShutdownTimeout = 5s;       // For the clients to take their last packets.
+constexpr Milliseconds kAddressHoldMax = 300ms;     // Of that, at the most.
 constexpr Milliseconds kWitnessReleaseMax = 300ms;  // The same.
-constexpr Milliseconds kGoodbyePoll = 20ms;
+constexpr Milliseconds kShutdownPollInterval = 20ms;
 constexpr Milliseconds kProbePoll = 2ms;
 constexpr auto kPeriodicCheckInterval = 500ms;
-constexpr Milliseconds kClockSet = 1s;
+constexpr Milliseconds kClockStepMin = 1s;
 constexpr Milliseconds kFirstClientTimeout = 30s;  // Earlier clients have reconnected by then.
 
 // Null: the log is not archived.
@@ -70,7 +70,7 @@ Node::Node(Configuration& configuration, AdminSocket& admin_socket, Data data,
       runner_(io_, clock_, connection_log_),
       known_logins_(make_login_memory(config_.replication.secret_file)),
       disk_guard_(io_, config_, runner_.timings(),
-                  {[this](bool low) { take_disk_low(low); }, [this] { runner_.reclaim(); },
+                  {[this](bool low) { on_disk_low(low); }, [this] { runner_.reclaim(); },
                    [this](bool stalled) { on_disk_stalled(stalled); },
                    [this] {
                      if (pair_) pair_->look();
@@ -85,7 +85,7 @@ Node::Node(Configuration& configuration, AdminSocket& admin_socket, Data data,
       config_service_({*this, io_, runner_, data_.state->config(), configuration, log_}) {
   log_->set_level(spdlog::level::from_str(config_.log_level));
   set_log_ahead(clock_.ahead());
-  keep_logins(known_logins_, config_, log_);
+  persist_logins(known_logins_, config_, log_);
   if (has_remote_node(config_)) make_pair();
   server_.emplace(MqttServer::Parts{io_, clock_, config_, certificates_, runner_,
                                     pair_ ? &pair_->clients() : nullptr, log_});
@@ -133,7 +133,7 @@ bool Node::run() {
 void Node::watch_clock() {
   set_log_ahead(clock_.ahead());
   const Milliseconds shift = file_.state().log_ahead - clock_.ahead();
-  if (std::chrono::abs(shift) < kClockSet) return;
+  if (std::chrono::abs(shift) < kClockStepMin) return;
   log_->warn(
       "the clock of this machine was set {} by {} s; sessions and messages still expire by elapsed "
       "time",
@@ -164,7 +164,7 @@ void Node::on_disk_stalled(bool stalled) {
               disk_guard_.stalled_for().count());
 }
 
-void Node::take_disk_low(bool low) {
+void Node::on_disk_low(bool low) {
   if (low) {
     log_->error(
         "the disk of {} has less than store.low_bytes free: new messages are refused until there "
@@ -214,7 +214,7 @@ void Node::check_as_primary(Primary& primary, std::uint64_t resident_bytes, Inst
   if (pair_) note_nodes(problems, config_.node_id, pair_->status(), now);
   note_bridge_file(problems, config_, bridge_file_differs(), now);
   note_invalid_bridges(context, now);
-  problem_log_.look(context, runner_.timings(), now);
+  problem_log_.poll(context, runner_.timings(), now);
   take_sample(context, resident_bytes, now);
   note_served(context, now);
   if (changed) log_memory_pressure(pressure, resident_bytes);
@@ -231,7 +231,7 @@ void Node::check_as_standby() {
   if (pair_) note_waiting(problems, config_.node_id, pair_->status().failover.waits, now);
   note_storage(problems, now);
   expire_http_problems(problems, now);
-  pass_bridge_file_over();
+  skip_bridge_file();
 }
 
 void Node::log_memory_pressure(Pressure pressure, std::uint64_t resident_bytes) const {
@@ -337,7 +337,7 @@ void Node::reload(bool force, Reloaded reloaded) {
   });
 }
 
-std::vector<std::string> Node::use_new_config(Primary* primary) {
+std::vector<std::string> Node::apply_new_config(Primary* primary) {
   if (pair_) pair_->reload();
   server_->set_limits();
   memory_guard_.set_max(config_.memory.max_bytes);
@@ -350,18 +350,19 @@ std::vector<std::string> Node::use_new_config(Primary* primary) {
 
 void Node::stop() {
   if (!stop_at_.is_never()) return;  // It is on its way.
-  stop_at_ = clock_.now() + kGoodbyeMax;
+  stop_at_ = clock_.now() + kShutdownTimeout;
   server_->close();
   if (pair_) pair_->begin_stop();
   if (after_run_ == AfterRun::restart && runner_.leads()) disk_guard_.prove(clock_.now());
-  wait_until_gone();
+  wait_for_clients();
 }
 
 // Keep the virtual IP address until clients have received DISCONNECT.
-void Node::wait_until_gone() {
+void Node::wait_for_clients() {
   const Instant at = clock_.now();
   const bool ends = !runner_.leads() || server_->connections() == 0 || at >= stop_at_;
-  if (pair_ && (ends || at >= stop_at_ + (kAddressKept - kGoodbyeMax))) pair_->release_address();
+  if (pair_ && (ends || at >= stop_at_ + (kAddressHoldMax - kShutdownTimeout)))
+    pair_->release_address();
   if (!runner_.leads()) return io_.stop();
   // Again and again, for clients that were being accepted meanwhile.
   runner_.run([](Primary& primary, Instant now) {
@@ -370,19 +371,19 @@ void Node::wait_until_gone() {
   if (disk_guard_.is_stalled() || feed_->switchover().has_offered_lead())
     runner_.run([](Primary& primary, Instant) { primary.abandon_outputs(); });
   const bool released = !pair_ || pair_->has_released() ||
-                        clock_.now() >= stop_at_ + (kWitnessReleaseMax - kGoodbyeMax);
+                        clock_.now() >= stop_at_ + (kWitnessReleaseMax - kShutdownTimeout);
   const bool gone = server_->connections() == 0 && released;
   if (gone || clock_.now() >= stop_at_) return wait_for_disk();
-  stop_timer_.expires_after(kGoodbyePoll);
+  stop_timer_.expires_after(kShutdownPollInterval);
   stop_timer_.async_wait([this](const asio::error_code& error) {
-    if (!error) wait_until_gone();
+    if (!error) wait_for_clients();
   });
 }
 
 // The next run needs the disk. Until the disk responds, the loop goes on as a node without a role,
 // so that the operator gets responses and systemd's watchdog is fed.
 void Node::wait_for_disk() {
-  const Instant began_at = stop_at_ - kGoodbyeMax;
+  const Instant began_at = stop_at_ - kShutdownTimeout;
   const bool responds = disk_guard_.proved_at() >= began_at && !disk_guard_.is_late();
   if (after_run_ != AfterRun::restart || responds) return io_.stop();
   if (disk_guard_.is_late() && !runner_.is_retired()) {
@@ -394,7 +395,7 @@ void Node::wait_for_disk() {
     supervisor_.ready("waiting for its disk");
     leave_address(vip_config_of(config_));
   }
-  stop_timer_.expires_after(runner_.is_retired() ? kGoodbyePoll : kProbePoll);
+  stop_timer_.expires_after(runner_.is_retired() ? kShutdownPollInterval : kProbePoll);
   stop_timer_.async_wait([this](const asio::error_code& error) {
     if (!error) wait_for_disk();
   });

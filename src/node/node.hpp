@@ -57,7 +57,7 @@ class Node {
   // ---- For the ConfigService.
   // Applies a changed Configuration::in_force to all parts, and returns lines for the operator.
   // `primary` is null if this node does not lead.
-  std::vector<std::string> use_new_config(Primary* primary);
+  std::vector<std::string> apply_new_config(Primary* primary);
   [[nodiscard]] PairService* pair() const { return pair_.get(); }  // Null: no peer. Any thread.
   [[nodiscard]] AdminStreams& streams() { return admin_->streams(); }
   // Returns true during a switchover, when the log must not grow. Only for a primary.
@@ -82,14 +82,14 @@ class Node {
   // node_bridges.cpp
   std::vector<std::string> apply_bridge_file(Instant now);  // If it has changed; a line a change.
   void note_bridge_file_seen();
-  void pass_bridge_file_over();                    // If this node has followed a primary.
+  void skip_bridge_file();                         // If this node has followed a primary.
   [[nodiscard]] bool bridge_file_differs() const;  // From the bridges in force.
   void start_bridges();                            // Those in force, and stops others.
   void reload_bridges(std::vector<std::string> lines, Reloaded reloaded);  // Ends a reload.
 
   void watch_clock();
   Result<void> write_state(const NodeState& state);
-  void take_disk_low(bool low);
+  void on_disk_low(bool low);
   void on_disk_stalled(bool stalled);
   void note_storage(Problems& problems, Instant now) const;
   // Runs all periodic checks now, and then twice a second until the node is destroyed.
@@ -103,7 +103,7 @@ class Node {
   void end_process(int signal);
   void reload_and_log();
   void reload(bool force, Reloaded reloaded);
-  void wait_until_gone();
+  void wait_for_clients();
   void wait_for_disk();
 
   NodeSettings& settings_;

@@ -21,11 +21,11 @@ std::vector<std::string> Node::apply_bridge_file(Instant now) {
 }
 
 void Node::note_bridge_file_seen() {
-  const auto kept = keep_bridge_file(data_, config_.data_dir, file_text_of(settings_.bridges));
+  const auto kept = save_bridge_file(data_, config_.data_dir, file_text_of(settings_.bridges));
   if (!kept) log_->error("{}", kept.error().text);
 }
 
-void Node::pass_bridge_file_over() {
+void Node::skip_bridge_file() {
   if (pair_ && (pair_->end().lsn != data_.position.lsn || pair_->status().peer.in_sync))
     note_bridge_file_seen();
 }
@@ -42,7 +42,7 @@ void Node::start_bridges() {
 void Node::reload_bridges(std::vector<std::string> lines, Reloaded reloaded) {
   // During a switchover the log must not grow.
   const bool leads = server_->serves() && !switches_over();
-  const auto answer = [this, leads, reloaded = std::move(reloaded)](std::vector<std::string> all) {
+  const auto respond = [this, leads, reloaded = std::move(reloaded)](std::vector<std::string> all) {
     if (bridge_file_differs())
       all.push_back(
           fmt::format("bridge.file differs from the bridges in force, and was not applied: {}: "
@@ -53,16 +53,16 @@ void Node::reload_bridges(std::vector<std::string> lines, Reloaded reloaded) {
     reloaded(all);
   };
   if (!leads) {
-    if (!runner_.leads()) pass_bridge_file_over();
-    return answer(std::move(lines));
+    if (!runner_.leads()) skip_bridge_file();
+    return respond(std::move(lines));
   }
   runner_.run([&](Primary& primary, Instant now) {
     const std::vector<std::string> changes = apply_bridge_file(now);
     lines.insert(lines.end(), changes.begin(), changes.end());
-    const auto finish = [this, answer, lines] {
+    const auto finish = [this, respond, lines] {
       note_bridge_file_seen();
       start_bridges();
-      answer(lines);
+      respond(lines);
     };
     if (changes.empty()) return finish();
     admin_->streams().when_committed(primary, finish);

@@ -41,10 +41,12 @@ void Node::make_pair() {
   callbacks.archived = archived();
   callbacks.status = [this] { return status(); };
   callbacks.console = [this] { return admin_->console().news(); };
-  callbacks.take_console = [this](const ConsoleNews& news) { admin_->console().take(news); };
+  callbacks.take_console = [this](const ConsoleNews& news) {
+    admin_->console().on_peer_news(news);
+  };
   callbacks.findings = [this] { return admin_->console().own_findings(); };
   callbacks.take_findings = [this](const DoctorFindings& theirs) {
-    admin_->console().take(theirs);
+    admin_->console().on_peer_findings(theirs);
   };
   pair_ = std::make_unique<PairService>(
       NodeParts{io_, clock_, settings_, data_, file_, history_, role_counts_, runner_, disk_guard_,
@@ -107,7 +109,7 @@ Result<void> Node::lead() {
   const auto config_puts = config_service_.prepare_lead();
   if (!config_puts) return tl::unexpected(config_puts.error());
   if (auto opened = server_->open(); !opened) return opened;
-  pass_bridge_file_over();
+  skip_bridge_file();
   const auto begun = pair_ ? pair_->begin_term() : begin_lone_term();
   if (!begun) return tl::unexpected(begun.error());
   const Term term = begun->term;

@@ -12,22 +12,23 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kNewsMax = 20;  // Lines of one look; a switch may take all away.
-constexpr Milliseconds kCommitsEvery = 10s;
+constexpr std::size_t kProblemLinesMax = 20;  // Lines of one look; a switch may take all away.
+constexpr Milliseconds kCommitCheckInterval = 10s;
 constexpr Milliseconds kSlowCommit = 100ms;  // On average.
 constexpr std::uint64_t kCommitsMin = 5;     // Of an average.
 constexpr Milliseconds kFollowerBehind = 60s;
-constexpr Seconds kRenewedBefore = Days(14);
-constexpr std::int64_t kRenewedShare = 4;  // The last quarter of a certificate that is short.
+constexpr Seconds kRenewalWindow = Days(14);
+constexpr std::int64_t kRenewalDivisor = 4;  // The last quarter of a certificate that is short.
 
 void note_standby(Problems& problems, const PeerStatus& peer, Instant now) {
   if (peer.connected) return;
   const std::string prefix = fmt::format("'{}' cannot be reached: ", peer.address);
-  std::string why = peer.problem.empty() ? "it does not answer" : peer.problem;
+  std::string reason = peer.problem.empty() ? "it does not answer" : peer.problem;
   // The row has the address already.
   for (const std::string& named : {prefix, peer.address + ": "})
-    if (const std::size_t at = why.rfind(named); at != why.npos) why.erase(0, at + named.size());
-  problems.see({ProblemKind::no_standby, peer.address, {}, why}, now);
+    if (const std::size_t at = reason.rfind(named); at != reason.npos)
+      reason.erase(0, at + named.size());
+  problems.see({ProblemKind::no_standby, peer.address, {}, reason}, now);
 }
 
 void note_followers(Problems& problems, const PairStatus& pair, Instant now) {
@@ -99,7 +100,7 @@ void note_certificates(Problems& problems, const std::vector<CertificateStats>& 
   for (const CertificateStats& one : certificates) {
     if (one.expires_in <= 0s) {
       problems.see({ProblemKind::certificate_expired, one.listener, {}, {}, {}, 0}, now);
-    } else if (one.expires_in < std::min(kRenewedBefore, one.validity / kRenewedShare)) {
+    } else if (one.expires_in < std::min(kRenewalWindow, one.validity / kRenewalDivisor)) {
       const std::string left = format_duration(one.expires_in);
       problems.see({ProblemKind::certificate_expiring, one.listener, {}, left, {}, 0}, now);
     }
@@ -135,11 +136,11 @@ void expire_http_problems(Problems& problems, Instant now) {
       if (one.last + rule_of(kind).over_after <= now) problems.end(kind, one.subject);
 }
 
-void ProblemLog::look(BrokerContext& context, const CommitTimings& timings, Instant now) {
-  limits_.look(context.telemetry.limit_hits, now);
+void ProblemLog::poll(BrokerContext& context, const CommitTimings& timings, Instant now) {
+  limits_.poll(context.telemetry.limit_hits, now);
   log_queues(context, now, warn_);
   watch_.look(context, now);
-  look_at_commits(context, timings, now);
+  check_commit_times(context, timings, now);
   log_sparkplug(context, now);
   report(context.telemetry.notes.problems.look(now));
 }
@@ -154,9 +155,9 @@ void ProblemLog::log_sparkplug(const BrokerContext& context, Instant now) {
   (view.missing.empty() ? inform_ : warn_)("Sparkplug: " + takeover_summary(view));
 }
 
-void ProblemLog::look_at_commits(BrokerContext& context, const CommitTimings& timings,
-                                 Instant now) {
-  if (now - commits_at_ < kCommitsEvery) return;
+void ProblemLog::check_commit_times(BrokerContext& context, const CommitTimings& timings,
+                                    Instant now) {
+  if (now - commits_at_ < kCommitCheckInterval) return;
   commits_at_ = now;
   const Histogram::Snapshot commits = timings.commit_ns.snapshot();
   const Histogram::Snapshot fsyncs = timings.fsync_ns.snapshot();
@@ -170,17 +171,20 @@ void ProblemLog::look_at_commits(BrokerContext& context, const CommitTimings& ti
       (fsyncs.sum - was.fsync_ns) / std::max<std::uint64_t>(1, fsyncs.count - was.fsyncs)));
   const bool disk = fsync_time * 2 > commit_time;
   const std::string took = fmt::format("{} ms", commit_time.count());
-  const std::string why =
+  const std::string reason =
       disk ? fmt::format("the disk of this node needs {} ms of them", fsync_time.count())
            : fmt::format("the standby confirms late; the disk of this node needs {} ms of them",
                          fsync_time.count());
-  context.telemetry.notes.problems.see(
-      {ProblemKind::slow_commit, disk ? context.policy.config.node_id : "standby", {}, took, why},
-      now);
+  context.telemetry.notes.problems.see({ProblemKind::slow_commit,
+                                        disk ? context.policy.config.node_id : "standby",
+                                        {},
+                                        took,
+                                        reason},
+                                       now);
 }
 
 void ProblemLog::report(const std::vector<Problems::News>& news) {
-  for (std::size_t i = 0; i < std::min(news.size(), kNewsMax); ++i) {
+  for (std::size_t i = 0; i < std::min(news.size(), kProblemLinesMax); ++i) {
     const Problem& problem = news[i].problem;
     const std::string count = plural(problem.count, "time");
     switch (news[i].change) {
@@ -197,9 +201,9 @@ void ProblemLog::report(const std::vector<Problems::News>& news) {
         break;
     }
   }
-  if (news.size() > kNewsMax)
+  if (news.size() > kProblemLinesMax)
     warn_(fmt::format("{} more problems have begun or ended: see 'tandemqctl problems'",
-                      news.size() - kNewsMax));
+                      news.size() - kProblemLinesMax));
 }
 
 }  // namespace tandemq

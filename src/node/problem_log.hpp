@@ -26,13 +26,13 @@ class ProblemLog {
   ProblemLog(Write warn, Write inform)
       : warn_(std::move(warn)), inform_(std::move(inform)), limits_(warn_) {}
 
-  void look(BrokerContext& context, const CommitTimings& timings, Instant now);
+  void poll(BrokerContext& context, const CommitTimings& timings, Instant now);
   // Polled in either role.
   BackupWatch& backups() { return backups_; }
   [[nodiscard]] const BackupWatch& backups() const { return backups_; }
 
  private:
-  void look_at_commits(BrokerContext& context, const CommitTimings& timings, Instant now);
+  void check_commit_times(BrokerContext& context, const CommitTimings& timings, Instant now);
   void log_sparkplug(const BrokerContext& context, Instant now);
   void report(const std::vector<Problems::News>& news);
 

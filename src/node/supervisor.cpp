@@ -14,7 +14,7 @@ namespace {
 constexpr Microseconds kRestartMax = 5min;
 
 // A failure means that systemd does not listen, which does not matter to the broker.
-void tell(const std::string& state) {
+void notify(const std::string& state) {
   static_cast<void>(::sd_notify(0, state.c_str()));
 }
 
@@ -25,34 +25,34 @@ Supervisor::Supervisor(asio::io_context& io) : timer_(io) {
   if (::sd_watchdog_enabled(0, &limit_us) > 0) limit_ = Microseconds(limit_us);
 }
 
-void Supervisor::tell_progress(const std::string& status) {
-  tell("EXTEND_TIMEOUT_USEC=60000000\nSTATUS=" + status);
+void Supervisor::report_progress(const std::string& status) {
+  notify("EXTEND_TIMEOUT_USEC=60000000\nSTATUS=" + status);
 }
 
 void Supervisor::ready(const std::string& status) {
   const std::string limit = std::to_string(limit_.count());
-  tell(fmt::format("READY=1\nSTATUS={}{}", status,
-                   limit_.count() == 0 ? "" : "\nWATCHDOG_USEC=" + limit));
+  notify(fmt::format("READY=1\nSTATUS={}{}", status,
+                     limit_.count() == 0 ? "" : "\nWATCHDOG_USEC=" + limit));
   feed_watchdog();
 }
 
 void Supervisor::restarting() {
-  tell("STATUS=restarting with its new role");
-  if (limit_.count() > 0) tell(fmt::format("WATCHDOG_USEC={}", kRestartMax.count()));
+  notify("STATUS=restarting with its new role");
+  if (limit_.count() > 0) notify(fmt::format("WATCHDOG_USEC={}", kRestartMax.count()));
 }
 
 void Supervisor::reloading() {
   const auto now = std::chrono::steady_clock::now().time_since_epoch();
-  tell(fmt::format("RELOADING=1\nMONOTONIC_USEC={}", now / 1us));
+  notify(fmt::format("RELOADING=1\nMONOTONIC_USEC={}", now / 1us));
 }
 
 void Supervisor::stopping() {
-  tell("STOPPING=1");
+  notify("STOPPING=1");
 }
 
 void Supervisor::feed_watchdog() {
   if (limit_.count() == 0) return;
-  tell("WATCHDOG=1");
+  notify("WATCHDOG=1");
   timer_.expires_after(limit_ / 3);  // One may come late, and one more.
   timer_.async_wait([this](const asio::error_code& error) {
     if (!error) feed_watchdog();

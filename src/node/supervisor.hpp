@@ -17,7 +17,7 @@ class Supervisor {
   explicit Supervisor(asio::io_context& io);
 
   // Before there is a loop: the start goes on, and needs more time.
-  static void tell_progress(const std::string& status);
+  static void report_progress(const std::string& status);
   void ready(const std::string& status);
   void reloading();  // Until ready() is called again.
   // The node ends and the process goes on with the next one, whose ready() follows. The core thread

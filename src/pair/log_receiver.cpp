@@ -52,7 +52,7 @@ LogReceiver::LogReceiver(const NodeParts& node, failover::PairController& contro
       timer_(node.io),
       committer_(*data_.store, node.config(),
                  {[this](Lsn written, Lsn flushed) {
-                    post([this, written, flushed] { standby_.local(written, flushed); });
+                    post([this, written, flushed] { standby_.on_log_progress(written, flushed); });
                   },
                   [this] { post([this] { standby_.tables_written(); }); },
                   pair.callbacks().archived, nullptr, nullptr, &node.runner.timings()}) {}
@@ -100,7 +100,7 @@ void LogReceiver::take(PeerConnector::Link link, Hello&& hello) {
       return data_.notes.visits.learn(observed->visits);
     }
     if (data_.store->damage().found()) standby_.store_damaged();
-    standby_.take(std::move(frame), clock_.now());
+    standby_.on_frame(std::move(frame), clock_.now());
     drain();
   };
   handlers.closed = [this](const std::string& why, bool) {
@@ -181,7 +181,7 @@ void LogReceiver::drain() {
     committer_.append(std::move(record), standby_.wants_flush());
   committer_.set_flush(standby_.wants_flush());
   if (auto changes = standby_.take_tables()) committer_.write_tables(std::move(*changes));
-  for (Demand& demand : standby_.take_demands()) {
+  for (StandbyAction& demand : standby_.take_actions()) {
     if (stopped_) return;
     obey(std::move(demand));
   }
@@ -200,13 +200,13 @@ void LogReceiver::send_frames() {
   for (const Frame& frame : pair_.reach().due(true)) link_->send(frame);
 }
 
-void LogReceiver::obey(Demand&& demand) {
-  if (const auto* term = std::get_if<NoteTerm>(&demand)) {
+void LogReceiver::obey(StandbyAction&& demand) {
+  if (const auto* term = std::get_if<PersistTerm>(&demand)) {
     require(controller_.follows(term->term));
-  } else if (std::holds_alternative<NoteOutdated>(demand)) {
+  } else if (std::holds_alternative<PersistOutdated>(demand)) {
     log_->warn("replication: the primary goes on alone: this node may lack what it acknowledges");
     note_outdated();
-  } else if (std::holds_alternative<NoteInSync>(demand)) {
+  } else if (std::holds_alternative<PersistInSync>(demand)) {
     note_in_sync();
   } else if (const auto* cut = std::get_if<CutTail>(&demand)) {
     obey(*cut);
@@ -224,8 +224,8 @@ void LogReceiver::obey(Demand&& demand) {
       node_.disk.prove(clock_.now());
       pair_.look();
     });
-  } else if (const auto* refused = std::get_if<MoveRefused>(&demand)) {
-    pair_.switchover().fail(refused->why);
+  } else if (const auto* refused = std::get_if<SwitchoverRefused>(&demand)) {
+    pair_.switchover().fail(refused->reason);
   } else {
     obey(std::get<HangUp>(demand));
   }
@@ -331,7 +331,7 @@ Result<void> LogReceiver::keep_damaged_tail() {
     if (path && from == fork + 1 && last.lsn == end) return {};
     next = last.lsn + 1;
   }
-  const auto path = keep_damaged_store(data_, config_.data_dir);
+  const auto path = quarantine_damaged_store(data_, config_.data_dir);
   if (!path) return failure("the damaged store cannot be kept: " + path.error().text);
   log_->error("replication: {} may lack data that cannot be read here: the store is kept in {}",
               peer_, *path);
@@ -414,12 +414,12 @@ void LogReceiver::installed(const Position& at) {
 }
 
 void LogReceiver::obey(const HangUp& hang_up) {
-  if (hang_up.alarm) log_->error("replication: {}", hang_up.why);
+  if (hang_up.alarm) log_->error("replication: {}", hang_up.reason);
   send_frames();  // The primary may need the reason.
-  drop_link(hang_up.why);
+  drop_link(hang_up.reason);
   if (!hang_up.restarts) return;
   stop();
-  pair_.restart(hang_up.why);
+  pair_.restart(hang_up.reason);
 }
 
 void LogReceiver::stop() {

@@ -57,7 +57,7 @@ class LogReceiver {
   [[nodiscard]] bool has_link() const { return link_ != nullptr; }
   // When the primary was noticed last: by what it has sent, or by the end of its connection, which
   // its kernel reports when the process dies. Zero: never.
-  [[nodiscard]] Instant last_sign() const { return std::max(standby_.heard_at(), closed_at_); }
+  [[nodiscard]] Instant last_sign() const { return std::max(standby_.last_frame_at(), closed_at_); }
   // See PeerLink::silence(). Only with a link.
   [[nodiscard]] Milliseconds silence() const { return link_->silence(); }
   // Why it does not take what the primary has; empty: it does.
@@ -76,7 +76,7 @@ class LogReceiver {
 
  private:
   void drain();
-  void obey(Demand&& demand);
+  void obey(StandbyAction&& demand);
   Result<void> export_tail(Lsn from, const Position& end);
   void save_then(const std::function<Result<void>()>& save, const std::function<void()>& discard);
   [[nodiscard]] std::function<Result<void>()> keeper() const;

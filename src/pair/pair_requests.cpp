@@ -36,8 +36,8 @@ std::string PairRequests::known_data() const {
     known += peer ? "; the peer's was last seen at " + shown(*peer)
                   : "; of the peer's data nothing is known";
   }
-  if (standby.heard_at().ms > 0)
-    known += fmt::format(", {} s ago", (node_.clock.now() - standby.heard_at()) / 1s);
+  if (standby.last_frame_at().ms > 0)
+    known += fmt::format(", {} s ago", (node_.clock.now() - standby.last_frame_at()) / 1s);
   return known + ".";
 }
 

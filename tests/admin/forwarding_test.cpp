@@ -56,7 +56,7 @@ struct ForwardingPair {
   // Returns the record or the rows as text, or the error.
   std::string forward(const char* name, const Json& arguments, const AdminCall& caller) {
     const Command* const command = find_command(name);
-    if (command == nullptr || command->answer == Command::Answer::record) {
+    if (command == nullptr || command->response == Command::Response::record) {
       const auto record = forwarding_through(standby).record(name, arguments, caller);
       return record ? json_text(*record) : record.error().text;
     }

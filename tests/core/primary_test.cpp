@@ -253,7 +253,7 @@ TEST_CASE("a primary that rests seals nothing, and what says goodbye leaves with
   Client& client = lab.join(v5("c", 10));
   client.subscribe("t");
   const Position before = lab.primary().position();
-  lab.primary().rest(true);
+  lab.primary().set_frozen(true);
   CHECK(lab.primary().next_due().is_never());
   lab.batch([&] { lab.primary().broker().disconnect_clients(lab.now, lab.primary().effects()); });
   CHECK(client.next() == "closed");

@@ -19,12 +19,12 @@ StandbyLab in_sync() {
   lab.write();
   lab.take(Ping{6, true});
   (void)lab.standby->take_frames();
-  (void)lab.standby->take_demands();
+  (void)lab.standby->take_actions();
   return lab;
 }
 
 std::string declined(StandbyLab& lab) {
-  CHECK(lab.standby->take_demands().empty());
+  CHECK(lab.standby->take_actions().empty());
   const auto said = frames_of<HandOver>(lab.standby->take_frames());
   REQUIRE(said.size() == 1);
   CHECK(said[0].say == Say::declined);
@@ -36,7 +36,7 @@ std::string declined(StandbyLab& lab) {
 TEST_CASE("a standby in sync takes over where its log and the primary's end at the same record") {
   StandbyLab lab = in_sync();
   lab.take(HandOver{Say::offered, lab.log.position(6), {}});
-  CHECK(demands_of<TakeOver>(lab.standby->take_demands()).size() == 1);
+  CHECK(demands_of<TakeOver>(lab.standby->take_actions()).size() == 1);
 }
 
 TEST_CASE("a standby declines what does not end where its log does") {
@@ -70,13 +70,13 @@ TEST_CASE("a standby asks for the lead, and hears why it does not get it") {
   REQUIRE(said.size() == 1);
   CHECK(said[0].say == Say::asked);
   lab.take(HandOver{Say::refused, {}, "not now"});
-  const auto refused = demands_of<MoveRefused>(lab.standby->take_demands());
+  const auto refused = demands_of<SwitchoverRefused>(lab.standby->take_actions());
   REQUIRE(refused.size() == 1);
-  CHECK(refused[0].why == "not now");
+  CHECK(refused[0].reason == "not now");
 }
 
 TEST_CASE("a standby hangs up on a primary that says what is the standby's to say") {
   StandbyLab lab = in_sync();
   lab.take(HandOver{Say::taken, {}, {}});
-  CHECK(lab.hang_up().why == "the primary says what is the standby's to say");
+  CHECK(lab.hang_up().reason == "the primary says what is the standby's to say");
 }

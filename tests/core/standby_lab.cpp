@@ -26,7 +26,7 @@ StandbyLab::StandbyLab(ReplicationMode mode) {
 }
 
 void StandbyLab::take(Frame frame) {
-  standby->take(std::move(frame), now);
+  standby->on_frame(std::move(frame), now);
 }
 
 Welcome StandbyLab::welcome(Welcome::Way way, Lsn lsn) const {
@@ -38,17 +38,17 @@ void StandbyLab::follow() {
   take(welcome(Welcome::Way::stream, 4));
   REQUIRE(standby->phase() == Standby::Phase::following);
   (void)standby->take_frames();
-  (void)standby->take_demands();
+  (void)standby->take_actions();
 }
 
 void StandbyLab::write() {
   const Lsn end = standby->end().lsn;
   (void)standby->take_records();
-  standby->local(end, end);
+  standby->on_log_progress(end, end);
 }
 
 HangUp StandbyLab::hang_up() {
-  const auto demands = standby->take_demands();
+  const auto demands = standby->take_actions();
   REQUIRE(demands.size() == 1);
   CHECK(standby->phase() == Standby::Phase::absent);
   return std::get<HangUp>(demands[0]);

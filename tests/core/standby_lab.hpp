@@ -13,9 +13,9 @@
 namespace tandemq::tests {
 
 template <class Kind>
-std::vector<Kind> demands_of(const std::vector<Demand>& demands) {
+std::vector<Kind> demands_of(const std::vector<StandbyAction>& demands) {
   std::vector<Kind> found;
-  for (const Demand& demand : demands)
+  for (const StandbyAction& demand : demands)
     if (const auto* one = std::get_if<Kind>(&demand)) found.push_back(*one);
   return found;
 }

@@ -46,9 +46,9 @@ TEST_CASE("a round of the tables waits for the disk of this node too") {
   lab.take(lab.log.frame(4, 6, 6));
   (void)lab.standby->take_records();
   CHECK_FALSE(lab.standby->take_tables().has_value());
-  lab.standby->local(5, 5);
+  lab.standby->on_log_progress(5, 5);
   CHECK_FALSE(lab.standby->take_tables().has_value());
-  lab.standby->local(6, 5);
+  lab.standby->on_log_progress(6, 5);
   const auto changes = lab.standby->take_tables();
   REQUIRE(changes.has_value());
   CHECK(changes->at == lab.log.end());

@@ -45,9 +45,9 @@ TEST_CASE("a welcome to a newer term is noted before it is answered") {
   StandbyLab lab;
   (void)lab.connect();
   lab.take(lab.welcome(Welcome::Way::stream, 4));
-  const auto demands = lab.standby->take_demands();
+  const auto demands = lab.standby->take_actions();
   REQUIRE(demands.size() == 1);
-  CHECK(std::get<NoteTerm>(demands[0]).term == Term{2, 1});
+  CHECK(std::get<PersistTerm>(demands[0]).term == Term{2, 1});
   CHECK(lab.standby->term_seen() == Term{2, 1});
   CHECK(lab.standby->phase() == Phase::following);
   CHECK(lab.answers() == std::vector{Durable{3, 3, 3}});
@@ -61,9 +61,9 @@ TEST_CASE("a term that is known already is noted again") {
       std::make_unique<Standby>(lab.state, lab.config, lab.log.position(3), 2, Term{2, 1});
   (void)lab.connect();
   lab.take(lab.welcome(Welcome::Way::stream, 4));
-  const auto demands = lab.standby->take_demands();
+  const auto demands = lab.standby->take_actions();
   REQUIRE(demands.size() == 1);
-  CHECK(std::get<NoteTerm>(demands[0]).term == Term{2, 1});
+  CHECK(std::get<PersistTerm>(demands[0]).term == Term{2, 1});
   CHECK(lab.standby->phase() == Phase::following);
 }
 
@@ -73,7 +73,7 @@ TEST_CASE("records are applied, appended and acknowledged as far as they have co
   lab.take(lab.log.frame(4, 6));
   CHECK(lab.state.digest() == lab.log.state.digest());
   CHECK(lab.standby->take_records().size() == 3);
-  lab.standby->local(6, 5);
+  lab.standby->on_log_progress(6, 5);
   CHECK(lab.answers() == std::vector{Durable{6, 6, 5}});
   CHECK(lab.answers().empty());
   CHECK(lab.standby->end() == lab.log.end());
@@ -88,7 +88,7 @@ TEST_CASE("records are acknowledged before they are written only where that is w
     lab.take(lab.log.frame(4, 6));
     const bool at_once = mode == ReplicationMode::async || mode == ReplicationMode::received;
     CHECK((lab.answers() == std::vector{Durable{6, 3, 3}}) == at_once);
-    lab.standby->local(6, 3);
+    lab.standby->on_log_progress(6, 3);
     CHECK(lab.answers() == std::vector{Durable{6, 6, 3}});
   }
 }
@@ -116,7 +116,7 @@ TEST_CASE("a stream that begins elsewhere than behind this log ends the link") {
     StandbyLab lab;
     (void)lab.connect();
     lab.take(lab.welcome(Welcome::Way::stream, lsn));
-    CHECK(demands_of<HangUp>(lab.standby->take_demands()).size() == 1);
+    CHECK(demands_of<HangUp>(lab.standby->take_actions()).size() == 1);
     CHECK(lab.standby->phase() == Phase::absent);
   }
 }
@@ -127,7 +127,7 @@ TEST_CASE("a tail is cut off behind the tables only, and only if it is there") {
     (void)lab.connect();
     lab.take(lab.welcome(Welcome::Way::cut, lsn));
     CHECK(lab.standby->phase() == Phase::absent);
-    return lab.standby->take_demands();
+    return lab.standby->take_actions();
   };
   const auto cuts = demands_of<CutTail>(demands_at(2));
   REQUIRE(cuts.size() == 1);
@@ -146,13 +146,13 @@ TEST_CASE("the pieces of a snapshot are the shell's to take, in their order") {
   lab.take(lab.welcome(Welcome::Way::snapshot, 2));
   CHECK(lab.standby->phase() == Phase::snapshot);
   CHECK(lab.standby->snapshot_fork() == 2);
-  (void)lab.standby->take_demands();
+  (void)lab.standby->take_actions();
   SnapshotBegin begin;
   begin.snapshot = 9;
   lab.take(begin);
   lab.take(SnapshotRows{Table::sessions, {{"k", "v"}}});
   lab.take(SnapshotEnd{1, 5});
-  const auto demands = lab.standby->take_demands();
+  const auto demands = lab.standby->take_actions();
   REQUIRE(demands.size() == 3);
   CHECK(std::get<StartSnapshot>(demands[0]).begin == begin);
   CHECK(std::get<SnapshotRows>(demands[1]).rows.size() == 1);
@@ -219,7 +219,7 @@ TEST_CASE("a frame that does not belong to the phase ends the link and changes n
   SUBCASE("while it takes a snapshot") {
     (void)lab.connect();
     lab.take(lab.welcome(Welcome::Way::snapshot, 2));
-    (void)lab.standby->take_demands();
+    (void)lab.standby->take_actions();
     SUBCASE("records") {
       frame = lab.log.frame(4, 6, 6);
     }
@@ -243,7 +243,7 @@ TEST_CASE("what was on its way when the link was given up is not looked at") {
   (void)lab.hang_up();
   lab.take(lab.log.frame(4, 6, 6));
   lab.take(Outdated{{2, 1}, 3});
-  CHECK(lab.standby->take_demands().empty());
+  CHECK(lab.standby->take_actions().empty());
   CHECK(lab.standby->end() == lab.log.position(3));
 }
 
@@ -267,12 +267,12 @@ TEST_CASE("a standby is in sync when the primary says so, and until it says othe
   lab.follow();
   lab.take(Ping{4, false});
   CHECK_FALSE(lab.standby->in_sync());
-  CHECK(lab.standby->take_demands().empty());
+  CHECK(lab.standby->take_actions().empty());
   lab.take(Ping{4, true});
   CHECK(lab.standby->in_sync());
-  CHECK(demands_of<NoteInSync>(lab.standby->take_demands()).size() == 1);
+  CHECK(demands_of<PersistInSync>(lab.standby->take_actions()).size() == 1);
   lab.take(Ping{4, true});
-  CHECK(lab.standby->take_demands().empty());
+  CHECK(lab.standby->take_actions().empty());
   SUBCASE("by a ping") {
     lab.take(Ping{4, false});
     CHECK_FALSE(lab.standby->in_sync());
@@ -280,7 +280,7 @@ TEST_CASE("a standby is in sync when the primary says so, and until it says othe
   SUBCASE("by going on alone, which is noted") {
     lab.take(Outdated{{2, 1}, 4});
     CHECK_FALSE(lab.standby->in_sync());
-    CHECK(demands_of<NoteOutdated>(lab.standby->take_demands()).size() == 1);
+    CHECK(demands_of<PersistOutdated>(lab.standby->take_actions()).size() == 1);
   }
   SUBCASE("not by silence") {
     lab.standby->disconnected();
@@ -317,7 +317,7 @@ TEST_CASE("a standby that differs says so, ends the link and wants a snapshot fr
   StandbyLab lab;
   lab.follow();
   lab.take(Ping{4, true});
-  (void)lab.standby->take_demands();
+  (void)lab.standby->take_actions();
   (void)lab.standby->take_frames();
   SUBCASE("by its digest") {
     lab.take(StateDigest{3, 0, 10, lab.state.digest(0, 10) + 1});
@@ -344,7 +344,7 @@ TEST_CASE("the same digest is no difference, and is answered by it") {
   const auto answers = frames_of<StateDigest>(lab.standby->take_frames());
   REQUIRE(answers.size() == 1);
   CHECK(answers[0] == theirs);
-  CHECK(lab.standby->take_demands().empty());
+  CHECK(lab.standby->take_actions().empty());
   CHECK(lab.standby->phase() == Phase::following);
 }
 
@@ -374,10 +374,10 @@ TEST_CASE("each frame of the primary puts the time-out off") {
     lab.take(Ping{4, false});
   }
   CHECK(lab.standby->phase() == Phase::following);
-  CHECK(lab.standby->heard_at() == lab.now);
+  CHECK(lab.standby->last_frame_at() == lab.now);
   lab.standby->disconnected();
   lab.standby->tick(lab.now + 10'000ms);
-  CHECK(lab.standby->take_demands().empty());
+  CHECK(lab.standby->take_actions().empty());
 }
 
 TEST_CASE("a frame for another part of the node restarts the timeout, too") {

@@ -15,16 +15,16 @@ TEST_CASE("slow acknowledgements are a problem of the disk or of the standby") {
     lines.clear();
     CommitTimings timings;
     ProblemLog log(write, write);
-    log.look(lab.context(), timings, lab.now);
+    log.poll(lab.context(), timings, lab.now);
     for (int i = 0; i < 10; ++i) {
       timings.commit_ns.observe(400'000'000);
       timings.fsync_ns.observe(fsync_ms * 1'000'000);
     }
-    log.look(lab.context(), timings, lab.now + 10s);
+    log.poll(lab.context(), timings, lab.now + 10s);
     REQUIRE(lines.size() == 1);
     CHECK(lines[0].find("Acknowledgements take 400 ms, because") != std::string::npos);
     CHECK((lines[0].find("the standby confirms late") != std::string::npos) == (fsync_ms == 1));
-    log.look(lab.context(), timings, lab.now + 200s);
+    log.poll(lab.context(), timings, lab.now + 200s);
     REQUIRE(lines.size() == 2);
     CHECK(lines[1].starts_with("problem over, 1 time"));
   }

@@ -34,7 +34,7 @@ void PairNode::drain() {
     world_.judge.tables(index_, changes->at);
     life.writer->write_tables(std::move(*changes), world_.now);
   }
-  for (Demand& demand : life.standby->take_demands()) {
+  for (StandbyAction& demand : life.standby->take_actions()) {
     if (!life_ || life_->stopped) return;
     obey(std::move(demand));
   }
@@ -47,13 +47,13 @@ void PairNode::drain() {
   report();
 }
 
-void PairNode::obey(Demand&& demand) {
+void PairNode::obey(StandbyAction&& demand) {
   Life& life = *life_;
-  if (const auto* term = std::get_if<NoteTerm>(&demand)) {
+  if (const auto* term = std::get_if<PersistTerm>(&demand)) {
     require(life.controller->follows(term->term));
-  } else if (std::holds_alternative<NoteOutdated>(demand)) {
+  } else if (std::holds_alternative<PersistOutdated>(demand)) {
     if (!disk_is_frozen()) require(life.controller->outdated());
-  } else if (std::holds_alternative<NoteInSync>(demand)) {
+  } else if (std::holds_alternative<PersistInSync>(demand)) {
     tell("is in sync");
     require(life.controller->in_sync());
   } else if (const auto* cut = std::get_if<CutTail>(&demand)) {
@@ -68,17 +68,17 @@ void PairNode::obey(Demand&& demand) {
   } else if (const auto* offer = std::get_if<TakeOver>(&demand)) {
     life.controller->offered(offer->reach);
     act_soon();
-  } else if (const auto* kept = std::get_if<MoveRefused>(&demand)) {
-    tell("is not to lead: " + kept->why);
+  } else if (const auto* kept = std::get_if<SwitchoverRefused>(&demand)) {
+    tell("is not to lead: " + kept->reason);
   } else {
     const auto& hang_up = std::get<HangUp>(demand);
-    tell("hangs up: " + hang_up.why);
-    if (hang_up.alarm) world_.judge.alarm(index_, hang_up.why);
+    tell("hangs up: " + hang_up.reason);
+    if (hang_up.alarm) world_.judge.alarm(index_, hang_up.reason);
     life.standby->disconnected();
     drop_link();
     if (!hang_up.restarts) return;
     stop_following();
-    restart(hang_up.why);
+    restart(hang_up.reason);
   }
 }
 

@@ -66,7 +66,7 @@ void PairNode::finish_batch() {
   Life& life = *life_;
   Primary& primary = *life.primary;
   const Instant now = world_.now;
-  primary.rest(life.feed->switchover().has_offered_lead());
+  primary.set_frozen(life.feed->switchover().has_offered_lead());
   if (primary.next_due() <= now) primary.tick(now);
   auto record = primary.seal(now, life.feed->switchover().is_under_way());
   life.feed->await(primary.awaited());

@@ -236,7 +236,8 @@ void PairNode::run_writer() {
     return;
   }
   if (life_->stopped) return;
-  if (report.progress) life_->standby->local(report.progress->written, report.progress->flushed);
+  if (report.progress)
+    life_->standby->on_log_progress(report.progress->written, report.progress->flushed);
   if (report.tables_written) life_->standby->tables_written();
   if (report.progress || report.tables_written) drain();
 }
@@ -300,7 +301,7 @@ void PairNode::on_frame(WireId wire, Frame&& frame) {
     if (welcome != nullptr || refused != nullptr) look();
     if (life.stopped) return;
     if (store_->damage().found()) life.standby->store_damaged();
-    life.standby->take(std::move(frame), world_.now);
+    life.standby->on_frame(std::move(frame), world_.now);
     return drain();
   }
   if (auto* hello = std::get_if<Hello>(&frame)) return take_call(wire, std::move(*hello));

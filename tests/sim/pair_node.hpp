@@ -277,7 +277,7 @@ class PairNode {
   // pair_following.cpp
   void greet(WireId wire, Hello&& hello);
   void drain();
-  void obey(Demand&& demand);
+  void obey(StandbyAction&& demand);
   void cut_tail(Lsn lsn);
   void start_snapshot(const SnapshotBegin& begin);
   void work_on_snapshot();

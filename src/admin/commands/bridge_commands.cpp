@@ -15,11 +15,11 @@ constexpr Columns kBridgeDone = {{"name", "bridge"},
 constexpr Command kBridgeCommands[] = {
     {.name = "bridge list",
      .group = Group::bridges,
-     .about =
+     .description =
          "Lists the bridges to other sites: whether each is connected, the last error, and how "
          "many messages wait for the other site. --json also shows refused and dropped messages.",
-     .effect = Effect::shows,
-     .answer = Answer::rows,
+     .effect = Effect::reads,
+     .response = Response::rows,
      .columns = {{"name", "BRIDGE"},
                  {"state", "STATE"},
                  {"queued", "QUEUED", Show::count},
@@ -30,10 +30,11 @@ constexpr Command kBridgeCommands[] = {
 
     {.name = "bridge show",
      .group = Group::bridges,
-     .about = "Shows one bridge: its state and since when, waiting messages and how long they will "
-              "take, messages that the other site has refused, and the last error. It measures for "
-              "a second.",
-     .effect = Effect::shows,
+     .description =
+         "Shows one bridge: its state and since when, waiting messages and how long they will "
+         "take, messages that the other site has refused, and the last error. It measures for "
+         "a second.",
+     .effect = Effect::reads,
      .arguments = {kBridgeName},
      .columns = {{"name", "bridge"},
                  {"text", "state"},
@@ -59,10 +60,11 @@ constexpr Command kBridgeCommands[] = {
     // Settings name files whose content is sent to an address, so the console may not change them.
     {.name = "bridge apply",
      .group = Group::bridges,
-     .about = "Puts the bridges of a file in force on both nodes, and shows what has changed. A "
-              "bridge that the file lacks is stopped, and keeps its queue.",
-     .effect = Effect::admits,
-     .answer = Answer::rows,
+     .description =
+         "Puts the bridges of a file in force on both nodes, and shows what has changed. A "
+         "bridge that the file lacks is stopped, and keeps its queue.",
+     .effect = Effect::grants_access,
+     .response = Response::rows,
      .arguments = {word("file", "All bridges that the broker should have; see docs/BRIDGES.md."),
                    flag("dry_run", "Only show what would change."),
                    text("text", "Use this text, and do not read FILE.")},
@@ -70,20 +72,21 @@ constexpr Command kBridgeCommands[] = {
 
     {.name = "bridge settings",
      .group = Group::bridges,
-     .about = "Prints the bridges in force, as a file for 'bridge apply'.",
-     .effect = Effect::reveals,
+     .description = "Prints the bridges in force, as a file for 'bridge apply'.",
+     .effect = Effect::reads_sensitive,
      .place = Place::node,
-     .answer = Answer::rows,
+     .response = Response::rows,
      .columns = {{"note", "LINE"}}},
 
     {.name = "bridge test",
      .group = Group::bridges,
-     .about = "Tests the connection to the other site of a bridge, step by step: name, TCP, TLS, "
-              "login, limits, subscriptions, round trip. The bridge keeps running, and only "
-              "--publish sends messages. The standby tests name, TCP and TLS, too. The exit status "
-              "is 1 if a step fails.",
-     .effect = Effect::reveals,
-     .answer = Answer::live,
+     .description =
+         "Tests the connection to the other site of a bridge, step by step: name, TCP, TLS, "
+         "login, limits, subscriptions, round trip. The bridge keeps running, and only "
+         "--publish sends messages. The standby tests name, TCP and TLS, too. The exit status "
+         "is 1 if a step fails.",
+     .effect = Effect::reads_sensitive,
+     .response = Response::live,
      .arguments =
          {kBridgeName,
           text("topic",
@@ -100,22 +103,23 @@ constexpr Command kBridgeCommands[] = {
 
     {.name = "bridge pause",
      .group = Group::bridges,
-     .about = "Disconnects a bridge until 'bridge resume', also after a restart or a failover. "
-              "Messages for the other site wait.",
+     .description =
+         "Disconnects a bridge until 'bridge resume', also after a restart or a failover. "
+         "Messages for the other site wait.",
      .effect = Effect::changes,
      .arguments = {kBridgeName},
      .columns = kBridgeDone},
 
     {.name = "bridge resume",
      .group = Group::bridges,
-     .about = "Connects a bridge that was paused.",
+     .description = "Connects a bridge that was paused.",
      .effect = Effect::changes,
      .arguments = {kBridgeName},
      .columns = kBridgeDone},
 
     {.name = "bridge retry",
      .group = Group::bridges,
-     .about =
+     .description =
          "Sends messages again that the other site has refused, after those that wait. 'tandemqctl "
          "queue peek $bridge/NAME/refused' shows these messages, 'sessions delete' deletes them.",
      .effect = Effect::changes,
@@ -124,15 +128,15 @@ constexpr Command kBridgeCommands[] = {
 
     {.name = "bridge remove",
      .group = Group::bridges,
-     .about = "Deletes a bridge, with its session here and at the other site. Refused while "
-              "messages wait, unless --force is given.",
+     .description = "Deletes a bridge, with its session here and at the other site. Refused while "
+                    "messages wait, unless --force is given.",
      .effect = Effect::changes,
      .arguments = {kBridgeName, flag("force", "Also delete messages that still wait.")},
      .columns = kBridgeDone},
 
     {.name = "bridge rename-site",
      .group = Group::bridges,
-     .about =
+     .description =
          "Gives this site a new random name. Run it on a broker whose data directory or machine is "
          "a copy of another one: sites with the same name drop each other's messages.",
      .effect = Effect::changes,

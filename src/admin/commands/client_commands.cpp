@@ -11,22 +11,23 @@ constexpr std::string_view kQueueOrders[] = {"queued",       "bytes",   "full", 
                                              "queued_bytes", "percent", "per_hour"};
 constexpr std::string_view kSubjects[] = {"client", "topic", "address"};
 
-constexpr CommandArgument kOfUser = text("user", "Only clients of this user.");
-constexpr CommandArgument kOfAddress =
+constexpr CommandArgument kUserFilter = text("user", "Only clients of this user.");
+constexpr CommandArgument kAddressFilter =
     text("address", "Only clients at this IP address, or in a network such as 192.0.2.0/24.");
-constexpr CommandArgument kOfTopic =
+constexpr CommandArgument kTopicFilter =
     text("topic", "Only clients with a subscription that matches this topic.");
-constexpr CommandArgument kIdleFor =
+constexpr CommandArgument kIdleFilter =
     text("idle", "Only clients that have sent nothing for this long, such as 90s or 2h.");
 constexpr CommandArgument kClient = word("client", "The client id.");
 
 constexpr Command kClientCommands[] = {
     {.name = "find",
      .group = Group::connections,
-     .about = "Lists clients and topics with a text in their names: clients that are connected or "
-              "away, topics with a retained message, and those that 'topics list' counts.",
-     .effect = Effect::shows,
-     .answer = Answer::rows,
+     .description =
+         "Lists clients and topics with a text in their names: clients that are connected or "
+         "away, topics with a retained message, and those that 'topics list' counts.",
+     .effect = Effect::reads,
+     .response = Response::rows,
      .arguments = {word("text", "A part of the name; capitals make no difference."), kLimit},
      .columns = {{"client", "CLIENT"},
                  {"connected", "CONNECTED"},
@@ -35,11 +36,11 @@ constexpr Command kClientCommands[] = {
 
     {.name = "clients list",
      .group = Group::connections,
-     .about = "Lists the connected clients.",
-     .effect = Effect::shows,
-     .answer = Answer::rows,
+     .description = "Lists the connected clients.",
+     .effect = Effect::reads,
+     .response = Response::rows,
      .arguments =
-         {kOfUser, kOfAddress, kOfTopic, kIdleFor,
+         {kUserFilter, kAddressFilter, kTopicFilter, kIdleFilter,
           one_of(kClientOrders, text("sort",
                                      "The largest first: queued, published, delivered, inflight, "
                                      "subscriptions or queued_bytes.")),
@@ -62,8 +63,8 @@ constexpr Command kClientCommands[] = {
 
     {.name = "clients show",
      .group = Group::connections,
-     .about = "Shows one connected client.",
-     .effect = Effect::shows,
+     .description = "Shows one connected client.",
+     .effect = Effect::reads,
      .arguments = {kClient},
      .columns = {{"client", "client"},
                  {"user", "user"},
@@ -90,10 +91,11 @@ constexpr Command kClientCommands[] = {
 
     {.name = "clients top",
      .group = Group::connections,
-     .about = "Lists the busiest clients or topics, measured for one second: messages published "
-              "and delivered, bytes of payload, and the share of all messages.",
-     .effect = Effect::shows,
-     .answer = Answer::rows,
+     .description =
+         "Lists the busiest clients or topics, measured for one second: messages published "
+         "and delivered, bytes of payload, and the share of all messages.",
+     .effect = Effect::reads,
+     .response = Response::rows,
      .arguments = {flag("topics", "By topic and not by client."),
                    flag("follow", "Measure again each second, until it is interrupted."),
                    number("limit", UINT32_MAX, "The largest number of rows; 10 by default.")},
@@ -106,13 +108,13 @@ constexpr Command kClientCommands[] = {
 
     {.name = "topics list",
      .group = Group::messages,
-     .about =
+     .description =
          "Lists the topics directly below a branch, with the messages a second that are published "
          "there and below. Topics without a retained message appear with their next message.",
-     .effect = Effect::shows,
-     .answer = Answer::rows,
-     .arguments = {maybe(word("branch",
-                              "The topic below which to look; without it the first level.")),
+     .effect = Effect::reads,
+     .response = Response::rows,
+     .arguments = {optional(word("branch",
+                                 "The topic below which to look; without it the first level.")),
                    number("limit", UINT32_MAX,
                           "The largest number of rows, at most 1,000; 100 by default.")},
      .columns = {{"topic", "TOPIC"},
@@ -124,11 +126,12 @@ constexpr Command kClientCommands[] = {
 
     {.name = "sparkplug",
      .group = Group::connections,
-     .about = "Lists the hosts, edge nodes and devices of Sparkplug B: their state, the last birth "
-              "and the host that received it, the last data, gaps in seq and rebirth requests. "
-              "After a takeover or a restart it also says which nodes are still missing.",
-     .effect = Effect::shows,
-     .answer = Answer::rows,
+     .description =
+         "Lists the hosts, edge nodes and devices of Sparkplug B: their state, the last birth "
+         "and the host that received it, the last data, gaps in seq and rebirth requests. "
+         "After a takeover or a restart it also says which nodes are still missing.",
+     .effect = Effect::reads,
+     .response = Response::rows,
      .arguments = {kLimit},
      .columns = {{"kind", "KIND"},
                  {"name", "NAME"},
@@ -143,17 +146,18 @@ constexpr Command kClientCommands[] = {
 
     {.name = "clients kick",
      .group = Group::connections,
-     .about = "Disconnects a client with reason code 0x98 (Administrative action). Its will is "
-              "published, and its session stays if it outlives the connection.",
+     .description =
+         "Disconnects a client with reason code 0x98 (Administrative action). Its will is "
+         "published, and its session stays if it outlives the connection.",
      .effect = Effect::changes,
      .arguments = {kClient},
      .columns = {{"kicked", "disconnected"}}},
 
     {.name = "sessions list",
      .group = Group::connections,
-     .about = "Lists the sessions of clients that are connected or away.",
-     .effect = Effect::shows,
-     .answer = Answer::rows,
+     .description = "Lists the sessions of clients that are connected or away.",
+     .effect = Effect::reads,
+     .response = Response::rows,
      .arguments =
          {text("idle",
                "Only those whose client has been away for so long, such as 12h or 7d: perhaps it "
@@ -171,8 +175,8 @@ constexpr Command kClientCommands[] = {
 
     {.name = "sessions show",
      .group = Group::connections,
-     .about = "Shows one session.",
-     .effect = Effect::shows,
+     .description = "Shows one session.",
+     .effect = Effect::reads,
      .arguments = {kClient},
      .columns = {{"client", "client"},
                  {"user", "user"},
@@ -190,18 +194,19 @@ constexpr Command kClientCommands[] = {
 
     {.name = "sessions delete",
      .group = Group::connections,
-     .about = "Deletes a session with its subscriptions and its queue. A connected client is "
-              "disconnected first. Waiting messages count as dropped.",
+     .description = "Deletes a session with its subscriptions and its queue. A connected client is "
+                    "disconnected first. Waiting messages count as dropped.",
      .effect = Effect::changes,
      .arguments = {kClient},
      .columns = {{"deleted", "deleted"}}},
 
     {.name = "subscriptions list",
      .group = Group::connections,
-     .about = "Lists the subscriptions of all sessions, or of one client. A subscription that is "
-              "not GRANTED gets no messages until the access rules allow it.",
-     .effect = Effect::shows,
-     .answer = Answer::rows,
+     .description =
+         "Lists the subscriptions of all sessions, or of one client. A subscription that is "
+         "not GRANTED gets no messages until the access rules allow it.",
+     .effect = Effect::reads,
+     .response = Response::rows,
      .arguments = {text("client", "Only those of this client."), kLimit},
      .columns = {{"client", "CLIENT"},
                  {"filter", "FILTER"},
@@ -213,10 +218,10 @@ constexpr Command kClientCommands[] = {
 
     {.name = "retained list",
      .group = Group::messages,
-     .about = "Lists the retained messages with topics that match the filter.",
-     .effect = Effect::shows,
-     .answer = Answer::rows,
-     .arguments = {maybe(
+     .description = "Lists the retained messages with topics that match the filter.",
+     .effect = Effect::reads,
+     .response = Response::rows,
+     .arguments = {optional(
                        word("filter",
                             "A topic filter; without it '#', which leaves out topics with a '$'.")),
                    kLimit},
@@ -228,8 +233,8 @@ constexpr Command kClientCommands[] = {
 
     {.name = "retained get",
      .group = Group::messages,
-     .about = "Shows the retained message of a topic.",
-     .effect = Effect::reveals,
+     .description = "Shows the retained message of a topic.",
+     .effect = Effect::reads_sensitive,
      .arguments = {word("topic", "The topic.")},
      .columns = {{"topic", "topic"},
                  {"qos", "QoS"},
@@ -241,20 +246,22 @@ constexpr Command kClientCommands[] = {
 
     {.name = "retained delete",
      .group = Group::messages,
-     .about = "Deletes the retained messages with topics that match the filter, and shows how many "
-              "there were.",
+     .description =
+         "Deletes the retained messages with topics that match the filter, and shows how many "
+         "there were.",
      .effect = Effect::changes,
      .arguments = {word("filter", "A topic filter.")},
      .columns = {{"deleted", "deleted", Show::count}}},
 
     {.name = "queue list",
      .group = Group::connections,
-     .about = "Lists the clients with waiting messages, the longest queue first: how full it is, "
-              "and how long the client has been away.",
-     .effect = Effect::shows,
-     .answer = Answer::rows,
+     .description =
+         "Lists the clients with waiting messages, the longest queue first: how full it is, "
+         "and how long the client has been away.",
+     .effect = Effect::reads,
+     .response = Response::rows,
      .arguments =
-         {kOfUser, kOfAddress, kOfTopic, kIdleFor,
+         {kUserFilter, kAddressFilter, kTopicFilter, kIdleFilter,
           one_of(kQueueOrders,
                  text("sort", "The largest first: queued (the default), bytes, full or grows.")),
           number("top", UINT32_MAX, "How many of the largest queues to list; 20 by default.")},
@@ -267,8 +274,8 @@ constexpr Command kClientCommands[] = {
 
     {.name = "queue show",
      .group = Group::connections,
-     .about = "Shows how many messages wait for a client.",
-     .effect = Effect::shows,
+     .description = "Shows how many messages wait for a client.",
+     .effect = Effect::reads,
      .arguments = {kClient},
      .columns = {{"client", "client"},
                  {"connected", "connected"},
@@ -281,10 +288,11 @@ constexpr Command kClientCommands[] = {
 
     {.name = "queue peek",
      .group = Group::connections,
-     .about = "Shows the messages that are in flight to a client and those that wait, the oldest "
-              "first, with the first 1,024 bytes of each payload. They stay in the queue.",
-     .effect = Effect::reveals,
-     .answer = Answer::rows,
+     .description =
+         "Shows the messages that are in flight to a client and those that wait, the oldest "
+         "first, with the first 1,024 bytes of each payload. They stay in the queue.",
+     .effect = Effect::reads_sensitive,
+     .response = Response::rows,
      .arguments = {kClient,
                    number("limit", UINT32_MAX, "The largest number of messages; 10 by default."),
                    number("skip", UINT32_MAX, "Skip this many messages first.")},
@@ -299,20 +307,21 @@ constexpr Command kClientCommands[] = {
 
     {.name = "queue purge",
      .group = Group::connections,
-     .about = "Deletes the messages that wait for a client. They count as dropped. Messages in "
-              "flight stay.",
+     .description =
+         "Deletes the messages that wait for a client. They count as dropped. Messages in "
+         "flight stay.",
      .effect = Effect::changes,
      .arguments = {kClient},
      .columns = {{"purged", "purged", Show::count}}},
 
     {.name = "publish",
      .group = Group::messages,
-     .about = "Publishes a message. The command ends when the message is as durable as an "
-              "acknowledged message of a client.",
+     .description = "Publishes a message. The command ends when the message is as durable as an "
+                    "acknowledged message of a client.",
      .effect = Effect::changes,
      .arguments =
          {word("topic", "The topic."),
-          maybe(word("payload", "The payload; without it an empty one.")),
+          optional(word("payload", "The payload; without it an empty one.")),
           text("payload_base64", "The payload in base64, for bytes that are not text."),
           number("qos", 2, "The QoS; 0 if it is not given."),
           flag("retain",
@@ -324,10 +333,11 @@ constexpr Command kClientCommands[] = {
 
     {.name = "subscribe",
      .group = Group::messages,
-     .about = "Shows messages as they arrive, until you interrupt it. If the terminal is too slow, "
-              "QoS 0 messages may be skipped; a line then shows how many.",
-     .effect = Effect::reveals,
-     .answer = Answer::live,
+     .description =
+         "Shows messages as they arrive, until you interrupt it. If the terminal is too slow, "
+         "QoS 0 messages may be skipped; a line then shows how many.",
+     .effect = Effect::reads_sensitive,
+     .response = Response::live,
      .arguments = {words("filter", "The topic filters."),
                    number("qos", 2, "The highest QoS; 0 if it is not given.")},
      .columns = {{"at", "TIME", Show::time},
@@ -338,9 +348,9 @@ constexpr Command kClientCommands[] = {
 
     {.name = "drops",
      .group = Group::diagnosis,
-     .about = "Shows the last messages that were not delivered, with the reason.",
-     .effect = Effect::shows,
-     .answer = Answer::rows,
+     .description = "Shows the last messages that were not delivered, with the reason.",
+     .effect = Effect::reads,
+     .response = Response::rows,
      .arguments = {text("client",
                         "Only messages that this client did not get, or that were refused to it."),
                    flag("follow", "Go on with those that are dropped from now on."), kLimit},
@@ -353,15 +363,15 @@ constexpr Command kClientCommands[] = {
 
     {.name = "explain",
      .group = Group::diagnosis,
-     .about =
+     .description =
          "Shows why a client got its messages or not, or where the messages of a topic go: what "
          "was sent, when and with which packet id, what the client acknowledged, and then in "
          "sentences what is in flight, what waits and why, and what was dropped. It uses the log, "
          "the sessions and the last protocol events, so you need not switch anything on before.",
-     .effect = Effect::reveals,
-     .answer = Answer::rows,
+     .effect = Effect::reads_sensitive,
+     .response = Response::rows,
      .arguments =
-         {maybe(word("client", "The client id; it may be left out with --topic.")),
+         {optional(word("client", "The client id; it may be left out with --topic.")),
           text("topic",
                "Only what is about this topic, and whether the client gets it at all. Without a "
                "client: which clients publish the topic, receive it, or nearly receive it."),
@@ -381,10 +391,11 @@ constexpr Command kClientCommands[] = {
 
     {.name = "trace start",
      .group = Group::diagnosis,
-     .about = "Shows the protocol events of a client, a topic or an address as they happen, until "
-              "you interrupt or stop it.",
-     .effect = Effect::reveals,
-     .answer = Answer::live,
+     .description =
+         "Shows the protocol events of a client, a topic or an address as they happen, until "
+         "you interrupt or stop it.",
+     .effect = Effect::reads_sensitive,
+     .response = Response::live,
      .arguments = {one_of(kSubjects, word("subject", "What to watch: client, topic or address.")),
                    word("value",
                         "The client id, the topic filter, or the beginning of the address.")},
@@ -396,11 +407,12 @@ constexpr Command kClientCommands[] = {
 
     {.name = "trace stop",
      .group = Group::diagnosis,
-     .about = "Stops traces in other terminals: all of them, or those of one subject.",
+     .description = "Stops traces in other terminals: all of them, or those of one subject.",
      .effect = Effect::changes,
-     .arguments = {one_of(kSubjects,
-                          maybe(word("subject", "What was watched; without it every trace ends."))),
-                   maybe(word("value", "As it was given to trace start."))},
+     .arguments = {one_of(
+                       kSubjects,
+                       optional(word("subject", "What was watched; without it every trace ends."))),
+                   optional(word("value", "As it was given to trace start."))},
      .columns = {{"stopped", "stopped", Show::count}}},
 };
 

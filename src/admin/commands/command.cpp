@@ -34,7 +34,7 @@ Result<void> check_value(const CommandArgument& argument, const Json& value) {
     case Type::text:
     case Type::path:
       return check_text(argument, value);
-    case Type::yes:
+    case Type::boolean:
       if (!value.is_boolean()) return failure(quote(argument.name) + " must be true or false.");
       return {};
     case Type::number:

@@ -24,7 +24,7 @@ struct CommandArgument {
   enum class Type : std::uint8_t {
     text,
     number,
-    yes,
+    boolean,
     path,  // A text; tandemqctl makes it absolute, for the broker stands in another directory.
   };
 
@@ -34,7 +34,7 @@ struct CommandArgument {
   bool required = false;
   std::uint32_t max = 0;                      // Of a number; 0 is the least.
   std::span<const std::string_view> allowed;  // Of a text; empty: any.
-  std::string_view about;
+  std::string_view description;
   bool local = false;  // For tandemqctl alone; a request does not have it.
 
   [[nodiscard]] bool is_positional() const { return kind == Kind::word || kind == Kind::words; }
@@ -75,16 +75,16 @@ struct Command {
     data,
     internal,  // Only other commands and systemd units run it, so help and completion omit it.
   };
-  enum class Answer : std::uint8_t {
+  enum class Response : std::uint8_t {
     record,  // One object.
     rows,    // Any number of objects, a line each.
     live,    // The same, each when it happens; there may be no end.
   };
   enum class Effect : std::uint8_t {
-    shows,    // Changes nothing, shows no payloads and no settings: viewers of the console may.
-    reveals,  // Changes nothing, and may show them.
-    changes,  // Changes something.
-    admits,   // Gives access to others: only over admin.socket.
+    reads,  // Changes nothing, shows no payloads and no settings: viewers of the console may.
+    reads_sensitive,  // Changes nothing, and may show them.
+    changes,          // Changes something.
+    grants_access,    // Gives access to others: only over admin.socket.
   };
   enum class Place : std::uint8_t {
     primary,   // The primary responds. A standby forwards the command to it.
@@ -96,10 +96,10 @@ struct Command {
 
   std::string_view name;  // "clients list"
   Group group;
-  std::string_view about;  // The help text. Its first sentence is the summary.
+  std::string_view description;  // The help text. Its first sentence is the summary.
   Effect effect = Effect::changes;
   Place place = Place::primary;
-  Answer answer = Answer::record;
+  Response response = Response::record;
   // Only the entries of the table keep these lists alive: do not build a Command elsewhere.
   std::initializer_list<CommandArgument> arguments{};
   std::initializer_list<CommandColumn> columns{};

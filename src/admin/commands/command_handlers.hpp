@@ -28,9 +28,9 @@ inline constexpr Milliseconds kRowsWait = 200ms;
 
 // Takes the place of the handlers for commands that need the primary, while this node is a standby.
 struct CommandForwarding {
-  template <class Answer>
-  using Forward = std::function<Result<Answer>(std::string_view command, const Json& arguments,
-                                               const AdminCall& caller)>;
+  template <class Value>
+  using Forward = std::function<Result<Value>(std::string_view command, const Json& arguments,
+                                              const AdminCall& caller)>;
 
   std::function<bool()> applies;  // Null: this node has no peer.
   Forward<Json> record;

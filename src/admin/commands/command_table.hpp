@@ -19,7 +19,7 @@ std::span<const Command> client_commands();
 std::span<const Command> store_commands();
 std::span<const Command> config_commands();
 
-using Answer = Command::Answer;
+using Response = Command::Response;
 using Effect = Command::Effect;
 using Group = Command::Group;
 using Place = Command::Place;
@@ -31,32 +31,33 @@ using Columns = std::initializer_list<CommandColumn>;
 // These are consteval because g++ 12 rejects other calls in a constexpr initializer_list.
 
 // ---- Positional arguments, which are required.
-consteval CommandArgument word(std::string_view name, std::string_view about) {
-  return {name, Kind::word, Type::text, true, 0, {}, about};
+consteval CommandArgument word(std::string_view name, std::string_view description) {
+  return {name, Kind::word, Type::text, true, 0, {}, description};
 }
-consteval CommandArgument words(std::string_view name, std::string_view about) {
-  return {name, Kind::words, Type::text, true, 0, {}, about};
+consteval CommandArgument words(std::string_view name, std::string_view description) {
+  return {name, Kind::words, Type::text, true, 0, {}, description};
 }
-consteval CommandArgument path_word(std::string_view name, std::string_view about) {
-  return {name, Kind::word, Type::path, true, 0, {}, about};
+consteval CommandArgument path_word(std::string_view name, std::string_view description) {
+  return {name, Kind::word, Type::path, true, 0, {}, description};
 }
 
 // ---- Options, which may be left out.
-consteval CommandArgument text(std::string_view name, std::string_view about) {
-  return {name, Kind::option, Type::text, false, 0, {}, about};
+consteval CommandArgument text(std::string_view name, std::string_view description) {
+  return {name, Kind::option, Type::text, false, 0, {}, description};
 }
-consteval CommandArgument path(std::string_view name, std::string_view about) {
-  return {name, Kind::option, Type::path, false, 0, {}, about};
+consteval CommandArgument path(std::string_view name, std::string_view description) {
+  return {name, Kind::option, Type::path, false, 0, {}, description};
 }
-consteval CommandArgument number(std::string_view name, std::uint32_t max, std::string_view about) {
-  return {name, Kind::option, Type::number, false, max, {}, about};
+consteval CommandArgument number(std::string_view name, std::uint32_t max,
+                                 std::string_view description) {
+  return {name, Kind::option, Type::number, false, max, {}, description};
 }
-consteval CommandArgument flag(std::string_view name, std::string_view about) {
-  return {name, Kind::flag, Type::yes, false, 0, {}, about};
+consteval CommandArgument flag(std::string_view name, std::string_view description) {
+  return {name, Kind::flag, Type::boolean, false, 0, {}, description};
 }
 
 // ---- Variations of both.
-consteval CommandArgument maybe(CommandArgument argument) {
+consteval CommandArgument optional(CommandArgument argument) {
   argument.required = false;
   return argument;
 }

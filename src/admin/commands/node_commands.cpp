@@ -11,10 +11,11 @@ constexpr std::string_view kRolesToWaitFor[] = {"primary", "standby",  "reconcil
 constexpr Command kNodeCommands[] = {
     {.name = "status",
      .group = Group::monitoring,
-     .about = "Shows the role of this node, its health, the other node and the problems. --all and "
-              "--json show every value: why the node has its role, what it would do if the other "
-              "node failed now, and its counters since the start.",
-     .effect = Effect::shows,
+     .description =
+         "Shows the role of this node, its health, the other node and the problems. --all and "
+         "--json show every value: why the node has its role, what it would do if the other "
+         "node failed now, and its counters since the start.",
+     .effect = Effect::reads,
      .place = Place::node,
      .arguments = {flag("all", "Show every value and counter, also zeros.")},
      .columns = {{"version", "version"},
@@ -125,13 +126,13 @@ constexpr Command kNodeCommands[] = {
 
     {.name = "problems",
      .group = Group::diagnosis,
-     .about =
+     .description =
          "Lists what is wrong with clients, addresses, topics and this node, and what to do, the "
          "worst first. Problems that are over stay in the list. Both nodes of a pair have it.",
-     .effect = Effect::shows,
+     .effect = Effect::reads,
      .place = Place::node,
-     .answer = Answer::rows,
-     .arguments = {maybe(word("subject", "Only problems of this client or address.")),
+     .response = Response::rows,
+     .arguments = {optional(word("subject", "Only problems of this client or address.")),
                    text("topic", "Only problems with this topic."),
                    flag("all", "Every problem, also when many clients have the same kind."),
                    flag("follow", "Go on, and show each problem again when it begins or ends."),
@@ -144,11 +145,12 @@ constexpr Command kNodeCommands[] = {
 
     {.name = "events",
      .group = Group::monitoring,
-     .about = "Lists the last changes of this node's role, with the reasons, the newest last; also "
-              "those before a restart.",
-     .effect = Effect::shows,
+     .description =
+         "Lists the last changes of this node's role, with the reasons, the newest last; also "
+         "those before a restart.",
+     .effect = Effect::reads,
      .place = Place::node,
-     .answer = Answer::rows,
+     .response = Response::rows,
      .arguments = {number(
          "limit", UINT32_MAX,
          "The largest number of rows, the newest ones; 20 by default. -n N is short for it.")},
@@ -162,12 +164,13 @@ constexpr Command kNodeCommands[] = {
 
     {.name = "history",
      .group = Group::monitoring,
-     .about = "Lists connections, messages a second, queues, drops, commit times, memory and disk "
-              "of the last hours. The broker measures every 10 s and keeps 24 hours; the standby "
-              "has a copy. --rows=8640 --minutes=1440 shows every measurement.",
-     .effect = Effect::shows,
+     .description =
+         "Lists connections, messages a second, queues, drops, commit times, memory and disk "
+         "of the last hours. The broker measures every 10 s and keeps 24 hours; the standby "
+         "has a copy. --rows=8640 --minutes=1440 shows every measurement.",
+     .effect = Effect::reads,
      .place = Place::node,
-     .answer = Answer::rows,
+     .response = Response::rows,
      .arguments = {number("minutes", 1'440, "How far back; 60 by default."),
                    number("rows", 8'640,
                           "The largest number of rows; 30 by default. A row is the average of its "
@@ -188,9 +191,10 @@ constexpr Command kNodeCommands[] = {
 
     {.name = "wait",
      .group = Group::monitoring,
-     .about = "Waits until the node has a role, or until the pair is in sync. It also waits for a "
-              "broker that is still starting. The exit status is 0, or 1 after the timeout.",
-     .effect = Effect::shows,
+     .description =
+         "Waits until the node has a role, or until the pair is in sync. It also waits for a "
+         "broker that is still starting. The exit status is 0, or 1 after the timeout.",
+     .effect = Effect::reads,
      .place = Place::assisted,
      .arguments = {one_of(kRolesToWaitFor, text("role",
                                                 "primary or standby, or a role as 'failover' of "
@@ -205,9 +209,10 @@ constexpr Command kNodeCommands[] = {
 
     {.name = "health",
      .group = Group::monitoring,
-     .about = "Shows whether the node serves clients or could take over at once. For scripts and "
-              "load balancers: the exit status is 0 for yes, 1 for no, 2 if no broker answers.",
-     .effect = Effect::shows,
+     .description =
+         "Shows whether the node serves clients or could take over at once. For scripts and "
+         "load balancers: the exit status is 0 for yes, 1 for no, 2 if no broker answers.",
+     .effect = Effect::reads,
      .place = Place::node,
      .arguments = {flag("live", "Ask only whether the process does its work."),
                    flag("ready",
@@ -221,13 +226,14 @@ constexpr Command kNodeCommands[] = {
 
     {.name = "doctor",
      .group = Group::diagnosis,
-     .about = "Checks the node, its machine, its configuration, keepalived and the other node. For "
-              "each problem it says what to do. If no broker answers, it checks the file that "
-              "--config names, or /etc/tandemq/tandemq.conf. Run it as root on both nodes. The "
-              "exit status is 1 if there is an error.",
-     .effect = Effect::shows,
+     .description =
+         "Checks the node, its machine, its configuration, keepalived and the other node. For "
+         "each problem it says what to do. If no broker answers, it checks the file that "
+         "--config names, or /etc/tandemq/tandemq.conf. Run it as root on both nodes. The "
+         "exit status is 1 if there is an error.",
+     .effect = Effect::reads,
      .place = Place::assisted,
-     .answer = Answer::rows,
+     .response = Response::rows,
      .arguments =
          {flag("all",
                "Also show the checks that passed. Output to a file or a pipe always includes "
@@ -239,11 +245,12 @@ constexpr Command kNodeCommands[] = {
 
     {.name = "findings",
      .group = Group::diagnosis,
-     .about = "Lists what 'doctor' has found last on both machines, the worst first, with what to "
-              "do. The package runs 'doctor' every 10 minutes.",
-     .effect = Effect::shows,
+     .description =
+         "Lists what 'doctor' has found last on both machines, the worst first, with what to "
+         "do. The package runs 'doctor' every 10 minutes.",
+     .effect = Effect::reads,
      .place = Place::node,
-     .answer = Answer::rows,
+     .response = Response::rows,
      .columns = {{"node", "NODE"},
                  {"state", "STATE"},
                  {"checked_at", "CHECKED", Show::age},
@@ -252,7 +259,7 @@ constexpr Command kNodeCommands[] = {
 
     {.name = "findings store",
      .group = Group::internal,
-     .about = "Used by 'doctor' to store its results for the web console, if root runs it.",
+     .description = "Used by 'doctor' to store its results for the web console, if root runs it.",
      .effect = Effect::changes,
      .place = Place::node,
      .arguments = {word("findings", "A JSON list of what 'tandemqctl --json doctor' shows.")},
@@ -260,11 +267,12 @@ constexpr Command kNodeCommands[] = {
 
     {.name = "watch",
      .group = Group::monitoring,
-     .about = "Shows each second which node leads and how far the other one has followed, until it "
-              "is interrupted.",
-     .effect = Effect::shows,
+     .description =
+         "Shows each second which node leads and how far the other one has followed, until it "
+         "is interrupted.",
+     .effect = Effect::reads,
      .place = Place::node,
-     .answer = Answer::live,
+     .response = Response::live,
      .columns = {{"node", "NODE"},
                  {"role", "ROLE"},
                  {"term", "TERM", Show::count},
@@ -275,11 +283,11 @@ constexpr Command kNodeCommands[] = {
 
     {.name = "verify",
      .group = Group::failover,
-     .about =
+     .description =
          "Compares the data of both nodes while they run: sessions, subscriptions and queues by "
          "their digests, everything else by its count. The exit status is 0 if they are equal, 1 "
          "if they differ (the standby then gets a full sync), 2 if they could not be compared.",
-     .effect = Effect::shows,
+     .effect = Effect::reads,
      .columns = {{"verdict", "verdict"},
                  {"reason", "reason"},
                  {"first_lsn", "from log position", Show::count},
@@ -291,9 +299,10 @@ constexpr Command kNodeCommands[] = {
 
     {.name = "console",
      .group = Group::monitoring,
-     .about = "Prints a link to the web console. It works once, within 5 minutes. The session "
-              "lasts 12 hours, also after a failover, and has the same rights as tandemqctl.",
-     .effect = Effect::admits,
+     .description =
+         "Prints a link to the web console. It works once, within 5 minutes. The session "
+         "lasts 12 hours, also after a failover, and has the same rights as tandemqctl.",
+     .effect = Effect::grants_access,
      .place = Place::node,
      .arguments = {flag("read_only",
                         "For a session that only looks: no changes and no payloads, as for a "

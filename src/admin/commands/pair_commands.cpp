@@ -28,14 +28,15 @@ constexpr Columns kWitnessColumns = {
 constexpr Command kPairCommands[] = {
     {.name = "drill",
      .group = Group::failover,
-     .about = "Rehearses a failover: switches over to the standby and back, and connects every 10 "
-              "ms meanwhile, as clients do. Run it on the primary. It shows log positions, "
-              "sessions and digests before and after, lost records (RPO) and the time without "
-              "service (RTO). The exit status is 0 only if everything is as before; otherwise it "
-              "says which node leads and what to do.",
+     .description =
+         "Rehearses a failover: switches over to the standby and back, and connects every 10 "
+         "ms meanwhile, as clients do. Run it on the primary. It shows log positions, "
+         "sessions and digests before and after, lost records (RPO) and the time without "
+         "service (RTO). The exit status is 0 only if everything is as before; otherwise it "
+         "says which node leads and what to do.",
      .effect = Effect::changes,
      .place = Place::assisted,
-     .answer = Answer::rows,
+     .response = Response::rows,
      .arguments = {text("probe",
                         "Where clients connect, HOST:PORT, several separated by commas; otherwise "
                         "vip.address, or without one the listener of this node and the same port "
@@ -47,10 +48,11 @@ constexpr Command kPairCommands[] = {
 
     {.name = "pair create",
      .group = Group::setup,
-     .about = "Makes this machine the first node of a pair. It shows a code and waits 30 minutes "
-              "for 'pair join' on the other machine. Then it checks both machines and configures "
-              "them: virtual IP address, encrypted replication, listeners, a certificate, metrics. "
-              "If something is wrong, nothing is changed.",
+     .description =
+         "Makes this machine the first node of a pair. It shows a code and waits 30 minutes "
+         "for 'pair join' on the other machine. Then it checks both machines and configures "
+         "them: virtual IP address, encrypted replication, listeners, a certificate, metrics. "
+         "If something is wrong, nothing is changed.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments = {kPairVip, kPairNode},
@@ -58,7 +60,7 @@ constexpr Command kPairCommands[] = {
 
     {.name = "pair join",
      .group = Group::setup,
-     .about =
+     .description =
          "Adds this machine to a pair: as the second node after 'pair create', or as a follower at "
          "another site after 'pair add-follower'. It gets the data and the settings of the pair.",
      .effect = Effect::changes,
@@ -73,27 +75,30 @@ constexpr Command kPairCommands[] = {
 
     {.name = "pair replace",
      .group = Group::setup,
-     .about = "Adds a new machine as the second node after the old one was lost. Works like 'pair "
-              "create'.",
+     .description =
+         "Adds a new machine as the second node after the old one was lost. Works like 'pair "
+         "create'.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .columns = {{"done", "done"}}},
 
     {.name = "pair add-follower",
      .group = Group::setup,
-     .about = "Adds a third machine at another site, which gets everything that is committed and "
-              "leads only after 'promote'. Run it on the primary. It shows a code and waits 30 "
-              "minutes for 'pair join' on the third machine, then until that has all data. If "
-              "something is wrong, nothing is changed. Clients are not disconnected.",
+     .description =
+         "Adds a third machine at another site, which gets everything that is committed and "
+         "leads only after 'promote'. Run it on the primary. It shows a code and waits 30 "
+         "minutes for 'pair join' on the third machine, then until that has all data. If "
+         "something is wrong, nothing is changed. Clients are not disconnected.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .columns = {{"done", "done"}}},
 
     {.name = "pair follower-key",
      .group = Group::setup,
-     .about = "Prints the content of follower.key_file for a follower that is set up by hand. The "
-              "key is derived from the secret of the pair, and does not reveal it.",
-     .effect = Effect::reveals,
+     .description =
+         "Prints the content of follower.key_file for a follower that is set up by hand. The "
+         "key is derived from the secret of the pair, and does not reveal it.",
+     .effect = Effect::reads_sensitive,
      .place = Place::assisted,
      .arguments = {word(
          "secret_file",
@@ -102,9 +107,10 @@ constexpr Command kPairCommands[] = {
 
     {.name = "pair set address",
      .group = Group::setup,
-     .about = "Changes the address of a node in the settings of this machine, and restarts its "
-              "broker as 'restart' does. Run it as root on the node that has the new address, then "
-              "on the other one.",
+     .description =
+         "Changes the address of a node in the settings of this machine, and restarts its "
+         "broker as 'restart' does. Run it as root on the node that has the new address, then "
+         "on the other one.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments = {word("node", "The name of the node that gets the address."),
@@ -114,7 +120,7 @@ constexpr Command kPairCommands[] = {
 
     {.name = "pair set network",
      .group = Group::setup,
-     .about =
+     .description =
          "Moves replication to another network; the old one becomes the fallback and the second "
          "path. Run it as root on the standby, then on the primary: that costs one switchover.",
      .effect = Effect::changes,
@@ -128,7 +134,8 @@ constexpr Command kPairCommands[] = {
 
     {.name = "pair set gateway",
      .group = Group::setup,
-     .about = "Sets failover.gateway in the same way. Refused unless each address answers a ping.",
+     .description =
+         "Sets failover.gateway in the same way. Refused unless each address answers a ping.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments = {words("address", "One or more addresses that answer pings, or 'none'."),
@@ -137,16 +144,17 @@ constexpr Command kPairCommands[] = {
 
     {.name = "pair leave",
      .group = Group::setup,
-     .about = "Removes this machine from its pair. The other node keeps the data if both are in "
-              "sync. A follower at another site stops following.",
+     .description =
+         "Removes this machine from its pair. The other node keeps the data if both are in "
+         "sync. A follower at another site stops following.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .columns = {{"done", "done"}}},
 
     {.name = "pair plan",
      .group = Group::setup,
-     .about = "Prints the files that 'pair create' writes, without the secrets, for Ansible.",
-     .effect = Effect::reveals,
+     .description = "Prints the files that 'pair create' writes, without the secrets, for Ansible.",
+     .effect = Effect::reads_sensitive,
      .place = Place::assisted,
      .arguments = {kPairVip, word("self", "The first machine, as NAME=ADDRESS/BITS."),
                    word("peer", "The second one."),
@@ -156,9 +164,10 @@ constexpr Command kPairCommands[] = {
 
     {.name = "site follow",
      .group = Group::setup,
-     .about = "Makes this node of a pair follow the site that was promoted after a disaster. Run "
-              "it as root on both nodes. Their clients are disconnected; data that only they have "
-              "are kept as diverged.",
+     .description =
+         "Makes this node of a pair follow the site that was promoted after a disaster. Run "
+         "it as root on both nodes. Their clients are disconnected; data that only they have "
+         "are kept as diverged.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments = {word("host", "The promoted follower, as HOST or HOST:PORT; the port is 7402."),
@@ -167,8 +176,9 @@ constexpr Command kPairCommands[] = {
 
     {.name = "site switchover",
      .group = Group::setup,
-     .about = "Moves the service from that site back to the pair, without losing a message. Run it "
-              "as root on one node, which becomes the primary, then on the other one.",
+     .description =
+         "Moves the service from that site back to the pair, without losing a message. Run it "
+         "as root on one node, which becomes the primary, then on the other one.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments =
@@ -180,17 +190,18 @@ constexpr Command kPairCommands[] = {
 
     {.name = "site handover",
      .group = Group::internal,
-     .about = "Used by 'site switchover' to take the lead from the promoted follower.",
+     .description = "Used by 'site switchover' to take the lead from the promoted follower.",
      .effect = Effect::changes,
      .place = Place::node,
      .columns = kMoveColumns},
 
     {.name = "restart",
      .group = Group::failover,
-     .about = "Restarts the broker of this machine without an interruption for clients: a standby "
-              "at once, a primary after the other node has taken over. If the other node is away, "
-              "the broker is not restarted. Upgrades run this command. The exit status is 0 only "
-              "if the broker was restarted and the nodes are in sync again.",
+     .description =
+         "Restarts the broker of this machine without an interruption for clients: a standby "
+         "at once, a primary after the other node has taken over. If the other node is away, "
+         "the broker is not restarted. Upgrades run this command. The exit status is 0 only "
+         "if the broker was restarted and the nodes are in sync again.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments = {text("timeout",
@@ -199,17 +210,17 @@ constexpr Command kPairCommands[] = {
 
     {.name = "vip list",
      .group = Group::setup,
-     .about = "Lists the virtual IP addresses of the primary, with the number of client "
-              "connections and up to 10 machines that they come from.",
-     .effect = Effect::shows,
-     .answer = Answer::rows,
+     .description = "Lists the virtual IP addresses of the primary, with the number of client "
+                    "connections and up to 10 machines that they come from.",
+     .effect = Effect::reads,
+     .response = Response::rows,
      .columns = {{"address", "ADDRESS"},
                  {"connections", "CONNECTIONS", Show::count},
                  {"from", "FROM"}}},
 
     {.name = "vip add",
      .group = Group::setup,
-     .about =
+     .description =
          "Adds a virtual IP address on this machine, and restarts its broker as 'restart' does. "
          "Run it as root on the standby, then on the primary: that costs one switchover.",
      .effect = Effect::changes,
@@ -221,8 +232,9 @@ constexpr Command kPairCommands[] = {
 
     {.name = "vip remove",
      .group = Group::setup,
-     .about = "Removes a virtual IP address in the same way. It is refused while clients use the "
-              "address.",
+     .description =
+         "Removes a virtual IP address in the same way. It is refused while clients use the "
+         "address.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments = {word("address", "One of the virtual addresses."),
@@ -231,9 +243,9 @@ constexpr Command kPairCommands[] = {
 
     {.name = "keepalived-config",
      .group = Group::setup,
-     .about = "Prints a keepalived.conf for this node, with every line explained, from the "
-              "settings vip.*, node.id and replication.*.",
-     .effect = Effect::reveals,
+     .description = "Prints a keepalived.conf for this node, with every line explained, from the "
+                    "settings vip.*, node.id and replication.*.",
+     .effect = Effect::reads_sensitive,
      .place = Place::assisted,
      .arguments =
          {text("interface",
@@ -251,9 +263,10 @@ constexpr Command kPairCommands[] = {
 
     {.name = "promote",
      .group = Group::failover,
-     .about = "Makes this standby the primary and shows which data it has. It is refused while a "
-              "primary is connected, or if acknowledged messages may be missing here; the refusal "
-              "shows how far both logs go. The exit status is 0 only if this node leads.",
+     .description =
+         "Makes this standby the primary and shows which data it has. It is refused while a "
+         "primary is connected, or if acknowledged messages may be missing here; the refusal "
+         "shows how far both logs go. The exit status is 0 only if this node leads.",
      .effect = Effect::changes,
      .place = Place::node,
      .arguments = {flag(
@@ -269,9 +282,10 @@ constexpr Command kPairCommands[] = {
 
     {.name = "demote",
      .group = Group::failover,
-     .about = "Makes this primary a standby. If the standby is in sync, it takes over first, as "
-              "with switchover. Otherwise no node leads until 'promote', and clients are "
-              "disconnected. A node with restored data discards them and follows the other one.",
+     .description =
+         "Makes this primary a standby. If the standby is in sync, it takes over first, as "
+         "with switchover. Otherwise no node leads until 'promote', and clients are "
+         "disconnected. A node with restored data discards them and follows the other one.",
      .effect = Effect::changes,
      .place = Place::node,
      .columns = {{"role", "role"},
@@ -281,19 +295,21 @@ constexpr Command kPairCommands[] = {
 
     {.name = "switchover",
      .group = Group::failover,
-     .about = "Makes the standby the primary, without losing a message. Run it on either node. The "
-              "clients reconnect. If no standby is in sync it is refused, with the reason. If it "
-              "fails, the primary goes on.",
+     .description =
+         "Makes the standby the primary, without losing a message. Run it on either node. The "
+         "clients reconnect. If no standby is in sync it is refused, with the reason. If it "
+         "fails, the primary goes on.",
      .effect = Effect::changes,
      .place = Place::node,
      .columns = kMoveColumns},
 
     {.name = "fence",
      .group = Group::failover,
-     .about = "Switches the other node off with failover.fence_command, waits for the command, and "
-              "shows its exit code and output. The exit status is 0 only if the command succeeded. "
-              "It does not change a role; the standby takes over by its policy. While the other "
-              "node is connected and in sync, it needs --force.",
+     .description =
+         "Switches the other node off with failover.fence_command, waits for the command, and "
+         "shows its exit code and output. The exit status is 0 only if the command succeeded. "
+         "It does not change a role; the standby takes over by its policy. While the other "
+         "node is connected and in sync, it needs --force.",
      .effect = Effect::changes,
      .place = Place::node,
      .arguments = {flag("force", "Also a node that is connected and in sync.")},
@@ -301,16 +317,18 @@ constexpr Command kPairCommands[] = {
 
     {.name = "witness show",
      .group = Group::setup,
-     .about = "Shows what this node knows of the witness: its record has the primary and the nodes "
-              "that may lead.",
-     .effect = Effect::shows,
+     .description =
+         "Shows what this node knows of the witness: its record has the primary and the nodes "
+         "that may lead.",
+     .effect = Effect::reads,
      .place = Place::node,
      .columns = kWitnessColumns},
 
     {.name = "witness add",
      .group = Group::setup,
-     .about = "Tests an etcd, and makes it the witness. Run it as root on the standby, then on the "
-              "primary: that costs one switchover. In between, no node takes over by itself.",
+     .description =
+         "Tests an etcd, and makes it the witness. Run it as root on the standby, then on the "
+         "primary: that costs one switchover. In between, no node takes over by itself.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments = {words("url", "Each member of the etcd cluster, such as http://192.0.2.5:2379."),
@@ -324,7 +342,7 @@ constexpr Command kPairCommands[] = {
 
     {.name = "witness remove",
      .group = Group::setup,
-     .about = "Removes the witness in the same way, also if it no longer answers.",
+     .description = "Removes the witness in the same way, also if it no longer answers.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments = {kChangeAlone, kCheckOnly},
@@ -332,35 +350,39 @@ constexpr Command kPairCommands[] = {
 
     {.name = "witness suspend",
      .group = Group::internal,
-     .about = "Used by 'witness add' and 'witness remove' before the restart: suspends the witness "
-              "until both nodes run with it.",
+     .description =
+         "Used by 'witness add' and 'witness remove' before the restart: suspends the witness "
+         "until both nodes run with it.",
      .effect = Effect::changes,
      .place = Place::node,
      .columns = {{"primary_uses_witness", "the primary uses it"}}},
 
     {.name = "witness init",
      .group = Group::setup,
-     .about = "Writes the first record of a new pair that was set up with witness.etcd. This node "
-              "will lead. Refused if there is a record.",
+     .description =
+         "Writes the first record of a new pair that was set up with witness.etcd. This node "
+         "will lead. Refused if there is a record.",
      .effect = Effect::changes,
      .place = Place::node,
      .columns = kWitnessColumns},
 
     {.name = "witness repair",
      .group = Group::setup,
-     .about = "Writes the record again after the witness has lost it, or after it was damaged. Run "
-              "it on the node that leads. Refused if there is a record.",
+     .description =
+         "Writes the record again after the witness has lost it, or after it was damaged. Run "
+         "it on the node that leads. Refused if there is a record.",
      .effect = Effect::changes,
      .place = Place::node,
      .columns = kWitnessColumns},
 
     {.name = "diverged list",
      .group = Group::failover,
-     .about = "Lists data that only this node had when another primary took over: the end of its "
-              "log, or all its data before a full sync. They are kept until you delete them.",
-     .effect = Effect::shows,
+     .description =
+         "Lists data that only this node had when another primary took over: the end of its "
+         "log, or all its data before a full sync. They are kept until you delete them.",
+     .effect = Effect::reads,
      .place = Place::node,
-     .answer = Answer::rows,
+     .response = Response::rows,
      .columns = {{"name", "NAME"},
                  {"contents", "CONTENTS"},
                  {"term", "TERM"},
@@ -375,11 +397,12 @@ constexpr Command kPairCommands[] = {
 
     {.name = "diverged show",
      .group = Group::failover,
-     .about = "Shows the messages of such data, and what else is in them; of a full copy only the "
-              "retained messages.",
-     .effect = Effect::reveals,
+     .description =
+         "Shows the messages of such data, and what else is in them; of a full copy only the "
+         "retained messages.",
+     .effect = Effect::reads_sensitive,
      .place = Place::node,
-     .answer = Answer::rows,
+     .response = Response::rows,
      .arguments = {kTailName, flag("messages", "Only the messages.")},
      .columns = {{"lsn", "RECORD"},
                  {"at", "TIME", Show::time},
@@ -394,12 +417,12 @@ constexpr Command kPairCommands[] = {
 
     {.name = "diverged replay",
      .group = Group::failover,
-     .about =
+     .description =
          "Publishes the messages of such data again, in order, on this primary. Expired messages "
          "are skipped. If the file is on the other node, copy it to data.dir/diverged here first.",
      .effect = Effect::changes,
      .place = Place::node,
-     .answer = Answer::live,
+     .response = Response::live,
      .arguments = {kTailName},
      .columns = {{"published", "PUBLISHED", Show::count},
                  {"no_subscriber", "TO NO SUBSCRIBER", Show::count},
@@ -408,7 +431,7 @@ constexpr Command kPairCommands[] = {
 
     {.name = "diverged delete",
      .group = Group::failover,
-     .about = "Deletes such data.",
+     .description = "Deletes such data.",
      .effect = Effect::changes,
      .place = Place::node,
      .arguments = {kTailName},

@@ -32,9 +32,10 @@ constexpr Columns kImportColumns = {{"import", "import"},
 constexpr Command kStoreCommands[] = {
     {.name = "store info",
      .group = Group::data,
-     .about = "Shows the size of log and tables, the records in the log, and the free space on the "
-              "disk.",
-     .effect = Effect::shows,
+     .description =
+         "Shows the size of log and tables, the records in the log, and the free space on the "
+         "disk.",
+     .effect = Effect::reads,
      .place = Place::either,
      .arguments = {path("data_dir", "Look into this data.dir, which no broker uses.")},
      .columns = {{"first_lsn", "first record of the log", Show::count},
@@ -62,10 +63,11 @@ constexpr Command kStoreCommands[] = {
 
     {.name = "store verify",
      .group = Group::data,
-     .about = "Checks the store in the data.dir of a broker that is not running: every checksum, "
-              "every record and the resulting state. It changes no data. It lists damaged data; "
-              "the exit status is then 1.",
-     .effect = Effect::reveals,
+     .description =
+         "Checks the store in the data.dir of a broker that is not running: every checksum, "
+         "every record and the resulting state. It changes no data. It lists damaged data; "
+         "the exit status is then 1.",
+     .effect = Effect::reads_sensitive,
      .place = Place::offline,
      .arguments = {required(path("data_dir", "The data.dir."))},
      .columns = {{"valid", "valid"},
@@ -87,9 +89,10 @@ constexpr Command kStoreCommands[] = {
 
     {.name = "backup create",
      .group = Group::data,
-     .about = "Writes the store and /etc/tandemq to one verified tar file while the broker runs. "
-              "The file holds keys and password hashes, so its mode is 0600.",
-     .effect = Effect::reveals,
+     .description =
+         "Writes the store and /etc/tandemq to one verified tar file while the broker runs. "
+         "The file holds keys and password hashes, so its mode is 0600.",
+     .effect = Effect::reads_sensitive,
      .place = Place::assisted,
      .arguments = {path_word("file", "The tar file to write. It must not exist."),
                    flag("store_only", "Leave out /etc/tandemq, which only root can read in full.")},
@@ -97,13 +100,13 @@ constexpr Command kStoreCommands[] = {
 
     {.name = "backup schedule",
      .group = Group::data,
-     .about =
+     .description =
          "Makes a backup of this machine now and every night. Old backups are deleted only after a "
          "success. 'problems' shows a night that failed or was missed. Run it on both nodes.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments =
-         {maybe(path_word(
+         {optional(path_word(
               "directory",
               "An existing directory, best on another machine. Without it the schedule is shown.")),
           text("keep",
@@ -114,10 +117,11 @@ constexpr Command kStoreCommands[] = {
 
     {.name = "backup restore",
      .group = Group::data,
-     .about = "Restores the messages and the configuration of this machine, and starts the broker. "
-              "With --archive it rolls forward to any later moment. If something is wrong, nothing "
-              "is changed. In a pair the node then waits: 'promote --force' takes both nodes back "
-              "to the backup, 'demote' discards it.",
+     .description =
+         "Restores the messages and the configuration of this machine, and starts the broker. "
+         "With --archive it rolls forward to any later moment. If something is wrong, nothing "
+         "is changed. In a pair the node then waits: 'promote --force' takes both nodes back "
+         "to the backup, 'demote' discards it.",
      .effect = Effect::changes,
      .place = Place::offline,
      .arguments = {path_word("file", "The backup: a tar file, or a directory with backup.json."),
@@ -151,26 +155,27 @@ constexpr Command kStoreCommands[] = {
 
     {.name = "backup run",
      .group = Group::internal,
-     .about = "Used by tandemq-backup.timer to make the scheduled backup.",
+     .description = "Used by tandemq-backup.timer to make the scheduled backup.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .columns = kBackupColumns},
 
     {.name = "backup stream",
      .group = Group::internal,
-     .about = "Used by 'backup create' to fetch a verified copy of this node's store.",
-     .effect = Effect::admits,
+     .description = "Used by 'backup create' to fetch a verified copy of this node's store.",
+     .effect = Effect::grants_access,
      .place = Place::node,
-     .answer = Answer::rows,
+     .response = Response::rows,
      .columns = {{"progress", "PROGRESS"}, {"name", "FILE"}}},
 
     {.name = "export",
      .group = Group::data,
-     .about = "Writes sessions, subscriptions, queued and in-flight messages, retained messages "
-              "and wills as lines of JSON. The broker keeps running. Messages that are delivered "
-              "before their lines are written are not in the export.",
-     .effect = Effect::reveals,
-     .answer = Answer::rows,
+     .description =
+         "Writes sessions, subscriptions, queued and in-flight messages, retained messages "
+         "and wills as lines of JSON. The broker keeps running. Messages that are delivered "
+         "before their lines are written are not in the export.",
+     .effect = Effect::reads_sensitive,
+     .response = Response::rows,
      .arguments = {local(text("file", "Write to this file and not to the standard output.")),
                    text("client", "Only the session and the will of this client."),
                    flag("retained_only", "Only retained messages."),
@@ -184,9 +189,10 @@ constexpr Command kStoreCommands[] = {
 
     {.name = "import",
      .group = Group::data,
-     .about = "Imports the lines of an export into a running broker. Lines that cannot be imported "
-              "are listed with the reason, and the exit status is 1. All lines of a client that is "
-              "connected, or has a session already, are refused.",
+     .description =
+         "Imports the lines of an export into a running broker. Lines that cannot be imported "
+         "are listed with the reason, and the exit status is 1. All lines of a client that is "
+         "connected, or has a session already, are refused.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments = {word("file", "The file; - is the standard input."), kImportReplace,
@@ -195,11 +201,12 @@ constexpr Command kStoreCommands[] = {
 
     {.name = "import mosquitto",
      .group = Group::data,
-     .about = "Moves from Mosquitto 2 to this broker: translates its configuration, lists options "
-              "without an equivalent, and imports sessions, subscriptions, queues, retained "
-              "messages and wills from its database. Stop Mosquitto before the import, and start "
-              "the broker after it. If the broker is running already, connected clients get their "
-              "waiting messages, too.",
+     .description =
+         "Moves from Mosquitto 2 to this broker: translates its configuration, lists options "
+         "without an equivalent, and imports sessions, subscriptions, queues, retained "
+         "messages and wills from its database. Stop Mosquitto before the import, and start "
+         "the broker after it. If the broker is running already, connected clients get their "
+         "waiting messages, too.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments = {text("conf",
@@ -220,7 +227,7 @@ constexpr Command kStoreCommands[] = {
 
     {.name = "import lines",
      .group = Group::internal,
-     .about = "Used by 'import' to send a part of a file: 1,000 lines or 1 MB at a time.",
+     .description = "Used by 'import' to send a part of a file: 1,000 lines or 1 MB at a time.",
      .effect = Effect::changes,
      .arguments =
          {word("lines",

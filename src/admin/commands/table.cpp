@@ -13,12 +13,12 @@ namespace {
 
 using Show = CommandColumn::Show;
 
-constexpr std::uint64_t kNeverEnding_s = 0xFFFFFFFF;
-constexpr std::string_view kNothing = "-";
-constexpr std::size_t kGap = 2;           // Between columns.
-constexpr std::size_t kWrappedMin = 24;   // Characters of a column that is wrapped,
-constexpr std::size_t kWrappedGood = 40;  // and what minor columns must leave to it.
-constexpr std::size_t kNameUsual = 24;    // A name up to this size stays in the line of its row.
+constexpr std::uint64_t kNeverExpires_s = 0xFFFFFFFF;
+constexpr std::string_view kNoValue = "-";
+constexpr std::size_t kGap = 2;                // Between columns.
+constexpr std::size_t kWrappedMin = 24;        // Characters of a column that is wrapped,
+constexpr std::size_t kWrappedPreferred = 40;  // and what minor columns must leave to it.
+constexpr std::size_t kShortNameMax = 24;  // A name up to this size stays in the line of its row.
 
 // The value behind "a.b", or null.
 const Json* find_value(const Json& record, std::string_view key) {
@@ -49,7 +49,7 @@ std::string show_number(const Json& value, Show show, Instant now) {
     case Show::duration:
       return format_duration(Milliseconds(number));
     case Show::seconds:
-      return positive == kNeverEnding_s ? "never" : format_duration(Seconds(number));
+      return positive == kNeverExpires_s ? "never" : format_duration(Seconds(number));
     case Show::text:
     case Show::payload:
       break;
@@ -63,12 +63,12 @@ std::string show_list(const Json& values) {
     if (!text.empty()) text += text.ends_with('.') ? " " : "; ";
     text += harmless(value.is_string() ? value.get_ref<const std::string&>() : json_text(value));
   }
-  return text.empty() ? std::string(kNothing) : text;
+  return text.empty() ? std::string(kNoValue) : text;
 }
 
 void pad_to(std::string& text, std::size_t begin, std::size_t width) {
-  const std::size_t is = width_of(std::string_view(text).substr(begin));
-  if (is < width) text.append(width - is, ' ');
+  const std::size_t used = width_of(std::string_view(text).substr(begin));
+  if (used < width) text.append(width - used, ' ');
 }
 
 }  // namespace
@@ -77,16 +77,16 @@ std::string show_value(const Json& record, const CommandColumn& column, Instant 
   const Json* value = find_value(record, column.key);
   if (value == nullptr && column.show == Show::payload) {
     const Json* encoded = find_value(record, std::string(column.key) + "_base64");
-    return encoded == nullptr ? std::string(kNothing)
+    return encoded == nullptr ? std::string(kNoValue)
                               : "base64:" + harmless(encoded->get_ref<const std::string&>());
   }
-  if (value == nullptr || value->is_null()) return std::string(kNothing);
+  if (value == nullptr || value->is_null()) return std::string(kNoValue);
   if (value->is_boolean()) return value->get<bool>() ? "yes" : "no";
   if (value->is_number_integer()) return show_number(*value, column.show, now);
   if (value->is_array()) return show_list(*value);
   if (!value->is_string()) return harmless(json_text(*value));
   const auto& text = value->get_ref<const std::string&>();
-  return text.empty() ? std::string(kNothing) : harmless(text);
+  return text.empty() ? std::string(kNoValue) : harmless(text);
 }
 
 std::string show_record(std::span<const CommandColumn> columns, const Json& record, Instant now,
@@ -117,7 +117,7 @@ std::string RowTable::add(const std::vector<Json>& rows, Instant now) {
     for (const CommandColumn& column : columns_) cells.push_back(show_value(row, column, now));
     lines.push_back(std::move(cells));
   }
-  if (first) begin(lines);
+  if (first) choose_columns(lines);
   for (const Cells& cells : lines) widen_if_it_fits(cells);
   std::string text;
   for (const Cells& cells : lines) text += line(cells);
@@ -125,10 +125,10 @@ std::string RowTable::add(const std::vector<Json>& rows, Instant now) {
 }
 
 // Chooses the columns that have room.
-void RowTable::begin(std::vector<Cells>& lines) {
+void RowTable::choose_columns(std::vector<Cells>& lines) {
   widths_.resize(columns_.size());
   for (const Cells& cells : lines) widen(cells);
-  while (!fits(kWrappedGood)) {
+  while (!fits(kWrappedPreferred)) {
     const auto least =
         std::max_element(columns_.begin(), columns_.end(),
                          [](const auto& a, const auto& b) { return a.minor < b.minor; });
@@ -138,14 +138,14 @@ void RowTable::begin(std::vector<Cells>& lines) {
     widths_.erase(widths_.begin() + place);
     columns_.erase(least);
   }
-  while (!fits(kWrappedGood))
+  while (!fits(kWrappedPreferred))
     if (!narrow(lines)) return;
 }
 
 // Makes the widest column as wide as its next narrower cell. False: none has a long name.
 bool RowTable::narrow(const std::vector<Cells>& lines) {
   const auto widest = std::max_element(widths_.begin(), widths_.end() - 1);
-  if (widths_.size() == 1 || *widest <= kNameUsual) return false;
+  if (widths_.size() == 1 || *widest <= kShortNameMax) return false;
   std::size_t next = 0;
   for (const Cells& cells : lines) {
     const std::size_t width = width_of(cells[static_cast<std::size_t>(widest - widths_.begin())]);
@@ -171,7 +171,8 @@ void RowTable::widen_if_it_fits(const Cells& cells) {
   for (std::size_t i = 0; i < cells.size(); ++i) {
     const std::size_t was = widths_[i];
     widths_[i] = std::max(was, width_of(cells[i]));
-    if (i + 1 < cells.size() && widths_[i] > kNameUsual && !fits(kWrappedGood)) widths_[i] = was;
+    if (i + 1 < cells.size() && widths_[i] > kShortNameMax && !fits(kWrappedPreferred))
+      widths_[i] = was;
   }
 }
 

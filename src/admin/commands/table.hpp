@@ -35,7 +35,7 @@ class RowTable {
 
  private:
   using Cells = std::vector<std::string>;
-  void begin(std::vector<Cells>& lines);
+  void choose_columns(std::vector<Cells>& lines);
   [[nodiscard]] bool fits(std::size_t wrapped_min) const;
   bool narrow(const std::vector<Cells>& lines);
   void widen(const Cells& cells);

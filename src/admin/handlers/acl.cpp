@@ -13,14 +13,14 @@
 namespace tandemq {
 namespace {
 
-struct AclQuestion {
+struct AclQuery {
   Action action{};
   std::string topic;
   std::string client_id;
   std::string user;
   std::vector<std::string> roles;
-  bool takes_connection = false;  // User and roles are those of the client, if it is connected.
-  std::string listener;           // Empty: that of the client, if it is connected.
+  bool uses_client_login = false;  // User and roles are those of the client, if it is connected.
+  std::string listener;            // Empty: that of the client, if it is connected.
 };
 
 // By its URL without parameters, or by its port alone.
@@ -32,34 +32,34 @@ const ListenerConfig* find_listener(const Config& config, std::string_view name)
   return nullptr;
 }
 
-Result<Json> ask_rules(const BrokerContext& context, AclQuestion question) {
-  const Session* session = context.state.find_session(question.client_id);
+Result<Json> check_rules(const BrokerContext& context, AclQuery query) {
+  const Session* session = context.state.find_session(query.client_id);
   const Connection* connection =
       session == nullptr ? nullptr : context.clients.connections.of(session->id);
-  if (question.takes_connection && session != nullptr) question.user = session->user_name;
-  if (question.takes_connection && connection != nullptr)
-    question.roles = connection->login_details().roles;
-  PrincipalView client{question.client_id, question.user, question.roles};
-  if (question.takes_connection && session != nullptr)
+  if (query.uses_client_login && session != nullptr) query.user = session->user_name;
+  if (query.uses_client_login && connection != nullptr)
+    query.roles = connection->login_details().roles;
+  PrincipalView client{query.client_id, query.user, query.roles};
+  if (query.uses_client_login && session != nullptr)
     client.is_operator = identity_of(*session, connection).is_operator;
   if (connection != nullptr) client.listener = connection->origin->listener_number;
   const auto& listeners = context.policy.config.listeners;
-  if (!question.listener.empty()) {
-    const ListenerConfig* named = find_listener(context.policy.config, question.listener);
+  if (!query.listener.empty()) {
+    const ListenerConfig* named = find_listener(context.policy.config, query.listener);
     if (named == nullptr)
       return failure(
           "No listener is '{}'. Name one by its port or its URL, as 'tandemqctl config show' lists "
           "them.",
-          question.listener);
+          query.listener);
     client.listener = static_cast<std::uint16_t>(named - listeners.data() + 1);
   }
   if (client.listener == 0 && context.policy.access->rules_differ())
     return failure("The listeners have different rules: name one with --listener=PORT.");
   const Acl* const acl = context.policy.access->acl(client.listener);
-  const Verdict verdict = context.policy.access->check(client, question.action, question.topic);
+  const Verdict verdict = context.policy.access->check(client, query.action, query.topic);
   Json json{{"allowed", verdict.allowed}};
-  if (!question.user.empty()) json["user"] = question.user;
-  if (!question.roles.empty()) json["roles"] = join(question.roles, ",");
+  if (!query.user.empty()) json["user"] = query.user;
+  if (!query.roles.empty()) json["roles"] = join(query.roles, ",");
   if (context.policy.access->rules_differ() && client.listener > 0) {
     const std::string& url = listeners[client.listener - 1U].url;
     json["listener"] = url.substr(0, url.find('?'));
@@ -84,24 +84,24 @@ Result<Json> ask_rules(const BrokerContext& context, AclQuestion question) {
 }
 
 Result<Json> test_acl(const AdminContext& admin, const Json& arguments) {
-  AclQuestion question;
+  AclQuery query;
   const std::string action = text_of(arguments, "action");
-  question.action = action == "publish"     ? Action::publish
-                    : action == "subscribe" ? Action::subscribe
-                                            : Action::receive;
-  question.topic = text_of(arguments, "topic");
-  const bool is_filter = question.action == Action::subscribe;
-  const auto shared = split_shared(question.topic);
-  const bool sound = is_filter ? is_valid_filter(shared ? shared->filter : question.topic)
-                               : is_valid_name(question.topic);
-  if (!sound) return failure("'{}' is not a topic{}", question.topic, is_filter ? " filter." : ".");
-  question.client_id = text_of(arguments, "client");
-  question.user = text_of(arguments, "user");
-  question.roles = split_words(text_of(arguments, "roles"), ",");
-  question.listener = text_of(arguments, "listener");
-  question.takes_connection = !arguments.contains("user") && !arguments.contains("roles");
-  return ask(admin.runner, [question](Primary& primary, Instant) {
-    return ask_rules(primary.broker().context(), question);
+  query.action = action == "publish"     ? Action::publish
+                 : action == "subscribe" ? Action::subscribe
+                                         : Action::receive;
+  query.topic = text_of(arguments, "topic");
+  const bool is_filter = query.action == Action::subscribe;
+  const auto shared = split_shared(query.topic);
+  const bool is_valid = is_filter ? is_valid_filter(shared ? shared->filter : query.topic)
+                                  : is_valid_name(query.topic);
+  if (!is_valid) return failure("'{}' is not a topic{}", query.topic, is_filter ? " filter." : ".");
+  query.client_id = text_of(arguments, "client");
+  query.user = text_of(arguments, "user");
+  query.roles = split_words(text_of(arguments, "roles"), ",");
+  query.listener = text_of(arguments, "listener");
+  query.uses_client_login = !arguments.contains("user") && !arguments.contains("roles");
+  return ask(admin.runner, [query](Primary& primary, Instant) {
+    return check_rules(primary.broker().context(), query);
   });
 }
 

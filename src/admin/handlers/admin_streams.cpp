@@ -75,7 +75,7 @@ std::uint64_t AdminStreams::start_trace(Primary& primary, Trace::Subject subject
                                         std::shared_ptr<StreamBuffer> buffer) {
   revoke_all_routes(primary.broker().context());  // A trace shows each message.
   const std::uint64_t watch = primary.broker().context().telemetry.trace.start(
-      subject, value, [buffer](const TraceEvent& event) { buffer->put_or_leave_out(event); });
+      subject, value, [buffer](const TraceEvent& event) { buffer->put_or_omit(event); });
   traces_.push_back({watch, subject, value, std::move(buffer)});
   return watch;
 }
@@ -114,11 +114,11 @@ void AdminStreams::execute(ConnectionId id, StreamBuffer& buffer, const Output& 
   if (const auto* delivery = std::get_if<Deliver>(&output.action)) {
     const ArrivedMessage arrived{runner_.clock().now(), outputs.bodies[delivery->body],
                                  delivery->packet_id, delivery->qos, delivery->retain};
-    if (delivery->qos == mqtt::QoS::at_most_once) return buffer.put_or_leave_out(arrived);
+    if (delivery->qos == mqtt::QoS::at_most_once) return buffer.put_or_omit(arrived);
     return buffer.put(arrived);
   }
   if (const auto* other = std::get_if<OtherPacket>(&output.action))
-    return take_packet(buffer, **other);
+    return on_packet(buffer, **other);
   if (std::holds_alternative<NotifyWhenSent>(output.action)) return buffer.put(PageEnd{});
   if (const auto* ack = std::get_if<mqtt::Ack>(&output.action);
       ack != nullptr && ack->type == mqtt::PacketType::pubrel) {
@@ -133,7 +133,7 @@ void AdminStreams::execute(ConnectionId id, StreamBuffer& buffer, const Output& 
   }
 }
 
-void AdminStreams::take_packet(StreamBuffer& buffer, const mqtt::Packet& packet) {
+void AdminStreams::on_packet(StreamBuffer& buffer, const mqtt::Packet& packet) {
   const auto* ack = std::get_if<mqtt::SubscriptionAck>(&packet);
   if (ack == nullptr) return;
   for (const mqtt::ReasonCode reason : ack->reasons)

@@ -52,7 +52,7 @@ class AdminStreams {
 
   void execute(const Outputs& outputs);
   void execute(ConnectionId id, StreamBuffer& buffer, const Output& output, const Outputs& outputs);
-  void take_packet(StreamBuffer& buffer, const mqtt::Packet& packet);
+  void on_packet(StreamBuffer& buffer, const mqtt::Packet& packet);
   void close(ConnectionId id);
   [[nodiscard]] std::string free_client_id(const State& state);
 

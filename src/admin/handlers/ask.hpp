@@ -26,25 +26,25 @@ inline constexpr Milliseconds kCoreTimeout = 5s;
 inline constexpr Milliseconds kCorePollInterval = 100ms;  // To notice that the core has stopped.
 
 // Carries one result from the core thread to the thread that waits. Copies share that result.
-template <class Answer>
+template <class Value>
 class Reply {
  public:
-  void operator()(Result<Answer> answer) const { promise_->set_value(std::move(answer)); }
+  void operator()(Result<Value> result) const { promise_->set_value(std::move(result)); }
 
   // Call one of these, once.
-  [[nodiscard]] std::future<Result<Answer>> future() const { return promise_->get_future(); }
-  Result<Answer> wait(const asio::io_context& core, Milliseconds timeout = kCoreTimeout) const {
-    std::future<Result<Answer>> answer = future();
+  [[nodiscard]] std::future<Result<Value>> future() const { return promise_->get_future(); }
+  Result<Value> wait(const asio::io_context& core, Milliseconds timeout = kCoreTimeout) const {
+    std::future<Result<Value>> result = future();
     for (Milliseconds waited{}; waited < timeout; waited += kCorePollInterval) {
-      if (answer.wait_for(kCorePollInterval) == std::future_status::ready) return answer.get();
+      if (result.wait_for(kCorePollInterval) == std::future_status::ready) return result.get();
       if (core.stopped()) return failure("The broker is stopping, or restarting with a new role.");
     }
     return failure("The broker does not answer in time; a change may still happen.");
   }
 
  private:
-  std::shared_ptr<std::promise<Result<Answer>>> promise_ =
-      std::make_shared<std::promise<Result<Answer>>>();
+  std::shared_ptr<std::promise<Result<Value>>> promise_ =
+      std::make_shared<std::promise<Result<Value>>>();
 };
 
 // The Reply for a question that returns T or Result<T>.
@@ -64,9 +64,9 @@ auto ask_core(asio::io_context& core, Question question, Milliseconds timeout = 
 }
 
 // Calls `start(reply)`, in either role, for work that calls the reply later.
-template <class Answer, class Start>
-Result<Answer> ask_core_later(asio::io_context& core, Start start, Milliseconds timeout) {
-  const Reply<Answer> reply;
+template <class Value, class Start>
+Result<Value> ask_core_later(asio::io_context& core, Start start, Milliseconds timeout) {
+  const Reply<Value> reply;
   asio::post(core, [reply, start = std::move(start)] { start(reply); });
   return reply.wait(core, timeout);
 }

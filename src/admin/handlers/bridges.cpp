@@ -25,8 +25,8 @@
 namespace tandemq {
 namespace {
 
-constexpr Seconds kMeasured = 1s;
-constexpr Seconds kStandbyMax = 60s;  // It may have to wait for several names.
+constexpr Seconds kBridgeSampleTime = 1s;
+constexpr Seconds kStandbyTestTimeout = 60s;  // It may have to wait for several names.
 
 Instant steady_now() {
   return to_instant(std::chrono::steady_clock::now());
@@ -43,7 +43,7 @@ Json to_json(const BridgeReport& report) {
             {"sent", status.counts.sent},
             {"received", status.counts.received},
             {"subscriptions", status.subscriptions},
-            {"duplicates", report.repeated},
+            {"duplicates", report.duplicates},
             {"refused", status.counts.refused},
             {"dropped", status.counts.dropped}};
   if (!status.protocol.empty()) json["protocol"] = status.protocol;
@@ -51,10 +51,10 @@ Json to_json(const BridgeReport& report) {
   return json;
 }
 
-RowSource sentence_rows(const std::vector<std::string>& lines) {
+RowSource note_rows(const std::vector<std::string>& lines) {
   std::vector<Json> rows;
   for (const std::string& line : lines) rows.push_back(Json{{"note", line}});
-  return at_once(std::move(rows));
+  return single_page(std::move(rows));
 }
 
 Result<RowSource> list_bridges(const AdminContext& admin, const Json&) {
@@ -65,7 +65,7 @@ Result<RowSource> list_bridges(const AdminContext& admin, const Json&) {
   if (rows.empty())
     rows.push_back(
         Json{{"note", "No bridge runs on this node: none is set up, or the other node leads."}});
-  return at_once(std::move(rows));
+  return single_page(std::move(rows));
 }
 
 // ---------------------------------------------------------------- bridge test
@@ -109,7 +109,7 @@ class BridgeTest {
                std::move(test_topic)) {}
 
   // False: that was all.
-  bool take(std::vector<Json>& rows) {
+  bool next(std::vector<Json>& rows) {
     if (!trial_.done()) {
       io_.restart();
       io_.run_for(kRowsWait);
@@ -120,15 +120,15 @@ class BridgeTest {
     const auto waited = standby_.wait_for(kRowsWait);
     if (waited != std::future_status::ready && std::chrono::steady_clock::now() < until_)
       return true;
-    take_standby(rows, waited == std::future_status::ready
-                           ? standby_.get()
-                           : Result<Json>(failure("it does not answer in time")));
+    add_standby_steps(rows, waited == std::future_status::ready
+                                ? standby_.get()
+                                : Result<Json>(failure("it does not answer in time")));
     if (!failed_.empty()) rows.push_back(Json{{"error", failed_}});
     return false;
   }
 
  private:
-  void take_standby(std::vector<Json>& rows, const Result<Json>& steps) {
+  void add_standby_steps(std::vector<Json>& rows, const Result<Json>& steps) {
     if (!steps) return add(rows, "standby", "", "standby", false, steps.error().text);
     for (const Json& one : *steps)
       if (one.value("bridge", "") == name_)
@@ -154,7 +154,7 @@ class BridgeTest {
   const std::string name_;
   const std::string node_;
   const std::chrono::steady_clock::time_point until_ =
-      std::chrono::steady_clock::now() + kStandbyMax;
+      std::chrono::steady_clock::now() + kStandbyTestTimeout;
   std::future<Result<Json>> standby_;
   std::string failed_;  // The first step that has; empty: none.
   asio::io_context io_{1};
@@ -165,7 +165,7 @@ Result<RowSource> test_bridge(const AdminContext& admin, const Json& arguments) 
   auto settings = find_bridge(admin, text_of(arguments, "name"));
   if (!settings) return tl::unexpected(std::move(settings.error()));
   if (arguments.contains("topic"))
-    return sentence_rows(explain_topic(settings->topics, text_of(arguments, "topic")));
+    return note_rows(explain_topic(settings->topics, text_of(arguments, "topic")));
   const std::string test_topic = text_of(arguments, "publish");
   if (arguments.contains("publish") &&
       (test_topic.empty() || !is_valid_name(test_topic + "/retained")))
@@ -176,7 +176,7 @@ Result<RowSource> test_bridge(const AdminContext& admin, const Json& arguments) 
   if (!config) return tl::unexpected(config.error());
   const auto test =
       std::make_shared<BridgeTest>(admin, std::move(*settings), config->node_id, test_topic);
-  return RowSource([test](std::vector<Json>& rows) { return test->take(rows); });
+  return RowSource([test](std::vector<Json>& rows) { return test->next(rows); });
 }
 
 // ---------------------------------------------------------------- what an operator does
@@ -189,14 +189,14 @@ std::string client_id_of(const std::string& bridge) {
 // command has timed out by then.
 template <class Change>
 auto change_settings(const AdminContext& admin, Change what) {
-  auto answer = ask(admin.runner, [&admin, what](Primary& primary, Instant now) {
+  auto result = ask(admin.runner, [&admin, what](Primary& primary, Instant now) {
     Step step(primary.broker().context(), now, primary.effects());
     auto done = what(step);
     admin.streams.when_committed(primary, admin.node.start_bridges);
     return done;
   });
   const auto committed = change(admin, [](Step&) { return true; });
-  return committed ? answer : tl::unexpected(committed.error());
+  return committed ? result : tl::unexpected(committed.error());
 }
 
 Result<RowSource> apply_bridges(const AdminContext& admin, const Json& arguments) {
@@ -213,18 +213,18 @@ Result<RowSource> apply_bridges(const AdminContext& admin, const Json& arguments
   const bool dry_run = arguments.value("dry_run", false);
   auto lines = dry_run ? ask(admin.runner, compare) : change_settings(admin, set);
   if (!lines) return tl::unexpected(lines.error());
-  if (lines->empty()) return sentence_rows({"These bridges are in force already."});
+  if (lines->empty()) return note_rows({"These bridges are in force already."});
   if (dry_run) lines->emplace_back("This was a dry run. Nothing was changed.");
-  return sentence_rows(*lines);
+  return note_rows(*lines);
 }
 
 Result<RowSource> show_bridge_settings(const AdminContext& admin, const Json&) {
   const auto bridges = bridge_settings(admin);
   if (!bridges) return tl::unexpected(bridges.error());
-  if (bridges->empty()) return sentence_rows({"# There are no bridges."});
+  if (bridges->empty()) return note_rows({"# There are no bridges."});
   const std::string text = file_text_of(*bridges);
   const auto lines = split_lines(text);
-  return sentence_rows(std::vector<std::string>(lines.begin(), lines.end()));
+  return note_rows(std::vector<std::string>(lines.begin(), lines.end()));
 }
 
 template <bool kPaused>
@@ -275,17 +275,17 @@ Result<Json> retry_bridge(const AdminContext& admin, const Json& arguments) {
 }
 
 // Its session there, under the same client id. The link has ended.
-std::string end_session_there(BridgeSettings settings) {
+std::string end_remote_session(BridgeSettings settings) {
   const std::string id = settings.client_id;
   const std::uint32_t expiry_s = settings.session_expiry_s;
   settings.addresses.resize(1);
   asio::io_context io{1};
-  BridgeTester farewell(io, std::move(settings), BridgeTester::Depth::ends_session, steady_now);
+  BridgeTester cleanup(io, std::move(settings), BridgeTester::Depth::ends_session, steady_now);
   std::string failed;
-  while (!farewell.done()) {
+  while (!cleanup.done()) {
     io.run_for(kRowsWait);
     io.restart();
-    for (const BridgeStep& step : farewell.take_steps())
+    for (const BridgeStep& step : cleanup.take_steps())
       if (!step.passed) failed = fmt::format("{}: {}", step.step, step.found);
   }
   if (failed.empty()) return fmt::format("its session '{}' is deleted", id);
@@ -318,17 +318,17 @@ Result<Json> remove_bridge(const AdminContext& admin, const Json& arguments) {
     return !step.context.policy.config.bridge_file.empty();
   });
   if (!has_file) return tl::unexpected(has_file.error());
-  Json answer{{"name", name}, {"result", "removed"}, {"deleted", count}};
-  answer["remote"] = settings ? end_session_there(*settings)
+  Json result{{"name", name}, {"result", "removed"}, {"deleted", count}};
+  result["remote"] = settings ? end_remote_session(*settings)
                               : "its session ends by itself: the address is no longer known";
   if (settings && *has_file)
-    answer["next"] =
+    result["next"] =
         fmt::format("take [{}] out of bridge.file, then run: tandemqctl config reload", name);
-  return answer;
+  return result;
 }
 
 // Messages that were published after the copy was made must not keep the name of the original.
-Result<Json> give_site_new_name(const AdminContext& admin, const Json&) {
+Result<Json> rename_this_site(const AdminContext& admin, const Json&) {
   const auto name = change(admin, [entropy = Entropy().take()](Step& step) {
     rename_site(step, entropy, false);
     return step.context.sites.own;
@@ -340,7 +340,7 @@ Result<Json> give_site_new_name(const AdminContext& admin, const Json&) {
 
 // ---------------------------------------------------------------- bridge show
 
-std::string sentence_of(const BridgeStatus& status) {
+std::string state_text(const BridgeStatus& status) {
   switch (status.state) {
     case BridgeState::connected:
       return status.denied.empty() ? "connected" : "connected, but the other site denies topics";
@@ -372,12 +372,12 @@ Result<Json> show_bridge(const AdminContext& admin, const Json& arguments) {
   if (!settings) return tl::unexpected(settings.error());
   const auto before = find_report(admin, name);
   if (!before) return tl::unexpected(before.error());
-  std::this_thread::sleep_for(kMeasured);
+  std::this_thread::sleep_for(kBridgeSampleTime);
   const auto report = find_report(admin, name);
   if (!report) return tl::unexpected(report.error());
   const BridgeStatus& status = report->status;
   Json json = to_json(*report);
-  json["text"] = sentence_of(status);
+  json["text"] = state_text(status);
   json["sent_per_s"] = status.counts.sent - before->status.counts.sent;
   json["received_per_s"] = status.counts.received - before->status.counts.received;
   if (before->queued > report->queued)
@@ -399,7 +399,7 @@ Result<Json> show_bridge(const AdminContext& admin, const Json& arguments) {
     return session == nullptr ? std::vector<DeliveryReport>() : peek_queue(*session, 0, 1);
   });
   if (!oldest) return tl::unexpected(oldest.error());
-  read_missing(admin, *oldest);
+  load_missing_messages(admin, *oldest);
   if (!oldest->empty() && oldest->front().message)
     json["oldest_at"] = oldest->front().message->published_at.ms;
   return json;
@@ -422,7 +422,7 @@ Result<std::vector<BridgeReport>> bridge_reports(const AdminContext& admin) {
       const Session* const session = state.find_session(client_id);
       const auto& repeated = primary.broker().context().sites.repeated;
       if (const auto found = repeated.find(client_id); found != repeated.end())
-        one.repeated = found->second;
+        one.duplicates = found->second;
       if (session == nullptr) continue;
       one.queued = session->outgoing.size();
       one.queued_bytes = session->outgoing.queued_bytes();
@@ -441,7 +441,7 @@ void add_bridge_handlers(HandlerTable& table) {
   table.add("bridge resume", set_paused<false>);
   table.add("bridge retry", retry_bridge);
   table.add("bridge remove", remove_bridge);
-  table.add("bridge rename-site", give_site_new_name);
+  table.add("bridge rename-site", rename_this_site);
 }
 
 }  // namespace tandemq

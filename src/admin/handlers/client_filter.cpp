@@ -55,8 +55,8 @@ Result<ClientFilter> ClientFilter::from(const Json& arguments) {
   return filter;
 }
 
-bool ClientFilter::takes(const BrokerContext& context, const ClientReport& client,
-                         Instant now) const {
+bool ClientFilter::accepts(const BrokerContext& context, const ClientReport& client,
+                           Instant now) const {
   return (user.empty() || client.user_name == user) &&
          (address.empty() || is_at(client.address, *this)) &&
          (!without_will || client.will_topic.empty()) &&
@@ -65,22 +65,22 @@ bool ClientFilter::takes(const BrokerContext& context, const ClientReport& clien
          (topic.empty() || subscribes(context, client.client_id, topic));
 }
 
-bool ClientFilter::takes(const BrokerContext& context, const SessionReport& session,
-                         Instant now) const {
+bool ClientFilter::accepts(const BrokerContext& context, const SessionReport& session,
+                           Instant now) const {
   if (const auto client = inspect_client(context, session.client_id))
-    return takes(context, *client, now);
+    return accepts(context, *client, now);
   ClientReport away;
   away.client_id = session.client_id;
   away.user_name = session.user_name;
   away.received_at = std::min(session.suspended_at, now);
   if (!address.empty()) away.address = last_address(context, session.client_id);
-  return takes(context, away, now);
+  return accepts(context, away, now);
 }
 
 void TopRows::add(Json row) {
   constexpr std::size_t kSpare = 1'000;
   rows_.push_back(std::move(row));
-  if (rows_.size() >= most_ + kSpare) cut();
+  if (rows_.size() >= rows_max_ + kSpare) cut();
 }
 
 std::vector<Json> TopRows::take() {
@@ -92,7 +92,7 @@ void TopRows::cut() {
   std::stable_sort(rows_.begin(), rows_.end(), [this](const Json& a, const Json& b) {
     return a.value(column_, std::uint64_t{0}) > b.value(column_, std::uint64_t{0});
   });
-  if (rows_.size() > most_) rows_.resize(most_);
+  if (rows_.size() > rows_max_) rows_.resize(rows_max_);
 }
 
 }  // namespace tandemq

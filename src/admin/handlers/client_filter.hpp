@@ -26,17 +26,18 @@ struct ClientFilter {
 
   // Of the arguments of the command. The error names a wrong value.
   static Result<ClientFilter> from(const Json& arguments);
-  [[nodiscard]] bool takes(const BrokerContext& context, const ClientReport& client,
-                           Instant now) const;
+  [[nodiscard]] bool accepts(const BrokerContext& context, const ClientReport& client,
+                             Instant now) const;
   // A client that is away has its last address, and is idle since it left.
-  [[nodiscard]] bool takes(const BrokerContext& context, const SessionReport& session,
-                           Instant now) const;
+  [[nodiscard]] bool accepts(const BrokerContext& context, const SessionReport& session,
+                             Instant now) const;
 };
 
 // Keeps the rows with the largest numbers of a column; the largest is first.
 class TopRows {
  public:
-  TopRows(std::string column, std::size_t most) : column_(std::move(column)), most_(most) {}
+  TopRows(std::string column, std::size_t rows_max)
+      : column_(std::move(column)), rows_max_(rows_max) {}
 
   void add(Json row);
   [[nodiscard]] std::vector<Json> take();
@@ -45,7 +46,7 @@ class TopRows {
   void cut();
 
   std::string column_;
-  std::size_t most_;
+  std::size_t rows_max_;
   std::vector<Json> rows_;
 };
 

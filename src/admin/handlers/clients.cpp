@@ -113,7 +113,7 @@ Result<Json> show_queue(const AdminContext& admin, const Json& arguments) {
             {"queued_bytes", seen->session->queued_bytes},
             {"max_messages", seen->limits.max_queued_messages},
             {"max_bytes", seen->limits.max_queued_bytes}};
-  read_missing(admin, seen->oldest);
+  load_missing_messages(admin, seen->oldest);
   const bool known = !seen->oldest.empty() && seen->oldest.front().message;
   if (known) json["oldest_at"] = seen->oldest.front().message->published_at.ms;
   return json;

@@ -20,14 +20,16 @@ Result<RowSource> show_config(const AdminContext& admin, const Json& arguments) 
   std::vector<Json> rows;
   for (const ConfigOption& option : config_options()) {
     const std::string value = value_of(*config, option);
-    const std::string usual = default_of(option);
-    if (value == usual && arguments.value("changed", false)) continue;
-    Json row{
-        {"key", option.key}, {"value", value}, {"default", usual}, {"changed", value != usual}};
+    const std::string default_value = default_of(option);
+    if (value == default_value && arguments.value("changed", false)) continue;
+    Json row{{"key", option.key},
+             {"value", value},
+             {"default", default_value},
+             {"changed", value != default_value}};
     if (is_repeatable(option)) row["values"] = values_of(*config, option);
     rows.push_back(std::move(row));
   }
-  return at_once(std::move(rows));
+  return single_page(std::move(rows));
 }
 
 Result<RowSource> reload_config(const AdminContext& admin, const Json& arguments) {
@@ -40,7 +42,7 @@ Result<RowSource> reload_config(const AdminContext& admin, const Json& arguments
   if (!lines) return tl::unexpected(lines.error());
   std::vector<Json> rows;
   for (const std::string& line : *lines) rows.push_back(Json{{"change", line}});
-  return at_once(std::move(rows));
+  return single_page(std::move(rows));
 }
 
 // Passes the command to ConfigService, whose thread executes it.
@@ -49,11 +51,11 @@ Result<RowSource> configure(const AdminContext& admin, const char* command, cons
   const auto run = [&admin, command, request = std::make_shared<Json>(arguments)](auto reply) {
     admin.node.configure(command, std::move(*request), reply);
   };
-  return ask_core_later<std::vector<Json>>(admin.io, run, kConfigTimeout).map(at_once);
+  return ask_core_later<std::vector<Json>>(admin.io, run, kConfigTimeout).map(single_page);
 }
 
 Result<RowSource> list_certificates(const AdminContext& admin, const Json&) {
-  return ask_core(admin.io, [&admin] { return admin.certificates.rows(); }).map(at_once);
+  return ask_core(admin.io, [&admin] { return admin.certificates.rows(); }).map(single_page);
 }
 
 Result<Json> log_level(const AdminContext& admin, const Json& arguments) {

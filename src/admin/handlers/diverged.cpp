@@ -57,7 +57,7 @@ Result<RowSource> list(const AdminContext& admin, const Json&) {
   if (!tails) return tl::unexpected(tails.error());
   std::vector<Json> lines;
   for (const DivergedTail& tail : *tails) lines.push_back(to_json(tail));
-  return at_once(std::move(lines));
+  return single_page(std::move(lines));
 }
 
 std::size_t payload_bytes(const OpenedRecord& record) {
@@ -78,7 +78,7 @@ Result<RowSource> show(const AdminContext& admin, const Json& arguments) {
       if (!record) rows.push_back(Json{{"error", record.error().text}});
       if (!record || !*record) return false;
       bytes += payload_bytes(**record);
-      rows_of->take(**record, rows);
+      rows_of->append_rows(**record, rows);
     }
     return true;
   });
@@ -153,15 +153,15 @@ class Replay {
     auto totals = change(
         admin_, [page, totals = totals_](Step& step) { return replay_page(step, *page, totals); });
     if (totals) totals_ = std::move(*totals);
-    const bool goes_on = totals && more && *more;
+    const bool continues = totals && more && *more;
     const std::uint64_t done = totals_.published + totals_.skipped;
-    if (!goes_on || done - shown_ >= kMessagesBetweenRows) {
+    if (!continues || done - shown_ >= kMessagesBetweenRows) {
       rows.push_back(row());
       shown_ = done;
     }
     if (!totals) rows.push_back(Json{{"error", totals.error().text}});
     if (totals && !more) rows.push_back(Json{{"error", more.error().text}});
-    return goes_on;
+    return continues;
   }
 
  private:

@@ -23,15 +23,15 @@ std::string user(const std::string& user_name) {
   return user_name.empty() ? "" : fmt::format("user {}, ", user_name);
 }
 
-std::string under(std::uint16_t packet_id) {
+std::string packet_id_text(std::uint16_t packet_id) {
   return fmt::format("packet id {}", packet_id);
 }
 
-Json what(const char* text) {
+Json row_of_type(const char* text) {
   return Json{{"type", text}};
 }
 
-Json what(const char* text, std::string detail) {
+Json row_of_type(const char* text, std::string detail) {
   return Json{{"type", text}, {"detail", std::move(detail)}};
 }
 
@@ -44,117 +44,119 @@ void put_message(Json& row, const Message& message) {
 }
 
 Json describe(const SessionOpened& m) {
-  return what("session opened", user(m.user_name) + expiry(m.expiry_s));
+  return row_of_type("session opened", user(m.user_name) + expiry(m.expiry_s));
 }
 Json describe(const SessionResumed& m) {
-  return what("session resumed", user(m.user_name) + expiry(m.expiry_s));
+  return row_of_type("session resumed", user(m.user_name) + expiry(m.expiry_s));
 }
 Json describe(const SessionSuspended& m) {
-  return what("session suspended", expiry(m.expiry_s));
+  return row_of_type("session suspended", expiry(m.expiry_s));
 }
 Json describe(const SessionEnded&) {
-  return what("session ended");
+  return row_of_type("session ended");
 }
 Json describe(const Subscribed& m) {
-  Json row = what("subscribed");
+  Json row = row_of_type("subscribed");
   row["topic"] = m.filter;
   row["qos"] = decode_options(m.options).value_or(SubscriptionOptions{}).qos;
   if (m.identifier != 0) row["detail"] = fmt::format("identifier {}", m.identifier);
   return row;
 }
 Json describe(const Unsubscribed& m) {
-  Json row = what("unsubscribed");
+  Json row = row_of_type("unsubscribed");
   row["topic"] = m.filter;
   return row;
 }
 Json describe(const MessageStored& m) {
-  Json row = what("message");
+  Json row = row_of_type("message");
   row["message"] = number(m.message->id);
   if (!m.message->publisher.empty()) row["client"] = m.message->publisher;
   put_message(row, *m.message);
   return row;
 }
 Json describe(const Queued& m) {
-  Json row = m.packet_id == 0 ? what("queued") : what("sent", under(m.packet_id));
+  Json row =
+      m.packet_id == 0 ? row_of_type("queued") : row_of_type("sent", packet_id_text(m.packet_id));
   row["message"] = number(m.message);
   row["qos"] = static_cast<int>(m.qos);
   row["retain"] = m.retain;
   return row;
 }
 Json describe(const Sent& m) {
-  return m.packet_id == 0 ? what("sent", "QoS 0") : what("sent", under(m.packet_id));
+  return m.packet_id == 0 ? row_of_type("sent", "QoS 0")
+                          : row_of_type("sent", packet_id_text(m.packet_id));
 }
 Json describe(const Released& m) {
-  return what("received by the client", under(m.packet_id));
+  return row_of_type("received by the client", packet_id_text(m.packet_id));
 }
 Json describe(const Acknowledged& m) {
-  return what("acknowledged", under(m.packet_id));
+  return row_of_type("acknowledged", packet_id_text(m.packet_id));
 }
 Json describe(const Discarded& m) {
-  return what("discarded", fmt::format("delivery {}", m.sequence));
+  return row_of_type("discarded", fmt::format("delivery {}", m.sequence));
 }
 Json describe(const IncomingAccepted& m) {
-  return what("QoS 2 taken", under(m.packet_id));
+  return row_of_type("QoS 2 taken", packet_id_text(m.packet_id));
 }
 Json describe(const IncomingReleased& m) {
-  return what("QoS 2 released", under(m.packet_id));
+  return row_of_type("QoS 2 released", packet_id_text(m.packet_id));
 }
 Json describe(const RetainedSet& m) {
-  Json row = what("retained");
+  Json row = row_of_type("retained");
   row["message"] = number(m.message);
   return row;
 }
 Json describe(const RetainedCleared& m) {
-  Json row = what("no longer retained");
+  Json row = row_of_type("no longer retained");
   row["topic"] = m.topic;
   return row;
 }
 Json describe(const RetainedProgress& m) {
-  Json row = what(m.done ? "retained messages sent" : "retained messages owed");
+  Json row = row_of_type(m.done ? "retained messages sent" : "retained messages owed");
   row["topic"] = m.filter;
   if (!m.from.empty()) row["detail"] = "from " + m.from;
   return row;
 }
 Json describe(const WillSet& m) {
-  Json row = what("will set", fmt::format("delay {} s", m.delay_s));
+  Json row = row_of_type("will set", fmt::format("delay {} s", m.delay_s));
   row["client"] = m.client_id;
   put_message(row, *m.message);
   return row;
 }
 Json describe(const WillScheduled& m) {
-  Json row = what("will scheduled");
+  Json row = row_of_type("will scheduled");
   row["client"] = m.client_id;
   row["due_at"] = m.at.ms;
   return row;
 }
 Json describe(const WillCleared& m) {
-  Json row = what("will published or gone");
+  Json row = row_of_type("will published or gone");
   row["client"] = m.client_id;
   return row;
 }
 Json describe(const TermStart& m) {
-  return what("term begun", fmt::format("term {}", m.term.counter));
+  return row_of_type("term begun", fmt::format("term {}", m.term.counter));
 }
 Json describe(const SiteMessageTaken&) {
-  return what("message of another site taken");
+  return row_of_type("message of another site taken");
 }
 Json describe(const BridgeSet& m) {
-  return what(m.settings.empty() ? "bridge removed" : "bridge set", m.name);
+  return row_of_type(m.settings.empty() ? "bridge removed" : "bridge set", m.name);
 }
 Json describe(const SparkplugNoted& m) {
-  Json row = what("note for Sparkplug hosts");
+  Json row = row_of_type("note for Sparkplug hosts");
   row["topic"] = m.topic;
   return row;
 }
 // Only the number: the content has password hashes and keys.
 Json describe(const ConfigPut& m) {
-  if (m.value.empty()) return what("old configuration deleted");
+  if (m.value.empty()) return row_of_type("old configuration deleted");
   const std::uint64_t version = config_version_of(m.key);
-  if (version == 0) return what("part of a configuration file");
-  return what("configuration changed", fmt::format("version {}", version));
+  if (version == 0) return row_of_type("part of a configuration file");
+  return row_of_type("configuration changed", fmt::format("version {}", version));
 }
 Json describe(const SiteNamed&) {
-  return what("site named");
+  return row_of_type("site named");
 }
 
 // None: it is about no session.
@@ -169,7 +171,7 @@ SessionId session_of(const Mutation& mutation) {
 
 }  // namespace
 
-void DivergedRows::take(const OpenedRecord& record, std::vector<Json>& rows) {
+void DivergedRows::append_rows(const OpenedRecord& record, std::vector<Json>& rows) {
   for (const Mutation& mutation : record.mutations) {
     const SessionId session = session_of(mutation);
     if (const auto* opened = std::get_if<SessionOpened>(&mutation))

@@ -17,7 +17,7 @@ class DivergedRows {
  public:
   explicit DivergedRows(bool messages_only) : messages_only_(messages_only) {}
 
-  void take(const OpenedRecord& record, std::vector<Json>& rows);
+  void append_rows(const OpenedRecord& record, std::vector<Json>& rows);
 
  private:
   [[nodiscard]] std::string client_of(SessionId session) const;

@@ -2,8 +2,8 @@
 // log is read and decoded here, on the thread of the admin server.
 #include "diagnostics/explain.hpp"
 #include "admin/handlers/ask.hpp"
+#include "admin/handlers/client_search.hpp"
 #include "admin/handlers/handlers.hpp"
-#include "admin/handlers/meant_client.hpp"
 #include "base/excerpt.hpp"
 #include "base/format.hpp"
 #include "base/ip_address.hpp"
@@ -25,14 +25,14 @@
 namespace tandemq {
 namespace {
 
-constexpr std::uint64_t kRowsUsual = 20;
+constexpr std::uint64_t kDefaultRows = 20;
 constexpr std::uint64_t kRowsMax = 10'000;
 constexpr std::size_t kEventPage = 4'000;          // Events looked at in one go.
 constexpr std::size_t kRecordPage = 500;           // Records read in one go.
 constexpr std::uint64_t kRecordsRead = 200'000;    // The last ones of the log,
 constexpr std::uint64_t kBytesRead = 256'000'000;  // as far as they are about this large.
 
-struct Question {
+struct ExplainQuery {
   std::string client_id;
   std::string topic;  // Empty: about all.
   Instant since;
@@ -40,35 +40,35 @@ struct Question {
 };
 
 // What was searched, so that an empty answer is not misread.
-struct Reach {
+struct SearchRange {
   Instant events_since = Instant::never();  // The oldest event; never: there is none.
   Lsn first_record = 0;                     // 0: no record was read.
   Instant records_since;
 };
 
-Result<Question> question_of(const Json& arguments) {
-  Question question;
-  question.client_id = arguments.value("client", std::string());
-  question.topic = arguments.value("topic", std::string());
-  const std::uint64_t limit = arguments.value("limit", kRowsUsual);
+Result<ExplainQuery> parse_query(const Json& arguments) {
+  ExplainQuery query;
+  query.client_id = arguments.value("client", std::string());
+  query.topic = arguments.value("topic", std::string());
+  const std::uint64_t limit = arguments.value("limit", kDefaultRows);
   // The sentences need rows, even if none is shown.
-  question.rows_max = static_cast<std::size_t>(limit == 0 ? kRowsUsual : std::min(limit, kRowsMax));
-  if (!question.topic.empty() && !is_valid_name(question.topic))
-    return failure("'{}' is not a topic name.", question.topic);
-  if (question.client_id.empty() && question.topic.empty())
+  query.rows_max = static_cast<std::size_t>(limit == 0 ? kDefaultRows : std::min(limit, kRowsMax));
+  if (!query.topic.empty() && !is_valid_name(query.topic))
+    return failure("'{}' is not a topic name.", query.topic);
+  if (query.client_id.empty() && query.topic.empty())
     return failure("Name a client, or a topic with --topic, or both.");
-  if (!arguments.contains("since")) return question;
+  if (!arguments.contains("since")) return query;
   const std::string text = text_of(arguments, "since");
   const auto age = parse_age(text);
   const auto since = age ? Clock().now() - *age : parse_time(text);
   if (!since) return failure(since.error().text + " An age such as 1h works, too.");
-  question.since = log_time(*since);
-  return question;
+  query.since = log_time(*since);
+  return query;
 }
 
 // The client's events, newest first.
-Result<std::vector<HistoryRow>> read_events(Runner& runner, const Question& question,
-                                            HistoryCursor cursor, Reach& reach) {
+Result<std::vector<HistoryRow>> read_events(Runner& runner, const ExplainQuery& query,
+                                            HistoryCursor cursor, SearchRange& range) {
   struct Page {
     std::vector<HistoryRow> rows;
     HistoryCursor cursor;
@@ -76,7 +76,7 @@ Result<std::vector<HistoryRow>> read_events(Runner& runner, const Question& ques
   };
   std::vector<HistoryRow> rows;
   bool more = !cursor.done;
-  while (more && rows.size() < question.rows_max) {
+  while (more && rows.size() < query.rows_max) {
     auto page = ask(runner, [cursor](Primary& primary, Instant) {
       const BrokerContext& context = std::as_const(primary.broker()).context();
       Page next{{}, cursor, Instant{}};
@@ -87,8 +87,8 @@ Result<std::vector<HistoryRow>> read_events(Runner& runner, const Question& ques
     });
     if (!page) return tl::unexpected(page.error());
     cursor = std::move(page->cursor);
-    reach.events_since = page->oldest;
-    more = !cursor.done && page->oldest >= question.since;
+    range.events_since = page->oldest;
+    more = !cursor.done && page->oldest >= query.since;
     std::move(page->rows.begin(), page->rows.end(), std::back_inserter(rows));
   }
   return rows;
@@ -129,25 +129,26 @@ std::vector<std::string> read_records(const Store& store, Lsn from) {
   return records;
 }
 
-void take(const std::string& bytes, LogTrail& trail, Reach& reach) {
+void add_record(const std::string& bytes, LogTrail& trail, SearchRange& range) {
   const auto record = open_record(bytes);
   if (!record) return;  // Damaged: `store verify` says so.
-  if (reach.first_record == 0) {
-    reach.first_record = record->position.lsn;
-    reach.records_since = record->at;
+  if (range.first_record == 0) {
+    range.first_record = record->position.lsn;
+    range.records_since = record->at;
   }
   trail.take(*record);
 }
 
-LogTrail read_log(const Store& store, const Question& question, SessionId session, Reach& reach) {
-  LogTrail trail(question.client_id, session, question.rows_max);
+LogTrail read_log(const Store& store, const ExplainQuery& query, SessionId session,
+                  SearchRange& range) {
+  LogTrail trail(query.client_id, session, query.rows_max);
   const Lsn last = store.last_lsn();
   const Lsn first = std::max(store.first_lsn(), Lsn{1});
   if (first > last) return trail;
   const std::uint64_t average = store.log_bytes() / (last - first + 1) + 1;
   const std::uint64_t count = std::min(kRecordsRead, kBytesRead / average + 1);
   Lsn from = last - first >= count ? last - count + 1 : first;
-  if (question.since.ms > 0) from = first_since(store, from, last, question.since);
+  if (query.since.ms > 0) from = first_since(store, from, last, query.since);
   while (from <= last) {
     const std::vector<std::string> records = read_records(store, from);
     if (records.empty()) {
@@ -156,7 +157,7 @@ LogTrail read_log(const Store& store, const Question& question, SessionId sessio
       continue;
     }
     from += records.size();
-    for (const std::string& bytes : records) take(bytes, trail, reach);
+    for (const std::string& bytes : records) add_record(bytes, trail, range);
   }
   return trail;
 }
@@ -195,26 +196,26 @@ std::string_view inner_filter(const std::string& filter) {
   return shared ? shared->filter : std::string_view(filter);
 }
 
-Result<std::vector<SubscriptionReport>> next_subscriptions(Runner& runner, const Question& question,
+Result<std::vector<SubscriptionReport>> next_subscriptions(Runner& runner,
+                                                           const ExplainQuery& query,
                                                            SubscriptionCursor& cursor) {
-  return ask_page(runner, cursor,
-                  [client_id = question.client_id](const auto& context, auto& next) {
-                    return list_subscriptions_of(context, client_id, next);
-                  });
+  return ask_page(runner, cursor, [client_id = query.client_id](const auto& context, auto& next) {
+    return list_subscriptions_of(context, client_id, next);
+  });
 }
 
-Result<FoundFilters> subscriptions_for(Runner& runner, const Question& question) {
+Result<FoundFilters> subscriptions_for(Runner& runner, const ExplainQuery& query) {
   FoundFilters found;
   SubscriptionCursor cursor;
   while (!cursor.session.done) {
-    auto page = next_subscriptions(runner, question, cursor);
+    auto page = next_subscriptions(runner, query, cursor);
     if (!page) return tl::unexpected(page.error());
     for (SubscriptionReport& one : *page) {
       const std::string_view filter = inner_filter(one.filter);
-      const NearMiss miss = near_miss(filter, question.topic);
+      const NearMiss miss = near_miss(filter, query.topic);
       if (miss != NearMiss::none) {
         found.near.push_back({one.filter, miss});
-      } else if (matches(filter, question.topic)) {
+      } else if (matches(filter, query.topic)) {
         found.matching.push_back(std::move(one));
       }
     }
@@ -266,8 +267,8 @@ Instant last_published(const std::vector<TopicEvent>& events) {
 }
 
 struct TopicSubscriptions {
-  std::vector<std::string> getting;  // "'hmi-1' by 'hall/#'"
-  std::vector<std::string> near;     // "'hmi-2': 'Hall/#' differs in upper case"
+  std::vector<std::string> receivers;  // "'hmi-1' by 'hall/#'"
+  std::vector<std::string> near;       // "'hmi-2': 'Hall/#' differs in upper case"
   bool whole = false;
 };
 
@@ -287,7 +288,7 @@ Result<TopicSubscriptions> subscriptions_of(Runner& runner, const std::string& t
         found.near.push_back(fmt::format("'{}': '{}' {}", excerpt(one.client_id),
                                          excerpt(one.filter), sentence_of(miss)));
       else if (one.granted && matches(filter, topic))
-        found.getting.push_back(
+        found.receivers.push_back(
             fmt::format("'{}' by '{}'", excerpt(one.client_id), excerpt(one.filter)));
     }
   }
@@ -302,17 +303,17 @@ std::string listed(const std::vector<std::string>& names) {
 
 Json row_json(const HistoryRow& row);
 
-Result<std::vector<std::string>> about_wills(Runner& runner, const Question& question) {
-  return ask(runner, [question](Primary& primary, Instant) {
-    return explain_wills(primary.broker().context().telemetry.wills, question.client_id,
-                         question.topic, question.since, show_log_time);
+Result<std::vector<std::string>> will_notes(Runner& runner, const ExplainQuery& query) {
+  return ask(runner, [query](Primary& primary, Instant) {
+    return explain_wills(primary.broker().context().telemetry.wills, query.client_id, query.topic,
+                         query.since, show_log_time);
   });
 }
 
-Result<std::vector<Json>> answer_topic(const AdminContext& admin, const Question& question) {
-  auto events = topic_events(admin.runner, question.topic, question.rows_max);
+Result<std::vector<Json>> explain_for_topic(const AdminContext& admin, const ExplainQuery& query) {
+  auto events = topic_events(admin.runner, query.topic, query.rows_max);
   if (!events) return tl::unexpected(events.error());
-  std::erase_if(*events, [&](const TopicEvent& one) { return one.row.at < question.since; });
+  std::erase_if(*events, [&](const TopicEvent& one) { return one.row.at < query.since; });
   std::vector<Json> lines;
   const TopicEvent* last = nullptr;
   for (const TopicEvent& one : *events) {
@@ -325,28 +326,30 @@ Result<std::vector<Json>> answer_topic(const AdminContext& admin, const Question
                      (detail.empty() ? "" : ", " + detail);
     lines.push_back(std::move(json));
   }
-  const auto subscribed = subscriptions_of(admin.runner, question.topic);
+  const auto subscribed = subscriptions_of(admin.runner, query.topic);
   if (!subscribed) return tl::unexpected(subscribed.error());
-  const auto say = [&lines](std::string text) { lines.push_back(Json{{"note", std::move(text)}}); };
-  const auto wills = about_wills(admin.runner, question);
+  const auto add_note = [&lines](std::string text) {
+    lines.push_back(Json{{"note", std::move(text)}});
+  };
+  const auto wills = will_notes(admin.runner, query);
   if (!wills) return tl::unexpected(wills.error());
   if (last != nullptr) {
-    say(fmt::format("Published last at {}, by {}.", show_log_time(last->row.at.ms),
-                    last->client.empty() ? "a client that has no session any more"
-                                         : fmt::format("'{}'", last->client)));
+    add_note(fmt::format("Published last at {}, by {}.", show_log_time(last->row.at.ms),
+                         last->client.empty() ? "a client that has no session any more"
+                                              : fmt::format("'{}'", last->client)));
   } else if (wills->empty()) {
-    say(fmt::format("No message of '{}' is among the remembered events.", question.topic));
+    add_note(fmt::format("No message of '{}' is among the remembered events.", query.topic));
   }
-  for (const std::string& sentence : *wills) say(sentence);
-  say(subscribed->getting.empty()
-          ? "No client gets it."
-          : fmt::format("These clients get its next message: {}.", listed(subscribed->getting)));
-  const auto full = ask(admin.runner, [topic = question.topic](Primary& primary, Instant) {
+  for (const std::string& note : *wills) add_note(note);
+  add_note(subscribed->receivers.empty() ? "No client gets it."
+                                         : fmt::format("These clients get its next message: {}.",
+                                                       listed(subscribed->receivers)));
+  const auto full = ask(admin.runner, [topic = query.topic](Primary& primary, Instant) {
     return full_receivers(std::as_const(primary.broker()).context(), topic);
   });
   if (!full) return tl::unexpected(full.error());
-  if (!full->empty()) say(sentence_of(StoppedTopic{question.topic, *full}));
-  const auto denied = ask(admin.runner, [topic = question.topic](Primary& primary, Instant) {
+  if (!full->empty()) add_note(sentence_of(StoppedTopic{query.topic, *full}));
+  const auto denied = ask(admin.runner, [topic = query.topic](Primary& primary, Instant) {
     std::vector<std::string> clients;
     for (const Problem& one :
          std::as_const(primary.broker()).context().telemetry.notes.problems.list())
@@ -357,10 +360,11 @@ Result<std::vector<Json>> answer_topic(const AdminContext& admin, const Question
     return clients;
   });
   if (!denied) return tl::unexpected(denied.error());
-  if (!denied->empty()) say(fmt::format("These subscriptions were refused: {}.", listed(*denied)));
+  if (!denied->empty())
+    add_note(fmt::format("These subscriptions were refused: {}.", listed(*denied)));
   if (!subscribed->near.empty())
-    say(fmt::format("These subscriptions nearly match: {}.", listed(subscribed->near)));
-  if (!subscribed->whole) say("Only a part of the subscriptions was looked at.");
+    add_note(fmt::format("These subscriptions nearly match: {}.", listed(subscribed->near)));
+  if (!subscribed->whole) add_note("Only a part of the subscriptions was looked at.");
   return lines;
 }
 
@@ -378,51 +382,51 @@ Json row_json(const HistoryRow& row) {
   return json;
 }
 
-std::string reach_sentence(const Reach& reach) {
+std::string search_range_note(const SearchRange& range) {
   std::string text = "Searched: ";
-  if (!reach.events_since.is_never())
-    text += fmt::format("the events since {}, and ", show_log_time(reach.events_since.ms));
-  return text + (reach.first_record == 0
+  if (!range.events_since.is_never())
+    text += fmt::format("the events since {}, and ", show_log_time(range.events_since.ms));
+  return text + (range.first_record == 0
                      ? "an empty log."
-                     : fmt::format("the log since {}.", show_log_time(reach.records_since.ms)));
+                     : fmt::format("the log since {}.", show_log_time(range.records_since.ms)));
 }
 
-Result<std::vector<std::string>> about_topic(Runner& runner, const Question& question,
+Result<std::vector<std::string>> topic_notes(Runner& runner, const ExplainQuery& query,
                                              const Present& present,
                                              const std::vector<HistoryRow>& rows) {
-  const auto filters = subscriptions_for(runner, question);
+  const auto filters = subscriptions_for(runner, query);
   if (!filters) return tl::unexpected(filters.error());
-  auto sentences = conclude_topic(present, question.topic, filters->matching, filters->near);
-  const auto past = topic_events(runner, question.topic, question.rows_max);
+  auto notes = conclude_topic(present, query.topic, filters->matching, filters->near);
+  const auto past = topic_events(runner, query.topic, query.rows_max);
   if (!past) return tl::unexpected(past.error());
-  const auto late = came_too_early(present, rows, question.topic, filters->matching,
+  const auto late = came_too_early(present, rows, query.topic, filters->matching,
                                    last_published(*past), show_log_time);
-  if (late) sentences.push_back(*late);
-  return sentences;
+  if (late) notes.push_back(*late);
+  return notes;
 }
 
 // Of a client with few subscriptions: topics whose last message came before it subscribed.
-Result<std::vector<std::string>> missed_topics(Runner& runner, const Question& question,
+Result<std::vector<std::string>> missed_topics(Runner& runner, const ExplainQuery& query,
                                                const Present& present,
                                                const std::vector<HistoryRow>& rows) {
-  constexpr std::size_t kFew = 5;
+  constexpr std::size_t kSubscriptionsMax = 5;
   SubscriptionCursor cursor;
-  const auto page = next_subscriptions(runner, question, cursor);
+  const auto page = next_subscriptions(runner, query, cursor);
   if (!page) return tl::unexpected(page.error());
-  std::vector<std::string> sentences;
-  if (!cursor.session.done || page->size() > kFew) return sentences;
+  std::vector<std::string> notes;
+  if (!cursor.session.done || page->size() > kSubscriptionsMax) return notes;
   for (const SubscriptionReport& one : *page) {
     if (!is_valid_name(one.filter)) continue;  // It has a wildcard.
-    const auto past = topic_events(runner, one.filter, question.rows_max);
+    const auto past = topic_events(runner, one.filter, query.rows_max);
     if (!past) return tl::unexpected(past.error());
     const auto late =
         came_too_early(present, rows, one.filter, {one}, last_published(*past), show_log_time);
-    if (late) sentences.push_back(*late);
+    if (late) notes.push_back(*late);
   }
-  return sentences;
+  return notes;
 }
 
-std::string address_sentence(Runner& runner, const std::string& address) {
+std::string address_note(Runner& runner, const std::string& address) {
   std::vector<std::string> clients = clients_at(runner, address);
   for (std::string& id : clients) id = fmt::format("'{}'", id);
   return fmt::format(
@@ -432,54 +436,53 @@ std::string address_sentence(Runner& runner, const std::string& address) {
       address);
 }
 
-Result<std::vector<Json>> answer(const AdminContext& admin, const Question& question) {
-  auto present = ask(admin.runner, [question](Primary& primary, Instant now) {
-    return present_of(std::as_const(primary.broker()).context(), question.client_id, question.topic,
-                      now);
+Result<std::vector<Json>> explain_for_client(const AdminContext& admin, const ExplainQuery& query) {
+  auto present = ask(admin.runner, [query](Primary& primary, Instant now) {
+    return present_of(std::as_const(primary.broker()).context(), query.client_id, query.topic, now);
   });
   if (!present) return tl::unexpected(present.error());
-  Reach reach;
-  auto events = read_events(admin.runner, question, present->cursor, reach);
+  SearchRange range;
+  auto events = read_events(admin.runner, query, present->cursor, range);
   if (!events) return tl::unexpected(events.error());
-  const LogTrail trail = read_log(*admin.data.store, question, present->session_id, reach);
+  const LogTrail trail = read_log(*admin.data.store, query, present->session_id, range);
   std::vector<HistoryRow> rows =
       add_visits(merge(std::move(*events), trail.rows()), present->visits);
   if (const auto found = find_topics(admin, rows); !found) return tl::unexpected(found.error());
-  std::erase_if(rows, [&](const HistoryRow& row) { return row.at < question.since; });
+  std::erase_if(rows, [&](const HistoryRow& row) { return row.at < query.since; });
   if (!present->session && rows.empty())
-    present->similar = similar_client(admin.runner, question.client_id);
-  std::vector<std::string> sentences = conclude(*present, rows, show_log_time);
-  if (!present->session && rows.empty() && parse_ip_address(question.client_id))
-    sentences.front() = address_sentence(admin.runner, question.client_id);
-  auto more = question.topic.empty() ? missed_topics(admin.runner, question, *present, rows)
-                                     : about_topic(admin.runner, question, *present, rows);
+    present->similar = similar_client(admin.runner, query.client_id);
+  std::vector<std::string> notes = conclude(*present, rows, show_log_time);
+  if (!present->session && rows.empty() && parse_ip_address(query.client_id))
+    notes.front() = address_note(admin.runner, query.client_id);
+  auto more = query.topic.empty() ? missed_topics(admin.runner, query, *present, rows)
+                                  : topic_notes(admin.runner, query, *present, rows);
   if (!more) return tl::unexpected(more.error());
-  std::move(more->begin(), more->end(), std::back_inserter(sentences));
-  const auto wills = about_wills(admin.runner, question);
+  std::move(more->begin(), more->end(), std::back_inserter(notes));
+  const auto wills = will_notes(admin.runner, query);
   if (!wills) return tl::unexpected(wills.error());
-  sentences.insert(sentences.end(), wills->begin(), wills->end());
+  notes.insert(notes.end(), wills->begin(), wills->end());
   std::erase_if(rows, [&](const HistoryRow& row) {
-    return !question.topic.empty() && !concerns(row, question.topic);
+    return !query.topic.empty() && !concerns(row, query.topic);
   });
-  if (rows.size() > question.rows_max)
-    rows.erase(rows.begin(), rows.end() - static_cast<std::ptrdiff_t>(question.rows_max));
+  if (rows.size() > query.rows_max)
+    rows.erase(rows.begin(), rows.end() - static_cast<std::ptrdiff_t>(query.rows_max));
 
   std::vector<Json> lines;
   for (const HistoryRow& row : rows) lines.push_back(row_json(row));
-  sentences.push_back(reach_sentence(reach));
-  for (std::string& sentence : sentences) lines.push_back(Json{{"note", std::move(sentence)}});
+  notes.push_back(search_range_note(range));
+  for (std::string& note : notes) lines.push_back(Json{{"note", std::move(note)}});
   return lines;
 }
 
 Result<RowSource> explain(const AdminContext& admin, const Json& arguments) {
-  const auto question = question_of(arguments);
-  if (!question) return tl::unexpected(question.error());
-  auto lines =
-      question->client_id.empty() ? answer_topic(admin, *question) : answer(admin, *question);
+  const auto query = parse_query(arguments);
+  if (!query) return tl::unexpected(query.error());
+  auto lines = query->client_id.empty() ? explain_for_topic(admin, *query)
+                                        : explain_for_client(admin, *query);
   if (!lines) return tl::unexpected(lines.error());
-  if (arguments.value("limit", kRowsUsual) == 0)
+  if (arguments.value("limit", kDefaultRows) == 0)
     std::erase_if(*lines, [](const Json& line) { return !line.contains("note"); });
-  return at_once(std::move(*lines));
+  return single_page(std::move(*lines));
 }
 
 }  // namespace

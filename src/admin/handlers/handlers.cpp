@@ -95,7 +95,7 @@ Result<Config> current_config(const AdminContext& admin) {
   return ask_core(admin.io, [&admin] { return admin.config; });
 }
 
-void read_missing(const AdminContext& admin, std::vector<DeliveryReport>& deliveries) {
+void load_missing_messages(const AdminContext& admin, std::vector<DeliveryReport>& deliveries) {
   std::vector<MessageId> ids;
   for (const DeliveryReport& delivery : deliveries)
     if (delivery.id != MessageId::none && !delivery.message) ids.push_back(delivery.id);
@@ -105,7 +105,7 @@ void read_missing(const AdminContext& admin, std::vector<DeliveryReport>& delive
       if (delivery.id == body->id) delivery.message = body;
 }
 
-RowSource at_once(std::vector<Json> all) {
+RowSource single_page(std::vector<Json> all) {
   return [all = std::move(all)](std::vector<Json>& rows) {
     rows = all;
     return false;

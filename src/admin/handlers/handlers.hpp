@@ -31,8 +31,8 @@ enum class Times : std::uint8_t {
 // Collects the handlers under the names of their commands.
 class HandlerTable {
  public:
-  template <class Answer>
-  using Handler = Result<Answer> (*)(const AdminContext& admin, const Json& arguments);
+  template <class Value>
+  using Handler = Result<Value> (*)(const AdminContext& admin, const Json& arguments);
 
   HandlerTable(const AdminContext& admin, CommandHandlers& handlers)
       : admin_(admin), handlers_(handlers) {}
@@ -80,10 +80,10 @@ Result<Config> current_config(const AdminContext& admin);
 // Returns the bridges that run on this node, with their queues. A standby has none.
 Result<std::vector<BridgeReport>> bridge_reports(const AdminContext& admin);
 // Reads the messages of these deliveries that are only on the disk.
-void read_missing(const AdminContext& admin, std::vector<DeliveryReport>& deliveries);
+void load_missing_messages(const AdminContext& admin, std::vector<DeliveryReport>& deliveries);
 
 // Returns a source that yields these rows as its only page.
-RowSource at_once(std::vector<Json> all);
+RowSource single_page(std::vector<Json> all);
 // Appends the row that ends a stream with an error. Returns false, for a RowSource to return.
 bool end_with_error(std::vector<Json>& rows, const Error& error);
 

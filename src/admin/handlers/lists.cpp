@@ -61,7 +61,7 @@ std::uint64_t limit_of(const Json& arguments) {
   return arguments.value("limit", std::uint64_t{UINT64_MAX});
 }
 
-struct KeepsAll {
+struct AcceptAll {
   template <class Item>
   bool operator()(const Item&) const {
     return true;
@@ -70,7 +70,7 @@ struct KeepsAll {
 
 // The rows of a list: each call asks the core for the next page. `list` is called there with the
 // BrokerContext and the cursor, and moves it. `keeps` chooses items, outside the core thread.
-template <class Cursor, class List, class Keeps = KeepsAll>
+template <class Cursor, class List, class Keeps = AcceptAll>
 RowSource pages(Runner& runner, std::uint64_t limit, List list, Keeps keeps = {}) {
   return [&runner, left = limit, cursor = Cursor{}, list, keeps](std::vector<Json>& rows) mutable {
     if (left == 0) return false;
@@ -132,15 +132,15 @@ std::string key_of_heading(const std::string& word) {
 }
 
 // All rows at once, the largest first, where an order is wished; otherwise as they come.
-RowSource in_order(RowSource source, const Json& arguments, const std::string& usual) {
-  constexpr std::uint64_t kTopUsual = 20;
+RowSource in_order(RowSource source, const Json& arguments, const std::string& default_column) {
+  constexpr std::uint64_t kDefaultTopCount = 20;
   constexpr std::uint64_t kTopMax = 10'000;
-  const std::string column = key_of_heading(arguments.value("sort", usual));
+  const std::string column = key_of_heading(arguments.value("sort", default_column));
   if (column.empty() && !arguments.contains("top")) return source;
-  const std::uint64_t most = arguments.value("top", arguments.value("limit", kTopUsual));
+  const std::uint64_t rows_max = arguments.value("top", arguments.value("limit", kDefaultTopCount));
   return [source = std::move(source), column = column.empty() ? "queued" : column,
-          most = std::min(most, kTopMax)](std::vector<Json>& rows) mutable {
-    TopRows top(column, most);
+          rows_max = std::min(rows_max, kTopMax)](std::vector<Json>& rows) mutable {
+    TopRows top(column, rows_max);
     for (bool more = true; more;) {
       std::vector<Json> page;
       more = source(page);
@@ -166,7 +166,7 @@ Result<RowSource> list_clients(const AdminContext& admin, const Json& arguments)
                                                                       SessionCursor& cursor) {
                                          auto clients = tandemq::list_clients(context, cursor);
                                          std::erase_if(clients, [&](const ClientReport& one) {
-                                           return !filter.takes(context, one, now);
+                                           return !filter.accepts(context, one, now);
                                          });
                                          return clients;
                                        }),
@@ -185,7 +185,7 @@ Result<RowSource> list_queues(const AdminContext& admin, const Json& arguments) 
           [filter = *filter, now = *now](const BrokerContext& context, SessionCursor& cursor) {
             std::vector<QueueReport> queues;
             for (const auto& one : tandemq::list_sessions(context, cursor))
-              if (one.queued_count > 0 && filter.takes(context, one, now))
+              if (one.queued_count > 0 && filter.accepts(context, one, now))
                 queues.push_back(
                     inspect_queue(context, *context.state.find_session(one.client_id), now));
             return queues;
@@ -202,30 +202,29 @@ Result<RowSource> list_retained(const AdminContext& admin, const Json& arguments
                             });
 }
 
-std::vector<std::string> sparkplug_sentences(const SparkplugView& view) {
-  std::vector<std::string> sentences;
+std::vector<std::string> sparkplug_notes(const SparkplugView& view) {
+  std::vector<std::string> notes;
   if (view.hosts.empty() && view.nodes.empty())
-    sentences.emplace_back("No Sparkplug host or edge node is known.");
+    notes.emplace_back("No Sparkplug host or edge node is known.");
   if (view.lost_count > 0)
-    sentences.push_back("Since the takeover or restart, " + takeover_summary(view));
+    notes.push_back("Since the takeover or restart, " + takeover_summary(view));
   if (view.is_full)
-    sentences.push_back(
-        fmt::format("The list is incomplete: it holds at most {} nodes and devices.",
-                    SparkplugView::kEntriesMax));
-  return sentences;
+    notes.push_back(fmt::format("The list is incomplete: it holds at most {} nodes and devices.",
+                                SparkplugView::kEntriesMax));
+  return notes;
 }
 
 Result<RowSource> show_sparkplug(const AdminContext& admin, const Json& arguments) {
-  const auto sentences = ask(admin.runner, [](Primary& primary, Instant) {
-    return sparkplug_sentences(primary.broker().context().sparkplug);
+  const auto notes = ask(admin.runner, [](Primary& primary, Instant) {
+    return sparkplug_notes(primary.broker().context().sparkplug);
   });
-  if (!sentences) return tl::unexpected(sentences.error());
+  if (!notes) return tl::unexpected(notes.error());
   return RowSource(
       [list = pages<SparkplugCursor>(admin.runner, limit_of(arguments), &list_sparkplug),
-       sentences = *sentences](std::vector<Json>& rows) {
+       notes = *notes](std::vector<Json>& rows) {
         if (list(rows)) return true;
         if (rows.empty() || !rows.back().contains("error"))
-          for (const std::string& one : sentences) rows.push_back(Json{{"note", one}});
+          for (const std::string& one : notes) rows.push_back(Json{{"note", one}});
         return false;
       });
 }
@@ -284,7 +283,7 @@ Result<RowSource> find_names(const AdminContext& admin, const Json& arguments) {
             return tandemq::list_sessions(context, cursor);
           },
           [text](const SessionReport& one) { return has_text(one.client_id, text); }),
-      at_once(*past), at_once(*live),
+      single_page(*past), single_page(*live),
       pages<TopicCursor>(
           admin.runner, UINT64_MAX,
           [](const BrokerContext& context, TopicCursor& cursor) {
@@ -305,7 +304,7 @@ Result<RowSource> find_names(const AdminContext& admin, const Json& arguments) {
 constexpr std::size_t kPeekPage = 100;  // Each may be large.
 
 Result<RowSource> peek(const AdminContext& admin, const Json& arguments) {
-  constexpr std::uint64_t kUsual = 10;
+  constexpr std::uint64_t kDefaultCount = 10;
   const std::string client_id = arguments.value("client", std::string());
   const auto known = ask(admin.runner, [client_id](Primary& primary, Instant) {
     return primary.broker().state().find_session(client_id) != nullptr;
@@ -313,14 +312,15 @@ Result<RowSource> peek(const AdminContext& admin, const Json& arguments) {
   if (!known) return tl::unexpected(known.error());
   if (!*known) return failure("There is no session of a client '{}'.", client_id);
   return RowSource([&admin, client_id, skip = arguments.value("skip", std::size_t{0}),
-                    left = arguments.value("limit", kUsual)](std::vector<Json>& rows) mutable {
+                    left =
+                        arguments.value("limit", kDefaultCount)](std::vector<Json>& rows) mutable {
     const std::size_t count = std::min<std::uint64_t>(left, kPeekPage);
     auto page = ask(admin.runner, [client_id, skip, count](Primary& primary, Instant) {
       const Session* session = primary.broker().state().find_session(client_id);
       return session == nullptr ? std::vector<DeliveryReport>() : peek_queue(*session, skip, count);
     });
     if (!page) return end_with_error(rows, page.error());
-    read_missing(admin, *page);
+    load_missing_messages(admin, *page);
     for (const DeliveryReport& delivery : *page) rows.push_back(to_json(delivery));
     skip += page->size();
     left -= page->size();

@@ -31,46 +31,46 @@ class LiveStream {
 };
 
 // What the client on behalf of tandemqctl owes the broker for what it has taken.
-struct Debts {
+struct PendingAcks {
   std::vector<mqtt::Ack> acks;
   bool page_taken = false;
 };
 
 // False: the stream is over.
-bool append_row(const StreamItem& item, std::vector<Json>& rows, Debts& debts) {
+bool append_row(const StreamItem& item, std::vector<Json>& rows, PendingAcks& pending) {
   if (const auto* arrived = std::get_if<ArrivedMessage>(&item)) {
     rows.push_back(to_json(*arrived));
     if (arrived->qos == mqtt::QoS::at_most_once) return true;
     const bool once = arrived->qos == mqtt::QoS::at_least_once;
-    debts.acks.push_back(
+    pending.acks.push_back(
         {once ? mqtt::PacketType::puback : mqtt::PacketType::pubrec, arrived->packet_id, {}, {}});
   } else if (const auto* event = std::get_if<TraceEvent>(&item)) {
     rows.push_back(to_json(*event));
   } else if (const auto* end = std::get_if<StreamEnd>(&item)) {
-    if (!end->why.empty()) rows.push_back(Json{{"error", end->why}});
+    if (!end->error.empty()) rows.push_back(Json{{"error", end->error}});
     return false;
   } else {
-    debts.page_taken = true;
+    pending.page_taken = true;
   }
   return true;
 }
 
-void pay(LiveStream& stream, ConnectionId id, Debts debts) {
-  if (debts.acks.empty() && !debts.page_taken) return;
-  stream.post([id, debts = std::move(debts)](Primary& primary, Instant now) {
-    for (const mqtt::Ack& ack : debts.acks) primary.step(Received{id, ack}, now);
-    if (debts.page_taken) primary.step(SentAll{id}, now);
+void send_acks(LiveStream& stream, ConnectionId id, PendingAcks pending) {
+  if (pending.acks.empty() && !pending.page_taken) return;
+  stream.post([id, pending = std::move(pending)](Primary& primary, Instant now) {
+    for (const mqtt::Ack& ack : pending.acks) primary.step(Received{id, ack}, now);
+    if (pending.page_taken) primary.step(SentAll{id}, now);
   });
 }
 
 RowSource rows_of(std::shared_ptr<LiveStream> stream, ConnectionId id) {
   return [stream = std::move(stream), id](std::vector<Json>& rows) {
     StreamBuffer::Taken taken = stream->take();
-    Debts debts;
+    PendingAcks pending;
     bool more = true;
-    for (const StreamItem& item : taken.items) more = more && append_row(item, rows, debts);
-    if (taken.left_out > 0) rows.push_back(Json{{"omitted", taken.left_out}});
-    pay(*stream, id, std::move(debts));
+    for (const StreamItem& item : taken.items) more = more && append_row(item, rows, pending);
+    if (taken.omitted > 0) rows.push_back(Json{{"omitted", taken.omitted}});
+    send_acks(*stream, id, std::move(pending));
     return more;
   };
 }

@@ -20,7 +20,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::uint64_t kEventsShown = 20;
-constexpr Seconds kWatchEvery = 1s;
+constexpr Seconds kWatchInterval = 1s;
 
 // "mqtt on port 1883, mqtts on port 8883"
 std::string listeners_of(const Config& config) {
@@ -82,7 +82,7 @@ Result<RowSource> list_samples(const AdminContext& admin, const Json& arguments)
     for (std::size_t i = 0; i < sample.values.size(); ++i)
       row[std::string(Samples::kNames[i])] = number_of(sample.values[i]);
   }
-  return at_once(std::move(rows));
+  return single_page(std::move(rows));
 }
 
 Json to_json(const failover::RoleEvent& event) {
@@ -100,7 +100,7 @@ Result<RowSource> list_events(const AdminContext& admin, const Json& arguments) 
   for (std::size_t i = events->size() - std::min<std::size_t>(wanted, events->size());
        i < events->size(); ++i)
     rows.push_back(to_json((*events)[i]));
-  return at_once(std::move(rows));
+  return single_page(std::move(rows));
 }
 
 // Each second. The web console notices by it that a node has died.
@@ -112,7 +112,7 @@ Result<RowSource> watch_pair(const AdminContext& admin, const Json&) {
       std::this_thread::sleep_for(std::min<Clock::duration>(next - now, kRowsWait));
       return true;
     }
-    next = now + kWatchEvery;
+    next = now + kWatchInterval;
     auto status = node_status(admin);
     if (!status) return end_with_error(rows, status.error());
     rows.push_back(std::move(*status));
@@ -121,11 +121,12 @@ Result<RowSource> watch_pair(const AdminContext& admin, const Json&) {
 }
 
 Result<RowSource> list_findings(const AdminContext& admin, const Json&) {
-  return ask_core(admin.io, [&admin] { return admin.console.findings(); }).map(at_once);
+  return ask_core(admin.io, [&admin] { return admin.console.findings(); }).map(single_page);
 }
 
 Result<Json> store_findings(const AdminContext& admin, const Json& arguments) {
-  return ask_core(admin.io, [&admin, arguments] { return admin.console.take_findings(arguments); });
+  return ask_core(admin.io,
+                  [&admin, arguments] { return admin.console.store_findings(arguments); });
 }
 
 Result<Json> open_console(const AdminContext& admin, const Json& arguments) {

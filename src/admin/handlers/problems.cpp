@@ -18,10 +18,10 @@
 namespace tandemq {
 namespace {
 
-constexpr Milliseconds kMeasuredFor = 1s;
-constexpr std::uint64_t kTopUsual = 10;
+constexpr Milliseconds kTrafficSampleTime = 1s;
+constexpr std::uint64_t kDefaultTopCount = 10;
 constexpr std::uint64_t kProblemsMax = 10'000;
-constexpr std::uint64_t kBranchesUsual = 100;
+constexpr std::uint64_t kDefaultBranches = 100;
 constexpr std::uint64_t kBranchesMax = 1'000;  // One look in the core thread.
 
 Json to_json(const Problem& problem) {
@@ -46,7 +46,7 @@ Json to_json(const Problem& problem) {
   return json;
 }
 
-struct Wanted {
+struct ProblemFilter {
   std::string subject;  // A client id or an address; empty: any.
   std::string topic;
 
@@ -76,19 +76,19 @@ void add_hint_of_standby(const AdminContext& admin, std::vector<Json>& rows) {
 
 // With --follow each problem comes again when it begins or ends.
 Result<RowSource> list_problems(const AdminContext& admin, const Json& arguments) {
-  const Wanted wanted{std::string(Problems::cut(text_of(arguments, "subject"))),
-                      std::string(Problems::cut(text_of(arguments, "topic")))};
+  const ProblemFilter filter{std::string(Problems::cut(text_of(arguments, "subject"))),
+                             std::string(Problems::cut(text_of(arguments, "topic")))};
   const bool follow = arguments.value("follow", false);
-  const bool each = follow || arguments.value("all", false) || wanted.is_narrow();
+  const bool each = follow || arguments.value("all", false) || filter.is_narrow();
   using Shown = std::map<std::pair<ProblemKind, std::string>, std::pair<Instant, bool>>;
-  return RowSource([&admin, wanted, follow, each, left = arguments.value("limit", kProblemsMax),
+  return RowSource([&admin, filter, follow, each, left = arguments.value("limit", kProblemsMax),
                     shown = Shown(), first = true](std::vector<Json>& rows) mutable {
     if (!std::exchange(first, false)) std::this_thread::sleep_for(kRowsWait);
     const auto all =
         ask_notes(admin, [](const ClientNotes& notes, Instant) { return notes.problems.list(); });
     if (!all) return end_with_error(rows, all.error());
     for (const Problem& one : each ? *all : first_of_each_kind(*all)) {
-      if (!wanted(one) || left == 0) continue;
+      if (!filter(one) || left == 0) continue;
       const std::pair state(one.since, one.over);
       const auto known = shown.find({one.kind, one.subject});
       if (known != shown.end() && known->second == state) continue;
@@ -97,9 +97,9 @@ Result<RowSource> list_problems(const AdminContext& admin, const Json& arguments
       --left;
     }
     if (follow) return left > 0;
-    if (std::none_of(all->begin(), all->end(), wanted) || (rows.empty() && left > 0))
+    if (std::none_of(all->begin(), all->end(), filter) || (rows.empty() && left > 0))
       rows.push_back(Json{{"note", "No problems."}});
-    if (!wanted.is_narrow()) add_hint_of_standby(admin, rows);
+    if (!filter.is_narrow()) add_hint_of_standby(admin, rows);
     return false;
   });
 }
@@ -117,7 +117,7 @@ std::vector<TrafficReport> topics_of(const BrokerContext& context) {
   return reports;
 }
 
-Result<std::vector<TrafficReport>> look_at_clients(Runner& runner) {
+Result<std::vector<TrafficReport>> read_client_traffic(Runner& runner) {
   std::vector<TrafficReport> all;
   for (SessionCursor cursor; !cursor.done;) {
     auto page = ask_page(runner, cursor, list_traffic);
@@ -128,22 +128,22 @@ Result<std::vector<TrafficReport>> look_at_clients(Runner& runner) {
 }
 
 // Counts topics as long as it exists.
-class TopicView {
+class TopicMeterScope {
  public:
-  explicit TopicView(Runner& runner) : runner_(runner) {
+  explicit TopicMeterScope(Runner& runner) : runner_(runner) {
     runner_.post([](Primary& primary, Instant) {
       primary.broker().context().telemetry.topic_meter.begin();
     });
   }
-  ~TopicView() {
+  ~TopicMeterScope() {
     runner_.post([](Primary& primary, Instant now) {
       primary.broker().context().telemetry.topic_meter.end(now);
     });
   }
-  TopicView(const TopicView&) = delete;
-  TopicView& operator=(const TopicView&) = delete;
+  TopicMeterScope(const TopicMeterScope&) = delete;
+  TopicMeterScope& operator=(const TopicMeterScope&) = delete;
 
-  [[nodiscard]] Result<std::vector<TrafficReport>> look() const {
+  [[nodiscard]] Result<std::vector<TrafficReport>> measure() const {
     return ask(runner_, [](Primary& primary, Instant) {
       return topics_of(std::as_const(primary.broker()).context());
     });
@@ -167,20 +167,20 @@ Json to_json(const TrafficRate& rate, const char* name) {
 
 Result<RowSource> show_top(const AdminContext& admin, const Json& arguments) {
   const bool topics = arguments.value("topics", false);
-  const auto view = topics ? std::make_shared<TopicView>(admin.runner) : nullptr;
-  const auto look = [view, &runner = admin.runner] {
-    return view ? view->look() : look_at_clients(runner);
+  const auto view = topics ? std::make_shared<TopicMeterScope>(admin.runner) : nullptr;
+  const auto measure = [view, &runner = admin.runner] {
+    return view ? view->measure() : read_client_traffic(runner);
   };
-  auto before = look();
+  auto before = measure();
   if (!before) return tl::unexpected(before.error());
-  return RowSource([look, topics, before = std::move(*before),
-                    limit = arguments.value("limit", kTopUsual),
+  return RowSource([measure, topics, before = std::move(*before),
+                    limit = arguments.value("limit", kDefaultTopCount),
                     follow = arguments.value("follow", false),
                     at = std::chrono::steady_clock::now()](std::vector<Json>& rows) mutable {
     std::this_thread::sleep_for(kRowsWait);
     const auto now = std::chrono::steady_clock::now();
-    if (now - at < kMeasuredFor) return true;
-    auto after = look();
+    if (now - at < kTrafficSampleTime) return true;
+    auto after = measure();
     if (!after) return end_with_error(rows, after.error());
     const auto took = std::chrono::duration_cast<Milliseconds>(now - at);
     const Instant measured_at = log_time(Clock().now());
@@ -204,29 +204,30 @@ Result<RowSource> list_topics(const AdminContext& admin, const Json& arguments) 
   // A wildcard would make one step of the core thread visit all retained topics.
   if (branch.find_first_of("+#") != std::string::npos)
     return failure("BRANCH is the beginning of a topic, and cannot contain + or #.");
-  const auto look = [view = std::make_shared<TopicView>(admin.runner), &runner = admin.runner,
-                     branch, limit = arguments.value("limit", kBranchesUsual)] {
+  const auto measure = [view = std::make_shared<TopicMeterScope>(admin.runner),
+                        &runner = admin.runner, branch,
+                        limit = arguments.value("limit", kDefaultBranches)] {
     return ask(runner, [branch, limit](Primary& primary, Instant) {
       return list_branches(std::as_const(primary.broker()).context(), branch,
                            std::min<std::uint64_t>(limit, kBranchesMax));
     });
   };
-  auto before = look();
+  auto before = measure();
   if (!before) return tl::unexpected(before.error());
-  if (arguments.value("limit", kBranchesUsual) == 0) return at_once({});
-  return RowSource([look, before = std::move(*before),
+  if (arguments.value("limit", kDefaultBranches) == 0) return single_page({});
+  return RowSource([measure, before = std::move(*before),
                     at = std::chrono::steady_clock::now()](std::vector<Json>& rows) {
     std::this_thread::sleep_for(kRowsWait);
     const std::chrono::duration<double> took = std::chrono::steady_clock::now() - at;
-    if (took < kMeasuredFor) return true;
-    const auto after = look();
+    if (took < kTrafficSampleTime) return true;
+    const auto after = measure();
     if (!after) return end_with_error(rows, after.error());
     for (const TopicBranch& one : *after) {
       const auto was = std::find_if(before.begin(), before.end(),
                                     [&](const TopicBranch& old) { return old.topic == one.topic; });
       const TopicBranch earlier = was == before.end() ? TopicBranch() : *was;
-      const auto rate = [&](std::uint64_t is, std::uint64_t before_it) {
-        return std::llround(static_cast<double>(is - std::min(is, before_it)) / took.count());
+      const auto rate = [&](std::uint64_t is, std::uint64_t previous) {
+        return std::llround(static_cast<double>(is - std::min(is, previous)) / took.count());
       };
       rows.push_back(Json{{"topic", one.topic},
                           {"has_more", one.has_more},

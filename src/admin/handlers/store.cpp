@@ -53,7 +53,7 @@ class BackupStream {
  public:
   BackupStream(const AdminContext& admin, std::string directory)
       : directory_(std::move(directory)),
-        news_(SIZE_MAX, [this] { wake_.release(); }),
+        progress_rows_(SIZE_MAX, [this] { wake_.release(); }),
         thread_([this, &admin] { copy(admin); }) {}
   ~BackupStream() {
     thread_.join();
@@ -83,24 +83,26 @@ class BackupStream {
 
  private:
   void copy(const AdminContext& admin) {
-    const auto report = [this](const std::string& text) { news_.put({{"progress", text}}); };
+    const auto report = [this](const std::string& text) {
+      progress_rows_.put({{"progress", text}});
+    };
     const auto backup =
         create_backup(*admin.data.on_disk, directory_, admin.node_id, admin.clock.wall(), report);
     if (!backup) {
       admin.log->error("the store cannot be copied for a backup: {}", backup.error().text);
-      return void(news_.put({{"error", backup.error().text}}));
+      return void(progress_rows_.put({{"error", backup.error().text}}));
     }
     admin.log->info("the store was copied for a backup, at record {}", backup->position.lsn);
     const auto files = list_directory(directory_ + "/store");
-    if (!files) return void(news_.put({{"error", files.error().text}}));
+    if (!files) return void(progress_rows_.put({{"error", files.error().text}}));
     for (const std::string& name : *files) names_.push_back("store/" + name);
     names_.emplace_back("backup.json");
-    news_.put({{"progress", "sending the copy"}, {"copied", true}});
+    progress_rows_.put({{"progress", "sending the copy"}, {"copied", true}});
   }
 
   bool await_copy(std::vector<Json>& rows) {
     static_cast<void>(wake_.try_acquire_for(kRowsWait));
-    news_.drain(rows);
+    progress_rows_.drain(rows);
     if (rows.empty()) rows.push_back(Json::object());
     is_copied_ = rows.back().contains("copied");
     return !rows.back().contains("error");
@@ -127,7 +129,7 @@ class BackupStream {
   std::ifstream file_;
   std::uint64_t left_ = 0;  // Bytes of file_.
   Semaphore wake_;
-  Mailbox<Json> news_;
+  Mailbox<Json> progress_rows_;
   std::thread thread_;
 };
 

@@ -24,12 +24,12 @@ void StreamBuffer::put(StreamItem item) {
   items_.put(std::move(item));
 }
 
-void StreamBuffer::put_or_leave_out(StreamItem item) {
+void StreamBuffer::put_or_omit(StreamItem item) {
   const bool room = waiting_count_ < kItemsMax && waiting_bytes_ + size_of(item) <= kBytesMax;
   if (room) {
     put(std::move(item));
   } else {
-    ++left_out_;
+    ++omitted_;
   }
 }
 
@@ -39,7 +39,7 @@ StreamBuffer::Taken StreamBuffer::take(Milliseconds timeout) {
   items_.drain(taken.items);
   for (const StreamItem& item : taken.items) waiting_bytes_ -= size_of(item);
   waiting_count_ -= taken.items.size();
-  taken.left_out = left_out_.exchange(0);
+  taken.omitted = omitted_.exchange(0);
   return taken;
 }
 

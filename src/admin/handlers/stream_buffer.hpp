@@ -31,7 +31,7 @@ struct PageEnd {};
 
 // Nothing follows.
 struct StreamEnd {
-  std::string why;  // Empty: as it was wished.
+  std::string error;  // Empty: as it was wished.
 };
 
 using StreamItem = std::variant<ArrivedMessage, TraceEvent, PageEnd, StreamEnd>;
@@ -43,12 +43,12 @@ class StreamBuffer {
 
   StreamBuffer();
 
-  void put(StreamItem item);               // For what must not be left out.
-  void put_or_leave_out(StreamItem item);  // For the rest.
+  void put(StreamItem item);          // For what must not be left out.
+  void put_or_omit(StreamItem item);  // For the rest.
 
   struct Taken {
     std::vector<StreamItem> items;
-    std::uint64_t left_out = 0;  // Since the last time.
+    std::uint64_t omitted = 0;  // Since the last time.
   };
   Taken take(Milliseconds timeout);  // Waits until there is an item, or for the timeout.
 
@@ -57,7 +57,7 @@ class StreamBuffer {
   Mailbox<StreamItem> items_;
   std::atomic<std::size_t> waiting_count_{0};
   std::atomic<std::size_t> waiting_bytes_{0};
-  std::atomic<std::uint64_t> left_out_{0};
+  std::atomic<std::uint64_t> omitted_{0};
 };
 
 }  // namespace tandemq

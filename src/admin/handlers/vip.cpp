@@ -18,7 +18,7 @@ constexpr std::size_t kHostsShown = 10;
 constexpr std::string_view kEstablished = "01";
 
 // "0A0200C0:075B": each 32 bits of the address in the machine's byte order, then the port.
-IpEndpoint parse_kernel_end(std::string_view text) {
+IpEndpoint parse_proc_endpoint(std::string_view text) {
   const std::string_view digits = take_until(text, ':');
   IpAddress address{digits.size() == 32, {}};
   for (std::size_t at = 0; at < address.size() && 2 * at < digits.size(); at += 4) {
@@ -40,14 +40,14 @@ Result<Json> describe_vip(const std::string& vip, const Config& config) {
     for (std::string line; std::getline(table, line);) {
       std::vector<std::string> fields = split_words(line);
       fields.resize(4);  // Number, our end, the other end, state.
-      const IpEndpoint ours = parse_kernel_end(fields[1]);
+      const IpEndpoint ours = parse_proc_endpoint(fields[1]);
       if (fields[3] != kEstablished || ours.address != address ||
           std::ranges::find(config.listeners, ours.port, &ListenerConfig::port) ==
               config.listeners.end())
         continue;
       ++count;
       if (hosts.size() < kHostsShown)
-        hosts.insert(format_ip_address(parse_kernel_end(fields[2]).address));
+        hosts.insert(format_ip_address(parse_proc_endpoint(fields[2]).address));
     }
   }
   return Json{{"address", vip}, {"connections", count}, {"from", join(hosts, " ")}};
@@ -62,7 +62,7 @@ Result<RowSource> list_vips(const AdminContext& admin, const Json&) {
     if (!row) return tl::unexpected(std::move(row.error()));
     rows.push_back(std::move(*row));
   }
-  return at_once(std::move(rows));
+  return single_page(std::move(rows));
 }
 
 }  // namespace

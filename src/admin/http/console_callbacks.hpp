@@ -18,16 +18,16 @@ struct ConsoleSession {
 };
 
 struct ConsoleRefusal {
-  enum class Why : std::uint8_t { denied, paused, no_answer };
-  Why why{};
+  enum class Cause : std::uint8_t { denied, paused, no_response };
+  Cause cause{};
   std::string text;  // A sentence.
 };
 
 struct ConsoleCallbacks {
-  using Answer = tl::expected<ConsoleSession, ConsoleRefusal>;
+  using SessionResult = tl::expected<ConsoleSession, ConsoleRefusal>;
   // `address`: "192.0.2.7:50123".
-  std::function<Answer(const std::string& code, const std::string& address)> log_in;
-  std::function<Answer(const std::string& token, const std::string& address)> find;
+  std::function<SessionResult(const std::string& code, const std::string& address)> log_in;
+  std::function<SessionResult(const std::string& token, const std::string& address)> find;
 };
 
 }  // namespace tandemq

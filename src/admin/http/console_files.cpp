@@ -35,7 +35,7 @@ const ConsoleFile* find_console_file(std::string_view path) {
   return found == kFiles.end() ? nullptr : found;
 }
 
-std::string tag_of(const ConsoleFile& file) {
+std::string etag_of(const ConsoleFile& file) {
   return fmt::format("\"{}\"", checksum(file.bytes));
 }
 

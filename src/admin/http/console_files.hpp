@@ -15,6 +15,6 @@ struct ConsoleFile {
 
 // Null: there is no such file.
 const ConsoleFile* find_console_file(std::string_view path);
-std::string tag_of(const ConsoleFile& file);  // An ETag: another one for other bytes.
+std::string etag_of(const ConsoleFile& file);  // An ETag: another one for other bytes.
 
 }  // namespace tandemq

@@ -219,7 +219,7 @@ std::size_t HttpConnection::memory_max() const {
          output_.capacity();
 }
 
-bool HttpConnection::may_shake_hands() const {
+bool HttpConnection::may_do_handshake() const {
   return tls_ ? SSL_is_init_finished(tls_.get()) != 1 : context_ && !has_begun_;
 }
 

@@ -22,7 +22,7 @@
 namespace tandemq {
 
 // Fills in an error response in the format of one server.
-using RefuseRequest = void (*)(httplib::Response& response, int status, const std::string& why);
+using RefuseRequest = void (*)(httplib::Response& response, int status, const std::string& message);
 
 class HttpConnection {
  public:
@@ -42,7 +42,7 @@ class HttpConnection {
   // Returns the most bytes that the client can make this connection hold in its current state.
   [[nodiscard]] std::size_t memory_max() const;
   // Returns whether the next read_request() may have to do the costly work of a TLS handshake.
-  [[nodiscard]] bool may_shake_hands() const;
+  [[nodiscard]] bool may_do_handshake() const;
   void on_trust(std::function<void()> callback) { on_trust_ = std::move(callback); }
 
   // ---- For the worker.

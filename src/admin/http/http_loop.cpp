@@ -98,7 +98,7 @@ void HttpLoop::poll_once() {
   for (std::size_t i = 0; i < clients_.size(); ++i) {
     Client& client = clients_[i];
     const bool is_ready = watched[i].revents != 0;
-    const bool is_costly = is_ready && client.connection && client.connection->may_shake_hands();
+    const bool is_costly = is_ready && client.connection && client.connection->may_do_handshake();
     if (is_costly) handshakes.push_back(&client);
     advance(client, is_ready && !is_costly);
   }

@@ -1,7 +1,7 @@
 #include "admin/http/http_server.hpp"
 
-#include "admin/http/command_calls.hpp"
-#include "admin/http/console_visit.hpp"
+#include "admin/http/command_dispatcher.hpp"
+#include "admin/http/console_request.hpp"
 #include "admin/http/http_loop.hpp"
 #include "base/ensure.hpp"
 #include "base/ip_address.hpp"
@@ -53,18 +53,19 @@ Descriptor listen_on(const SocketAddress& address) {
   return listening;
 }
 
-void answer(httplib::Response& response, int status, const std::string& body, const char* type) {
+void respond_text(httplib::Response& response, int status, const std::string& body,
+                  const char* type) {
   response.status = status;
   response.set_content(body, type);
 }
 
-void refuse(httplib::Response& response, int status, const std::string& why) {
-  answer(response, status, why + "\n", kTextType);
+void refuse(httplib::Response& response, int status, const std::string& message) {
+  respond_text(response, status, message + "\n", kTextType);
 }
 
 // A web page can have its own host name point to this machine (DNS rebinding). Its browser then
 // sends that name, and not an address or localhost.
-bool is_name_of_page(const std::string& authority) {
+bool is_foreign_host_name(const std::string& authority) {
   const std::string host = authority.substr(0, authority.find_last_not_of("0123456789") + 1);
   const bool has_port = host.ends_with(':') && host.size() < authority.size();
   std::string name = has_port ? host.substr(0, host.size() - 1) : authority;
@@ -79,12 +80,12 @@ bool is_token(std::string_view shown, std::string_view token) {
 }
 
 void answer_health(httplib::Response& response, const HealthReport& health, bool good) {
-  answer(response, good ? 200 : 503, json_text(to_json(health)) + "\n", kJsonPage);
+  respond_text(response, good ? 200 : 503, json_text(to_json(health)) + "\n", kJsonPage);
 }
 
 void answer_status(httplib::Response& response, const Result<Json>& status) {
   const Json body = status ? *status : Json{{"error", status.error().text}};
-  answer(response, status ? 200 : 503, json_text(body) + "\n", kJsonPage);
+  respond_text(response, status ? 200 : 503, json_text(body) + "\n", kJsonPage);
 }
 
 }  // namespace
@@ -94,7 +95,7 @@ Json to_json(const HealthReport& health) {
           {"live", health.live},
           {"ready", health.live && health.ready},
           {"primary", health.live && health.primary},
-          {"reason", health.why}};
+          {"reason", health.reason}};
 }
 
 struct HttpServer::Http {
@@ -117,7 +118,7 @@ struct HttpServer::Http {
   const bool is_local;  // Only this machine reaches it.
   bool is_started = false;
   Callbacks callbacks;
-  std::unique_ptr<CommandCalls> calls;  // Null: there is no console.
+  std::unique_ptr<CommandDispatcher> calls;  // Null: there is no console.
   ConsoleLimits limits;
   HttpLoop loop;  // The last member, because its threads use the others.
 };
@@ -126,7 +127,7 @@ void HttpServer::Http::route(const IncomingRequest& request, httplib::Response& 
   const std::string& path = request.path;
   const std::string& host = request.host;
   response.set_header("Cache-Control", "no-store");
-  if (is_local && token.empty() && !path.starts_with("/health/") && is_name_of_page(host))
+  if (is_local && token.empty() && !path.starts_with("/health/") && is_foreign_host_name(host))
     return refuse(
         response, 403,
         fmt::format(
@@ -143,8 +144,8 @@ void HttpServer::Http::route(const IncomingRequest& request, httplib::Response& 
     response.set_header("Allow", "GET, HEAD");
     return refuse(response, 405, "Only GET is allowed here.");
   }
-  if (path == "/") return answer(response, 200, kIndex, kTextType);
-  if (path == "/metrics") return answer(response, 200, callbacks.metrics(), kMetricsType);
+  if (path == "/") return respond_text(response, 200, kIndex, kTextType);
+  if (path == "/metrics") return respond_text(response, 200, callbacks.metrics(), kMetricsType);
   if (path == "/status") return answer_status(response, callbacks.status());
   const HealthReport health = callbacks.health();
   const bool good = path == "/health/live"    ? health.live
@@ -155,7 +156,7 @@ void HttpServer::Http::route(const IncomingRequest& request, httplib::Response& 
 
 void HttpServer::Http::serve(HttpConnection& connection) {
   if (goes_to_console(connection.request()))
-    return ConsoleVisit(connection, {callbacks.console, *calls, limits, loop.has_tls(), is_local})
+    return ConsoleRequest(connection, {callbacks.console, *calls, limits, loop.has_tls(), is_local})
         .serve();
   connection.respond([&](httplib::Response& response) { route(connection.request(), response); },
                      refuse);
@@ -189,9 +190,9 @@ void HttpServer::start(Callbacks callbacks) {
   http_->is_started = true;
   http_->callbacks = std::move(callbacks);
   if (http_->callbacks.console.find)
-    http_->calls = std::make_unique<CommandCalls>(
+    http_->calls = std::make_unique<CommandDispatcher>(
         std::move(http_->callbacks.commands), std::move(http_->callbacks.report),
-        CommandCalls::Terms{kConsoleStreamsMax, http_->loop.stopping(), refuse_console});
+        CommandDispatcher::Settings{kConsoleStreamsMax, http_->loop.stopping(), refuse_console});
   Http* const http = http_.get();
   http->loop.start({[http](HttpConnection& connection) { http->serve(connection); },
                     [http](const IncomingRequest& request) -> std::size_t {

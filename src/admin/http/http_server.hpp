@@ -28,7 +28,7 @@ struct HealthReport {
   bool ready = false;    // It serves, or could take over at once.
   bool primary = false;  // It serves.
   std::string role;      // primary | standby | unknown
-  std::string why;       // A sentence.
+  std::string reason;    // A sentence.
 };
 
 Json to_json(const HealthReport& health);

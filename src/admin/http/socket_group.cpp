@@ -9,8 +9,8 @@
 
 namespace tandemq {
 
-Result<void> give_to_group(const std::string& socket_path, const std::string& group,
-                           bool is_default) {
+Result<void> set_socket_group(const std::string& socket_path, const std::string& group,
+                              bool is_default) {
   constexpr std::size_t kGroupBytes = 65'536;
   if (group.empty()) return {};
   std::array<char, kGroupBytes> buffer{};

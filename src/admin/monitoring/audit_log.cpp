@@ -30,7 +30,7 @@ AuditLog::AuditLog(const AuditConfig& config, std::string node_id, Callbacks cal
 AuditLog::~AuditLog() {
   if (!worker_.is_started()) return;
   // Beyond the bound: it is the last one, and says what was lost.
-  mailbox_.put({Mark{"audit_stopped", callbacks_.now()}, turned_away_.exchange(0)});
+  mailbox_.put({Mark{"audit_stopped", callbacks_.now()}, rejected_.exchange(0)});
   ++waiting_;
   worker_.finish();
 }
@@ -57,11 +57,11 @@ void AuditLog::put_entry(Entry&& entry) {
   if (!active()) return;
   if (waiting_.fetch_add(1) >= kWaitingMax) {
     --waiting_;
-    ++turned_away_;
+    ++rejected_;
     ++lost_;
     return;
   }
-  mailbox_.put({std::move(entry), turned_away_.exchange(0)});
+  mailbox_.put({std::move(entry), rejected_.exchange(0)});
 }
 
 void AuditLog::reopen() {
@@ -116,16 +116,16 @@ void AuditLog::write_batch() {
     if (count <= 0) break;
     written += static_cast<std::size_t>(count);
   }
-  const std::string why = written < batch_.size() ? errno_words() : "";
-  std::uint64_t lost = 0;      // Lines of this batch.
-  std::uint64_t foretold = 0;  // Of those before it that one of them was to tell of.
-  std::size_t whole = 0;       // Where the last line ends that was written.
+  const std::string reason = written < batch_.size() ? errno_words() : "";
+  std::uint64_t lost = 0;        // Lines of this batch.
+  std::uint64_t unreported = 0;  // Of those before it that one of them was to tell of.
+  std::size_t whole = 0;         // Where the last line ends that was written.
   for (const Line& line : batch_lines_) {
     if (line.end <= written) {
       whole = line.end;
     } else {
       ++lost;
-      foretold += line.lost;
+      unreported += line.lost;
     }
   }
   lines_ += batch_lines_.size() - lost;
@@ -133,8 +133,8 @@ void AuditLog::write_batch() {
   batch_.clear();
   if (lost == 0) return void(failing_ = false);
   torn_ = written > whole;
-  unwritten_ += foretold;
-  lose(lost, "it cannot be written: " + why);
+  unwritten_ += unreported;
+  lose(lost, "it cannot be written: " + reason);
   file_.reset();  // Reopen later.
 }
 
@@ -154,12 +154,12 @@ void AuditLog::write_journal(const Json& fields) {
 }
 
 // Said once, and again when it has worked in between.
-void AuditLog::lose(std::uint64_t count, const std::string& why) {
+void AuditLog::lose(std::uint64_t count, const std::string& reason) {
   unwritten_ += count;
   lost_ += count;
   if (std::exchange(failing_, true)) return;
   callbacks_.warn(fmt::format("audit.destination = {}: {}; lines are lost, and counted",
-                              config_.destination, why));
+                              config_.destination, reason));
 }
 
 }  // namespace tandemq

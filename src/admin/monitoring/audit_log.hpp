@@ -67,14 +67,14 @@ class AuditLog {
   void add_line(Waiting& waiting);
   void write_batch();
   void write_journal(const Json& fields);
-  void lose(std::uint64_t count, const std::string& why);
+  void lose(std::uint64_t count, const std::string& reason);
   bool open_file();
 
   const AuditConfig config_;
   const std::string node_id_;
   const Callbacks callbacks_;
   std::atomic<std::uint32_t> waiting_{0};
-  std::atomic<std::uint64_t> turned_away_{0};  // Since the last one that was let in.
+  std::atomic<std::uint64_t> rejected_{0};  // Since the last one that was let in.
   std::atomic<std::uint64_t> lines_{0};
   std::atomic<std::uint64_t> lost_{0};
   Mailbox<Waiting> mailbox_;

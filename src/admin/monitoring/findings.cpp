@@ -46,7 +46,7 @@ void add_rows(const Json& report, const std::string& node, std::vector<Json>& ro
 
 }  // namespace
 
-Result<void> Findings::take(const std::string& node, const std::string& report, Instant now) {
+Result<void> Findings::store(const std::string& node, const std::string& report, Instant now) {
   const Result<Json> all = parse_json(report);
   if (report.size() > kReportBytesMax || !all || !all->is_array())
     return failure("Expected a JSON list of findings, at most 256 KB.");
@@ -68,12 +68,12 @@ Result<void> Findings::take(const std::string& node, const std::string& report, 
   return {};
 }
 
-std::string Findings::news() const {
+std::string Findings::own_report() const {
   return ours_.is_null() ? std::string() : json_text(ours_);
 }
 
-void Findings::take_news(const std::string& news) {
-  const Result<Json> report = parse_json(news);
+void Findings::set_peer_report(const std::string& text) {
+  const Result<Json> report = parse_json(text);
   if (!report || !report->is_object() || !report->contains("checked_at")) return;
   const auto findings = report->find("findings");
   if (findings != report->end() && findings->is_array() && are_objects(*findings))

@@ -15,10 +15,10 @@ namespace tandemq {
 class Findings {
  public:
   // `report`: a JSON list of what `tandemqctl --json doctor` shows. The error is for the doctor.
-  Result<void> take(const std::string& node, const std::string& report, Instant now);
+  Result<void> store(const std::string& node, const std::string& report, Instant now);
   // For the other node; empty: this machine has not been checked.
-  [[nodiscard]] std::string news() const;
-  void take_news(const std::string& news);
+  [[nodiscard]] std::string own_report() const;
+  void set_peer_report(const std::string& text);
 
   // Errors of both machines first, then warnings. A machine without any has one row.
   [[nodiscard]] std::vector<Json> rows(const std::string& node, bool has_peer) const;

@@ -7,21 +7,21 @@
 namespace tandemq {
 namespace {
 
-std::string about_primary(const NodeStatus& status) {
+std::string describe_primary(const NodeStatus& status) {
   if (!status.pair) return "It serves the clients; it has no peer.";
   const failover::Verdict& verdict = status.pair->failover.verdict;
   if (verdict.is_standby_fit()) return "It serves the clients, its standby is in sync.";
   return fmt::format("It serves the clients, its standby could not take over: {}.", verdict.text());
 }
 
-std::string about_memory(const NodeStatus& status) {
+std::string describe_memory(const NodeStatus& status) {
   if (status.memory_pressure == "publishers")
     return " Memory is short: the broker does not read from the clients that publish most.";
   if (status.memory_pressure == "connections") return " Memory is short: new clients are refused.";
   return {};
 }
 
-std::string about_standby(const PairStatus& pair) {
+std::string describe_standby(const PairStatus& pair) {
   const failover::Verdict& verdict = pair.failover.verdict;
   if (verdict.is_standby_fit()) return "It follows the primary and is in sync.";
   if (pair.replication.phase == "no primary")
@@ -35,23 +35,24 @@ HealthReport health_of(const Result<NodeStatus>& status, bool stopping) {
   if (!status) return {false, false, false, "unknown", status.error().text};
   HealthReport health{true, false, false, status->leads ? "primary" : "standby", {}};
   if (status->disk_stalled_for > 0ms) {
-    health.why = "Its disk is stalled, so it cannot store messages.";
+    health.reason = "Its disk is stalled, so it cannot store messages.";
   } else if (stopping) {
-    health.why = "It is stopping.";
+    health.reason = "It is stopping.";
   } else if (status->pair && !status->pair->other_site.empty()) {
     health.primary = status->leads;  // A load balancer must not cut off the clients of this site.
-    health.why = fmt::format("Two sites lead: clients here do not see the messages of those of {}.",
-                             status->pair->other_site);
+    health.reason =
+        fmt::format("Two sites lead: clients here do not see the messages of those of {}.",
+                    status->pair->other_site);
   } else if (status->leads && status->pair && !status->pair->failover.verdict.unreachable.empty()) {
     health.primary = true;  // A keepalived that tracks this must be able to add the address.
-    health.why =
+    health.reason =
         "It leads, but clients cannot reach it: " + status->pair->failover.verdict.unreachable;
   } else if (status->leads) {
     health.ready = health.primary = true;
-    health.why = about_primary(*status) + about_memory(*status);
+    health.reason = describe_primary(*status) + describe_memory(*status);
   } else if (status->pair) {
     health.ready = status->pair->failover.verdict.is_standby_fit();
-    health.why = about_standby(*status->pair);
+    health.reason = describe_standby(*status->pair);
   }
   return health;
 }

@@ -138,22 +138,21 @@ void add_peer(MetricsPage& page, const PeerStats& peer) {
     page.gauge("replication_lag_seconds",
                "How long the oldest record that the standby has not acknowledged has waited.",
                to_seconds(*peer.lag_time));
-  if (peer.heard_ago)
+  if (peer.primary_silence)
     page.gauge("primary_silence_seconds", "Time since the last message from the primary.",
-               to_seconds(*peer.heard_ago));
+               to_seconds(*peer.primary_silence));
   if (peer.has_second_path)
     page.gauge("second_path_silence_seconds", "Time since the last heartbeat on the second path.",
                peer.second_path_age ? to_seconds(*peer.second_path_age)
                                     : std::numeric_limits<double>::infinity());
-  if (peer.gateway_answers)
-    page.gauge("gateway_up", "1 while one of failover.gateway answers.",
-               *peer.gateway_answers ? 1 : 0);
-  if (peer.witness_answers)
+  if (peer.gateway_up)
+    page.gauge("gateway_up", "1 while one of failover.gateway answers.", *peer.gateway_up ? 1 : 0);
+  if (peer.witness_up)
     page.gauge("witness_up", "1 while the witness answers, and its record is of use.",
-               *peer.witness_answers ? 1 : 0);
-  if (peer.witness_takes_writes)
+               *peer.witness_up ? 1 : 0);
+  if (peer.witness_writable)
     page.gauge("witness_writable", "1 as long as the witness has not refused a write.",
-               *peer.witness_takes_writes ? 1 : 0);
+               *peer.witness_writable ? 1 : 0);
   if (peer.witness_age)
     page.gauge("witness_age_seconds", "How long ago the witness has answered.",
                to_seconds(*peer.witness_age));
@@ -338,16 +337,16 @@ CoreStats core_stats(const NodeStatus& status) {
     known.lag_bytes = pair.replication.leading->lag_bytes;
     known.lag_time = pair.replication.leading->lag_time;
   }
-  known.heard_ago = pair.peer.heard_ago;
+  known.primary_silence = pair.peer.heard_ago;
   known.different_settings = pair.peer.different_settings.size();
   known.would_serve = pair.failover.serves_if_peer_dies;
   known.standby_ready = pair.failover.verdict.is_standby_fit();
   known.has_second_path = pair.failover.has_second_path;
   known.second_path_age = pair.failover.second_path_age;
-  known.gateway_answers = pair.failover.gateway_answers;
+  known.gateway_up = pair.failover.gateway_answers;
   if (pair.witness) {
-    known.witness_answers = pair.witness->answers;
-    known.witness_takes_writes = pair.witness->takes_writes;
+    known.witness_up = pair.witness->answers;
+    known.witness_writable = pair.witness->takes_writes;
     known.witness_age = pair.witness->age;
   }
   return stats;
@@ -381,7 +380,7 @@ void add_bridges(MetricsPage& page, const std::vector<BridgeReport>& bridges) {
   each([&](const BridgeReport& one, Label label) {
     page.counter("bridge_duplicates_total",
                  "Of these, messages that had come by another path, or were from here.",
-                 one.repeated, std::move(label));
+                 one.duplicates, std::move(label));
   });
   each([&](const BridgeReport& one, Label label) {
     page.counter("bridge_refused_total", "Messages that the other site of a bridge has refused.",

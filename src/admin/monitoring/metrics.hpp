@@ -22,12 +22,12 @@ struct PeerStats {
   std::uint64_t lag_records = 0;
   std::optional<std::uint64_t> lag_bytes{};       // Only on a primary.
   std::optional<Milliseconds> lag_time{};         // Only on a primary.
-  std::optional<Milliseconds> heard_ago{};        // Only on a standby that has had a primary.
+  std::optional<Milliseconds> primary_silence{};  // Only on a standby that has had a primary.
   std::optional<Milliseconds> second_path_age{};  // None: nothing has come on it.
-  std::optional<bool> witness_answers{};          // None: there is no witness.
-  std::optional<bool> witness_takes_writes{};     // The same.
+  std::optional<bool> witness_up{};               // None: there is no witness.
+  std::optional<bool> witness_writable{};         // The same.
   std::optional<Milliseconds> witness_age{};      // None: it has never answered.
-  std::optional<bool> gateway_answers{};          // None: no policy asks for gateways.
+  std::optional<bool> gateway_up{};               // None: no policy asks for gateways.
   bool would_serve = false;                       // If the other node died now.
   std::uint64_t different_settings = 0;
   bool has_second_path = false;
@@ -48,7 +48,7 @@ struct BridgeReport {
   std::uint64_t queued = 0;
   std::uint64_t queued_bytes = 0;
   std::uint64_t refused_kept = 0;  // By the other site, until an operator decides.
-  std::uint64_t repeated = 0;      // That it has brought, and this broker had already.
+  std::uint64_t duplicates = 0;    // That it has brought, and this broker had already.
 };
 
 // Values that only the core thread has.

@@ -22,7 +22,7 @@ TEST_CASE("every command has a name of its own, a sentence and columns") {
   for (const Command& command : commands()) {
     INFO(command.name);
     CHECK(names.insert(command.name).second);
-    CHECK(command.about.ends_with('.'));
+    CHECK(command.description.ends_with('.'));
     CHECK_FALSE(std::empty(command.columns));
     CHECK(find_command(command.name) == &command);
   }
@@ -35,7 +35,7 @@ TEST_CASE("every argument is explained, and a required word stands before option
     bool optional = false;
     for (const CommandArgument& argument : command.arguments) {
       INFO(command.name, " ", argument.name);
-      CHECK(argument.about.ends_with('.'));
+      CHECK(argument.description.ends_with('.'));
       const bool plain = argument.kind == CommandArgument::Kind::word ||
                          argument.kind == CommandArgument::Kind::words;
       CHECK_FALSE((plain && argument.required && optional));

@@ -15,7 +15,7 @@ std::string chosen(Lab& lab, const Json& arguments) {
   std::string names;
   SessionCursor cursor;
   for (const ClientReport& one : list_clients(lab.context(), cursor))
-    if (filter->takes(lab.context(), one, lab.now)) names += one.client_id + " ";
+    if (filter->accepts(lab.context(), one, lab.now)) names += one.client_id + " ";
   return names;
 }
 
@@ -50,7 +50,7 @@ TEST_CASE("a client that sends something while the list is made is in it") {
   const Instant begun = lab.now;
   lab.advance(1ms);
   busy.publish("t", "x");
-  CHECK(ClientFilter().takes(lab.context(), *inspect_client(lab.context(), "busy"), begun));
+  CHECK(ClientFilter().accepts(lab.context(), *inspect_client(lab.context(), "busy"), begun));
 }
 
 TEST_CASE("the largest rows are kept, and the largest is first") {

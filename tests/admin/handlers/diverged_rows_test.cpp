@@ -20,7 +20,7 @@ OpenedRecord record_of(std::vector<Mutation> mutations) {
 
 std::vector<Json> rows_of(std::vector<Mutation> mutations, bool messages_only = false) {
   std::vector<Json> rows;
-  DivergedRows(messages_only).take(record_of(std::move(mutations)), rows);
+  DivergedRows(messages_only).append_rows(record_of(std::move(mutations)), rows);
   return rows;
 }
 
@@ -44,9 +44,9 @@ TEST_CASE("a payload that is no text is shown in base64") {
 TEST_CASE("a session has its client's name as long as the tail knows it") {
   std::vector<Json> rows;
   DivergedRows all(false);
-  all.take(record_of({Acknowledged{kAnn, 3}, SessionOpened{kAnn, "ann", "user", 60, {}, true}}),
-           rows);
-  all.take(record_of({Acknowledged{kAnn, 4}, SessionEnded{kAnn}, SessionEnded{kAnn}}), rows);
+  all.append_rows(
+      record_of({Acknowledged{kAnn, 3}, SessionOpened{kAnn, "ann", "user", 60, {}, true}}), rows);
+  all.append_rows(record_of({Acknowledged{kAnn, 4}, SessionEnded{kAnn}, SessionEnded{kAnn}}), rows);
   REQUIRE(rows.size() == 5);
   CHECK(rows[0]["client"] == "session 1");
   CHECK(rows[0]["detail"] == "packet id 3");

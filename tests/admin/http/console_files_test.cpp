@@ -19,7 +19,7 @@ TEST_CASE("the program has the files of the web console as they are checked in")
     CHECK(file->bytes == tidy::read_file(std::string("src/console/built/") + name));
   }
   CHECK(find_console_file("/console/") == nullptr);
-  CHECK(tag_of(*find_console_file("/")) != tag_of(*find_console_file("/console/app.js")));
+  CHECK(etag_of(*find_console_file("/")) != etag_of(*find_console_file("/console/app.js")));
 }
 
 TEST_CASE("the page loads nothing but files of the program, as its policy demands") {

@@ -26,9 +26,9 @@ std::vector<std::string> summary_of(const Findings& findings, bool has_peer = tr
 TEST_CASE("the findings of both machines are listed, errors first") {
   Findings ours;
   Findings theirs;
-  REQUIRE(ours.take("a", kSick, Instant{1'000}));
-  REQUIRE(theirs.take("b", kSick, Instant{2'000}));
-  ours.take_news(theirs.news());
+  REQUIRE(ours.store("a", kSick, Instant{1'000}));
+  REQUIRE(theirs.store("b", kSick, Instant{2'000}));
+  ours.set_peer_report(theirs.own_report());
   CHECK(summary_of(ours) ==
         std::vector<std::string>{"a error: Start keepalived.", "b error: Start keepalived.",
                                  "a warning: Have NTP set both.", "b warning: Have NTP set both."});
@@ -37,10 +37,10 @@ TEST_CASE("the findings of both machines are listed, errors first") {
 
 TEST_CASE("a machine in order has one row, and one that was not checked says how to do it") {
   Findings findings;
-  CHECK(findings.news().empty());
+  CHECK(findings.own_report().empty());
   CHECK(summary_of(findings, false) ==
         std::vector<std::string>{"a not checked: Run 'sudo tandemqctl doctor' on that node."});
-  REQUIRE(findings.take("a", kSound, Instant{1'000}));
+  REQUIRE(findings.store("a", kSound, Instant{1'000}));
   const auto lines = summary_of(findings);
   REQUIRE(lines.size() == 2);
   CHECK(lines[0].starts_with("the other node not checked: "));
@@ -49,11 +49,11 @@ TEST_CASE("a machine in order has one row, and one that was not checked says how
 
 TEST_CASE("what is not a list of findings is refused, and the last ones stay") {
   Findings findings;
-  REQUIRE(findings.take("a", kSound, Instant{1'000}));
+  REQUIRE(findings.store("a", kSound, Instant{1'000}));
   for (const char* const wrong : {"", "{}", "[1]", R"([{"state":"bad"}])"})
-    CHECK_FALSE(findings.take("a", wrong, Instant{2'000}));
-  findings.take_news("{");
-  findings.take_news("{}");
+    CHECK_FALSE(findings.store("a", wrong, Instant{2'000}));
+  findings.set_peer_report("{");
+  findings.set_peer_report("{}");
   CHECK(findings.rows("a", false)[0]["checked_at"] == 1'000);
 }
 

@@ -48,7 +48,7 @@ TEST_CASE("no node is ready while two sites lead, but a primary keeps its client
     const HealthReport health = health_of(status, false);
     CHECK_FALSE(health.ready);
     CHECK(health.primary == status.leads);
-    CHECK(health.why.starts_with("Two sites lead"));
+    CHECK(health.reason.starts_with("Two sites lead"));
   }
 }
 
@@ -60,35 +60,35 @@ TEST_CASE("a node that leads is ready, with its standby or without") {
     CHECK(health.primary);
     CHECK(health.role == "primary");
   }
-  CHECK(health_of(alone(), false).why == "It serves the clients; it has no peer.");
-  CHECK(health_of(primary(true, true), false).why ==
+  CHECK(health_of(alone(), false).reason == "It serves the clients; it has no peer.");
+  CHECK(health_of(primary(true, true), false).reason ==
         "It serves the clients, its standby is in sync.");
   CHECK(health_of(primary(true, false), false)
-            .why.starts_with(
+            .reason.starts_with(
                 "It serves the clients, its standby could not take over: it is not in sync yet."));
   CHECK(health_of(primary(false, false), false)
-            .why.starts_with(
+            .reason.starts_with(
                 "It serves the clients, its standby could not take over: it is not connected."));
 }
 
 TEST_CASE("a primary that is short of memory is ready, and says so") {
   NodeStatus status = primary(true, true);
   status.memory_pressure = "none";
-  CHECK(health_of(status, false).why == "It serves the clients, its standby is in sync.");
+  CHECK(health_of(status, false).reason == "It serves the clients, its standby is in sync.");
   status.memory_pressure = "publishers";
   CHECK(health_of(status, false).ready);
-  CHECK(health_of(status, false).why ==
+  CHECK(health_of(status, false).reason ==
         "It serves the clients, its standby is in sync. Memory is short: the broker does not read "
         "from the clients that publish most.");
   status.memory_pressure = "connections";
-  CHECK(health_of(status, false).why.ends_with("Memory is short: new clients are refused."));
+  CHECK(health_of(status, false).reason.ends_with("Memory is short: new clients are refused."));
 }
 
 TEST_CASE("a standby is ready when it follows and is in sync, and never primary") {
   struct Row {
     NodeStatus status;
     bool ready;
-    const char* why;
+    const char* reason;
   };
   const Row rows[] = {
       {standby("following", true), true, "It follows the primary and is in sync."},
@@ -103,7 +103,7 @@ TEST_CASE("a standby is ready when it follows and is in sync, and never primary"
     CHECK(health.ready == row.ready);
     CHECK_FALSE(health.primary);
     CHECK(health.role == "standby");
-    CHECK(health.why.starts_with(row.why));
+    CHECK(health.reason.starts_with(row.reason));
   }
 }
 
@@ -113,7 +113,7 @@ TEST_CASE("a node that stops is alive and nothing else") {
     CHECK(health.live);
     CHECK_FALSE(health.ready);
     CHECK_FALSE(health.primary);
-    CHECK(health.why == "It is stopping.");
+    CHECK(health.reason == "It is stopping.");
   }
 }
 
@@ -123,7 +123,7 @@ TEST_CASE("a core that does not answer is not alive") {
   CHECK_FALSE(health.ready);
   CHECK_FALSE(health.primary);
   CHECK(health.role == "unknown");
-  CHECK(health.why == "The broker does not answer.");
+  CHECK(health.reason == "The broker does not answer.");
 }
 
 }  // namespace tandemq

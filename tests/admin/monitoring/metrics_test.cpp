@@ -238,7 +238,7 @@ TEST_CASE("every family has a sentence, a type and a name in the style of Promet
 
 TEST_CASE("a standby tells of its role, log, link and machine, and not of clients") {
   CoreStats core{false, 3, 70, 0, 0, PeerStats{true, true, 7}, std::nullopt};
-  core.peer->heard_ago = 250ms;
+  core.peer->primary_silence = 250ms;
   const auto seen = samples(node_with(core));
   CHECK(seen.at("tandemq_role{role=\"primary\"}") == 0);
   CHECK(seen.at("tandemq_role{role=\"standby\"}") == 1);
@@ -315,7 +315,7 @@ TEST_CASE("the figures of the core are those of the status") {
   CHECK(two.peer->lag_records == 1);
   CHECK(two.peer->lag_bytes == std::optional<std::uint64_t>(250));
   CHECK(samples(node_with(two)).at("tandemq_replication_lag_seconds") == doctest::Approx(1.25));
-  CHECK_FALSE(two.peer->heard_ago.has_value());
+  CHECK_FALSE(two.peer->primary_silence.has_value());
 }
 
 TEST_CASE("a standby has the time since it has heard its primary") {
@@ -325,9 +325,9 @@ TEST_CASE("a standby has the time since it has heard its primary") {
   CHECK_FALSE(stats.leads);
   REQUIRE(stats.peer.has_value());
   CHECK_FALSE(stats.peer->connected);
-  CHECK(stats.peer->heard_ago == 1'500ms);
+  CHECK(stats.peer->primary_silence == 1'500ms);
   CHECK_FALSE(stats.peer->second_path_age.has_value());
-  CHECK_FALSE(stats.peer->gateway_answers.has_value());
+  CHECK_FALSE(stats.peer->gateway_up.has_value());
 }
 
 TEST_CASE("the second path and the gateways have figures where they are used") {
@@ -349,7 +349,7 @@ TEST_CASE("the second path and the gateways have figures where they are used") {
 TEST_CASE("a witness has figures where there is one, and an age once it has answered") {
   NodeStatus status;
   PairStatus& pair = status.pair.emplace();
-  CHECK_FALSE(core_stats(status).peer->witness_answers.has_value());
+  CHECK_FALSE(core_stats(status).peer->witness_up.has_value());
   pair.witness.emplace();
   CHECK_FALSE(core_stats(status).peer->witness_age.has_value());
   pair.witness = WitnessStatus{true, false, 250ms, "", {}};

@@ -1,4 +1,4 @@
-#include "admin/handlers/meant_client.hpp"
+#include "admin/handlers/client_search.hpp"
 
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/client_filter.hpp"
@@ -43,7 +43,7 @@ std::vector<std::string> clients_at(Runner& runner, const std::string& address) 
       std::vector<std::string> ids;
       SessionCursor next = cursor;
       for (const ClientReport& one : list_clients(context, next))
-        if (filter.takes(context, one, now)) ids.push_back(one.client_id);
+        if (filter.accepts(context, one, now)) ids.push_back(one.client_id);
       return std::pair(std::move(ids), next);
     });
     if (!page) break;

@@ -1,4 +1,4 @@
-#include "admin/http/console_visit.hpp"
+#include "admin/http/console_request.hpp"
 
 #include "admin/http/console_files.hpp"
 
@@ -37,9 +37,11 @@ constexpr std::array<ConsoleError, 12> kConsoleErrors = {{{400, "bad_request"},
                                                           {500, "internal"},
                                                           {503, "busy"}}};
 
-void refuse_entry(httplib::Response& response, const ConsoleRefusal& refusal) {
-  using Why = ConsoleRefusal::Why;
-  const int status = refusal.why == Why::denied ? 401 : refusal.why == Why::paused ? 429 : 503;
+void refuse_access(httplib::Response& response, const ConsoleRefusal& refusal) {
+  using Cause = ConsoleRefusal::Cause;
+  const int status = refusal.cause == Cause::denied   ? 401
+                     : refusal.cause == Cause::paused ? 429
+                                                      : 503;
   refuse_console(response, status, refusal.text);
 }
 
@@ -50,7 +52,7 @@ Json json_of(const CommandArgument& argument) {
             {"kind", kKinds.at(static_cast<std::size_t>(argument.kind))},
             {"type", kTypes.at(static_cast<std::size_t>(argument.type))},
             {"required", argument.required},
-            {"description", argument.about}};
+            {"description", argument.description}};
   if (argument.type == CommandArgument::Type::number) json["max"] = argument.max;
   if (!argument.allowed.empty())
     json["allowed"] = std::vector<std::string>(argument.allowed.begin(), argument.allowed.end());
@@ -67,23 +69,23 @@ Json json_of(const CommandColumn& column) {
 }
 
 Json json_of(const Command& command) {
-  constexpr std::array kAnswers = {"record", "rows", "live"};
+  constexpr std::array kResponses = {"record", "rows", "live"};
   Json arguments = Json::array();
   for (const CommandArgument& argument : command.arguments)
     if (!argument.local) arguments.push_back(json_of(argument));
   Json columns = Json::array();
   for (const CommandColumn& column : command.columns) columns.push_back(json_of(column));
   return {{"name", command.name},
-          {"description", command.about},
-          {"response", kAnswers.at(static_cast<std::size_t>(command.answer))},
+          {"description", command.description},
+          {"response", kResponses.at(static_cast<std::size_t>(command.response))},
           {"changes", command.effect == Command::Effect::changes},
-          {"viewer", command.effect == Command::Effect::shows},
+          {"viewer", command.effect == Command::Effect::reads},
           {"arguments", std::move(arguments)},
           {"columns", std::move(columns)}};
 }
 
 bool is_on_console(const Command& command) {
-  return is_for_broker(command) && command.effect != Command::Effect::admits;
+  return is_for_broker(command) && command.effect != Command::Effect::grants_access;
 }
 
 }  // namespace
@@ -93,12 +95,12 @@ bool is_for_console(const IncomingRequest& request) {
          (request.path == "/" && request.accepts_html);
 }
 
-void refuse_console(httplib::Response& response, int status, const std::string& why) {
+void refuse_console(httplib::Response& response, int status, const std::string& message) {
   const auto* const found =
       std::find_if(kConsoleErrors.begin(), kConsoleErrors.end(),
                    [status](const ConsoleError& one) { return one.status == status; });
   const char* const code = found == kConsoleErrors.end() ? "failed" : found->code;
-  answer_json(response, status, {{"error", {{"code", code}, {"text", why}}}});
+  respond_json(response, status, {{"error", {{"code", code}, {"text", message}}}});
 }
 
 Json commands_json() {
@@ -108,11 +110,11 @@ Json commands_json() {
   return all;
 }
 
-void ConsoleVisit::serve() {
+void ConsoleRequest::serve() {
   connection_.respond([this](httplib::Response& response) { route(response); }, refuse_console);
 }
 
-void ConsoleVisit::route(httplib::Response& response) {
+void ConsoleRequest::route(httplib::Response& response) {
   response.set_header("X-Content-Type-Options", "nosniff");
   response.set_header("Referrer-Policy", "no-referrer");
   const bool reads = request_.is_read_only();
@@ -125,7 +127,7 @@ void ConsoleVisit::route(httplib::Response& response) {
                           "The web console needs TLS: open it with https://, or set admin.http to "
                           "https://HOST:PORT?cert=FILE&key=FILE.");
   }
-  if (!is_api) return answer_file(response);
+  if (!is_api) return serve_file(response);
   response.set_header("Cache-Control", "no-store");
   const bool lists = request_.path == "/v1/commands";
   if (lists ? !reads : request_.method != "POST") {
@@ -133,12 +135,12 @@ void ConsoleVisit::route(httplib::Response& response) {
     return refuse_console(response, 405,
                           lists ? "Use GET here." : "Commands are sent as POST /v1/COMMAND.");
   }
-  if (lists) return answer_json(response, 200, commands_json());
+  if (lists) return respond_json(response, 200, commands_json());
   if (request_.path == "/v1/login") return log_in(response);
   auto found = parts_.callbacks.find(request_.bearer, connection_.address());
   if (!found) {
     response.set_header("WWW-Authenticate", "Bearer");
-    return refuse_entry(response, found.error());
+    return refuse_access(response, found.error());
   }
   session_ = std::move(*found);
   auto admitted = parts_.limits.admit(session_);
@@ -148,10 +150,10 @@ void ConsoleVisit::route(httplib::Response& response) {
   run_command(response);
 }
 
-void ConsoleVisit::answer_file(httplib::Response& response) {
+void ConsoleRequest::serve_file(httplib::Response& response) {
   const ConsoleFile* const file = find_console_file(request_.path);
   if (file == nullptr) return refuse_console(response, 404, "There is no such file.");
-  const std::string tag = tag_of(*file);
+  const std::string tag = etag_of(*file);
   response.set_header("Content-Security-Policy", kPolicy);
   response.set_header("Cache-Control", "no-cache");
   response.set_header("ETag", tag);
@@ -163,7 +165,7 @@ void ConsoleVisit::answer_file(httplib::Response& response) {
   response.set_content(file->bytes.data(), file->bytes.size(), file->type);
 }
 
-void ConsoleVisit::log_in(httplib::Response& response) {
+void ConsoleRequest::log_in(httplib::Response& response) {
   if (request_.content_length > kSmallBodyMax)
     return refuse_console(response, 413,
                           fmt::format("A login has at most {} bytes.", kSmallBodyMax));
@@ -178,38 +180,38 @@ void ConsoleVisit::log_in(httplib::Response& response) {
   call.console = connection_.address();
   if (session) {
     call.user = session->user;
-    answer_json(response, 200,
-                {{"token", session->token},
-                 {"role", session->may_change ? "operator" : "viewer"},
-                 {"user", session->user},
-                 {"expires_at", session->ends_at_ms}});
+    respond_json(response, 200,
+                 {{"token", session->token},
+                  {"role", session->may_change ? "operator" : "viewer"},
+                  {"user", session->user},
+                  {"expires_at", session->ends_at_ms}});
   } else {
     call.error = session.error().text;
-    refuse_entry(response, session.error());
+    refuse_access(response, session.error());
     call.count = parts_.limits.count_refused_login(std::chrono::steady_clock::now());
     if (call.count == 0) return;
   }
   parts_.calls.report(std::move(call));
 }
 
-void ConsoleVisit::run_command(httplib::Response& response) {
+void ConsoleRequest::run_command(httplib::Response& response) {
   AdminCall call;
   call.user = session_.user;
   call.console = connection_.address();
   CallerRights rights;
   rights.body_max = session_.may_change ? kOperatorBodyMax : kViewerBodyMax;
-  rights.may = [this](const Command& command) -> Result<void> {
+  rights.check = [this](const Command& command) -> Result<void> {
     const std::string name(command.name);
     if (!is_on_console(command)) return failure("Run 'tandemqctl {}' on the node instead.", name);
-    if (!session_.may_change && command.effect != Command::Effect::shows)
+    if (!session_.may_change && command.effect != Command::Effect::reads)
       return failure("This session may only look, and '{}' needs an operator.", name);
     return {};
   };
-  rights.lasts = [this] {
+  rights.is_still_valid = [this] {
     const auto found = parts_.callbacks.find(session_.token, connection_.address());
-    return found || found.error().why == ConsoleRefusal::Why::no_answer;
+    return found || found.error().cause == ConsoleRefusal::Cause::no_response;
   };
-  parts_.calls.answer(connection_, response, std::move(call), rights);
+  parts_.calls.respond(connection_, response, std::move(call), rights);
 }
 
 }  // namespace tandemq

@@ -11,7 +11,7 @@
 
 namespace tandemq {
 
-class CommandCalls;
+class CommandDispatcher;
 class HttpLoop;
 
 class AdminServer {
@@ -31,7 +31,7 @@ class AdminServer {
   AdminSocket& socket_;
   CommandHandlers handlers_;  // Until start(), as the next one.
   CallReport report_;
-  std::unique_ptr<CommandCalls> calls_;
+  std::unique_ptr<CommandDispatcher> calls_;
   std::unique_ptr<HttpLoop> loop_;  // Null while it does not run.
 };
 

@@ -1,4 +1,4 @@
-#include "admin/http/command_calls.hpp"
+#include "admin/http/command_dispatcher.hpp"
 
 #include "base/ensure.hpp"
 #include "base/excerpt.hpp"
@@ -17,7 +17,7 @@ namespace {
 constexpr std::string_view kCommandPath = "/v1/";
 constexpr const char* kJsonType = "application/json";
 constexpr const char* kLinesType = "application/x-ndjson";
-constexpr Seconds kRightsEvery = 3s;
+constexpr Seconds kSessionCheckInterval = 3s;
 
 // "/v1/clients/list" is the command "clients list".
 const Command* command_at(const std::string& path) {
@@ -27,18 +27,18 @@ const Command* command_at(const std::string& path) {
 }
 
 // Counts the streams that run.
-class StreamPlace {
+class StreamSlot {
  public:
   // Null: `max` run already.
-  static std::shared_ptr<StreamPlace> take(std::atomic<int>& count, int max) {
-    if (count.fetch_add(1) < max) return std::make_shared<StreamPlace>(count);
+  static std::shared_ptr<StreamSlot> take(std::atomic<int>& count, int max) {
+    if (count.fetch_add(1) < max) return std::make_shared<StreamSlot>(count);
     --count;
     return nullptr;
   }
-  explicit StreamPlace(std::atomic<int>& count) : count_(count) {}
-  ~StreamPlace() { --count_; }
-  StreamPlace(const StreamPlace&) = delete;
-  StreamPlace& operator=(const StreamPlace&) = delete;
+  explicit StreamSlot(std::atomic<int>& count) : count_(count) {}
+  ~StreamSlot() { --count_; }
+  StreamSlot(const StreamSlot&) = delete;
+  StreamSlot& operator=(const StreamSlot&) = delete;
 
  private:
   std::atomic<int>& count_;
@@ -46,54 +46,55 @@ class StreamPlace {
 
 }  // namespace
 
-void answer_json(httplib::Response& response, int status, const Json& body) {
+void respond_json(httplib::Response& response, int status, const Json& body) {
   response.status = status;
   response.set_content(json_text(body) + "\n", kJsonType);
 }
 
-CommandCalls::CommandCalls(CommandHandlers handlers, CallReport report_call, const Terms& terms)
-    : handlers_(std::move(handlers)), report_call_(std::move(report_call)), terms_(terms) {
+CommandDispatcher::CommandDispatcher(CommandHandlers handlers, CallReport report_call,
+                                     const Settings& settings)
+    : handlers_(std::move(handlers)), report_call_(std::move(report_call)), settings_(settings) {
   for (const Command& command : commands()) {
-    const bool rows = command.answer != Command::Answer::record;
+    const bool rows = command.response != Command::Response::record;
     if (!is_for_broker(command)) continue;
     ENSURE(rows ? handlers_.rows.contains(command.name) : handlers_.records.contains(command.name),
            "every command of the table has its handler");
   }
 }
 
-void CommandCalls::answer(HttpConnection& connection, httplib::Response& response, AdminCall call,
-                          const CallerRights& rights) {
+void CommandDispatcher::respond(HttpConnection& connection, httplib::Response& response,
+                                AdminCall call, const CallerRights& rights) {
   // The caller chooses parts of both texts, and the audit trail keeps them.
   call.error = excerpt(execute(connection, call, response, rights));
   call.command = excerpt(call.command);
   report(std::move(call));
 }
 
-void CommandCalls::report(AdminCall call) const {
+void CommandDispatcher::report(AdminCall call) const {
   if (report_call_) report_call_(std::move(call));
 }
 
-std::string CommandCalls::refuse(httplib::Response& response, int status,
-                                 const std::string& why) const {
-  terms_.refuse(response, status, why);
-  return why;
+std::string CommandDispatcher::refuse(httplib::Response& response, int status,
+                                      const std::string& message) const {
+  settings_.refuse(response, status, message);
+  return message;
 }
 
-std::string CommandCalls::execute(HttpConnection& connection, AdminCall& call,
-                                  httplib::Response& response, const CallerRights& rights) {
+std::string CommandDispatcher::execute(HttpConnection& connection, AdminCall& call,
+                                       httplib::Response& response, const CallerRights& rights) {
   const IncomingRequest& request = connection.request();
   const Command* command = command_at(request.path);
   call.command = command == nullptr ? request.path : std::string(command->name);
   if (command == nullptr || !is_for_broker(*command))
     return refuse(response, 404, fmt::format("Unknown command '{}'.", request.path));
-  if (const Result<void> allowed = rights.may ? rights.may(*command) : Result<void>(); !allowed)
+  if (const Result<void> allowed = rights.check ? rights.check(*command) : Result<void>(); !allowed)
     return refuse(response, 403, allowed.error().text);
   if (request.content_length > rights.body_max)
     return refuse(response, 413, fmt::format("The body is longer than {} bytes.", rights.body_max));
   if (!connection.read_body())
     return refuse(response, 400, "The body is shorter than its Content-Length.");
   // The session may have ended while a long body arrived.
-  if (request.content_length > kSmallBodyMax && rights.lasts && !rights.lasts())
+  if (request.content_length > kSmallBodyMax && rights.is_still_valid && !rights.is_still_valid())
     return refuse(response, 401, "This session has ended.");
   const Result<Json> arguments = request.body.empty() ? Json::object() : parse_json(request.body);
   if (!arguments) return refuse(response, 400, arguments.error().text);
@@ -103,35 +104,37 @@ std::string CommandCalls::execute(HttpConnection& connection, AdminCall& call,
   const CommandForwarding& forwarding = handlers_.forwarding;
   const std::string_view name = command->name;
   const bool forwards = forwarding.applies && is_for_primary(*command) && forwarding.applies();
-  if (command->answer != Command::Answer::record) {
+  if (command->response != Command::Response::record) {
     const RowsHandler forward = [&](const Json& all) { return forwarding.rows(name, all, call); };
     return start_rows(forwards ? forward : handlers_.rows.find(name)->second, *arguments,
-                      rights.lasts, response);
+                      rights.is_still_valid, response);
   }
   const Result<Json> record = forwards ? forwarding.record(name, *arguments, call)
                                        : handlers_.records.find(name)->second(*arguments);
   if (!record) return refuse(response, 409, record.error().text);
-  answer_json(response, 200, *record);
+  respond_json(response, 200, *record);
   return {};
 }
 
-std::string CommandCalls::start_rows(const RowsHandler& handler, const Json& arguments,
-                                     std::function<bool()> lasts, httplib::Response& response) {
-  const std::shared_ptr<StreamPlace> place = StreamPlace::take(streams_, terms_.streams_max);
+std::string CommandDispatcher::start_rows(const RowsHandler& handler, const Json& arguments,
+                                          std::function<bool()> is_still_valid,
+                                          httplib::Response& response) {
+  const std::shared_ptr<StreamSlot> place = StreamSlot::take(streams_, settings_.streams_max);
   if (!place)
     return refuse(response, 503,
-                  fmt::format("{} lists and streams are open already.", terms_.streams_max));
+                  fmt::format("{} lists and streams are open already.", settings_.streams_max));
   Result<RowSource> source = handler(arguments);
   if (!source) return refuse(response, 409, source.error().text);
   response.set_chunked_content_provider(
       kLinesType,
-      [this, place, next = std::move(*source), lasts = std::move(lasts),
-       asked_at = std::chrono::steady_clock::now()](std::size_t, httplib::DataSink& sink) mutable {
-        if (terms_.stopping || !sink.is_writable()) return false;
+      [this, place, next = std::move(*source), is_still_valid = std::move(is_still_valid),
+       checked_at = std::chrono::steady_clock::now()](std::size_t,
+                                                      httplib::DataSink& sink) mutable {
+        if (settings_.stopping || !sink.is_writable()) return false;
         if (const auto now = std::chrono::steady_clock::now();
-            lasts && now - asked_at >= kRightsEvery) {
-          if (!lasts()) return sink.done(), true;
-          asked_at = now;
+            is_still_valid && now - checked_at >= kSessionCheckInterval) {
+          if (!is_still_valid()) return sink.done(), true;
+          checked_at = now;
         }
         std::vector<Json> rows;
         const bool more = next(rows);

@@ -1,5 +1,5 @@
 // The server and the client of tandemqctl, over a real socket in a directory of its own.
-#include "admin/http/server.hpp"
+#include "admin/http/admin_server.hpp"
 
 #include "admin/commands/command.hpp"
 #include "cli/client.hpp"
@@ -44,7 +44,7 @@ class Directory {
 CommandHandlers echoes() {
   CommandHandlers handlers;
   for (const Command& command : commands()) {
-    if (command.answer == Command::Answer::record) {
+    if (command.response == Command::Response::record) {
       handlers.records[std::string(command.name)] = [](const Json& arguments) -> Result<Json> {
         return arguments;
       };

@@ -1,5 +1,5 @@
 // The web console of the HTTP server over loopback, with and without TLS.
-#include "admin/http/console_visit.hpp"
+#include "admin/http/console_request.hpp"
 
 #include "admin/http/console_files.hpp"
 #include "admin/http/http_loop.hpp"
@@ -34,7 +34,7 @@ CommandHandlers console_echoes() {
   CommandHandlers handlers;
   for (const Command& command : commands()) {
     const std::string name(command.name);
-    if (command.answer == Command::Answer::record) {
+    if (command.response == Command::Response::record) {
       handlers.records[name] = [](const Json& arguments) -> Result<Json> { return arguments; };
     } else {
       handlers.rows[name] = [](const Json& arguments) -> Result<RowSource> {
@@ -49,10 +49,10 @@ CommandHandlers console_echoes() {
 }
 
 // The codes and the tokens are "operator" and "viewer".
-ConsoleCallbacks::Answer enter(const std::string& word, const std::string&) {
+ConsoleCallbacks::SessionResult enter(const std::string& word, const std::string&) {
   if (word == "operator" || word == "viewer")
     return ConsoleSession{word, "root", word == "operator", 1'796'000'000'000};
-  const auto why = word == "guess" ? ConsoleRefusal::Why::paused : ConsoleRefusal::Why::denied;
+  const auto why = word == "guess" ? ConsoleRefusal::Cause::paused : ConsoleRefusal::Cause::denied;
   return tl::unexpected(ConsoleRefusal{why, "No."});
 }
 
@@ -164,7 +164,7 @@ TEST_CASE("the commands are listed with what a page needs to show them") {
     const Command* const known = find_command(text_of(command, "name"));
     REQUIRE(known != nullptr);
     CHECK(is_for_broker(*known));
-    CHECK(known->effect != Command::Effect::admits);
+    CHECK(known->effect != Command::Effect::grants_access);
     CHECK_FALSE((command["changes"].get<bool>() && command["viewer"].get<bool>()));
     CHECK(command["columns"].size() == known->columns.size());
     has_status = has_status || known->name == "status";

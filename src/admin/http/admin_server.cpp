@@ -1,6 +1,6 @@
-#include "admin/http/server.hpp"
+#include "admin/http/admin_server.hpp"
 
-#include "admin/http/command_calls.hpp"
+#include "admin/http/command_dispatcher.hpp"
 #include "admin/http/http_loop.hpp"
 #include "base/ensure.hpp"
 
@@ -21,11 +21,11 @@ constexpr std::size_t kRequestMax = 64U << 20U;  // Bytes; a payload in base64 i
 constexpr Seconds kRequestTimeout = 10s;
 constexpr Seconds kReaderTimeout = Days(365);  // The output may go to a pager.
 
-void fail(httplib::Response& response, int status, const std::string& why) {
-  answer_json(response, status, Json{{"error", why}});
+void fail(httplib::Response& response, int status, const std::string& message) {
+  respond_json(response, status, Json{{"error", message}});
 }
 
-void serve_command(HttpConnection& connection, CommandCalls& calls) {
+void serve_command(HttpConnection& connection, CommandDispatcher& calls) {
   // A command whose sender has given up waiting for this server must not take effect late.
   pollfd closed{connection.socket(), 0, 0};
   if (poll(&closed, 1, 0) == 1) return;
@@ -40,7 +40,7 @@ void serve_command(HttpConnection& connection, CommandCalls& calls) {
       call.peer = SocketPeer{peer.uid, peer.pid};
     CallerRights rights;
     rights.body_max = kRequestMax;
-    calls.answer(connection, response, std::move(call), rights);
+    calls.respond(connection, response, std::move(call), rights);
   };
   connection.respond(handler, fail);
 }
@@ -61,9 +61,9 @@ Result<void> AdminServer::start() {
   loop_ = std::make_unique<HttpLoop>(
       HttpLoop::Settings{"admin", *listening, kRequestTimeout, kThreads});
   if (!loop_->is_open()) return failure(std::string("admin.socket: ") + std::strerror(errno));
-  calls_ =
-      std::make_unique<CommandCalls>(std::move(handlers_), std::move(report_),
-                                     CommandCalls::Terms{kStreamsMax, loop_->stopping(), fail});
+  calls_ = std::make_unique<CommandDispatcher>(
+      std::move(handlers_), std::move(report_),
+      CommandDispatcher::Settings{kStreamsMax, loop_->stopping(), fail});
   loop_->start({[this](HttpConnection& connection) { serve_command(connection, *calls_); }});
   return {};
 }

@@ -1,10 +1,10 @@
-// ConsoleVisit: one request of the web console, from a browser or a script, and its answer: the
+// ConsoleRequest: one request of the web console, from a browser or a script, and its answer: the
 // page and its files, POST /v1/login, GET /v1/commands, and, with a token, the commands of the
 // table (command_calls.hpp). An error is {"error": {"code": ..., "text": "a sentence"}}. Lives as
 // long as the request; one thread.
 #pragma once
 
-#include "admin/http/command_calls.hpp"
+#include "admin/http/command_dispatcher.hpp"
 #include "admin/http/console_callbacks.hpp"
 #include "admin/http/console_limits.hpp"
 #include "admin/http/http_connection.hpp"
@@ -18,27 +18,27 @@ namespace tandemq {
 
 bool is_for_console(const IncomingRequest& request);
 // As the console says it.
-void refuse_console(httplib::Response& response, int status, const std::string& why);
+void refuse_console(httplib::Response& response, int status, const std::string& message);
 // The commands as GET /v1/commands shows them.
 Json commands_json();
 
-class ConsoleVisit {
+class ConsoleRequest {
  public:
   struct Parts {
     const ConsoleCallbacks& callbacks;
-    CommandCalls& calls;
+    CommandDispatcher& calls;
     ConsoleLimits& limits;
     bool has_tls;   // The server has, and wants it here.
     bool is_local;  // The server listens on loopback.
   };
 
-  ConsoleVisit(HttpConnection& connection, const Parts& parts)
+  ConsoleRequest(HttpConnection& connection, const Parts& parts)
       : connection_(connection), request_(connection.request()), parts_(parts) {}
   void serve();
 
  private:
   void route(httplib::Response& response);
-  void answer_file(httplib::Response& response);
+  void serve_file(httplib::Response& response);
   void log_in(httplib::Response& response);
   void run_command(httplib::Response& response);
 

@@ -1,5 +1,5 @@
-// CommandCalls: carries out the commands of the table for a server: finds the command of a path,
-// checks its arguments, calls its handler, and reports the call for the audit trail. POST
+// CommandDispatcher: carries out the commands of the table for a server: finds the command of a
+// path, checks its arguments, calls its handler, and reports the call for the audit trail. POST
 // /v1/clients/list has the arguments as a JSON object in the body; the answer is an object, or for
 // rows a line of JSON each, as long as there are more or until the client goes away. 400: wrong
 // arguments, 403: not for this caller, 404: no such command, 409: the command failed, 413: the body
@@ -23,28 +23,29 @@
 
 namespace tandemq {
 
-void answer_json(httplib::Response& response, int status, const Json& body);
+void respond_json(httplib::Response& response, int status, const Json& body);
 
 // What a caller may do. A null function allows everything.
 struct CallerRights {
-  std::size_t body_max = 0;                         // Bytes.
-  std::function<Result<void>(const Command&)> may;  // Asked about a command that exists.
-  std::function<bool()> lasts;  // Asked every few seconds while a stream runs: false ends it.
+  std::size_t body_max = 0;                           // Bytes.
+  std::function<Result<void>(const Command&)> check;  // Asked about a command that exists.
+  std::function<bool()>
+      is_still_valid;  // Asked every few seconds while a stream runs: false ends it.
 };
 
-class CommandCalls {
+class CommandDispatcher {
  public:
-  struct Terms {
+  struct Settings {
     int streams_max;                    // At once. The server has more threads than that.
     const std::atomic<bool>& stopping;  // Ends the streams.
     RefuseRequest refuse;
   };
 
-  CommandCalls(CommandHandlers handlers, CallReport report_call, const Terms& terms);
+  CommandDispatcher(CommandHandlers handlers, CallReport report_call, const Settings& settings);
 
   // Reads the body from the connection, which must be trusted. `call` names the caller.
-  void answer(HttpConnection& connection, httplib::Response& response, AdminCall call,
-              const CallerRights& rights);
+  void respond(HttpConnection& connection, httplib::Response& response, AdminCall call,
+               const CallerRights& rights);
   void report(AdminCall call) const;
 
  private:
@@ -52,12 +53,12 @@ class CommandCalls {
   std::string execute(HttpConnection& connection, AdminCall& call, httplib::Response& response,
                       const CallerRights& rights);
   std::string start_rows(const RowsHandler& handler, const Json& arguments,
-                         std::function<bool()> lasts, httplib::Response& response);
-  std::string refuse(httplib::Response& response, int status, const std::string& why) const;
+                         std::function<bool()> is_still_valid, httplib::Response& response);
+  std::string refuse(httplib::Response& response, int status, const std::string& message) const;
 
   const CommandHandlers handlers_;
   const CallReport report_call_;
-  const Terms terms_;
+  const Settings settings_;
   std::atomic<int> streams_{0};
 };
 
