@@ -259,7 +259,7 @@ TEST_CASE("a refusal ends the link; only that of a feature level is for somebody
   CHECK_FALSE(hang_up_of(Refused::Why::not_primary).alarm);
   CHECK_FALSE(hang_up_of(Refused::Why::busy).alarm);
   CHECK(hang_up_of(Refused::Why::feature_level).alarm);
-  CHECK(hang_up_of(Refused::Why::busy).why.find("not here") != std::string::npos);
+  CHECK(hang_up_of(Refused::Why::busy).reason.find("not here") != std::string::npos);
 }
 
 TEST_CASE("a standby is in sync when the primary says so, and until it says otherwise") {
