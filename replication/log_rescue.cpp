@@ -1,7 +1,7 @@
 #include "replication/log_rescue.hpp"
 
 #include "replication/follower_check.hpp"
-#include "store/log_files.hpp"
+#include "store/wal.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -22,16 +22,16 @@ LogRescue::Log log_of(const Store& store) {
 
 LogRescue::Log log_in(const std::string& directory, ReadAt read_at) {
   const auto has_damage = std::make_shared<bool>(false);
-  LogFiles::Options options;
+  Wal::Options options;
   options.directory = directory;
   options.skipped = [has_damage](const std::string&) { *has_damage = true; };
-  options.keeps_tail = true;
+  options.read_only = true;
   options.read_at = std::move(read_at);
-  auto opened = LogFiles::open(std::move(options));
+  auto opened = Wal::open(std::move(options));
   if (!opened) return {};
-  const std::shared_ptr<const LogFiles> files = std::move(*opened);
+  const std::shared_ptr<const Wal> files = std::move(*opened);
   // If records are missing at the end, the last readable one is not the last one.
-  return {std::bind_front(&LogFiles::read, files), files->first_lsn(),
+  return {std::bind_front(&Wal::read, files), files->first_lsn(),
           files->last_lsn() + (files->lacks_tail() ? 1 : 0), *has_damage};
 }
 

@@ -52,7 +52,7 @@ Result<void> SnapshotSource::read_meta() {
   });
   if (!read) return read;
   if (!any) return failure("there is no snapshot of a store whose tables were never written");
-  const Result<TablesAt> at = read_tables_at(meta_.key, meta_.value);
+  const Result<TablesMeta> at = read_tables_meta(meta_.key, meta_.value);
   if (!at) return failure("the row of meta cannot be read: " + at.error().text);
   at_ = at->position;
   return {};
@@ -167,7 +167,7 @@ Result<void> SnapshotTarget::take(const SnapshotRows& rows) {
 
 Result<void> SnapshotTarget::take_meta(const SnapshotRows& rows) {
   const auto& [key, value] = rows.rows.front();
-  const Result<TablesAt> at = read_tables_at(key, value);
+  const Result<TablesMeta> at = read_tables_meta(key, value);
   if (rows.rows.size() > 1 || !at || at->position != begin_.at)
     return failure("the snapshot cannot be taken: its last row is not that of its position");
   meta_ = {Table::meta, key, value};
@@ -202,7 +202,7 @@ Result<void> SnapshotTarget::finish(const SnapshotEnd& end) {
   changes.at = begin_.at;
   changes.puts.push_back(*meta_);
   store_.write_tables(changes);
-  store_.settle();
+  store_.flush_tables();
   return {};
 }
 

@@ -28,7 +28,7 @@ Result<void> StandbyReplay::apply(SharedText&& bytes) {
     return failure(where + " is of a term that it cannot be of");
   for (const Mutation& mutation : record->mutations) {
     // A whole log has none; and a standby should not end because of it.
-    if (const std::string_view why = state_.objection_to(mutation); !why.empty())
+    if (const std::string_view why = state_.validation_error(mutation); !why.empty())
       return failure("{} does not fit this State: {}", where, why);
     state_.apply(mutation);
   }

@@ -57,9 +57,9 @@ Result<IpNetwork> parse_ip_network(std::string_view text) {
   unsigned bits = address->bits();
   if (slash != text.npos) bits = parse_number<unsigned>(text.substr(slash + 1)).value_or(bits + 1);
   if (bits > address->bits())
-    return refused(fmt::format("behind the / stands a number up to {}", address->bits()));
+    return refused(fmt::format("the prefix length must be a number up to {}", address->bits()));
   if (address->masked(bits) != *address)
-    return refused(fmt::format("it has bits behind the first {}", bits));
+    return refused(fmt::format("it has bits set after the first {}", bits));
   return IpNetwork{*address, static_cast<std::uint8_t>(bits)};
 }
 

@@ -36,7 +36,7 @@ bool is_json(std::string_view text) {
 }
 
 std::string json_text(const Json& value, int indent) {
-  return harmless_json(value.dump(indent, ' ', false, Json::error_handler_t::replace));
+  return sanitize_json(value.dump(indent, ' ', false, Json::error_handler_t::replace));
 }
 
 std::string text_of(const Json& object, const char* name) {
@@ -55,13 +55,13 @@ void put_payload(Json& object, std::string_view key, std::string_view bytes) {
   }
 }
 
-Result<std::string> take_payload(const Json& object, std::string_view key) {
+Result<std::string> get_payload(const Json& object, std::string_view key) {
   const auto text = object.find(std::string(key));
   if (text != object.end()) return text->get<std::string>();
   const auto encoded = object.find(std::string(key) + "_base64");
   if (encoded == object.end()) return std::string();
   auto bytes = decode_base64(encoded->get_ref<const std::string&>());
-  if (!bytes) return failure(std::string(key) + "_base64 is not canonical base64.");
+  if (!bytes) return failure("{}_base64 is not canonical base64.", key);
   return std::move(*bytes);
 }
 

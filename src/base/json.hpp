@@ -29,6 +29,6 @@ Json part_of(const Json& object, const char* name);
 // A payload is text where it can be, under `key`, and base64 where it cannot, under `key`_base64.
 void put_payload(Json& object, std::string_view key, std::string_view bytes);
 // Empty if there is neither.
-Result<std::string> take_payload(const Json& object, std::string_view key);
+Result<std::string> get_payload(const Json& object, std::string_view key);
 
 }  // namespace tandemq

@@ -13,7 +13,7 @@
 
 namespace tandemq {
 
-inline constexpr std::size_t kNoBound = SIZE_MAX;  // Something else bounds what waits.
+inline constexpr std::size_t kUnbounded = SIZE_MAX;  // Something else bounds what waits.
 
 template <class T>
 class Mailbox {

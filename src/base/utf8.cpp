@@ -104,15 +104,15 @@ bool has_control_character(ByteView text) {
   return false;
 }
 
-std::string harmless(ByteView text) {
+std::string sanitize(ByteView text) {
   return escape_controls(text, "", true);
 }
 
-std::string harmless_lines(ByteView text) {
+std::string sanitize_lines(ByteView text) {
   return escape_controls(text, "\n\t", true);
 }
 
-std::string harmless_json(ByteView json) {
+std::string sanitize_json(ByteView json) {
   return escape_controls(json, "\n", false);
 }
 

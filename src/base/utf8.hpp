@@ -18,11 +18,11 @@ bool has_control_character(ByteView text);
 // Returns outside text in a form that cannot control a terminal or forge a line of a log: control
 // characters and bytes that are not UTF-8 become \xNN, and characters that change the direction of
 // writing or separate lines become \uNNNN.
-std::string harmless(ByteView text);
+std::string sanitize(ByteView text);
 // The same for text of several lines: line feeds and tabs stay.
-std::string harmless_lines(ByteView text);
+std::string sanitize_lines(ByteView text);
 // The same for serialized JSON, which keeps its value: all escapes are \uNNNN.
-std::string harmless_json(ByteView json);
+std::string sanitize_json(ByteView json);
 
 // Nothing but ASCII, and of it neither U+0000 nor a wildcard: a topic as most of them are, for
 // which no other check is needed. Eight bytes at a time.

@@ -25,7 +25,7 @@ std::string objection_to(const Step& step, const Message& message) {
         "'{}' is not a topic name: it must not be empty or hold '+' or '#', and has at most "
         "limits.max_topic_levels levels.",
         message.topic);
-  if (is_reserved(message.topic)) return std::string(kReservedWhy) + ".";
+  if (is_reserved(message.topic)) return std::string(kReservedTopicError) + ".";
   if (static_cast<std::uint8_t>(message.qos) > config.limits.max_qos)
     return fmt::format("mqtt.max_qos is {}.", config.limits.max_qos);
   if (message.retain && !config.mqtt.retain_available) return "mqtt.retain_available is off.";

@@ -21,9 +21,9 @@ bool is_durable(const State& state, const Mutation& mutation) {
       [&state](const auto& m) {
         using T = std::decay_t<decltype(m)>;
         if constexpr (std::is_same_v<T, SessionOpened>) {
-          return m.durable;
+          return m.persistent;
         } else if constexpr (requires { m.session; }) {
-          return state.session(m.session)->durable;
+          return state.session(m.session)->persistent;
         } else {
           return true;
         }

@@ -96,7 +96,7 @@ class Step {
   // The outputs that follow in this step wait for all that was recorded so far of the session, by
   // any step. A session that is not durable has no records to wait for.
   void wait_for_log(const Connection& connection) {
-    if (state.session(connection.session)->durable) wait_for_log();
+    if (state.session(connection.session)->persistent) wait_for_log();
   }
   // The same for what was recorded of others.
   void wait_for_log() { recorded_ = true; }

@@ -68,7 +68,7 @@ Result<std::vector<Json>> write_items(const std::vector<Json>& items, const std:
   for (const Json& item : items) {
     const std::string name = text_of(item, "name");
     const ItemKind kind = kind_of_item(name);
-    const ItemContent content = make_content(take_payload(item, "payload").value_or(""));
+    const ItemContent content = make_content(get_payload(item, "payload").value_or(""));
     std::error_code error;
     if (is_setting(kind)) {
       settings += setting_lines(name, *content);
@@ -200,7 +200,7 @@ Result<std::vector<ItemEdit>> certificate_edits(const Config& config, const Json
 Result<std::string> read_operators_file(const std::string& path) {
   const OwnedPath file(path);
   return file.for_root().and_then(read_text_file).map_error([&](const Error& error) {
-    return Error{file.shown(error.text)};
+    return Error{file.with_original_path(error.text)};
   });
 }
 
@@ -237,7 +237,7 @@ int run_config_export(const AdminClient& client, const Request& request) {
   const auto rows = make_private_directory(directory.for_owner()).and_then([&] {
     return write_items(*items, directory.for_owner(), request.arguments.value("secrets", false));
   });
-  if (!rows) return complain(kRefused, directory.shown(rows.error().text));
+  if (!rows) return complain(kRefused, directory.with_original_path(rows.error().text));
   return print_rows(request, rows);
 }
 

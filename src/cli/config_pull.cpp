@@ -65,11 +65,11 @@ Result<UnixUser> writer_of(const std::string& name, const std::string& path,
 Result<std::string> write_offered(const Json& row, const std::string& path, bool discard) {
   if (std::error_code error; std::filesystem::is_symlink(path, error))
     return std::string("outdated, and left alone because it is a symbolic link");
-  const auto content = take_payload(row, "payload");
+  const auto content = get_payload(row, "payload");
   if (!content) return tl::unexpected(content.error());
   const auto old = read_plain_file(path);
   if (!old) return tl::unexpected(old.error());
-  const bool is_as_seen = (*old ? sha256(**old) : "") == take_payload(row, "hash");
+  const bool is_as_seen = (*old ? sha256(**old) : "") == get_payload(row, "hash");
   if (!is_as_seen && !discard) return std::string();
   const bool saves = *old && !(is_as_seen && row.value("in_history", false));
   auto done = saves ? replace_broker_file(path + ".old", **old, path) : Result<void>();
@@ -92,8 +92,8 @@ Result<std::string> pull_file(const Json& row, const AdminClient& client, bool d
   const auto done = directory.for_root().and_then([&](const std::string& safe) {
     return write_offered(row, fmt::format("{}/{}", safe, name), discard);
   });
-  if (!done) return refused(directory.shown(done.error().text));
-  return done->empty() ? "" : fmt::format("{}: {}", path, directory.shown(*done));
+  if (!done) return refused(directory.with_original_path(done.error().text));
+  return done->empty() ? "" : fmt::format("{}: {}", path, directory.with_original_path(*done));
 }
 
 }  // namespace

@@ -13,11 +13,11 @@ void print_text(std::string_view text) {
 }
 
 void say(const std::string& text) {
-  std::cout << harmless_lines(text) << std::endl;
+  std::cout << sanitize_lines(text) << std::endl;
 }
 
 void inform(const std::string& text) {
-  std::cerr << harmless_lines(text) << "\n";
+  std::cerr << sanitize_lines(text) << "\n";
 }
 
 int complain(int status, const std::string& text) {

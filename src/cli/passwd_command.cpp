@@ -241,7 +241,7 @@ Result<std::vector<Json>> generate_in_item(const AdminClient& client, const Requ
   if (!users) return tl::unexpected(users.error());
   const auto in_force = ask_password_item(client, item);
   if (!in_force) return tl::unexpected(in_force.error());
-  auto file = take_payload(*in_force, "payload").and_then([&](const std::string& text) {
+  auto file = get_payload(*in_force, "payload").and_then([&](const std::string& text) {
     return add_users(text, std::move(users->lines), request.arguments.value("replace", false));
   });
   if (!file) return tl::unexpected(file.error());
@@ -260,7 +260,7 @@ Result<std::vector<Json>> edit_item(const AdminClient& client, const Request& re
     return generate_in_item(client, request, item, author);
   if (request.command->name == "passwd list")
     return ask_password_item(client, item)
-        .and_then([](const Json& row) { return take_payload(row, "payload"); })
+        .and_then([](const Json& row) { return get_payload(row, "payload"); })
         .and_then(user_rows);
   const auto change = change_of(request);
   if (!change) return tl::unexpected(change.error());
@@ -283,7 +283,7 @@ Result<std::vector<Json>> edit_file(const Request& request, const EditedFile& fi
   auto rows = rows_of(
       request, fmt::format("{}/{}", *safe, std::filesystem::path(file.path).filename().string()));
   if (rows) return rows;
-  std::string text = directory.shown(rows.error().text);
+  std::string text = directory.with_original_path(rows.error().text);
   if (file.editor.uid != ::getuid())
     text += fmt::format(
         " The broker names this file, but {} does not, so only the rights of the broker's user "

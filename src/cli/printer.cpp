@@ -24,7 +24,7 @@ std::string Printer::take(std::string_view line, Instant now) {
     error_ = (*value)["error"].get<std::string>();
     return {};
   }
-  if (json_) return harmless_json(line) + "\n";
+  if (json_) return sanitize_json(line) + "\n";
   if (value->contains("omitted")) {
     const std::string count = format_count((*value)["omitted"].get<std::uint64_t>());
     return fmt::format("{}({} left out: they came faster than they were taken)\n", flush(now),
@@ -36,7 +36,7 @@ std::string Printer::take(std::string_view line, Instant now) {
     const std::string rows = is_first ? flush(now) + "\n" : std::string();
     printed_ = true;
     return fmt::format("{}{}\n", rows,
-                       wrap(harmless((*value)["note"].get<std::string>()), screen_.columns));
+                       wrap(sanitize((*value)["note"].get<std::string>()), screen_.columns));
   }
   if (command_.response == Command::Response::record)
     return show_record(command_.columns, *value, now, screen_);

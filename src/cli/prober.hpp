@@ -44,7 +44,7 @@ class Prober {
   asio::steady_timer timer_{worker_.io()};
   std::vector<DrillTarget> targets_;  // Each host is an IP address.
   std::atomic<std::uint64_t> asked_{0};
-  Mailbox<Answer> answers_{kNoBound, [] {}};
+  Mailbox<Answer> answers_{kUnbounded, [] {}};
 };
 
 }  // namespace tandemq

@@ -24,7 +24,7 @@ std::uint64_t number_at(const Json& status, const char* pointer) {
 }
 
 std::string text_at(const Json& status, const char* pointer) {
-  return harmless(status.value(Json::json_pointer(pointer), std::string()));
+  return sanitize(status.value(Json::json_pointer(pointer), std::string()));
 }
 
 void add(std::string& list, const std::string& text) {
@@ -126,7 +126,7 @@ std::string followers_of(const Json& status) {
     std::string lag = format_count(one.value("lag_records", std::uint64_t{0})) + " records";
     const Milliseconds lag_time(one.value("lag_ms", std::int64_t{0}));
     if (lag_time > 0ms) lag += fmt::format(" ({})", format_duration(lag_time));
-    add(text, harmless(one.value("node", "")) + (one.contains("promoted_in_term") ? " leads, too"
+    add(text, sanitize(one.value("node", "")) + (one.contains("promoted_in_term") ? " leads, too"
                                                  : one.value("connected", false)
                                                      ? fmt::format(", {} behind", lag)
                                                      : fmt::format(" is away, {} behind", lag)));
@@ -230,7 +230,7 @@ std::string status_screen(const Json& status, const std::vector<Json>& problems,
   for (const Json* one : open) {
     const std::string text =
         "  " +
-        wrap(harmless(fmt::format("{}: {}", one->value("subject", ""), one->value("text", ""))),
+        wrap(sanitize(fmt::format("{}: {}", one->value("subject", ""), one->value("text", ""))),
              screen.columns, kProblemIndent);
     const auto size = 1 + static_cast<std::size_t>(std::count(text.begin(), text.end(), '\n'));
     if (lines.count() + size + kLastLines + (shown == 0 ? 1 : 0) > kLinesMax) break;

@@ -176,7 +176,8 @@ void Committer::trim() {
     const auto surplus = static_cast<double>(bytes - bytes_max) / static_cast<double>(bytes);
     return first + static_cast<Lsn>(surplus * static_cast<double>(last - first + 1));
   };
-  Lsn before = std::min(keeping(log_keep_bytes_), store_.tables_kept());  // Replay begins there.
+  Lsn before =
+      std::min(keeping(log_keep_bytes_), store_.tables_flushed_lsn());  // Replay begins there.
   if (callbacks_.archived) before = std::min(before, callbacks_.archived());
   // A standby that is further behind than that gets a snapshot.
   if (callbacks_.followed) {

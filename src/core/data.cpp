@@ -133,7 +133,7 @@ class Opener {
     options.directory = directory(name);
     options.cache_bytes = buffers_.cache_bytes;
     options.memtable_bytes = buffers_.memtable_bytes;
-    options.log_file_bytes = std::min(config_.store.log_keep_bytes, options.log_file_bytes);
+    options.wal_segment_bytes = std::min(config_.store.log_keep_bytes, options.wal_segment_bytes);
     return options;
   }
 

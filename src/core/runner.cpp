@@ -40,7 +40,7 @@ void report_absent(const std::vector<MessageId>& absent, const State& state, Dam
 
 template <class Value>
 Runner::Backlog<Value>::Backlog(asio::io_context& io)
-    : mailbox(kNoBound, [this, &io] { asio::post(io, [this] { has_mail = true; }); }) {}
+    : mailbox(kUnbounded, [this, &io] { asio::post(io, [this] { has_mail = true; }); }) {}
 
 template <class Value>
 void Runner::Backlog<Value>::drain() {

@@ -35,7 +35,7 @@ namespace tandemq {
 namespace {
 
 int fail(const std::string& text) {
-  std::fprintf(stderr, "tandemqd: %s\n", harmless_lines(text).c_str());
+  std::fprintf(stderr, "tandemqd: %s\n", sanitize_lines(text).c_str());
   return 1;
 }
 
@@ -102,7 +102,7 @@ int serve(const Arguments& arguments) {
     return loaded;
   };
   const LoadedConfig loaded = load();
-  std::fputs(harmless_lines(report_of(loaded.findings)).c_str(), stderr);
+  std::fputs(sanitize_lines(report_of(loaded.findings)).c_str(), stderr);
   if (any_error(loaded.findings)) return 1;
   if (const UnixUser owner = owner_of(loaded.config.data_dir); owner.uid != ::geteuid()) {
     std::fprintf(stderr, "tandemqd: running as user %u, the owner of data.dir\n", owner.uid);
@@ -135,7 +135,7 @@ int serve(const Arguments& arguments) {
           !opened)
         return fail(opened.error().text);
       for (const std::string& warning : configuration.in_force.certificates.warnings())
-        std::fprintf(stderr, "warning: %s\n", harmless(warning).c_str());
+        std::fprintf(stderr, "warning: %s\n", sanitize(warning).c_str());
       signals.emplace();  // Before that, a signal may simply end the process.
     }
     Node node(configuration, admin_socket, std::move(*data), counts, log);

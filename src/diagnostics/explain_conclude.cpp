@@ -300,7 +300,7 @@ std::vector<std::string> conclude_topic(const Present& present, const std::strin
                     topic)};
     if (!near.empty())
       none.push_back(fmt::format("The closest one: '{}' {}.", near.front().filter,
-                                 sentence_of(near.front().miss)));
+                                 describe_near_miss(near.front().miss)));
     return none;
   }
   std::vector<std::string> sentences;

@@ -188,7 +188,7 @@ std::size_t note_near_misses(Problems& problems, const Session& session,
     if (found[i].matched || found[i].miss == NearMiss::none) continue;
     budget.spend(kSightingCost);
     const std::string text =
-        fmt::format("{}' {}", excerpt(found[i].filter), sentence_of(found[i].miss));
+        fmt::format("{}' {}", excerpt(found[i].filter), describe_near_miss(found[i].miss));
     problems.see({ProblemKind::filter_mismatch, session.client_id, {}, topics[i], text}, now);
   }
   return budget.spent();

@@ -79,7 +79,7 @@ class In {
 template <class F, class M> void visit(F f, M& m) {
   using T = std::remove_const_t<M>;
   if constexpr (std::is_same_v<T, SessionOpened>) {
-    f(m.session), f(m.client_id), f(m.user_name), f(m.expiry_s), f(m.at), f(m.durable);
+    f(m.session), f(m.client_id), f(m.user_name), f(m.expiry_s), f(m.at), f(m.persistent);
   } else if constexpr (std::is_same_v<T, SessionResumed>) {
     f(m.session), f(m.user_name), f(m.expiry_s), f(m.at);
   } else if constexpr (std::is_same_v<T, SessionSuspended>) {
@@ -111,8 +111,8 @@ template <class F, class M> void visit(F f, M& m) {
     f(m.client_id);
   } else if constexpr (std::is_same_v<T, TermStart>) {
     f(m.term.counter), f(m.term.node), f(m.first);
-  } else if constexpr (std::is_same_v<T, SiteMessageTaken>) {
-    f(m.high), f(m.low), f(m.at), f(m.forgotten);
+  } else if constexpr (std::is_same_v<T, SiteMessageAccepted>) {
+    f(m.high), f(m.low), f(m.at), f(m.dropped_blocks);
   } else if constexpr (std::is_same_v<T, BridgeSet>) {
     f(m.name), f(m.settings), f(m.queue_messages), f(m.queue_bytes), f(m.queue_qos0);
   } else if constexpr (std::is_same_v<T, SiteNamed>) {

@@ -31,7 +31,7 @@ struct SessionOpened {
   std::string user_name;
   std::uint32_t expiry_s = 0;  // 0xFFFFFFFF: never expires.
   Instant at;
-  bool durable = false;  // False: ends with its connection; never in the log.
+  bool persistent = false;  // False: ends with its connection; never in the log.
 };
 
 // The client is back: the session waits for its connection's end again.
@@ -154,11 +154,11 @@ struct TermStart {
 };
 
 // A message of another site was taken. If it comes again by a second path, it is the same one.
-struct SiteMessageTaken {
+struct SiteMessageAccepted {
   std::uint64_t high = 0;  // Its digest, see session/site_messages.hpp.
   std::uint64_t low = 0;
   Instant at;
-  std::uint32_t forgotten = 0;  // Blocks of the oldest ones, that are forgotten with it.
+  std::uint32_t dropped_blocks = 0;  // Blocks of the oldest ones, that are forgotten with it.
 };
 
 // The settings of a bridge from now on.
@@ -226,8 +226,8 @@ using Mutation =
     std::variant<SessionOpened, SessionResumed, SessionSuspended, SessionEnded, Subscribed,
                  Unsubscribed, MessageStored, Queued, Sent, Released, Acknowledged, Discarded,
                  IncomingReleased, RetainedSet, RetainedCleared, WillSet, WillScheduled,
-                 WillCleared, TermStart, SiteMessageTaken, BridgeSet, SiteNamed, IncomingAccepted,
-                 RetainedProgress, SparkplugNoted, ConfigPut>;
+                 WillCleared, TermStart, SiteMessageAccepted, BridgeSet, SiteNamed,
+                 IncomingAccepted, RetainedProgress, SparkplugNoted, ConfigPut>;
 
 // Returns the kind byte for an index of Mutation. Kinds start at 1, and 13 is unassigned.
 constexpr std::size_t mutation_kind(std::size_t index) {

@@ -85,7 +85,7 @@ void Page::take_next_session() {
   }
   ++visits_;
   const Session* session = state_.session(static_cast<SessionId>(cursor_.slot));
-  if (session != nullptr && session->durable) {
+  if (session != nullptr && session->persistent) {
     const bool begun =
         cursor_.client == session->client_id && cursor_.opened_at == session->opened_at;
     if (!begun) take_session(*session);

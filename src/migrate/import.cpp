@@ -126,7 +126,7 @@ bool Importer::is_merged(const Step& step, const Session& session) const {
 
 // A session that ends with its connection has ended the old one.
 Importer::Taken Importer::merge(const Session& session) {
-  if (imported_before_ || !session.durable || is_imported(session)) return Taken::kept;
+  if (imported_before_ || !session.persistent || is_imported(session)) return Taken::kept;
   sessions_[session.id] = session.opened_at;
   merged_.insert(session.id);
   return Taken::yes;
@@ -197,7 +197,7 @@ Result<Importer::Taken> Importer::take_line(Step& step, const MessageLine& line)
   if (!is_valid_name(topic, {step.context.policy.config.limits.max_topic_levels, UINT16_MAX}))
     return failure("The topic has more levels than limits.max_topic_levels.");
   if (is_reserved(topic) && birth_of_certificate(topic).empty())
-    return failure(std::string(kReservedWhy) + ".");
+    return failure(std::string(kReservedTopicError) + ".");
   if (messages_.contains(line.message->id))
     return failure("The message {} has two lines.", number(line.message->id));
   keep(line.message);

@@ -32,7 +32,7 @@ Fault decode_as(PacketBody& body, Packet& out) {
   Version version = body.version;
   if constexpr (std::is_same_v<T, Connect>) version = packet.version;
   if (!body.reader.done())
-    fault = malformed(body.reader.ok() ? "bytes are left over behind the packet"
+    fault = malformed(body.reader.ok() ? "the packet has extra bytes at its end"
                                        : "the packet ends too early");
   else if (body.has_padded_length && version == Version::v5)  // [MQTT-1.5.5-1]
     fault = malformed("the Remaining Length has more bytes than it needs, which MQTT 5 forbids");
@@ -45,7 +45,7 @@ Fault decode_as(PacketBody& body, Packet& out) {
 tl::expected<Packet, DecodeError> decode(ByteView frame, Version version) {
   const Frame whole = cut_frame(frame, kPacketSizeMax);
   if (whole.status != FrameStatus::complete || whole.size != frame.size())
-    return tl::unexpected(*malformed("the Remaining Length is not that of the packet"));
+    return tl::unexpected(*malformed("the Remaining Length does not match the packet"));
   tl::expected<Packet, DecodeError> packet;
   if (Fault fault = decode_into(frame, whole.header_size, version, *packet))
     return tl::unexpected(std::move(*fault));

@@ -96,7 +96,7 @@ Fault read_credentials(PacketBody& body, unsigned flags, Connect& out) {
   return std::nullopt;
 }
 
-Fault read_behind_level(PacketBody& body, Connect& out) {
+Fault read_after_level(PacketBody& body, Connect& out) {
   if (body.flags != 0 && body.version != Version::v31) {
     return malformed("the flags of the fixed header are reserved");  // [MQTT-2.1.3-1]
   }
@@ -135,7 +135,7 @@ std::optional<ReasonCode> connack_reason(std::uint8_t byte, Version version) {
 Fault read_packet(PacketBody& body, Connect& out) {
   if (auto fault = read_protocol(body, out)) return fault;
   body.version = out.version;
-  Fault fault = read_behind_level(body, out);
+  Fault fault = read_after_level(body, out);
   if (!fault) fault = check_count(out);
   if (fault) fault->connect_version = out.version;
   return fault;
@@ -150,10 +150,10 @@ Fault read_packet(PacketBody& body, Connack& out) {
     out.session_present = (flags & 0x01U) != 0;  // [MQTT-3.2.2-1] checked above.
   }
   const auto reason = connack_reason(byte, body.version);
-  if (!reason) return protocol_error("the Reason Code is not one of a CONNACK");
+  if (!reason) return protocol_error("the Reason Code is not valid in a CONNACK");
   out.reason = *reason;
   if (out.session_present && out.reason != ReasonCode::success) {  // [MQTT-3.2.2-6]
-    return protocol_error("a CONNACK refuses and yet has a session present");
+    return protocol_error("a CONNACK with an error has Session Present set");
   }
   return read_properties(body, PropertyPlace::connack, out.properties);
 }

@@ -24,7 +24,7 @@ Fault read_reason(PacketBody& body, ReasonCode& out) {
   const std::uint8_t byte = body.reader.u8();
   if (!body.reader.ok()) return malformed("the packet ends before its Reason Code");
   const auto reason = reason_from(byte, body.type);
-  if (!reason) return protocol_error("the Reason Code is not one of this packet");
+  if (!reason) return protocol_error("the Reason Code is not valid in this packet");
   out = *reason;
   return std::nullopt;
 }
@@ -96,7 +96,7 @@ Fault read_packet(PacketBody& body, Publish& out) {
   if (topic.empty()) {
     if (body.version != Version::v5) return malformed("the topic is empty");  // [MQTT-4.7.3-1]
     if (!out.properties.number(PropertyId::topic_alias)) {                    // 3.3.2.1
-      return protocol_error("the topic is empty and no Topic Alias stands for it");
+      return protocol_error("the topic is empty and there is no Topic Alias");
     }
   }
   out.payload = std::string(body.reader.remaining());

@@ -75,7 +75,7 @@ Fault read_packet(PacketBody& body, SubscriptionAck& out) {
     const bool known_311 = reason <= ReasonCode::granted_qos2 ||
                            reason == ReasonCode::unspecified_error;  // [MQTT311-3.9.3-2]
     if (!reason || (body.version != Version::v5 && !known_311)) {
-      return protocol_error("a Reason Code is not one of this packet");
+      return protocol_error("a Reason Code is not valid in this packet");
     }
     out.reasons.push_back(*reason);
   }

@@ -36,6 +36,7 @@ struct Will {
 };
 
 struct Connect {
+  static constexpr PacketType type = PacketType::connect;
   Version version = Version::v311;
   bool bridge = false;      // Another broker, which says so by the high bit of its protocol level.
   bool clean_start = true;  // Clean Session of 3.1 and 3.1.1.
@@ -51,6 +52,7 @@ struct Connect {
 };
 
 struct Connack {
+  static constexpr PacketType type = PacketType::connack;
   bool session_present = false;
   ReasonCode reason = ReasonCode::success;
   Properties properties;
@@ -59,6 +61,7 @@ struct Connack {
 };
 
 struct Publish {
+  static constexpr PacketType type = PacketType::publish;
   bool dup = false;
   QoS qos = QoS::at_most_once;
   bool retain = false;
@@ -94,6 +97,7 @@ struct SubscribeEntry {
 };
 
 struct Subscribe {
+  static constexpr PacketType type = PacketType::subscribe;
   std::uint16_t packet_id = 0;
   Properties properties;
   std::vector<SubscribeEntry> entries;
@@ -102,6 +106,7 @@ struct Subscribe {
 };
 
 struct Unsubscribe {
+  static constexpr PacketType type = PacketType::unsubscribe;
   std::uint16_t packet_id = 0;
   Properties properties;
   std::vector<std::string> filters;
@@ -126,6 +131,7 @@ struct Ping {
 };
 
 struct Disconnect {
+  static constexpr PacketType type = PacketType::disconnect;
   ReasonCode reason = ReasonCode::success;
   Properties properties;
 
@@ -133,6 +139,7 @@ struct Disconnect {
 };
 
 struct Auth {
+  static constexpr PacketType type = PacketType::auth;
   ReasonCode reason = ReasonCode::success;
   Properties properties;
 

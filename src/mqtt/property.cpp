@@ -173,7 +173,8 @@ std::optional<PropertyError> read_properties(Reader& reader, PropertyPlace place
     const std::uint32_t id = list.variable_u32();
     const PropertyRow* row = list.ok() ? row_of(id) : nullptr;
     if (row == nullptr) return malformed("Property Identifier", " is unknown");
-    if ((row->places & at(place)) == 0) return malformed(row->name, " does not belong here");
+    if ((row->places & at(place)) == 0)
+      return malformed(row->name, " is not allowed in this packet");
     if ((seen & (1ULL << id)) != 0 && (row->repeatable & at(place)) == 0) {
       return PropertyError{ReasonCode::protocol_error, std::string(row->name) + " is repeated"};
     }

@@ -17,7 +17,7 @@ constexpr unsigned kInSuback = bit(PacketType::suback);
 constexpr unsigned kInUnsuback = bit(PacketType::unsuback);
 constexpr unsigned kInDisconnect = bit(PacketType::disconnect);
 constexpr unsigned kInAuth = bit(PacketType::auth);
-constexpr unsigned kInAnswers = kInConnack | kInPuback | kInSuback | kInUnsuback | kInDisconnect;
+constexpr unsigned kInResponses = kInConnack | kInPuback | kInSuback | kInUnsuback | kInDisconnect;
 
 constexpr std::uint8_t kNoCode = 0xFF;
 
@@ -39,15 +39,15 @@ constexpr ReasonRow kReasonRows[] = {
     {ReasonCode::no_subscription_existed, "No subscription existed", kInUnsuback, kNoCode},
     {ReasonCode::continue_authentication, "Continue authentication", kInAuth, kNoCode},
     {ReasonCode::reauthenticate, "Re-authenticate", kInAuth, kNoCode},
-    {ReasonCode::unspecified_error, "Unspecified error", kInAnswers, kNoCode},
+    {ReasonCode::unspecified_error, "Unspecified error", kInResponses, kNoCode},
     {ReasonCode::malformed_packet, "Malformed Packet", kInConnack | kInDisconnect, kNoCode},
     {ReasonCode::protocol_error, "Protocol Error", kInConnack | kInDisconnect, kNoCode},
-    {ReasonCode::implementation_specific_error, "Implementation specific error", kInAnswers,
+    {ReasonCode::implementation_specific_error, "Implementation specific error", kInResponses,
      kNoCode},
     {ReasonCode::unsupported_protocol_version, "Unsupported Protocol Version", kInConnack, 1},
     {ReasonCode::client_identifier_not_valid, "Client Identifier not valid", kInConnack, 2},
     {ReasonCode::bad_user_name_or_password, "Bad User Name or Password", kInConnack, 4},
-    {ReasonCode::not_authorized, "Not authorized", kInAnswers, 5},
+    {ReasonCode::not_authorized, "Not authorized", kInResponses, 5},
     {ReasonCode::server_unavailable, "Server unavailable", kInConnack, 3},
     {ReasonCode::server_busy, "Server busy", kInConnack | kInDisconnect, 3},
     {ReasonCode::banned, "Banned", kInConnack, 5},

@@ -6,7 +6,7 @@
 
 namespace tandemq::mqtt {
 
-std::optional<Via> read_via(std::string_view text) {
+std::optional<Via> parse_via(std::string_view text) {
   if (text.size() > kViaSizeMax) return std::nullopt;
   std::string_view rest = text;
   const std::string_view time = take_until(rest, ' ');
@@ -19,7 +19,7 @@ std::optional<Via> read_via(std::string_view text) {
              parse_number<std::uint64_t>(id).value_or(0), first};
 }
 
-bool has_been_at(const Via& via, std::string_view site) {
+bool has_visited(const Via& via, std::string_view site) {
   std::string_view rest = via.sites;
   for (std::size_t i = 0; !rest.empty(); ++i)
     if (i == kSitesMax || take_until(rest, ' ') == site) return true;
@@ -38,7 +38,7 @@ std::string renewed_via(std::int64_t now_ms, std::uint64_t id, std::string_view 
   // A site that renews an identity is listed again when it sends the message. Once is enough.
   Via later = earlier;
   take_until(later.sites, ' ');
-  return text.append(" ").append(has_been_at(later, earlier.origin) ? later.sites : earlier.sites);
+  return text.append(" ").append(has_visited(later, earlier.origin) ? later.sites : earlier.sites);
 }
 
 }  // namespace tandemq::mqtt

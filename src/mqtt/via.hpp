@@ -35,9 +35,9 @@ struct Via {
 };
 
 // Nothing: it is not of this form.
-std::optional<Via> read_via(std::string_view text);
+std::optional<Via> parse_via(std::string_view text);
 // The message was at this site, or at too many.
-bool has_been_at(const Via& via, std::string_view site);
+bool has_visited(const Via& via, std::string_view site);
 // Of a message that leaves the site where it was published.
 std::string first_via(std::int64_t published_ms, std::uint64_t id, std::string_view site);
 // Gives a message whose `earlier` identity is not believed a new one at `site`. The sites that it

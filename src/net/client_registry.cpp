@@ -11,7 +11,7 @@ constexpr std::size_t kUnsentMax = 256U << 10U;  // Bytes; records are not kept 
 }  // namespace
 
 // This wakes no thread: what has changed goes with the next batch, or with the next ping.
-ClientRegistry::ClientRegistry() : changes_(kNoBound, [] {}) {}
+ClientRegistry::ClientRegistry() : changes_(kUnbounded, [] {}) {}
 
 void ClientRegistry::opened(ConnectionId client, const FourTuple& tuple) {
   changes_.put({client, tuple});

@@ -93,7 +93,7 @@ Result<void> Listener::open_socket_file() {
 
 Result<void> Listener::try_to_open() {
   if (!config_.unix_path.empty()) {
-    const auto cleared = UnixSocketFile(config_.unix_path, config_.unix_mode).clear_way();
+    const auto cleared = UnixSocketFile(config_.unix_path, config_.unix_mode).remove_stale();
     return cleared ? cleared : failure("listener {}: {}", config_.url, cleared.error().text);
   }
   asio::error_code error;

@@ -1,7 +1,7 @@
 #include "net/mqtt_server.hpp"
 
 #include "base/ensure.hpp"
-#include "base/file_shares.hpp"
+#include "base/file_budget.hpp"
 #include "config/files.hpp"
 #include "config/net_threads.hpp"
 #include "core/memory_guard.hpp"
@@ -103,7 +103,7 @@ void MqttServer::build_hubs() {
     hubs.push_back(&hub);
   }
   acceptor_ = std::make_unique<Acceptor>(
-      std::move(hubs), limits, share_files(open_files_max()).newcomers,
+      std::move(hubs), limits, split_file_limit(open_files_max()).pending,
       [log = parts_.log](const std::string& text) { log->warn("{}", text); });
 }
 

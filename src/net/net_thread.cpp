@@ -19,7 +19,7 @@ constexpr std::size_t kReportEvents = EventQueue::kEventsMax / 4;
 
 NetThread::NetThread(std::uint8_t sink, const ListenerLimits& limits, HubCallbacks callbacks)
     : hub_(worker_.io(), sink, limits, std::move(callbacks)),
-      work_(kNoBound, [this] { hub_.loop().post([this] { drain(); }); }) {}
+      work_(kUnbounded, [this] { hub_.loop().post([this] { drain(); }); }) {}
 
 void NetThread::execute(Outputs&& outputs) {
   if (!hub_.loop().is_on_core()) return put(std::move(outputs));

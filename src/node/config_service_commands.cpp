@@ -121,7 +121,7 @@ Result<ConfigRows> ConfigService::execute(const View& view, const std::string& c
       for (const auto& [name, content] : items) edits.push_back({name, content});
       return change(view, std::move(edits), arguments);
     });
-  return take_payload(arguments, "payload")
+  return get_payload(arguments, "payload")
       .and_then(decode_edits)
       .and_then(
           [&](std::vector<ItemEdit> edits) { return change(view, std::move(edits), arguments); });

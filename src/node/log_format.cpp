@@ -19,7 +19,7 @@ class OneLine : public spdlog::custom_flag_formatter {
  public:
   void format(const spdlog::details::log_msg& message, const std::tm&,
               spdlog::memory_buf_t& out) override {
-    for (const char c : harmless({message.payload.data(), message.payload.size()}))
+    for (const char c : sanitize({message.payload.data(), message.payload.size()}))
       out.push_back(c);
   }
   [[nodiscard]] std::unique_ptr<custom_flag_formatter> clone() const override {

@@ -255,7 +255,7 @@ void Node::note_storage(Problems& problems, Instant now) const {
   const auto note = [&](ProblemKind kind, const std::string& detail) {
     note_condition(problems, kind, config_.node_id, detail, now);
   };
-  note_damage(problems, config_, data_.store->damage().sentence(), now);
+  note_damage(problems, config_, data_.store->damage().message(), now);
   note(ProblemKind::disk_stalled, disk_guard_.is_stalled() ? config_.data_dir : "");
   note(ProblemKind::resyncing, pair_ ? pair_->status().replication.refill : "");
   note(ProblemKind::config_refused, config_service_.problem());

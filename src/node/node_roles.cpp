@@ -203,10 +203,10 @@ NodeStatus Node::status() const {
   status.cluster = config_.cluster_id;
   status.term = (leads ? end.term : file_.state().term_seen).counter;
   status.lsn = end.lsn;
-  status.persistent_sessions = data_.state->durable_count();
+  status.persistent_sessions = data_.state->persistent_count();
   if (leads)
     status.memory_pressure = name(primary_->broker().context().backpressure.memory.pressure());
-  status.store_damage = data_.store->damage().sentence();
+  status.store_damage = data_.store->damage().message();
   if (const auto at = scrubber_.completed_at()) status.scrubbed_ago = clock_.now() - *at;
   if (pair_) status.pair = pair_->status();
   status.disk_stalled_for = disk_guard_.stalled_for();

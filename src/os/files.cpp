@@ -23,12 +23,12 @@ constexpr mode_t kDirectoryMode = 0700;
 Result<void> create_file(const std::string& path, std::string_view bytes,
                          const FileRights* rights) {
   const auto file = Descriptor::open(path, O_WRONLY | O_CREAT | O_EXCL);
-  if (!file) return file_failure(path, "made");
+  if (!file) return file_failure(path, "created");
   if (rights != nullptr && (::fchown(file.number(), rights->uid, rights->gid) != 0 ||
                             ::fchmod(file.number(), rights->mode) != 0))
     return file_failure(path, "given its owner and mode");
   if (!file.write_all(bytes)) return file_failure(path, "written");
-  if (::fsync(file.number()) != 0) return file_failure(path, "forced to the disk");
+  if (::fsync(file.number()) != 0) return file_failure(path, "synced to disk");
   return {};
 }
 
@@ -39,7 +39,7 @@ Result<void> copy_file(const std::string& from, const std::string& to, const Uni
   if (!source) return file_failure(from, "read");
   const ActingAs acting(writer);
   const auto target = Descriptor::open(to, O_WRONLY | O_CREAT | O_EXCL);
-  if (!target) return file_failure(to, "made");
+  if (!target) return file_failure(to, "created");
   std::vector<char> chunk(kChunk);
   while (true) {
     const ssize_t count = ::read(source.number(), chunk.data(), chunk.size());
@@ -49,7 +49,7 @@ Result<void> copy_file(const std::string& from, const std::string& to, const Uni
     if (!target.write_all({chunk.data(), size})) return file_failure(to, "written");
     copied(size);
   }
-  if (::fsync(target.number()) != 0) return file_failure(to, "forced to the disk");
+  if (::fsync(target.number()) != 0) return file_failure(to, "synced to disk");
   return {};
 }
 
@@ -91,7 +91,7 @@ Result<void> replace_file_unsynced(const std::string& path, std::string_view byt
 }
 
 Result<void> rename_file(const std::string& from, const std::string& to) {
-  if (::rename(from.c_str(), to.c_str()) != 0) return file_failure(to, "made");
+  if (::rename(from.c_str(), to.c_str()) != 0) return file_failure(to, "created");
   return sync_directory(parent_directory(to));
 }
 
@@ -119,7 +119,7 @@ std::uint64_t directory_bytes(const std::string& path, std::string_view suffix) 
 Result<void> sync_directory(const std::string& path) {
   const auto directory = Descriptor::open(path, O_RDONLY | O_DIRECTORY);
   if (!directory) return file_failure(path, "opened");
-  if (::fsync(directory.number()) != 0) return file_failure(path, "forced to the disk");
+  if (::fsync(directory.number()) != 0) return file_failure(path, "synced to disk");
   return {};
 }
 
@@ -149,9 +149,9 @@ Result<void> make_private_directory(const std::string& path) {
   std::error_code error;
   const fs::path parent = fs::path(path).parent_path();
   if (!parent.empty()) fs::create_directories(parent, error);
-  if (error) return failure("{} cannot be made: {}", path, error.message());
+  if (error) return failure("{} cannot be created: {}", path, error.message());
   if (::mkdir(path.c_str(), kDirectoryMode) == 0 || fs::is_directory(path, error)) return {};
-  return file_failure(path, "made");
+  return file_failure(path, "created");
 }
 
 Result<void> make_empty_directory(const std::string& path) {
@@ -159,7 +159,7 @@ Result<void> make_empty_directory(const std::string& path) {
   std::error_code error;
   const bool empty = fs::is_empty(path, error);
   if (error) return failure("{} cannot be read: {}", path, error.message());
-  if (!empty) return failure(path + " is not empty: choose a directory that does not exist yet");
+  if (!empty) return failure("{} is not empty: choose a directory that does not exist yet", path);
   return {};
 }
 
@@ -167,7 +167,7 @@ Result<void> check_no_links(const std::string& directory) {
   // Opening the store reports a directory that cannot be read.
   for (const std::string& name : list_directory(directory).value_or(FileNames()))
     if (std::error_code ignored; fs::is_symlink(fmt::format("{}/{}", directory, name), ignored))
-      return failure("{}/{} is a symbolic link, and a store has none", directory, name);
+      return failure("{}/{} is a symbolic link, which a store must not contain", directory, name);
   return {};
 }
 
@@ -192,7 +192,7 @@ Result<void> GrowingFile::append(std::string_view bytes) {
 
 Result<void> GrowingFile::sync() {
   if (synced_ == size_) return {};
-  if (::fdatasync(file_.number()) != 0) return file_failure(path_, "forced to the disk");
+  if (::fdatasync(file_.number()) != 0) return file_failure(path_, "synced to disk");
   if (struct stat found = {}; ::fstat(file_.number(), &found) == 0 && found.st_nlink == 0)
     return failure(path_ + " was deleted while it was written");
   synced_ = size_;

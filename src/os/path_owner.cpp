@@ -166,7 +166,7 @@ Result<std::string> OwnedPath::for_root() const {
   return pinned();
 }
 
-std::string OwnedPath::shown(std::string message) const {
+std::string OwnedPath::with_original_path(std::string message) const {
   const std::string used = pinned();
   for (std::size_t at = message.find(used); at != std::string::npos;
        at = message.find(used, at + path_.size()))

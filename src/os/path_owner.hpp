@@ -54,7 +54,7 @@ class OwnedPath {
   // Returns a path that no other user can redirect. Fails if it has a link of another user.
   [[nodiscard]] Result<std::string> for_root() const;
   // Returns the message with the original path in place of the one that these two have returned.
-  [[nodiscard]] std::string shown(std::string message) const;
+  [[nodiscard]] std::string with_original_path(std::string message) const;
 
  private:
   void resolve();

@@ -1,7 +1,7 @@
 #include "os/process_limits.hpp"
 
 #include "base/c_ptr.hpp"
-#include "base/file_shares.hpp"
+#include "base/file_budget.hpp"
 
 #include <algorithm>
 #include <cstdio>
@@ -41,13 +41,13 @@ void raise_open_files_max() {
 
 std::uint32_t clients_max(std::uint32_t wanted, std::uint64_t files_max,
                           std::uint64_t memory_bytes) {
-  std::uint64_t most = files_max > 0 ? share_files(files_max).clients : UINT32_MAX;
+  std::uint64_t most = files_max > 0 ? split_file_limit(files_max).clients : UINT32_MAX;
   if (wanted > 0) return static_cast<std::uint32_t>(std::min<std::uint64_t>(wanted, most));
   if (memory_bytes > 0) most = std::min(most, memory_bytes / kClientBytes);
   return static_cast<std::uint32_t>(std::max<std::uint64_t>(most, 1));
 }
 
-std::optional<bool> may_send_raw() {
+std::optional<bool> has_cap_net_raw() {
   __user_cap_header_struct head{};
   head.version = _LINUX_CAPABILITY_VERSION_3;
   __user_cap_data_struct data[_LINUX_CAPABILITY_U32S_3] = {};

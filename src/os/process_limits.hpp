@@ -14,6 +14,6 @@ void raise_open_files_max();  // As far as this process may.
 std::uint32_t clients_max(std::uint32_t wanted, std::uint64_t files_max,
                           std::uint64_t memory_bytes);
 // CAP_NET_RAW, in force; nothing where the kernel does not say.
-std::optional<bool> may_send_raw();
+std::optional<bool> has_cap_net_raw();
 
 }  // namespace tandemq

@@ -58,8 +58,7 @@ std::optional<IpEndpoint> peer_endpoint(int socket) {
 Result<std::vector<InterfaceAddress>> interface_addresses() {
   ifaddrs* list = nullptr;
   if (::getifaddrs(&list) != 0)
-    return failure(std::string("the addresses of this machine cannot be listed: ") +
-                   std::strerror(errno));
+    return failure("the addresses of this machine cannot be listed: {}", std::strerror(errno));
   std::vector<InterfaceAddress> all;
   for (const ifaddrs* one = list; one != nullptr; one = one->ifa_next) {
     InterfaceAddress& entry = all.emplace_back();

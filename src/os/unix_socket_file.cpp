@@ -43,14 +43,14 @@ UnixSocketFile::~UnixSocketFile() {
   remove();
 }
 
-Result<void> UnixSocketFile::clear_way() const {
+Result<void> UnixSocketFile::remove_stale() const {
   struct stat status = {};
   if (::lstat(path_.c_str(), &status) != 0) return {};  // bind() finds what else is wrong.
-  if (!S_ISSOCK(status.st_mode)) return failure("'{}' is there and is not a socket", path_);
+  if (!S_ISSOCK(status.st_mode)) return failure("'{}' exists and is not a socket", path_);
   const int error = try_to_connect(path_);
   if (error == 0) return failure("another process listens on '{}' ('ss -lxp' shows it)", path_);
   if (error != ECONNREFUSED)
-    return failure("'{}' is there, and it is unknown whether a process listens on it: {}", path_,
+    return failure("'{}' exists, and it is unknown whether a process listens on it: {}", path_,
                    std::strerror(error));
   if (::unlink(path_.c_str()) == 0) return {};
   return failure("'{}', on which no process listens, cannot be removed: {}", path_,
@@ -58,7 +58,7 @@ Result<void> UnixSocketFile::clear_way() const {
 }
 
 Result<Descriptor> UnixSocketFile::open(int backlog) {
-  if (auto cleared = clear_way(); !cleared) return tl::unexpected(std::move(cleared.error()));
+  if (auto cleared = remove_stale(); !cleared) return tl::unexpected(std::move(cleared.error()));
   const sockaddr_un address = address_of(path_);
   struct stat status = {};
   Descriptor socket = make_socket();

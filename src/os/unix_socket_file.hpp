@@ -24,7 +24,7 @@ class UnixSocketFile {
   // No client can connect before the file has its mode. The error names the path.
   Result<Descriptor> open(int backlog);
   // Removes a file that a dead process has left. An error if open() would find another one there.
-  [[nodiscard]] Result<void> clear_way() const;
+  [[nodiscard]] Result<void> remove_stale() const;
   void remove();
 
  private:

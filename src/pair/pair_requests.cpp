@@ -26,7 +26,7 @@ std::string PairRequests::known_data() const {
   std::string known = fmt::format(
       "Here the log ends at {}, with {} sessions and {} retained messages ({} stored messages in "
       "all)",
-      shown(standby.end()), state.durable_count(), state.retained_topics().size(),
+      shown(standby.end()), state.persistent_count(), state.retained_topics().size(),
       state.message_count());
   std::optional<Position> peer = controller_.peer().end;
   if (standby.primary_end().lsn > 0) peer = standby.primary_end();

@@ -40,7 +40,7 @@ class Recoverer {
  private:
   void load_position() {
     const auto read = store_.read_table(Table::meta, [this](ByteView key, ByteView value) {
-      const auto at = read_tables_at(key, value);
+      const auto at = read_tables_meta(key, value);
       if (!at) {
         add({"table meta", at.error().text, std::string(value), at.error().cause});
         return true;
@@ -60,7 +60,7 @@ class Recoverer {
     std::uint64_t count = 0;
     const std::string title(name(table));
     std::vector<TableRow> away;
-    state_.expect(table, store_.rows_about(table));
+    state_.reserve(table, store_.estimated_rows(table));
     const auto read = store_.read_table(table, [&](ByteView key, ByteView value) {
       if (table == Table::retained && !evicted_of(key, value).empty()) {
         away.push_back({table, std::string(key), std::string(value)});
@@ -95,7 +95,7 @@ class Recoverer {
 
   void restore_away(const TableRow& row) {
     const BodiesRead read = read_bodies(store_, evicted_of(row.key, row.value));
-    for (const MessageRef& message : read.bodies) state_.take_body(message);
+    for (const MessageRef& message : read.bodies) state_.restore_body(message);
     restore(row.table, row.key, row.value);
   }
 
@@ -142,7 +142,7 @@ class Recoverer {
   }
 
   void apply(const std::string& where, const Mutation& mutation) {
-    const std::string_view why = state_.objection_to(mutation);
+    const std::string_view why = state_.validation_error(mutation);
     if (why.empty()) return state_.apply(mutation);
     std::string bytes;
     Writer writer(bytes);

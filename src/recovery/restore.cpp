@@ -228,7 +228,7 @@ class Restorer {
       return failure("the restored store cannot be put in place: {}{}", done.error().text, rest);
     }
     fs::remove(bases + ".old", error);
-    if (old || old_new) result_.moved_to = target_.shown(aside);
+    if (old || old_new) result_.moved_to = target_.with_original_path(aside);
     return {};
   }
 

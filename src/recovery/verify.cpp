@@ -123,7 +123,7 @@ std::string report_of(const Verification& verification) {
 Lsn tables_at_of(const Store& store) {
   Lsn lsn = 0;
   const auto read = store.read_table(Table::meta, [&](ByteView key, ByteView value) {
-    if (const auto at = read_tables_at(key, value)) lsn = at->position.lsn;
+    if (const auto at = read_tables_meta(key, value)) lsn = at->position.lsn;
     return true;
   });
   return read ? lsn : 0;

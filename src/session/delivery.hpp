@@ -19,7 +19,7 @@ struct DeliveryFields {
   mqtt::QoS qos{};
   DeliveryPhase phase = DeliveryPhase::queued;
   bool retain = false;
-  bool tabled = false;  // Its block has a row with it, or the changes under way write one.
+  bool has_row = false;  // Its block has a row with it, or the changes under way write one.
 };
 
 // The results of message() and `subscription_ids` are valid until the queue changes or bodies are

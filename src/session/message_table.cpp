@@ -95,12 +95,12 @@ StoredMessage* MessageTable::unpack_from_row(MessageId id) {
   stored.digest = packed.digest;
   stored.size = packed.size;
   stored.references = stored.packed_references = packed.references;
-  stored.tabled = true;
+  stored.has_row = true;
   return &stored;
 }
 
 void MessageTable::pack(const StoredMessage& stored) {
-  ENSURE(stored.tabled, "a message without a body has a row");
+  ENSURE(stored.has_row, "a message without a body has a row");
   MessageRow& row = row_of(stored.id)->second;
   const std::size_t i = row.index_of(stored.id);
   ENSURE(i < row.size(), "a message without a body has a row");
@@ -129,7 +129,7 @@ StoredMessage& MessageTable::unpack_reference(MessageId id) {
   return *stored;
 }
 
-bool MessageTable::is_behind_rows(MessageId id) const {
+bool MessageTable::is_after_rows(MessageId id) const {
   if (rows_.empty()) return true;
   const MessageRow& last = rows_.rbegin()->second;
   return last.id(last.size() - 1) < id;

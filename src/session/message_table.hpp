@@ -99,7 +99,7 @@ class MessageTable {
   // Returns the row of a message that has one.
   [[nodiscard]] Rows::iterator row_of(MessageId id) { return std::prev(rows_.upper_bound(id)); }
   // Returns true if no row has this message or a later one.
-  [[nodiscard]] bool is_behind_rows(MessageId id) const;
+  [[nodiscard]] bool is_after_rows(MessageId id) const;
   // Both add a row behind all others. Its messages are added by the second one only.
   void add_row(MessageId first, const std::vector<MessageRef>& unpacked);
   void add_row(MessageId first, const std::vector<PackedMessage>& packed);

@@ -99,13 +99,13 @@ std::uint16_t Outgoing::free_packet_id() const {
     return id == UINT16_MAX ? std::uint16_t{1} : static_cast<std::uint16_t>(id + 1);
   };
   std::uint16_t id = next(last_packet_id_);
-  if (id != taken_ahead_) return id;
+  if (id != next_used_id_) return id;
   while (find_inflight(id)) id = next(id);
   return id;
 }
 
 bool Outgoing::is_known_free(std::uint16_t id) const {
-  return steps_between(last_packet_id_, id) < steps_between(last_packet_id_, taken_ahead_);
+  return steps_between(last_packet_id_, id) < steps_between(last_packet_id_, next_used_id_);
 }
 
 void Outgoing::note_packet_id(std::uint16_t id) {
@@ -113,10 +113,10 @@ void Outgoing::note_packet_id(std::uint16_t id) {
   last_packet_id_ = id;
   if (was_free) return;
   // Once a round of the circle, and at each id that an old delivery still has.
-  taken_ahead_ = id;
+  next_used_id_ = id;
   for (std::size_t i = 0; i < inflight_; ++i)
-    if (steps_between(id, deliveries_[i].packet_id) < steps_between(id, taken_ahead_))
-      taken_ahead_ = deliveries_[i].packet_id;
+    if (steps_between(id, deliveries_[i].packet_id) < steps_between(id, next_used_id_))
+      next_used_id_ = deliveries_[i].packet_id;
 }
 
 std::size_t Outgoing::add(DeliveryEntry&& delivery) {
@@ -174,10 +174,10 @@ DeliveryEntry Outgoing::release(std::size_t i) {
   ENSURE(i < inflight_ && deliveries_[i].phase == DeliveryPhase::sent, "only what was sent");
   DeliveryEntry& delivery = deliveries_[i];
   delivery.phase = DeliveryPhase::released;
-  DeliveryEntry given_back;
-  given_back.volatile_message = std::exchange(delivery.volatile_message, nullptr);
-  given_back.stored = std::exchange(delivery.stored, nullptr);
-  return given_back;
+  DeliveryEntry reference;
+  reference.volatile_message = std::exchange(delivery.volatile_message, nullptr);
+  reference.stored = std::exchange(delivery.stored, nullptr);
+  return reference;
 }
 
 DeliveryEntry Outgoing::remove(std::size_t i) {
@@ -193,14 +193,14 @@ DeliveryEntry Outgoing::remove(std::size_t i) {
   return removed;
 }
 
-void Outgoing::note_row(std::size_t i) {
-  if (i >= deliveries_.size()) return backlog_->packed.note_row(i - deliveries_.size());
-  deliveries_[i].tabled = true;
+void Outgoing::set_has_row(std::size_t i) {
+  if (i >= deliveries_.size()) return backlog_->packed.set_has_row(i - deliveries_.size());
+  deliveries_[i].has_row = true;
 }
 
-void Outgoing::note_no_rows() {
-  if (backlog_) backlog_->packed.note_no_rows();
-  for (std::size_t i = 0; i < deliveries_.size(); ++i) deliveries_[i].tabled = false;
+void Outgoing::clear_has_row() {
+  if (backlog_) backlog_->packed.clear_has_row();
+  for (std::size_t i = 0; i < deliveries_.size(); ++i) deliveries_[i].has_row = false;
 }
 
 }  // namespace tandemq

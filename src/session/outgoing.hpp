@@ -59,8 +59,8 @@ class Outgoing {
   DeliveryEntry send(std::uint16_t packet_id);  // The oldest queued one; of QoS 0 it is removed.
   DeliveryEntry release(std::size_t i);         // Gives its message back; the delivery stays.
   DeliveryEntry remove(std::size_t i);
-  void note_row(std::size_t i);
-  void note_no_rows();
+  void set_has_row(std::size_t i);
+  void clear_has_row();
 
  private:
   struct ExpiryWalk {
@@ -83,7 +83,7 @@ class Outgoing {
   std::uint64_t queued_bytes_ = 0;
   std::uint32_t inflight_ = 0;
   std::uint16_t last_packet_id_ = 0;
-  std::uint16_t taken_ahead_ = 0;  // Between the last id and this one all are free.
+  std::uint16_t next_used_id_ = 0;  // Between the last id and this one all are free.
 };
 
 }  // namespace tandemq

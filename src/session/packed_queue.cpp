@@ -11,7 +11,7 @@ namespace {
 constexpr std::uint64_t kChunkSequences = 256;  // So that a sequence takes one byte.
 constexpr std::uint64_t kQosBits = 0x03;
 constexpr std::uint64_t kRetainBit = 0x04;
-constexpr std::uint64_t kTabledBit = 0x08;
+constexpr std::uint64_t kHasRowBit = 0x08;
 
 // Node n of the Fenwick tree, counted from 1, is the sum of this many chunks, up to the n-th.
 std::size_t chunks_of_node(std::size_t node) {
@@ -28,7 +28,7 @@ Delivery PackedQueue::Chunk::read(std::size_t i) const {
   const std::uint64_t flags = deliveries.get(i, kFlags);
   delivery.qos = static_cast<mqtt::QoS>(flags & kQosBits);
   delivery.retain = (flags & kRetainBit) != 0;
-  delivery.tabled = (flags & kTabledBit) != 0;
+  delivery.has_row = (flags & kHasRowBit) != 0;
   if (const std::uint64_t list = deliveries.get(i, kIdentifiers); list != 0)
     delivery.subscription_ids = identifiers[list - 1].get();
   return delivery;
@@ -101,7 +101,7 @@ Delivery PackedQueue::push_back(DeliveryEntry&& entry, MessageId message, Messag
   }
   Chunk& chunk = chunks_.back();
   const std::uint64_t flags = static_cast<std::uint64_t>(entry.qos) |
-                              (entry.retain ? kRetainBit : 0) | (entry.tabled ? kTabledBit : 0);
+                              (entry.retain ? kRetainBit : 0) | (entry.has_row ? kHasRowBit : 0);
   const std::uint64_t list = chunk.add_identifiers(std::move(entry.subscription_ids));
   chunk.deliveries.push_back({entry.sequence, number(message), entry.share, flags, list});
   ++counts_.back();  // No other node includes the last chunk.
@@ -144,16 +144,16 @@ void PackedQueue::drop_empty_chunks() {
   for (const Chunk& chunk : chunks_) append_count(chunk.deliveries.size());
 }
 
-void PackedQueue::note_row(std::size_t i) {
+void PackedQueue::set_has_row(std::size_t i) {
   const auto [chunk, place] = locate(i);
   auto& deliveries = chunks_[chunk].deliveries;
-  deliveries.set(place, kFlags, deliveries.get(place, kFlags) | kTabledBit);
+  deliveries.set(place, kFlags, deliveries.get(place, kFlags) | kHasRowBit);
 }
 
-void PackedQueue::note_no_rows() {
+void PackedQueue::clear_has_row() {
   for (Chunk& chunk : chunks_) {
     auto entries = chunk.deliveries.entries();
-    for (auto& entry : entries) entry[kFlags] &= ~kTabledBit;
+    for (auto& entry : entries) entry[kFlags] &= ~kHasRowBit;
     chunk.deliveries.assign(entries);
   }
 }

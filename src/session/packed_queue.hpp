@@ -31,8 +31,8 @@ class PackedQueue {
   Delivery push_back(DeliveryEntry&& entry, MessageId message, MessageTable& messages);
   // Removes a delivery. The result has its reference to the message.
   DeliveryEntry take(std::size_t i);
-  void note_row(std::size_t i);
-  void note_no_rows();
+  void set_has_row(std::size_t i);
+  void clear_has_row();
 
  private:
   enum Column : std::size_t { kSequence, kMessage, kShare, kFlags, kIdentifiers, kColumnCount };

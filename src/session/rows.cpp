@@ -12,7 +12,7 @@ namespace {
 // The Message itself, its reference count, and what malloc rounds up, measured with jemalloc.
 constexpr std::uint64_t kAroundBody = 256;
 
-// Fails the reader if the fields do not fit each other.
+// Fails the reader if the fields are inconsistent.
 RowDelivery read_delivery(std::uint64_t sequence, Reader& fields) {
   RowDelivery row;
   row.delivery.sequence = sequence;
@@ -100,7 +100,7 @@ std::unique_ptr<Session> read_session_fields(ByteView key, Reader& fields) {
   Reader id(key);
   auto session = std::make_unique<Session>();
   session->id = static_cast<SessionId>(id.u32());
-  session->durable = true;
+  session->persistent = true;
   session->client_id = fields.varint_bytes();
   session->bridge = is_bridge_or_sink(session->client_id);
   session->user_name = fields.varint_bytes();
@@ -135,11 +135,11 @@ void write_delivery(Writer& block, const Delivery& delivery) {
 Result<QueueRow> read_queue_row(ByteView key, ByteView value) {
   const auto opened = open_row(Table::queue, key, value);
   if (!opened) return tl::unexpected(opened.error());
-  Reader of_key(key);
+  Reader key_fields(key);
   QueueRow row;
-  row.session = static_cast<SessionId>(of_key.u32());
-  const std::uint64_t place = of_key.u64();
-  bool fits = of_key.done();
+  row.session = static_cast<SessionId>(key_fields.u32());
+  const std::uint64_t place = key_fields.u64();
+  bool fits = key_fields.done();
   Reader block(*opened);
   while (fits && !block.done()) {
     const std::uint64_t sequence = block.varint();
@@ -147,7 +147,7 @@ Result<QueueRow> read_queue_row(ByteView key, ByteView value) {
     row.deliveries.push_back(read_delivery(sequence, fields));
     fits = block.ok() && fields.done() && block_of(sequence) == place;
   }
-  if (!fits) return failure("the fields do not fit each other");
+  if (!fits) return failure("the fields are inconsistent");
   return row;
 }
 

@@ -38,7 +38,7 @@ using IncomingPublishes = boost::container::vector<
 
 struct Session {
   SessionId id{};
-  bool durable = false;
+  bool persistent = false;
   bool bridge = false;  // To another site, or to a database.
   bool marked = false;  // Among those whose rows may have to be written.
   std::uint32_t expiry_s = 0;
@@ -60,7 +60,7 @@ struct Session {
   // Returns true if the next delivery that waits has to be packed.
   [[nodiscard]] bool packs_next(bool sending) const {
     return outgoing.packed_count() > 0 ||
-           (durable && outgoing.queued_count() >= (sending ? kUnpackedSending : kUnpackedIdle));
+           (persistent && outgoing.queued_count() >= (sending ? kUnpackedSending : kUnpackedIdle));
   }
   // Returns null if the packet id is not in use.
   [[nodiscard]] const IncomingPublish* find_incoming(std::uint16_t packet_id) const;

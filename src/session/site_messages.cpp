@@ -67,7 +67,7 @@ void SiteMessages::forget(std::size_t blocks) {
   }
 }
 
-std::uint32_t SiteMessages::surplus(std::size_t count_max, Instant since) const {
+std::uint32_t SiteMessages::surplus_blocks(std::size_t count_max, Instant since) const {
   std::uint32_t blocks = 0;
   std::size_t left = size();
   while (blocks + 1 < blocks_.size() && (left >= count_max || blocks_[blocks].at < since))
@@ -90,22 +90,16 @@ bool SiteMessages::restore(SiteBlock block) {
 }
 
 std::vector<std::string> SiteMessages::check() const {
-  std::vector<std::string> broken;
+  std::vector<std::string> violations;
   std::size_t count = 0;
   for (const SiteBlock& block : blocks_) {
     count += block.digests.size();
     const bool found = std::all_of(block.digests.begin(), block.digests.end(),
                                    [this](const SiteDigest& one) { return contains(one); });
-    if (!found) broken.emplace_back("a message of another site is not found by its digest");
+    if (!found) violations.emplace_back("a message of another site is not found by its digest");
   }
-  if (count != index_.size()) broken.emplace_back("the messages of other sites are miscounted");
-  return broken;
-}
-
-std::string site_block_key(std::uint64_t number) {
-  std::string key;
-  Writer(key).u64(number);
-  return key;
+  if (count != index_.size()) violations.emplace_back("the messages of other sites are miscounted");
+  return violations;
 }
 
 std::string site_block_fields(const SiteBlock& block) {
@@ -120,9 +114,9 @@ std::string site_block_fields(const SiteBlock& block) {
 }
 
 std::optional<SiteBlock> read_site_block(ByteView key, Reader& fields) {
-  Reader of_key(key);
+  Reader key_fields(key);
   SiteBlock block;
-  block.number = of_key.u64();
+  block.number = key_fields.u64();
   block.at = read_instant(fields);
   while (fields.ok() && !fields.done()) {
     SiteDigest digest;
@@ -130,7 +124,7 @@ std::optional<SiteBlock> read_site_block(ByteView key, Reader& fields) {
     digest.low = fields.u64();
     block.digests.push_back(digest);
   }
-  if (!of_key.done() || !fields.ok()) return std::nullopt;
+  if (!key_fields.done() || !fields.ok()) return std::nullopt;
   return block;
 }
 

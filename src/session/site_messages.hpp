@@ -39,7 +39,7 @@ class SiteMessages {
   void forget(std::size_t blocks);                 // The oldest; never the last one.
   // The number of blocks to drop before adding a message, in order to keep about `count_max`
   // messages and none accepted before `since`.
-  [[nodiscard]] std::uint32_t surplus(std::size_t count_max, Instant since) const;
+  [[nodiscard]] std::uint32_t surplus_blocks(std::size_t count_max, Instant since) const;
 
   [[nodiscard]] const std::deque<SiteBlock>& blocks() const { return blocks_; }  // Oldest first.
   [[nodiscard]] const SiteBlock* block(std::uint64_t number) const;  // Null if it is forgotten.
@@ -56,7 +56,6 @@ class SiteMessages {
 };
 
 // The row of a block: its number is the key.
-std::string site_block_key(std::uint64_t number);
 std::string site_block_fields(const SiteBlock& block);
 std::optional<SiteBlock> read_site_block(ByteView key, Reader& fields);
 

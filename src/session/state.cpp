@@ -82,7 +82,7 @@ StoredMessage& State::refer(MessageId id) {
 void State::forget(StoredMessage& message) {
   ENSURE(message.references > 0, "references are counted");
   if (--message.references > 0) return messages_->pack_if_idle(message);
-  if (message.tabled) {
+  if (message.has_row) {
     leave_row(message.id);
   } else {
     marks_.unwritten_bytes -= message.size;
@@ -104,9 +104,9 @@ void State::leave_row(MessageId id) {
 
 // A delivery that has left its session. A released one has given its reference back already.
 void State::forget(const Session& session, const DeliveryEntry& delivery) {
-  if (delivery.tabled) {
+  if (delivery.has_row) {
     mark_block(session, delivery);
-  } else if (session.durable && delivery.phase == DeliveryPhase::queued) {
+  } else if (session.persistent && delivery.phase == DeliveryPhase::queued) {
     end_waiting(delivery.view().size());
   }
   if (delivery.stored != nullptr) forget(*delivery.stored);
@@ -128,27 +128,27 @@ void State::mark_block(const Session& session, const DeliveryFields& delivery) {
 }
 
 void State::mark(Session& session) {
-  if (!session.durable || session.marked) return;
+  if (!session.persistent || session.marked) return;
   session.marked = true;
   marks_.sessions.push_back(session.id);
 }
 
-void State::count_durable(const Session& session) {
-  if (!session.durable) return;
-  ++durable_count_;
-  if (!session.user_name.empty()) ++durable_by_user_[session.user_name];
+void State::count_persistent(const Session& session) {
+  if (!session.persistent) return;
+  ++persistent_count_;
+  if (!session.user_name.empty()) ++persistent_by_user_[session.user_name];
 }
 
-void State::uncount_durable(const Session& session) {
-  if (!session.durable) return;
-  --durable_count_;
-  const auto user = durable_by_user_.find(session.user_name);
-  if (user != durable_by_user_.end() && --user->second == 0) durable_by_user_.erase(user);
+void State::uncount_persistent(const Session& session) {
+  if (!session.persistent) return;
+  --persistent_count_;
+  const auto user = persistent_by_user_.find(session.user_name);
+  if (user != persistent_by_user_.end() && --user->second == 0) persistent_by_user_.erase(user);
 }
 
-std::size_t State::durable_count_of(std::string_view user_name) const {
-  const auto user = durable_by_user_.find(user_name);
-  return user == durable_by_user_.end() ? 0 : user->second;
+std::size_t State::persistent_count_of(std::string_view user_name) const {
+  const auto user = persistent_by_user_.find(user_name);
+  return user == persistent_by_user_.end() ? 0 : user->second;
 }
 
 void State::apply_to(const SessionOpened& m) {
@@ -162,7 +162,7 @@ void State::apply_to(const SessionOpened& m) {
   free_sessions_.erase(index(m.session));
   auto session = std::make_unique<Session>();
   session->id = m.session;
-  session->durable = m.durable;
+  session->persistent = m.persistent;
   session->expiry_s = m.expiry_s;
   session->client_id = m.client_id;
   session->bridge = is_bridge_or_sink(m.client_id);
@@ -170,16 +170,16 @@ void State::apply_to(const SessionOpened& m) {
   session->opened_at = m.at;
   ENSURE(find_session(session->client_id) == nullptr, "a client id has one session");
   by_client_.insert(table_hash(session->client_id), index(session->id));
-  count_durable(*session);
+  count_persistent(*session);
   mark(*session);
   sessions_[slot] = std::move(session);
 }
 
 void State::apply_to(const SessionResumed& m) {
   Session& session = existing(m.session);
-  uncount_durable(session);
+  uncount_persistent(session);
   session.user_name = m.user_name;
-  count_durable(session);
+  count_persistent(session);
   session.expiry_s = m.expiry_s;
   session.suspended_at = Instant::never();
   mark(session);
@@ -203,7 +203,7 @@ void State::apply_to(const SessionEnded& m) {
   retained_walks_.erase(m.session);
   queues_.end(session.outgoing.queued_count());
   inflight_count_ -= session.outgoing.inflight_count();
-  uncount_durable(session);
+  uncount_persistent(session);
   while (session.outgoing.size() > 0) forget(session, session.outgoing.remove(0));
   if (has_row) marks_.gone.push_back({Table::sessions, session_key(m.session)});
   by_client_.erase(table_hash(session.client_id), index(m.session));
@@ -223,7 +223,7 @@ void State::apply_to(const Subscribed& m) {
   ENSURE(options, "a mutation holds options that were checked");
   add_filter(session, m.filter);
   subscriptions_.add(m.filter, {m.session, m.identifier, *options});
-  if (session.durable) marks_.add_filter(m.session, m.filter);
+  if (session.persistent) marks_.add_filter(m.session, m.filter);
 }
 
 void State::apply_to(const Unsubscribed& m) {
@@ -234,7 +234,7 @@ void State::apply_to(const Unsubscribed& m) {
   }
   subscriptions_.remove(m.filter, m.session);
   end_retained_walk(m.session, m.filter);
-  if (session.durable) marks_.add_filter(m.session, m.filter);
+  if (session.persistent) marks_.add_filter(m.session, m.filter);
 }
 
 MessageId State::next_message_id() const {
@@ -275,7 +275,7 @@ void State::apply_to(const Queued& m) {
     if (!m.volatile_message) delivery.stored = &refer(m.message);
     bytes = session.outgoing.add(std::move(delivery));
   }
-  if (session.durable && m.packet_id == 0) begin_waiting(bytes);
+  if (session.persistent && m.packet_id == 0) begin_waiting(bytes);
   if (m.packet_id == 0) queues_.grow(session.outgoing.queued_count());
   mark(session);
 }
@@ -285,9 +285,9 @@ void State::apply_to(const Sent& m) {
   const DeliveryEntry removed = session.outgoing.send(m.packet_id);
   if (m.packet_id == 0) {
     forget(session, removed);
-  } else if (session.durable) {
+  } else if (session.persistent) {
     const Delivery sent = session.outgoing[session.outgoing.inflight_count() - 1];
-    sent.tabled ? mark_block(session, sent) : end_waiting(sent.size());
+    sent.has_row ? mark_block(session, sent) : end_waiting(sent.size());
   }
   queues_.shrink(session.outgoing.queued_count());
   if (m.packet_id != 0) ++inflight_count_;
@@ -298,9 +298,9 @@ void State::apply_to(const Released& m) {
   Session& session = existing(m.session);
   const auto i = session.outgoing.find_inflight(m.packet_id);
   ENSURE(i, "a mutation names a delivery in flight");
-  const DeliveryEntry given_back = session.outgoing.release(*i);
-  if (given_back.stored != nullptr) forget(*given_back.stored);
-  if (const Delivery released = session.outgoing[*i]; released.tabled)
+  const DeliveryEntry reference = session.outgoing.release(*i);
+  if (reference.stored != nullptr) forget(*reference.stored);
+  if (const Delivery released = session.outgoing[*i]; released.has_row)
     mark_block(session, released);
 }
 
@@ -347,7 +347,7 @@ void State::apply_to(const IncomingReleased& m) {
 }
 
 void State::apply_to(const RetainedProgress& m) {
-  if (existing(m.session).durable) {
+  if (existing(m.session).persistent) {
     marks_.add_filter(m.session, m.filter);
     marks_.single_bytes += m.from.size();
   }
@@ -398,12 +398,12 @@ void State::apply_to(const TermStart& m) {
   terms_.push_back({m.term, m.first});
 }
 
-void State::apply_to(const SiteMessageTaken& m) {
+void State::apply_to(const SiteMessageAccepted& m) {
   const auto& blocks = site_messages_.blocks();
   const std::uint64_t oldest = blocks.empty() ? 0 : blocks.front().number;
-  site_messages_.forget(m.forgotten);
-  for (std::uint64_t i = 0; i < m.forgotten; ++i)
-    marks_.gone.push_back({Table::site_messages, site_block_key(oldest + i)});
+  site_messages_.forget(m.dropped_blocks);
+  for (std::uint64_t i = 0; i < m.dropped_blocks; ++i)
+    marks_.gone.push_back({Table::site_messages, block_key(oldest + i)});
   site_messages_.add({m.high, m.low}, m.at);
   marks_.site_blocks.insert(blocks.back().number);
 }

@@ -55,8 +55,8 @@ class State {
   }
   [[nodiscard]] const Session* find_session(std::string_view client_id) const;
   [[nodiscard]] std::size_t session_count() const { return by_client_.size(); }
-  [[nodiscard]] std::size_t durable_count() const { return durable_count_; }  // Of sessions.
-  [[nodiscard]] std::size_t durable_count_of(std::string_view user_name) const;
+  [[nodiscard]] std::size_t persistent_count() const { return persistent_count_; }  // Of sessions.
+  [[nodiscard]] std::size_t persistent_count_of(std::string_view user_name) const;
   [[nodiscard]] std::size_t will_bytes() const { return will_bytes_; }
   // Every session id in use is below this: a walk in pages goes from 1 to here.
   [[nodiscard]] std::size_t session_slots() const { return sessions_.size(); }
@@ -118,7 +118,7 @@ class State {
   [[nodiscard]] std::vector<std::string> check() const;
   // The reason why the mutation cannot be applied; empty if it can. Every mutation of an intact log
   // can be applied. Recovery and the standby check each mutation first.
-  [[nodiscard]] std::string_view objection_to(const Mutation& mutation) const;
+  [[nodiscard]] std::string_view validation_error(const Mutation& mutation) const;
 
   // ---- The tables.
   [[nodiscard]] const TableMarks& marks() const { return marks_; }
@@ -131,11 +131,11 @@ class State {
   void tables_written();
   // Takes over rows, before anything is applied, in the order of the tables and their keys. The
   // body of a retained message has to be in memory.
-  void restore(const TablesAt& at);
+  void restore(const TablesMeta& at);
   Result<void> restore(Table table, ByteView key, ByteView value);
   // Takes over a row of Table::messages, and leaves the bodies on the disk.
   Result<void> restore_without_bodies(ByteView key, ByteView value);
-  void expect(Table table, std::uint64_t rows);  // Reserves space for about `rows` rows.
+  void reserve(Table table, std::uint64_t rows);  // Reserves space for about `rows` rows.
   // After the last row: forgets the messages that nothing refers to. Rows hold some of them.
   void finish_restore();
 
@@ -143,7 +143,7 @@ class State {
   [[nodiscard]] std::uint64_t body_bytes() const { return body_bytes_; }
   // Evicts bodies that are in the tables until those in memory take at most `bytes_max`.
   void keep_bodies_within(std::uint64_t bytes_max);
-  void take_body(const MessageRef& message);  // Read back.
+  void restore_body(const MessageRef& message);  // Read back.
 
   // See Outgoing::find_expired().
   std::vector<std::uint64_t> find_expired(SessionId session, Instant now, std::size_t count) {
@@ -172,7 +172,7 @@ class State {
   void apply_to(const WillScheduled& m);
   void apply_to(const WillCleared& m);
   void apply_to(const TermStart& m);
-  void apply_to(const SiteMessageTaken& m);
+  void apply_to(const SiteMessageAccepted& m);
   void apply_to(const BridgeSet& m);
   void apply_to(const SiteNamed& m);
   void apply_to(const SparkplugNoted& m);
@@ -204,8 +204,8 @@ class State {
   Result<void> restore_will(ByteView key, Reader& fields);
   Result<void> restore_site_block(ByteView key, Reader& fields);
   Result<void> restore_bridge(ByteView key, Reader& fields);
-  void count_durable(const Session& session);
-  void uncount_durable(const Session& session);
+  void count_persistent(const Session& session);
+  void uncount_persistent(const Session& session);
   void keep_will(const std::string& client_id, StoredWill will);
   void forget_will(std::string_view client_id);
   void collect_session(SessionId id, TableChanges& changes);
@@ -216,8 +216,8 @@ class State {
   std::vector<std::unique_ptr<Session>> sessions_;  // By id; slot 0 stays empty.
   std::set<std::uint32_t> free_sessions_;           // Empty slots below sessions_.size().
   SlotTable by_client_;                             // Ids, by the name of the client.
-  std::size_t durable_count_ = 0;
-  std::map<std::string, std::size_t, std::less<>> durable_by_user_;  // Without anonymous ones.
+  std::size_t persistent_count_ = 0;
+  std::map<std::string, std::size_t, std::less<>> persistent_by_user_;  // Without anonymous ones.
   std::size_t will_bytes_ = 0;
   SubscriptionIndex subscriptions_;
   std::size_t filter_bytes_ = 0;  // Of all sessions.

@@ -30,7 +30,7 @@ void State::keep_bodies_within(std::uint64_t bytes_max) {
   }
 }
 
-void State::take_body(const MessageRef& message) {
+void State::restore_body(const MessageRef& message) {
   StoredMessage* const found = messages_->unpack(message->id);
   if (found == nullptr || found->body) return;  // Gone, or asked for twice.
   found->body = message;

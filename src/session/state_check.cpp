@@ -102,7 +102,7 @@ void digest_session(DigestSum& sum, const Session& session, const State& state) 
 std::uint64_t State::digest() const {
   DigestSum sum;
   for_each_session([&](const Session& session) {
-    if (!session.durable) return;
+    if (!session.persistent) return;
     digest_session(sum, session, *this);
     for (std::size_t i = 0; i < session.outgoing.size(); ++i)
       digest_delivery(sum, session.id, i, session.outgoing[i]);
@@ -147,7 +147,7 @@ std::uint64_t State::digest(std::size_t first, std::size_t last) const {
   DigestSum sum;
   for (std::size_t slot = first; slot < std::min(last, sessions_.size()); ++slot) {
     const Session* session = sessions_[slot].get();
-    if (session == nullptr || !session->durable) continue;
+    if (session == nullptr || !session->persistent) continue;
     digest_session(sum, *session, *this);
     const std::size_t count = session->outgoing.size();
     sum.add(kCounts, [&](Writer& w) { w.u64(count); });
@@ -179,22 +179,22 @@ namespace {
 
 // Collects sentences, and makes them only if something is wrong: a million sessions are checked
 // before a node serves.
-class Broken {
+class Violations {
  public:
   template <class... Parts>
   void unless(bool holds, const Parts&... parts) {
     if (holds) return;
-    std::string sentence;
-    (sentence.append(parts), ...);
-    sentences_.push_back(std::move(sentence));
+    std::string text;
+    (text.append(parts), ...);
+    texts_.push_back(std::move(text));
   }
-  void add(std::vector<std::string> sentences) {
-    std::move(sentences.begin(), sentences.end(), std::back_inserter(sentences_));
+  void add(std::vector<std::string> texts) {
+    std::move(texts.begin(), texts.end(), std::back_inserter(texts_));
   }
-  std::vector<std::string> take() { return std::move(sentences_); }
+  std::vector<std::string> take() { return std::move(texts_); }
 
  private:
-  std::vector<std::string> sentences_;
+  std::vector<std::string> texts_;
 };
 
 // References of packed deliveries are compared as a sum of these, which needs no memory.
@@ -206,7 +206,8 @@ std::uint64_t reference_weight(MessageId id) {
 
 // Counts the references of the queue: in StoredMessage::counted, and for packed deliveries in the
 // result.
-std::uint64_t check_queue(Broken& broken, const Session& session, const MessageTable& messages) {
+std::uint64_t check_queue(Violations& violations, const Session& session,
+                          const MessageTable& messages) {
   const std::string& name = session.client_id;
   const Outgoing& outgoing = session.outgoing;
   std::uint64_t bytes = 0;
@@ -217,13 +218,15 @@ std::uint64_t check_queue(Broken& broken, const Session& session, const MessageT
     const bool inflight = i < outgoing.inflight_count();
     const bool logged = delivery.message_id() != MessageId::none;
     const bool holds = logged || delivery.message();
-    broken.unless(inflight == (delivery.phase != DeliveryPhase::queued), name, ": window is torn");
-    broken.unless(inflight == (delivery.packet_id != 0), name, ": packet id outside the window");
-    broken.unless((delivery.phase == DeliveryPhase::released) == !holds, name, ": message");
-    broken.unless(!inflight || outgoing.find_inflight(delivery.packet_id) == i, name,
-                  ": a packet id twice");
-    broken.unless(!session.durable || logged || !holds, name, ": not in the log");
-    broken.unless(i == 0 || previous < delivery.sequence, name, ": sequences do not rise");
+    violations.unless(inflight == (delivery.phase != DeliveryPhase::queued), name,
+                      ": the in-flight window has a gap");
+    violations.unless(inflight == (delivery.packet_id != 0), name,
+                      ": packet id outside the window");
+    violations.unless((delivery.phase == DeliveryPhase::released) == !holds, name, ": message");
+    violations.unless(!inflight || outgoing.find_inflight(delivery.packet_id) == i, name,
+                      ": a packet id twice");
+    violations.unless(!session.persistent || logged || !holds, name, ": not in the log");
+    violations.unless(i == 0 || previous < delivery.sequence, name, ": sequences do not rise");
     previous = delivery.sequence;
     if (delivery.phase == DeliveryPhase::queued) bytes += delivery.size();
     if (i >= outgoing.size() - outgoing.packed_count()) {
@@ -233,25 +236,26 @@ std::uint64_t check_queue(Broken& broken, const Session& session, const MessageT
       ++stored->counted;
     }
   }
-  broken.unless(bytes == outgoing.queued_bytes(), name, ": queued bytes are miscounted");
+  violations.unless(bytes == outgoing.queued_bytes(), name, ": queued bytes are miscounted");
   return packed_weight;
 }
 
 // Compares the references with those that were counted. Returns the cost of the bodies in memory.
-std::uint64_t check_messages(Broken& broken, MessageTable& messages, std::uint64_t packed_weight) {
+std::uint64_t check_messages(Violations& violations, MessageTable& messages,
+                             std::uint64_t packed_weight) {
   std::uint64_t body_bytes = 0;
-  std::size_t tabled = 0;
+  std::size_t in_rows = 0;
   std::size_t packed_count = 0;
-  const auto report = [&broken](MessageId id) {
-    broken.add({fmt::format("message {}: references", number(id))});
+  const auto report = [&violations](MessageId id) {
+    violations.add({fmt::format("message {}: references", number(id))});
   };
   messages.for_each_unpacked([&](const StoredMessage& stored) {
-    if (stored.tabled) ++tabled;
+    if (stored.has_row) ++in_rows;
     if (stored.counted + stored.packed_references != stored.references || stored.references == 0)
       report(stored.id);
     packed_weight -= stored.packed_references * reference_weight(stored.id);
-    broken.unless(stored.body || stored.tabled, "a body that is nowhere");
-    broken.unless(stored.body || stored.counted > 0, "an idle message is not packed");
+    violations.unless(stored.body || stored.has_row, "a body is neither in memory nor in a row");
+    violations.unless(stored.body || stored.counted > 0, "an idle message is not packed");
     if (stored.body) body_bytes += body_cost(stored);
   });
   messages.for_each_packed([&](const PackedMessage& packed) {
@@ -259,18 +263,19 @@ std::uint64_t check_messages(Broken& broken, MessageTable& messages, std::uint64
     if (packed.references == 0) report(packed.id);
     packed_weight -= packed.references * reference_weight(packed.id);
   });
-  broken.unless(packed_weight == 0, "the references of packed deliveries are miscounted");
-  broken.unless(packed_count == messages.packed_count(), "the packed messages are miscounted");
-  tabled += packed_count;
-  for (const auto& [first, row] : messages.rows()) tabled -= row.alive;
-  broken.unless(tabled == 0, "the messages of a row are miscounted");
+  violations.unless(packed_weight == 0, "the references of packed deliveries are miscounted");
+  violations.unless(packed_count == messages.packed_count(), "the packed messages are miscounted");
+  in_rows += packed_count;
+  for (const auto& [first, row] : messages.rows()) in_rows -= row.alive;
+  violations.unless(in_rows == 0, "the messages of a row are miscounted");
   return body_bytes;
 }
 
-void check_retained_walks(Broken& broken, const Session* session, const RetainedWalks& walks) {
+void check_retained_walks(Violations& violations, const Session* session,
+                          const RetainedWalks& walks) {
   for (const auto& walk : walks)
-    broken.unless(session != nullptr && session->filters.contains(walk.first),
-                  "retained messages are owed without a subscription: ", walk.first);
+    violations.unless(session != nullptr && session->filters.contains(walk.first),
+                      "retained messages are owed without a subscription: ", walk.first);
 }
 
 std::size_t count_bits(const std::map<std::uint64_t, RetainedBits>& blocks) {
@@ -285,13 +290,13 @@ std::size_t count_bits(const std::map<std::uint64_t, RetainedBits>& blocks) {
 }  // namespace
 
 std::vector<std::string> State::check() const {
-  Broken broken;
+  Violations violations;
   messages_->for_each_unpacked([](const StoredMessage& stored) { stored.counted = 0; });
   std::uint64_t packed_weight = 0;
   std::uint64_t queued = 0;
   std::size_t deepest = 0;
   std::uint64_t inflight = 0;
-  std::size_t durable = 0;
+  std::size_t persistent = 0;
   std::map<std::string, std::size_t, std::less<>> by_user;
   std::size_t filters = 0;
   std::size_t filter_bytes = 0;
@@ -299,44 +304,49 @@ std::vector<std::string> State::check() const {
   for_each_session([&](const Session& session) {
     const std::string& name = session.client_id;
     ++sessions;
-    broken.unless(find_session(name) == &session, name, ": not found by its client id");
+    violations.unless(find_session(name) == &session, name, ": not found by its client id");
     filters += session.filters.size();
     filter_bytes += session.filter_bytes;
     queued += session.outgoing.queued_count();
     deepest = std::max(deepest, session.outgoing.queued_count());
     inflight += session.outgoing.inflight_count();
-    if (session.durable) ++durable;
-    if (session.durable && !session.user_name.empty()) ++by_user[session.user_name];
+    if (session.persistent) ++persistent;
+    if (session.persistent && !session.user_name.empty()) ++by_user[session.user_name];
     for (const std::string& filter : session.filters)
-      broken.unless(subscriptions_.find(filter, session.id) != nullptr, name,
-                    ": not indexed: ", filter);
-    broken.unless(std::ranges::is_sorted(session.incoming, {}, &IncomingPublish::packet_id), name,
-                  ": incoming");
-    packed_weight += check_queue(broken, session, *messages_);
+      violations.unless(subscriptions_.find(filter, session.id) != nullptr, name,
+                        ": not indexed: ", filter);
+    violations.unless(std::ranges::is_sorted(session.incoming, {}, &IncomingPublish::packet_id),
+                      name, ": incoming");
+    packed_weight += check_queue(violations, session, *messages_);
   });
   retained_topics_.for_each([&](std::string_view topic, std::uint32_t slot) {
     const StoredMessage& held = *retained_[slot];
-    broken.unless(held.retained && held.body && held.body->topic == topic, "retained: ", topic);
+    violations.unless(held.retained && held.body && held.body->topic == topic, "retained: ", topic);
     ++held.counted;
   });
-  broken.unless(count_bits(retained_blocks_) + marks_.unwritten_retained == retained_topics_.size(),
-                "the retained messages of the tables are miscounted");
-  for (const auto& [id, walks] : retained_walks_) check_retained_walks(broken, session(id), walks);
-  const std::uint64_t body_bytes = check_messages(broken, *messages_, packed_weight);
-  broken.unless(queued == queues_.messages(), "the number of queued deliveries is miscounted");
-  broken.unless(deepest == queues_.deepest(), "the deepest queue is miscounted");
-  broken.unless(inflight == inflight_count_, "the number of deliveries in flight is miscounted");
-  broken.unless(durable == durable_count_, "the number of durable sessions is miscounted");
-  broken.unless(by_user == durable_by_user_, "the durable sessions of a user are miscounted");
+  violations.unless(
+      count_bits(retained_blocks_) + marks_.unwritten_retained == retained_topics_.size(),
+      "the retained messages of the tables are miscounted");
+  for (const auto& [id, walks] : retained_walks_)
+    check_retained_walks(violations, session(id), walks);
+  const std::uint64_t body_bytes = check_messages(violations, *messages_, packed_weight);
+  violations.unless(queued == queues_.messages(), "the number of queued deliveries is miscounted");
+  violations.unless(deepest == queues_.deepest(), "the deepest queue is miscounted");
+  violations.unless(inflight == inflight_count_,
+                    "the number of deliveries in flight is miscounted");
+  violations.unless(persistent == persistent_count_,
+                    "the number of persistent sessions is miscounted");
+  violations.unless(by_user == persistent_by_user_,
+                    "the persistent sessions of a user are miscounted");
   std::size_t will_bytes = 0;
   for (const auto& will : wills_) will_bytes += will.second.will.message->size();
-  broken.unless(will_bytes == will_bytes_, "the bytes of wills are miscounted");
-  broken.unless(sessions == by_client_.size(), "a client id without a session");
-  broken.unless(filters == subscriptions_.size(), "subscriptions without a session");
-  broken.unless(filter_bytes == filter_bytes_, "the bytes of filters are miscounted");
-  broken.unless(body_bytes == body_bytes_, "the bytes of bodies are miscounted");
-  broken.add(site_messages_.check());
-  return broken.take();
+  violations.unless(will_bytes == will_bytes_, "the bytes of wills are miscounted");
+  violations.unless(sessions == by_client_.size(), "a client id without a session");
+  violations.unless(filters == subscriptions_.size(), "subscriptions without a session");
+  violations.unless(filter_bytes == filter_bytes_, "the bytes of filters are miscounted");
+  violations.unless(body_bytes == body_bytes_, "the bytes of bodies are miscounted");
+  violations.add(site_messages_.check());
+  return violations.take();
 }
 
 }  // namespace tandemq

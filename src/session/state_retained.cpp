@@ -43,12 +43,12 @@ void State::forget_retained(std::uint32_t slot) {
   stored.retained = false;
   mark_retained(stored);
   // Others may still wait for it: from now on its body may leave memory.
-  if (stored.tabled && !stored.is_linked()) evictable_.push_back(stored);
+  if (stored.has_row && !stored.is_linked()) evictable_.push_back(stored);
   forget(stored);
 }
 
 void State::mark_retained(const StoredMessage& stored) {
-  if (!stored.tabled) {
+  if (!stored.has_row) {
     stored.retained ? ++marks_.unwritten_retained : --marks_.unwritten_retained;
     return;
   }
@@ -64,7 +64,7 @@ void State::collect_retained(TableChanges& changes) {
   for (const std::uint64_t block : std::exchange(marks_.retained, {})) {
     const auto found = retained_blocks_.find(block);
     if (found->second == RetainedBits{}) {
-      changes.deletes.push_back({Table::retained, retained_key(block)});
+      changes.deletes.push_back({Table::retained, block_key(block)});
       retained_blocks_.erase(found);
     } else {
       changes.puts.push_back(retained_row(block, found->second));

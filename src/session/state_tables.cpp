@@ -52,8 +52,8 @@ std::string will_fields(const StoredWill& will) {
   return fields;
 }
 
-tl::unexpected<Error> misfit() {
-  return failure("the fields do not fit each other");
+tl::unexpected<Error> inconsistent_fields() {
+  return failure("the fields are inconsistent");
 }
 
 }  // namespace
@@ -72,7 +72,7 @@ TableChanges State::collect_changes(const Position& at) {
     const Subscription* subscription = subscriptions_.find(filter, id);
     std::string key = subscription_key(id, filter);
     const Session* owner = session(id);  // Another, perhaps, that is not durable.
-    if (subscription == nullptr || owner == nullptr || !owner->durable) {
+    if (subscription == nullptr || owner == nullptr || !owner->persistent) {
       changes.deletes.push_back({Table::subscriptions, std::move(key)});
       continue;
     }
@@ -101,7 +101,7 @@ TableChanges State::collect_changes(const Position& at) {
   for (const std::uint64_t number : std::exchange(marks_.site_blocks, {}))
     if (const SiteBlock* const block = site_messages_.block(number))
       changes.puts.push_back(
-          sealed(Table::site_messages, site_block_key(number), site_block_fields(*block)));
+          sealed(Table::site_messages, block_key(number), site_block_fields(*block)));
   for (const std::string& name : std::exchange(marks_.bridges, {})) {
     std::string fields;
     Writer writer(fields);
@@ -109,7 +109,7 @@ TableChanges State::collect_changes(const Position& at) {
     changes.puts.push_back(sealed(Table::bridges, name, fields));
   }
   collect_config(config_, std::exchange(marks_.config, {}), changes);
-  changes.puts.push_back(tables_at_row({at, next_message_id_, terms_}));
+  changes.puts.push_back(tables_meta_row({at, next_message_id_, terms_}));
   return changes;
 }
 
@@ -125,10 +125,10 @@ void State::collect_session(SessionId id, TableChanges& changes) {
   // Those without a row stand at both ends: in the window at the front, and at the back.
   const Outgoing& outgoing = session.outgoing;
   for (std::size_t i = 0; i < outgoing.inflight_count(); ++i)
-    if (!outgoing[i].tabled) mark_block(session, outgoing[i]);
+    if (!outgoing[i].has_row) mark_block(session, outgoing[i]);
   for (std::size_t i = outgoing.size(); i > outgoing.inflight_count(); --i) {
     const Delivery delivery = outgoing[i - 1];
-    if (delivery.tabled) break;
+    if (delivery.has_row) break;
     mark_block(session, delivery);
   }
 }
@@ -142,17 +142,17 @@ void State::collect_blocks(TableChanges& changes) {
     std::string key = queue_key(block->session, block->block);
     const Session* owner = session(block->session);  // Another, perhaps, that is not durable.
     fields.clear();
-    if (owner != nullptr && owner->durable) {
+    if (owner != nullptr && owner->persistent) {
       Writer writer(fields);
       Outgoing& outgoing = existing(block->session).outgoing;
       for (std::size_t i = outgoing.first_from(first_sequence(block->block)); i < outgoing.size();
            ++i) {
         const Delivery delivery = outgoing[i];
         if (block_of(delivery.sequence) != block->block) break;
-        if (!delivery.tabled && delivery.phase == DeliveryPhase::queued)
+        if (!delivery.has_row && delivery.phase == DeliveryPhase::queued)
           end_waiting(delivery.size());
         write_delivery(writer, delivery);
-        outgoing.note_row(i);
+        outgoing.set_has_row(i);
       }
     }
     if (fields.empty()) {
@@ -176,7 +176,7 @@ void State::collect_messages(TableChanges& changes) {
   marks_.sparse.erase(marks_.sparse.begin(), sparse);
   std::uint64_t bytes = 0;
   for (StoredMessage& stored : marks_.unwritten) {
-    stored.tabled = true;
+    stored.has_row = true;
     if (stored.retained) mark_retained(stored);
     bytes += stored.size;
     if (changes.messages.empty() || changes.messages.back().size() == kRowMessagesMax ||
@@ -203,15 +203,15 @@ void State::mark_all() {
   messages_->for_each_unpacked([this](StoredMessage& stored) {
     ENSURE(stored.body, "only bodies in memory can be written");
     stored.unlink();
-    stored.tabled = false;
+    stored.has_row = false;
     marks_.unwritten.push_back(stored);
     marks_.unwritten_bytes += stored.size;
   });
   marks_.unwritten.sort([](const StoredMessage& a, const StoredMessage& b) { return a.id < b.id; });
   for (const auto& session : sessions_) {
-    if (!session || !session->durable) continue;
+    if (!session || !session->persistent) continue;
     session->row_checksum = 0;
-    session->outgoing.note_no_rows();
+    session->outgoing.clear_has_row();
     marks_.waiting_deliveries += session->outgoing.queued_count();
     marks_.waiting_bytes += session->outgoing.queued_bytes();
     session->marked = false;
@@ -235,12 +235,12 @@ void State::tables_written() {
 
 // ---------------------------------------------------------------- restore
 
-void State::restore(const TablesAt& at) {
+void State::restore(const TablesMeta& at) {
   next_message_id_ = at.next_message_id;
   terms_ = at.terms;
 }
 
-void State::expect(Table table, std::uint64_t rows) {
+void State::reserve(Table table, std::uint64_t rows) {
   const std::uint64_t room = std::min(rows, kRowsExpectedMax);
   if (table == Table::sessions) sessions_.reserve(room), by_client_.reserve(room);
 }
@@ -275,11 +275,11 @@ Result<void> State::restore(Table table, ByteView key, ByteView value) {
 
 Result<void> State::restore_session(ByteView key, Reader& fields, ByteView value) {
   std::unique_ptr<Session> session = read_session_fields(key, fields);
-  if (!session) return misfit();
+  if (!session) return inconsistent_fields();
   const std::size_t slot = index(session->id);
-  if (slot > kSessionSlotsMax) return misfit();
+  if (slot > kSessionSlotsMax) return inconsistent_fields();
   if (find_session(session->client_id) != nullptr)
-    return failure("its client has a session already");
+    return failure("its client already has a session");
   by_client_.insert(table_hash(session->client_id), index(session->id));
   while (sessions_.size() <= slot) {
     if (!sessions_.empty()) free_sessions_.insert(static_cast<std::uint32_t>(sessions_.size()));
@@ -287,22 +287,22 @@ Result<void> State::restore_session(ByteView key, Reader& fields, ByteView value
   }
   free_sessions_.erase(index(session->id));
   session->row_checksum = checksum(value, 1);
-  count_durable(*session);
+  count_persistent(*session);
   sessions_[slot] = std::move(session);
   return {};
 }
 
 Result<void> State::restore_subscription(ByteView key, Reader& fields) {
-  Reader of_key(key);
-  const auto id = static_cast<SessionId>(of_key.u32());
-  const std::string filter(of_key.remaining());
+  Reader key_fields(key);
+  const auto id = static_cast<SessionId>(key_fields.u32());
+  const std::string filter(key_fields.remaining());
   const auto options = decode_options(fields.u8());
   const std::uint32_t identifier = read_u32(fields);
   const bool is_owed_retained = !fields.done();
   const ByteView from = is_owed_retained ? fields.varint_bytes() : ByteView();
-  if (is_owed_retained && is_shared(filter)) return misfit();
-  if (!of_key.ok() || !fields.done() || !options || !is_usable_subscription(filter, identifier))
-    return misfit();
+  if (is_owed_retained && is_shared(filter)) return inconsistent_fields();
+  if (!key_fields.ok() || !fields.done() || !options || !is_usable_subscription(filter, identifier))
+    return inconsistent_fields();
   if (session(id) == nullptr) return failure("its session is missing");
   add_filter(existing(id), filter);
   subscriptions_.add(filter, {id, identifier, *options});
@@ -314,12 +314,12 @@ Result<void> State::restore_messages(ByteView key, ByteView value) {
   const auto messages = read_message_row(key, value);
   if (!messages) return tl::unexpected(messages.error());
   const auto is_usable = [](const MessageRef& message) { return is_usable_message(*message); };
-  if (messages->empty() || !std::ranges::all_of(*messages, is_usable)) return misfit();
+  if (messages->empty() || !std::ranges::all_of(*messages, is_usable)) return inconsistent_fields();
   const auto first = admit_message_row(key, messages->back()->id);
   if (!first) return tl::unexpected(first.error());
   for (const MessageRef& message : *messages) {
     StoredMessage& stored = messages_->add(message);
-    stored.tabled = true;
+    stored.has_row = true;
     evictable_.push_back(stored);
     body_bytes_ += body_cost(stored);
   }
@@ -336,7 +336,7 @@ Result<void> State::restore_without_bodies(ByteView key, ByteView value) {
                         static_cast<std::uint32_t>(message.size()), 0});
   });
   if (!read) return read;
-  if (messages.empty() || !usable) return misfit();
+  if (messages.empty() || !usable) return inconsistent_fields();
   const auto first = admit_message_row(key, messages.back().id);
   if (!first) return tl::unexpected(first.error());
   messages_->add_row(*first, messages);
@@ -347,7 +347,7 @@ Result<void> State::restore_without_bodies(ByteView key, ByteView value) {
 // one. Fails unless the row follows all others.
 Result<MessageId> State::admit_message_row(ByteView key, MessageId last) {
   const auto first = static_cast<MessageId>(Reader(key).u64());
-  if (!messages_->is_behind_rows(first)) return failure("a later message is there already");
+  if (!messages_->is_after_rows(first)) return failure("a later message already exists");
   next_message_id_ = std::max(next_message_id_, static_cast<MessageId>(number(last) + 1));
   return first;
 }
@@ -375,11 +375,11 @@ Result<void> State::restore_delivery(Session& session, RowDelivery&& row) {
   Outgoing& outgoing = session.outgoing;
   const bool queued = row.delivery.phase == DeliveryPhase::queued;
   if (row.delivery.sequence < outgoing.next_sequence() || (!queued && outgoing.queued_count() > 0))
-    return misfit();
-  if (!queued && outgoing.find_inflight(row.delivery.packet_id)) return misfit();
+    return inconsistent_fields();
+  if (!queued && outgoing.find_inflight(row.delivery.packet_id)) return inconsistent_fields();
   if (row.message != MessageId::none && !holds(row.message))
     return failure("message {} is missing", number(row.message));
-  row.delivery.tabled = true;
+  row.delivery.has_row = true;
   if (queued && session.packs_next(false)) {
     outgoing.add_packed(std::move(row.delivery), row.message, *messages_);
   } else {
@@ -399,8 +399,8 @@ Result<void> State::restore_will(ByteView key, Reader& fields) {
     const Mutation mutation = read_mutation(fields);
     const auto* note = std::get_if<SparkplugNoted>(&mutation);
     if (!fields.done() || note == nullptr || note->topic != key.substr(1) ||
-        !objection_to(mutation).empty())
-      return misfit();
+        !validation_error(mutation).empty())
+      return inconsistent_fields();
     sparkplug_notes_.insert_or_assign(note->topic, *note);
     return {};
   }
@@ -409,7 +409,7 @@ Result<void> State::restore_will(ByteView key, Reader& fields) {
   Mutation mutation = read_mutation(fields);
   auto* set = std::get_if<WillSet>(&mutation);
   if (!fields.done() || set == nullptr || set->client_id != key || !is_usable_will(*set))
-    return misfit();
+    return inconsistent_fields();
   will.will = std::move(*set);
   keep_will(std::string(key), std::move(will));
   return {};
@@ -417,24 +417,24 @@ Result<void> State::restore_will(ByteView key, Reader& fields) {
 
 Result<void> State::restore_site_block(ByteView key, Reader& fields) {
   std::optional<SiteBlock> block = read_site_block(key, fields);
-  if (!block || !site_messages_.restore(std::move(*block))) return misfit();
+  if (!block || !site_messages_.restore(std::move(*block))) return inconsistent_fields();
   return {};
 }
 
 Result<void> State::restore_bridge(ByteView key, Reader& fields) {
   if (key.starts_with(kConfigKey)) {
-    if (!is_config_key(key.substr(1))) return misfit();
+    if (!is_config_key(key.substr(1))) return inconsistent_fields();
     config_.apply({std::string(key.substr(1)), std::string(fields.remaining())});
     return {};
   }
   const Mutation mutation = read_mutation(fields);
-  if (!fields.done()) return misfit();
+  if (!fields.done()) return inconsistent_fields();
   if (const auto* site = std::get_if<SiteNamed>(&mutation); site != nullptr && key == kSiteKey) {
     site_ = *site;
     return {};
   }
   const auto* set = std::get_if<BridgeSet>(&mutation);
-  if (set == nullptr || set->name != key || key == kSiteKey) return misfit();
+  if (set == nullptr || set->name != key || key == kSiteKey) return inconsistent_fields();
   bridges_.insert_or_assign(set->name, *set);
   return {};
 }

@@ -36,7 +36,7 @@ struct StoredMessage
   std::uint32_t references = 0;
   std::uint32_t packed_references = 0;  // Those among them that packed deliveries have.
   mutable std::uint32_t counted = 0;    // State::check()'s own.
-  bool tabled = false;                  // It has a row, or the changes under way give it one.
+  bool has_row = false;                 // It has a row, or the changes under way give it one.
   bool retained = false;                // A topic's: stays in memory, subscribers get it at once.
 
   [[nodiscard]] MessageSummary summary() const {

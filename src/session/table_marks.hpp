@@ -50,7 +50,7 @@ struct TableMarks {
   }
 
   // Entries of which one each is left by what comes and goes.
-  [[nodiscard]] std::size_t noted() const {
+  [[nodiscard]] std::size_t entry_count() const {
     return sessions.size() + filters.size() + retained.size() + wills.size();
   }
   // Those of which a collection makes a row each.

@@ -20,8 +20,8 @@ constexpr std::uint8_t row_format(Table table) {
 }
 
 std::uint32_t row_checksum(Table table, ByteView key, ByteView bytes) {
-  const std::uint64_t of_key = checksum(key, static_cast<std::uint64_t>(table));
-  return static_cast<std::uint32_t>(checksum(bytes, of_key));
+  const std::uint64_t key_checksum = checksum(key, static_cast<std::uint64_t>(table));
+  return static_cast<std::uint32_t>(checksum(bytes, key_checksum));
 }
 
 }  // namespace
@@ -50,15 +50,14 @@ Result<ByteView> open_row(Table table, ByteView key, ByteView value) {
   if (tail.u32() != row_checksum(table, key, sealed)) return failure("checksum does not match");
   const auto format = static_cast<std::uint8_t>(sealed.front());
   if (format != row_format(table))
-    return failure(fmt::format("format {} is not known; {} is", format, row_format(table)),
-                   Error::Cause::other_format);
+    return failure(
+        fmt::format("format {} is not supported, only format {}", format, row_format(table)),
+        Error::Cause::other_format);
   return sealed.substr(1);
 }
 
 std::string message_key(MessageId id) {
-  std::string key;
-  Writer(key).u64(number(id));
-  return key;
+  return block_key(number(id));
 }
 
 TableRow message_row(const std::vector<MessageRef>& messages) {
@@ -79,7 +78,7 @@ Result<void> visit_message_row(ByteView key, ByteView value,
     const std::size_t start = fields->size() - reader.size();
     Message message = read_message(reader);
     const bool rises = start == 0 ? message_key(message.id) >= key : message.id > previous;
-    if (!reader.ok() || !rises) return failure("the fields are not those of these messages");
+    if (!reader.ok() || !rises) return failure("the messages are malformed or out of order");
     previous = message.id;
     visit(std::move(message), fields->substr(start, fields->size() - reader.size() - start));
   }
@@ -108,14 +107,14 @@ std::string keep_messages(const KeptMessages& kept, ByteView value) {
   return seal_row(Table::messages, key, fields);
 }
 
-std::string retained_key(std::uint64_t block) {
+std::string block_key(std::uint64_t block) {
   std::string key;
   Writer(key).u64(block);
   return key;
 }
 
 TableRow retained_row(std::uint64_t block, const RetainedBits& bits) {
-  std::string key = retained_key(block);
+  std::string key = block_key(block);
   std::string value = seal_row(Table::retained, key, std::string(bits.begin(), bits.end()));
   return {Table::retained, std::move(key), std::move(value)};
 }
@@ -125,19 +124,18 @@ Result<std::vector<MessageId>> read_retained_row(ByteView key, ByteView value) {
   if (!fields) return tl::unexpected(fields.error());
   Reader reader(*fields);
   std::vector<MessageId> ids;
-  Reader of_key(key);
-  const std::uint64_t block = of_key.u64();
-  if (!of_key.done() || block > UINT64_MAX / kRetainedBlockIds) reader.fail();
+  Reader key_fields(key);
+  const std::uint64_t block = key_fields.u64();
+  if (!key_fields.done() || block > UINT64_MAX / kRetainedBlockIds) reader.fail();
   for (std::uint64_t byte = 0; byte < sizeof(RetainedBits); ++byte)
     for (unsigned bits = reader.u8(); bits != 0; bits &= bits - 1)
       ids.push_back(static_cast<MessageId>(block * kRetainedBlockIds + byte * 8 +
                                            static_cast<unsigned>(std::countr_zero(bits))));
-  if (!reader.done() || ids.empty())
-    return failure("the fields are not those of retained messages");
+  if (!reader.done() || ids.empty()) return failure("the bitmap of retained messages is malformed");
   return ids;
 }
 
-TableRow tables_at_row(const TablesAt& at) {
+TableRow tables_meta_row(const TablesMeta& at) {
   std::string fields;
   Writer writer(fields);
   writer.u64(at.position.term.counter);
@@ -153,11 +151,11 @@ TableRow tables_at_row(const TablesAt& at) {
   return {Table::meta, std::string(kStateKey), seal_row(Table::meta, kStateKey, fields)};
 }
 
-Result<TablesAt> read_tables_at(ByteView key, ByteView value) {
+Result<TablesMeta> read_tables_meta(ByteView key, ByteView value) {
   const auto fields = open_row(Table::meta, key, value);
   if (!fields) return tl::unexpected(fields.error());
   Reader reader(*fields);
-  TablesAt at;
+  TablesMeta at;
   at.position.term.counter = reader.u64();
   at.position.term.node = reader.u64();
   at.position.lsn = reader.u64();
@@ -170,7 +168,7 @@ Result<TablesAt> read_tables_at(ByteView key, ByteView value) {
     begin.first = reader.varint();
     at.terms.push_back(begin);
   }
-  if (!reader.done() || key != kStateKey) return failure("the fields are not those of the tables");
+  if (!reader.done() || key != kStateKey) return failure("the position of the tables is malformed");
   return at;
 }
 

@@ -105,18 +105,18 @@ std::string keep_messages(const KeptMessages& kept, ByteView value);
 // the topics.
 inline constexpr std::uint64_t kRetainedBlockIds = 256;
 using RetainedBits = std::array<std::uint8_t, kRetainedBlockIds / 8>;  // The lowest bit first.
-std::string retained_key(std::uint64_t block);
+std::string block_key(std::uint64_t block);
 TableRow retained_row(std::uint64_t block, const RetainedBits& bits);
 // Returns the ids of the retained messages, in order.
 Result<std::vector<MessageId>> read_retained_row(ByteView key, ByteView value);
 
 // The row of meta, key "state".
-struct TablesAt {
+struct TablesMeta {
   Position position;
   MessageId next_message_id{1};
   TermHistory terms;
 };
-TableRow tables_at_row(const TablesAt& at);
-Result<TablesAt> read_tables_at(ByteView key, ByteView value);
+TableRow tables_meta_row(const TablesMeta& at);
+Result<TablesMeta> read_tables_meta(ByteView key, ByteView value);
 
 }  // namespace tandemq

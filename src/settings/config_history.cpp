@@ -98,7 +98,7 @@ Result<std::vector<ItemEdit>> decode_edits(std::string_view bytes) {
     if (reader.u8() != 0) edit.based_on = {std::string(reader.varint_bytes()), reader.varint()};
     if (!reader.ok()) return failure("The changes cannot be decoded.");
     if (kind_of_item(edit.name) == ItemKind::unknown)
-      return failure("'{}' is not part of the shared configuration.", harmless(edit.name));
+      return failure("'{}' is not part of the shared configuration.", sanitize(edit.name));
     edits.push_back(std::move(edit));
   }
   return edits;

@@ -43,7 +43,7 @@ std::string conflict_text(const LocalCopy& copy, const ConfigHistory& history) {
       text,
       can_pull(copy, history)
           ? "Run 'tandemqctl config pull' and repeat the edit"
-          : "Set what 'tandemqctl config show' shows, reload, and repeat the edit");
+          : "Set the value that 'tandemqctl config show' prints, reload, and repeat the edit");
 }
 
 // A renewal may keep the key of this node's last certificate, which is not the key in the log.

@@ -35,7 +35,7 @@ constexpr std::string_view kHelp =
     "  --help          print this help\n";
 
 int fail(const std::string& text) {
-  std::fprintf(stderr, "tandemq-sink-postgresql: %s\n", harmless_lines(text).c_str());
+  std::fprintf(stderr, "tandemq-sink-postgresql: %s\n", sanitize_lines(text).c_str());
   return 1;
 }
 
@@ -43,7 +43,7 @@ int fail(const std::string& text) {
 // character must not begin a line of its own.
 void log(const char* severity, const std::string& text) {
   const bool to_journal = std::getenv("JOURNAL_STREAM") != nullptr;
-  std::fprintf(stderr, "%s%s\n", to_journal ? severity : "", harmless(text).c_str());
+  std::fprintf(stderr, "%s%s\n", to_journal ? severity : "", sanitize(text).c_str());
 }
 
 int serve(const SinkSettings& settings) {
@@ -53,7 +53,7 @@ int serve(const SinkSettings& settings) {
                       {[](const std::string& text) { log(SD_INFO, text); },
                        [](const std::string& text) { log(SD_WARNING, text); },
                        [](const std::string& text) {
-                         ::sd_notify(0, ("READY=1\nSTATUS=" + harmless(text)).c_str());
+                         ::sd_notify(0, ("READY=1\nSTATUS=" + sanitize(text)).c_str());
                        }});
   asio::signal_set signals(io, SIGTERM, SIGINT);
   // A transaction under way ends without us; what is not acknowledged comes again. So nothing waits

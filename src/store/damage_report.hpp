@@ -16,41 +16,41 @@ namespace tandemq {
 class DamageReport {
  public:
   // `sentence` names the file or the record, and the error. The first one is kept.
-  void report(std::string sentence) {
+  void report(std::string message) {
     const std::scoped_lock lock(mutex_);
     ++count_;
     if (found_) return;
-    sentence_ = std::move(sentence);
-    if (listener_) listener_(sentence_);
+    message_ = std::move(message);
+    if (listener_) listener_(message_);
     found_ = true;
   }
   // The same for wrong content in a file whose checksums match. A scrub cannot see such damage, so
   // clear() has no effect from now on.
-  void report_permanent(std::string sentence) {
+  void report_permanent(std::string message) {
     permanent_ = true;
-    report(std::move(sentence));
+    report(std::move(message));
   }
   // Calls `listener` with the present sentence, if there is one, and with each later one before
   // found() is true. It runs on the thread of the reader, and must not call this object.
   void set_listener(std::function<void(const std::string&)> listener) {
     const std::scoped_lock lock(mutex_);
     listener_ = std::move(listener);
-    if (found_) listener_(sentence_);
+    if (found_) listener_(message_);
   }
   // Withdraws the report after a clean scrub, unless count() has risen since the scrub began.
   // Returns whether there was a report that is now withdrawn.
   bool clear(std::uint64_t count_before) {
     const std::scoped_lock lock(mutex_);
     if (permanent_ || count_ != count_before) return false;
-    sentence_.clear();
+    message_.clear();
     return found_.exchange(false);
   }
 
   [[nodiscard]] std::uint64_t count() const { return count_.load(); }  // Of all reports.
   [[nodiscard]] bool found() const { return found_.load(); }
-  [[nodiscard]] std::string sentence() const {  // Empty: none was found.
+  [[nodiscard]] std::string message() const {  // Empty: none was found.
     const std::scoped_lock lock(mutex_);
-    return sentence_;
+    return message_;
   }
 
  private:
@@ -58,7 +58,7 @@ class DamageReport {
   std::atomic<bool> permanent_{false};
   std::atomic<std::uint64_t> count_{0};
   mutable std::mutex mutex_;
-  std::string sentence_;
+  std::string message_;
   std::function<void(const std::string&)> listener_;
 };
 

@@ -1,5 +1,5 @@
-// end_for_disk: ends the process after a failed write. Later data could not be stored, so nothing
-// more may be acknowledged. If there is a standby, it takes over.
+// exit_on_disk_failure: ends the process after a failed write. Later data could not be stored, so
+// nothing more may be acknowledged. If there is a standby, it takes over.
 #pragma once
 
 #include <cstdio>
@@ -8,10 +8,10 @@
 
 namespace tandemq {
 
-[[noreturn]] inline void end_for_disk(const std::string& why) {
+[[noreturn]] inline void exit_on_disk_failure(const std::string& why) {
   std::fprintf(stderr,
-               "error: the disk cannot be written: %s. tandemqd ends, because it could not keep "
-               "what it acknowledges. Look at the disk (df, dmesg), then start it again.\n",
+               "error: the disk cannot be written: %s. tandemqd exits, because it could not store "
+               "what it acknowledges. Check the disk (df, dmesg), then start it again.\n",
                why.c_str());
   std::_Exit(EXIT_FAILURE);
 }

@@ -22,7 +22,7 @@ Error::Cause cause_of(const std::string& error) {
 void report_read_failure(DamageReport& damage, const std::string& error) {
   if (cause_of(error) != Error::Cause::damage) return;
   // The advice is for a node that is starting. A running node gives its own.
-  damage.report(error.substr(0, error.find("; start tandemqd")));
+  damage.report(error.substr(0, error.find(kRepairAdvice)));
 }
 
 void evict_from_page_cache(const std::string& path) {

@@ -9,6 +9,9 @@
 
 namespace tandemq {
 
+inline constexpr const char* kRepairAdvice =
+    "; start tandemqd once with --repair, which keeps all that can be read";
+
 // Returns `system` if the text of a failed read names an errno such as EMFILE or EACCES, and
 // otherwise `damage`.
 Error::Cause cause_of(const std::string& error);

@@ -22,7 +22,7 @@ constexpr std::uint64_t kEntryBytes = 64;
 const rocksdb::Slice kEnd("\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff", 16);
 
 void ensure_written(const rocksdb::Status& status) {
-  if (!status.ok()) end_for_disk(status.ToString());
+  if (!status.ok()) exit_on_disk_failure(status.ToString());
 }
 
 }  // namespace
@@ -36,33 +36,33 @@ RocksStore::~RocksStore() {
 
 void RocksStore::trim(Lsn before) {
   trimmed_before_ = std::max(trimmed_before_.load(), std::min(before, last_lsn() + 1));
-  log_->trim(before);
+  wal_->trim(before);
 }
 
 void RocksStore::cut(Lsn from) {
   ++cuts_;
-  if (const Result<void> done = log_->cut(from); !done) damage_.report(done.error().text);
+  if (const Result<void> done = wal_->cut(from); !done) damage_.report(done.error().text);
   trimmed_before_ = first_lsn();
   ++cuts_;
 }
 
-void RocksStore::settle() {
+void RocksStore::flush_tables() {
   sync();
   ensure_written(db_->Flush(rocksdb::FlushOptions(), families_));
-  unfiled_bytes_ = 0;
-  filed_bytes_ = log_->appended_bytes();
-  kept_at_ = written_at_;
+  unflushed_bytes_ = 0;
+  wal_bytes_at_flush_ = wal_->appended_bytes();
+  flushed_lsn_ = written_lsn_;
 }
 
 // A deletion gives room back when it meets what it deletes: it must get into a file, and that file
 // be merged with others, which table_options() asks for where there are many deletions.
 void RocksStore::reclaim() {
-  if (unfiled_bytes_ > 0) settle();
+  if (unflushed_bytes_ > 0) flush_tables();
 }
 
 void RocksStore::write_tables(const TableChanges& changes) {
   pause_compactions_while_damaged();
-  if (log_->synced_lsn() < changes.at.lsn) sync();
+  if (wal_->synced_lsn() < changes.at.lsn) sync();
   for (const TableKey& row : changes.deletes) batch_->Delete(table(row.table), slice(row.key));
   for (const KeptMessages& kept : changes.kept) {
     const std::string key = message_key(kept.row);
@@ -82,26 +82,27 @@ void RocksStore::write_tables(const TableChanges& changes) {
     const TableRow row = message_row(messages);
     batch_->Put(table(row.table), slice(row.key), slice(row.value));
   }
-  unfiled_bytes_ += batch_->GetDataSize() + batch_->Count() * kEntryBytes;
+  unflushed_bytes_ += batch_->GetDataSize() + batch_->Count() * kEntryBytes;
   rocksdb::WriteOptions writing;
   writing.disableWAL = true;
   ensure_written(db_->Write(writing, batch_.get()));
   batch_->Clear();
-  written_at_ = changes.at.lsn;
-  const bool much = unfiled_bytes_ >= options_.memtable_bytes ||
-                    log_->appended_bytes() - filed_bytes_ >= 2 * options_.log_file_bytes ||
-                    written_at_ - kept_at_ >= kReplayRecords;
-  if (much) settle();
+  written_lsn_ = changes.at.lsn;
+  const bool much =
+      unflushed_bytes_ >= options_.memtable_bytes ||
+      wal_->appended_bytes() - wal_bytes_at_flush_ >= 2 * options_.wal_segment_bytes ||
+      written_lsn_ - flushed_lsn_ >= kReplayRecords;
+  if (much) flush_tables();
 }
 
 // The tables first: the log that is copied behind them leads on from where they stand.
 Result<void> RocksStore::checkpoint(const std::string& directory) const {
-  const auto log = log_->hold();
+  const auto log = wal_->hold();
   rocksdb::Checkpoint* made = nullptr;
   rocksdb::Status status = rocksdb::Checkpoint::Create(db_.get(), &made);
   const std::unique_ptr<rocksdb::Checkpoint> checkpoint(made);
   if (status.ok()) status = checkpoint->CreateCheckpoint(directory);
-  if (status.ok()) return log_->copy_to(directory);
+  if (status.ok()) return wal_->copy_to(directory);
   return failure("the store cannot be copied to {}: {}", directory, status.ToString());
 }
 

@@ -10,8 +10,8 @@
 #pragma once
 
 #include "store/damage_report.hpp"
-#include "store/log_files.hpp"
 #include "store/store.hpp"
+#include "store/wal.hpp"
 
 #include <array>
 #include <atomic>
@@ -36,7 +36,7 @@ struct RocksOptions {
   // If set, unreadable data are skipped and reported, and a database that is too damaged to open is
   // rebuilt from its remains. Otherwise both are errors. Damaged files stay in place and would stop
   // a compaction, so copy the data into a new store.
-  std::function<void(const std::string& sentence)> skipped;
+  std::function<void(const std::string& message)> skipped;
   // False, for a check: `skipped` is for reading, a damaged database is an error, and the files of
   // the log stay as they are.
   bool may_rebuild = true;
@@ -44,7 +44,7 @@ struct RocksOptions {
   std::uint64_t cache_bytes = 32ULL << 20;
   std::uint64_t memtable_bytes = 64ULL << 20;  // Rows in memory, before they are written to files.
   // Of a file of the log. The tables are written to files after twice as much.
-  std::uint64_t log_file_bytes = LogFiles::kFileBytes;
+  std::uint64_t wal_segment_bytes = Wal::kSegmentBytes;
 };
 
 struct TableInfo {  // Both are estimates.
@@ -68,22 +68,22 @@ class RocksStore final : public Store {
   static Result<std::unique_ptr<RocksStore>> open(RocksOptions options);
   ~RocksStore() override;
 
-  void append(std::span<const Record> records) override { log_->append(records); }
-  void sync() override { log_->sync(); }
+  void append(std::span<const Record> records) override { wal_->append(records); }
+  void sync() override { wal_->sync(); }
   Result<void> read(Lsn from, const std::function<bool(Lsn, ByteView)>& visit) const override;
   void trim(Lsn before) override;
   void cut(Lsn from) override;
-  [[nodiscard]] Lsn first_lsn() const override { return log_->first_lsn(); }
-  [[nodiscard]] Lsn last_lsn() const override { return log_->last_lsn(); }
-  [[nodiscard]] std::uint64_t log_bytes() const override { return log_->bytes(); }
+  [[nodiscard]] Lsn first_lsn() const override { return wal_->first_lsn(); }
+  [[nodiscard]] Lsn last_lsn() const override { return wal_->last_lsn(); }
+  [[nodiscard]] std::uint64_t log_bytes() const override { return wal_->bytes(); }
 
-  void settle() override;
+  void flush_tables() override;
   void reclaim() override;
   void write_tables(const TableChanges& changes) override;
-  [[nodiscard]] Lsn tables_kept() const override { return kept_at_; }
+  [[nodiscard]] Lsn tables_flushed_lsn() const override { return flushed_lsn_; }
   Result<void> read_table(
       Table table, const std::function<bool(ByteView key, ByteView value)>& visit) const override;
-  [[nodiscard]] std::uint64_t rows_about(Table table) const override;
+  [[nodiscard]] std::uint64_t estimated_rows(Table table) const override;
   [[nodiscard]] Result<TableRow> find(Table table, ByteView key) const override;
   [[nodiscard]] std::unique_ptr<TableSnapshot> snapshot() const override;
   [[nodiscard]] DamageReport& damage() const override { return damage_; }
@@ -93,7 +93,7 @@ class RocksStore final : public Store {
   Result<void> checkpoint(const std::string& directory) const;
   [[nodiscard]] StoreInfo info() const;
   // The size of the interrupted write that open() found at the end of the log, or 0.
-  [[nodiscard]] std::uint64_t torn_bytes() const { return log_->torn_bytes(); }
+  [[nodiscard]] std::uint64_t torn_bytes() const { return wal_->torn_bytes(); }
 
   // Receives the bytes that a scrub has just read, and may block to slow it down. Returns false to
   // cancel the scrub.
@@ -108,14 +108,14 @@ class RocksStore final : public Store {
 
   explicit RocksStore(RocksOptions options);
 
-  Result<void> open_log();
+  Result<void> open_wal();
   [[nodiscard]] Family table(Table table) const;
   [[nodiscard]] TableInfo table_info(Table of) const;
 
   // rocks_store_damage.cpp
   std::shared_ptr<rocksdb::EventListener> compaction_listener();
   void pause_compactions_while_damaged();
-  [[nodiscard]] bool scrub_log(const ScrubPace& pace) const;
+  [[nodiscard]] bool scrub_wal(const ScrubPace& pace) const;
   [[nodiscard]] bool scrub_tables(const ScrubPace& pace) const;
   [[nodiscard]] bool scrub_manifest() const;
 
@@ -125,18 +125,18 @@ class RocksStore final : public Store {
   std::atomic<Lsn> trimmed_before_{0};
   std::atomic<std::uint64_t> cuts_{0};  // Odd during a cut().
   RocksOptions options_;
-  std::unique_ptr<LogFiles> log_;
+  std::unique_ptr<Wal> wal_;
   std::unique_ptr<rocksdb::DB> db_;
   std::vector<Family> families_;  // Owned: closed before the database. default, then the tables.
 
   // Of the thread that writes the tables.
   std::unique_ptr<rocksdb::WriteBatch> batch_;  // Keeps its capacity from write to write.
-  std::uint64_t unfiled_bytes_ = 0;             // About what the rows in memory take.
-  std::uint64_t filed_bytes_ = 0;               // Appended to the log when they went to files.
-  Lsn written_at_ = 0;                          // Where the tables stand.
+  std::uint64_t unflushed_bytes_ = 0;           // About what the rows in memory take.
+  std::uint64_t wal_bytes_at_flush_ = 0;        // Appended to the log when they went to files.
+  Lsn written_lsn_ = 0;                         // Where the tables stand.
   bool compactions_paused_ = false;
 
-  std::atomic<Lsn> kept_at_{0};  // Where they stand on the disk.
+  std::atomic<Lsn> flushed_lsn_{0};  // Where they stand on the disk.
 };
 
 }  // namespace tandemq

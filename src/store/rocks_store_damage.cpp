@@ -129,12 +129,12 @@ void RocksStore::pause_compactions_while_damaged() {
   for (const Family family : families_) {
     const rocksdb::Status status =
         db_->SetOptions(family, {{"disable_auto_compactions", pause ? "true" : "false"}});
-    if (!status.ok()) end_for_disk(status.ToString());
+    if (!status.ok()) exit_on_disk_failure(status.ToString());
   }
 }
 
 bool RocksStore::scrub(const ScrubPace& pace) const {
-  return scrub_manifest() && scrub_log(pace) && scrub_tables(pace);
+  return scrub_manifest() && scrub_wal(pace) && scrub_tables(pace);
 }
 
 // Listing the column families reads CURRENT, and verifies every record of the MANIFEST.
@@ -152,8 +152,8 @@ bool RocksStore::scrub_manifest() const {
   return status.ok();
 }
 
-bool RocksStore::scrub_log(const ScrubPace& pace) const {
-  evict_files(options_.directory, LogFiles::is_file_of_log);
+bool RocksStore::scrub_wal(const ScrubPace& pace) const {
+  evict_files(options_.directory, Wal::is_wal_file);
   const Lsn last = last_lsn();
   Lsn next = first_lsn();
   for (int attempt = 0; attempt < kScrubLogAttempts && next <= last; ++attempt) {

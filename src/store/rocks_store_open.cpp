@@ -27,37 +27,36 @@ bool is_damage(const rocksdb::Status& status) {
 
 tl::unexpected<Error> open_failure(const rocksdb::Status& status, const std::string& directory) {
   const std::string text = status.ToString();
-  const auto with = [&](const std::string& sentence, Error::Cause cause) {
-    return failure(fmt::format("{} ({})", sentence, text), cause);
+  const auto with = [&](const std::string& message, Error::Cause cause) {
+    return failure(fmt::format("{} ({})", message, text), cause);
   };
   std::error_code ignored;
   if (!fs::exists(directory, ignored) && !status.IsInvalidArgument())
     return with(
-        fmt::format("the directory {} cannot be made; its parent has to exist and be writable",
+        fmt::format("the directory {} cannot be created; its parent must exist and be writable",
                     directory),
         Error::Cause::system);
-  const auto says = [&](std::string_view words) { return text.find(words) != std::string::npos; };
+  const auto mentions = [&](std::string_view words) {
+    return text.find(words) != std::string::npos;
+  };
   const std::string store = "the store in " + directory;
-  if (is_damage(status))
-    return with(
-        store + " is damaged; start tandemqd once with --repair, which keeps all that can be read",
-        cause_of(text));
-  if (says("Permission denied") || says("Read-only file system"))
+  if (is_damage(status)) return with(store + " is damaged" + kRepairAdvice, cause_of(text));
+  if (mentions("Permission denied") || mentions("Read-only file system"))
     return with(
         store + " cannot be written; give the directory and its files to the user of tandemqd",
         Error::Cause::system);
-  if (says("/LOCK"))
+  if (mentions("/LOCK"))
     return with(store + " is in use by another process; stop that one first", Error::Cause::system);
-  if (says("Column families not opened"))
+  if (mentions("Column families not opened"))
     return with(store + " was written by another version of tandemq; install that version again",
                 Error::Cause::other_format);
-  if (says("does not exist"))
+  if (mentions("does not exist"))
     return with("there is no store in " + directory, Error::Cause::damage);
   return with(store + " cannot be opened", cause_of(text));
 }
 
 // RocksDB takes a directory without this file for an empty one, and would delete all the others.
-bool lost_its_root(const std::string& directory) {
+bool lacks_current_file(const std::string& directory) {
   std::error_code ignored;
   if (fs::exists(directory + "/CURRENT", ignored)) return false;
   return std::ranges::any_of(
@@ -67,7 +66,8 @@ bool lost_its_root(const std::string& directory) {
 
 rocksdb::Status open_database(const RocksOptions& options, const rocksdb::DBOptions& settings,
                               std::unique_ptr<rocksdb::DB>& db, Families& families) {
-  if (lost_its_root(options.directory)) return rocksdb::Status::Corruption("CURRENT is missing");
+  if (lacks_current_file(options.directory))
+    return rocksdb::Status::Corruption("CURRENT is missing");
   rocksdb::DB* opened = nullptr;
   const rocksdb::Status status =
       rocksdb::DB::Open(settings, options.directory, column_families(options), &families, &opened);
@@ -82,7 +82,7 @@ rocksdb::Status open_or_rebuild(const RocksOptions& options, const rocksdb::DBOp
   if (!is_damage(status) || !options.skipped || !options.may_rebuild) return status;
 
   options.skipped(
-      fmt::format("the store in {} is rebuilt from the files that can be read; what it drops is "
+      fmt::format("the store in {} is rebuilt from the files that can be read; unusable files are "
                   "moved to {}/lost: {}",
                   options.directory, options.directory, status.ToString()));
   const rocksdb::Status repaired =
@@ -90,24 +90,18 @@ rocksdb::Status open_or_rebuild(const RocksOptions& options, const rocksdb::DBOp
   return repaired.ok() ? open_database(options, settings, db, families) : repaired;
 }
 
-bool has_file_of_log(const std::string& directory) {
-  return std::ranges::any_of(list_directory(directory).value_or(FileNames()),
-                             LogFiles::is_file_of_log);
-}
-
 // Every store gets log-end when it is created, so a store without any file of the log has lost
 // them.
 Result<void> check_log_exists(const RocksOptions& options, bool is_new) {
-  if (has_file_of_log(options.directory)) return {};
-  const std::string lost = fmt::format("all files of the log in {} are missing", options.directory);
-  if (!is_new && !options.skipped)
-    return failure(lost + "; start tandemqd once with --repair, which keeps all that can be read",
-                   Error::Cause::damage);
+  const FileNames names = list_directory(options.directory).value_or(FileNames());
+  if (std::ranges::any_of(names, Wal::is_wal_file)) return {};
+  const std::string lost = fmt::format("all WAL files in {} are missing", options.directory);
+  if (!is_new && !options.skipped) return failure(lost + kRepairAdvice, Error::Cause::damage);
   if (!is_new) {
     options.skipped(lost);
     return {};
   }
-  return write_file(fmt::format("{}/{}", options.directory, kLogEndFile), encode_log_end({}));
+  return write_file(fmt::format("{}/{}", options.directory, kWalEndFile), encode_wal_end({}));
 }
 
 }  // namespace
@@ -116,7 +110,7 @@ Result<std::unique_ptr<RocksStore>> RocksStore::open(RocksOptions options) {
   std::error_code error;
   const bool is_new = !fs::exists(options.directory + "/CURRENT", error) && !error;
   // RocksDB would leave files behind, and the next start would not see that the store is missing.
-  if (is_new && !options.create_if_missing && !lost_its_root(options.directory))
+  if (is_new && !options.create_if_missing && !lacks_current_file(options.directory))
     return failure("there is no store in " + options.directory);
   std::unique_ptr<RocksStore> store(new RocksStore(std::move(options)));
   rocksdb::DBOptions settings = database_options(store->options_);
@@ -126,19 +120,19 @@ Result<std::unique_ptr<RocksStore>> RocksStore::open(RocksOptions options) {
   if (!status.ok()) return open_failure(status, store->options_.directory);
   if (auto exists = check_log_exists(store->options_, is_new); !exists)
     return tl::unexpected(exists.error());
-  if (const Result<void> found = store->open_log(); !found) return tl::unexpected(found.error());
+  if (const Result<void> found = store->open_wal(); !found) return tl::unexpected(found.error());
   return store;
 }
 
-Result<void> RocksStore::open_log() {
-  auto log = LogFiles::open(
-      {options_.directory, options_.skipped, options_.log_file_bytes, !options_.may_rebuild});
+Result<void> RocksStore::open_wal() {
+  auto log = Wal::open(
+      {options_.directory, options_.skipped, options_.wal_segment_bytes, !options_.may_rebuild});
   if (!log) return tl::unexpected(log.error());
-  log_ = std::move(*log);
+  wal_ = std::move(*log);
   // If the row cannot be read, the whole log is kept, and recovery reports the error.
   const TableRow at = find(Table::meta, "state").value_or(TableRow());
-  if (const auto found = read_tables_at(at.key, at.value))
-    kept_at_ = written_at_ = found->position.lsn;
+  if (const auto found = read_tables_meta(at.key, at.value))
+    flushed_lsn_ = written_lsn_ = found->position.lsn;
   return {};
 }
 

@@ -1,11 +1,11 @@
 #include "store/rocks_store_options.hpp"
 
-#include "base/file_shares.hpp"
+#include "base/file_budget.hpp"
+#include "os/process_limits.hpp"
 
 #include <rocksdb/cache.h>
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/table_properties_collectors.h>
-#include <sys/resource.h>
 
 namespace tandemq {
 namespace {
@@ -16,12 +16,6 @@ constexpr std::uint64_t kMiB = 1ULL << 20;
 // of a drained queue would use space until enough other files are written.
 constexpr std::size_t kDeletionWindow = 1'024;
 constexpr std::size_t kDeletionsMax = 512;
-
-int table_files_max() {
-  rlimit limit{};
-  const bool known = ::getrlimit(RLIMIT_NOFILE, &limit) == 0;
-  return static_cast<int>(share_files(known ? limit.rlim_cur : 0).tables);
-}
 
 rocksdb::BlockBasedTableOptions file_options(const std::shared_ptr<rocksdb::Cache>& cache) {
   rocksdb::BlockBasedTableOptions files;
@@ -34,25 +28,18 @@ rocksdb::BlockBasedTableOptions file_options(const std::shared_ptr<rocksdb::Cach
   return files;
 }
 
-rocksdb::ColumnFamilyOptions family_options(const RocksOptions& options) {
+rocksdb::ColumnFamilyOptions table_options(const RocksOptions& options,
+                                           const std::shared_ptr<rocksdb::Cache>& cache) {
   rocksdb::ColumnFamilyOptions family;
   family.write_buffer_size = options.memtable_bytes;
   family.max_write_buffer_number = 2;  // One grows while one is written to a file.
   family.compaction_style = rocksdb::kCompactionStyleLevel;
   family.level_compaction_dynamic_level_bytes = true;
-  family.compression = rocksdb::kNoCompression;
-  // No insert hints: with them and DeleteRange in one column family, 7.8.3 loses keys.
-  return family;
-}
-
-rocksdb::ColumnFamilyOptions table_options(const RocksOptions& options,
-                                           const std::shared_ptr<rocksdb::Cache>& cache) {
-  rocksdb::ColumnFamilyOptions family = family_options(options);
   family.compression = rocksdb::kLZ4Compression;
-  rocksdb::BlockBasedTableOptions files = file_options(cache);
+  // No insert hints: with them and DeleteRange in one column family, 7.8.3 loses keys.
   family.table_properties_collector_factories = {
       rocksdb::NewCompactOnDeletionCollectorFactory(kDeletionWindow, kDeletionsMax)};
-  family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(files));
+  family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(file_options(cache)));
   return family;
 }
 
@@ -75,7 +62,7 @@ rocksdb::DBOptions database_options(const RocksOptions& options) {
   db.db_write_buffer_size = 3 * options.memtable_bytes;
 
   // Without a bound a large store would take the files that clients leave.
-  db.max_open_files = table_files_max();
+  db.max_open_files = static_cast<int>(split_file_limit(open_files_max()).tables);
   db.table_cache_numshardbits = 2;  // Each shard has its part of them.
   db.max_background_jobs = 2;
   db.bytes_per_sync = kMiB;  // A big file is written out on the way, not at its fsync.

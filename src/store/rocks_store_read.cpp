@@ -33,7 +33,7 @@ bool readable_from(const NewRows& new_rows, ByteView key) {
 }
 
 // The least key that is greater than all that begin with `prefix`; nothing if there is none.
-std::optional<std::string> behind_all(std::string prefix) {
+std::optional<std::string> after_prefix(std::string prefix) {
   while (!prefix.empty() && prefix.back() == '\xff') prefix.pop_back();
   if (prefix.empty()) return std::nullopt;
   prefix.back() = static_cast<char>(static_cast<std::uint8_t>(prefix.back()) + 1);
@@ -62,7 +62,7 @@ std::string between(const std::string& low, const std::string& high, std::size_t
 std::optional<std::string> next_readable(const NewRows& rows, std::string low) {
   std::optional<std::string> high;
   for (std::size_t size = low.size(); size > 0; --size) {
-    high = behind_all(low.substr(0, size));
+    high = after_prefix(low.substr(0, size));
     if (!high || readable_from(rows, *high)) break;
     low = *high;
   }
@@ -78,14 +78,13 @@ std::optional<std::string> next_readable(const NewRows& rows, std::string low) {
   return high;
 }
 
-tl::unexpected<Error> table_failure(DamageReport& damage, const std::string& sentence) {
-  report_read_failure(damage, sentence);
-  return failure(sentence + "; start tandemqd once with --repair, which keeps all that can be read",
-                 cause_of(sentence));
+tl::unexpected<Error> table_failure(DamageReport& damage, const std::string& message) {
+  report_read_failure(damage, message);
+  return failure(message + kRepairAdvice, cause_of(message));
 }
 
 std::string unreadable(const std::string& family, ByteView from, const rocksdb::Status& status) {
-  return fmt::format("{} cannot be read behind key {}: {}", family, encode_hex(from),
+  return fmt::format("{} cannot be read after key {}: {}", family, encode_hex(from),
                      status.ToString());
 }
 
@@ -145,7 +144,7 @@ class RocksSnapshot final : public TableSnapshot {
 Result<void> RocksStore::read(Lsn from, const std::function<bool(Lsn, ByteView)>& visit) const {
   const std::uint64_t cuts = cuts_;
   Lsn next = from;
-  Result<void> done = log_->read(from, [&](Lsn lsn, ByteView record) {
+  Result<void> done = wal_->read(from, [&](Lsn lsn, ByteView record) {
     next = lsn + 1;
     return visit(lsn, record);
   });
@@ -184,7 +183,7 @@ Result<void> RocksStore::read_table(
   }
 }
 
-std::uint64_t RocksStore::rows_about(Table table) const {
+std::uint64_t RocksStore::estimated_rows(Table table) const {
   return table_info(table).rows;
 }
 

@@ -1,9 +1,9 @@
 // Store: holds the log and the tables. After a power loss, a prefix of the log survives that
 // includes everything up to the last sync(). The tables lag behind: a process crash may take them
-// back to tables_kept(), and the log is replayed from there. A failed write does not return an
-// Error. It ends the process, because the disk can no longer be trusted, and the peer takes over.
-// Implemented by memory_store and rocks_store, which share one contract test. One thread writes the
-// log and one writes the tables. Other threads may read concurrently.
+// back to tables_flushed_lsn(), and the log is replayed from there. A failed write does not return
+// an Error. It ends the process, because the disk can no longer be trusted, and the peer takes
+// over. Implemented by memory_store and rocks_store, which share one contract test. One thread
+// writes the log and one writes the tables. Other threads may read concurrently.
 #pragma once
 
 #include "base/result.hpp"
@@ -44,8 +44,9 @@ class Store {
   virtual void append(std::span<const Record> records) = 0;
   // All records that were appended are on the disk when it returns.
   virtual void sync() = 0;
-  // Also flushes the tables, so that tables_kept() is their current position. Blocks until done.
-  virtual void settle() = 0;
+  // Also flushes the tables, so that tables_flushed_lsn() is their current position. Blocks until
+  // done.
+  virtual void flush_tables() = 0;
   // Calls `visit` with the bytes of each record from `from` on, in order, until it returns false.
   virtual Result<void> read(Lsn from, const std::function<bool(Lsn, ByteView)>& visit) const = 0;
   // Forgets every record before `before`.
@@ -64,12 +65,12 @@ class Store {
   // All of the changes or, after a crash, none, like all that are written later.
   virtual void write_tables(const TableChanges& changes) = 0;
   // The earliest position of the tables after a crash. The log must keep all later records.
-  [[nodiscard]] virtual Lsn tables_kept() const = 0;
+  [[nodiscard]] virtual Lsn tables_flushed_lsn() const = 0;
   // Calls `visit` with each row, in the order of the keys, until it returns false.
   virtual Result<void> read_table(
       Table table, const std::function<bool(ByteView key, ByteView value)>& visit) const = 0;
   // How many rows read_table() would visit, as far as that is known without reading them.
-  [[nodiscard]] virtual std::uint64_t rows_about(Table table) const = 0;
+  [[nodiscard]] virtual std::uint64_t estimated_rows(Table table) const = 0;
   // The last row whose key is at most `key`. The row is empty if there is none. An error means that
   // the table cannot be read, and says nothing about whether the row exists.
   [[nodiscard]] virtual Result<TableRow> find(Table table, ByteView key) const = 0;

@@ -30,7 +30,7 @@ bool has_wildcard(std::string_view filter);
 // $bridge/, where the subscriptions that hold the state of a bridge are, and $SYS. The exception is
 // $SYS/broker/connection/ID/state, where a Mosquitto publishes whether its bridge is connected.
 bool is_reserved(std::string_view topic);
-inline constexpr std::string_view kReservedWhy =
+inline constexpr std::string_view kReservedTopicError =
     "clients cannot publish to $SYS, $share, $bridge or $sparkplug, except to "
     "$SYS/broker/connection/ID/state";
 

@@ -3,7 +3,7 @@
 #include "base/text.hpp"
 #include "topic/name.hpp"
 
-#include <algorithm>
+#include <array>
 #include <string>
 #include <vector>
 
@@ -14,22 +14,16 @@ using Levels = std::vector<std::string_view>;
 
 constexpr std::size_t kAgreeMin = 2;  // Levels with text that agree, for one level more or less.
 
-Levels levels_of(std::string_view text) {
-  Levels levels;
-  for (LevelsView view(text); !view.at_end();) levels.push_back(view.next());
-  return levels;
-}
-
-std::string without_blanks(std::string_view text) {
+std::string without_spaces(std::string_view text) {
   std::string out;
-  for (const std::string_view level : levels_of(text)) out.append(trim(level, " ")).push_back('/');
+  for (const std::string_view level : split(text, '/')) out.append(trim(level, " ")).push_back('/');
   out.pop_back();
   return out;
 }
 
 std::string without_slashes(std::string_view text) {
   std::string out;
-  for (const std::string_view level : levels_of(text))
+  for (const std::string_view level : split(text, '/'))
     if (!level.empty()) out.append(level).push_back('/');
   if (!out.empty()) out.pop_back();
   return out;
@@ -50,8 +44,8 @@ std::string without_hyphens(std::string_view text) {
 
 // Whether the filter would match with one level of the topic left out, or one of its own.
 bool matches_but_for_a_level(std::string_view filter, std::string_view topic) {
-  const Levels wanted = levels_of(filter);
-  const Levels named = levels_of(topic);
+  const Levels wanted = split(filter, '/');
+  const Levels named = split(topic, '/');
   if (wanted.back() == "#") return false;
   const Levels& longer = wanted.size() > named.size() ? wanted : named;
   const Levels& shorter = wanted.size() > named.size() ? named : wanted;
@@ -97,10 +91,10 @@ NearMiss misspelling(std::string_view filter, std::string_view topic) {
   if (filter.empty() || topic.empty() || matches(filter, topic)) return NearMiss::none;
   std::string wanted = to_lower(filter);
   std::string named = to_lower(topic);
-  if (matches(wanted, named)) return NearMiss::letter;
-  wanted = without_blanks(wanted);
-  named = without_blanks(named);
-  if (matches(wanted, named)) return NearMiss::blank;
+  if (matches(wanted, named)) return NearMiss::letter_case;
+  wanted = without_spaces(wanted);
+  named = without_spaces(named);
+  if (matches(wanted, named)) return NearMiss::space;
   wanted = without_slashes(wanted);
   named = without_slashes(named);
   if (wanted.empty() || named.empty()) return NearMiss::none;
@@ -115,22 +109,14 @@ NearMiss near_miss(std::string_view filter, std::string_view topic) {
   return matches_but_for_a_level(filter, topic) ? NearMiss::level : NearMiss::none;
 }
 
-std::string_view sentence_of(NearMiss miss) {
-  switch (miss) {
-    case NearMiss::letter:
-      return "differs in upper case";
-    case NearMiss::blank:
-      return "differs by a blank";
-    case NearMiss::slash:
-      return "differs by a slash";
-    case NearMiss::hyphen:
-      return "differs by a '-', '_' or blank";
-    case NearMiss::level:
-      return "has one level more or less";
-    case NearMiss::none:
-      break;
-  }
-  return "";
+std::string_view describe_near_miss(NearMiss miss) {
+  constexpr std::array kDescriptions = {"",
+                                        "differs in upper case",
+                                        "differs by a space",
+                                        "differs by a slash",
+                                        "differs by a '-', '_' or space",
+                                        "has one level too many or too few"};
+  return kDescriptions.at(static_cast<std::size_t>(miss));
 }
 
 }  // namespace tandemq

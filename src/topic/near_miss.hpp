@@ -8,12 +8,12 @@
 namespace tandemq {
 
 enum class NearMiss : std::uint8_t {
-  none,    // It matches, or is about something else.
-  letter,  // Upper and lower case differ.
-  blank,   // One of them has blanks at the beginning or end of a level.
-  slash,   // One of them begins or ends with '/', or has '//'.
-  hyphen,  // One of them has a '-', '_' or blank in a name: press-7 and press7.
-  level,   // One of them has a level more, and the others agree.
+  none,         // It matches, or is about something else.
+  letter_case,  // Upper and lower case differ.
+  space,        // One of them has blanks at the beginning or end of a level.
+  slash,        // One of them begins or ends with '/', or has '//'.
+  hyphen,       // One of them has a '-', '_' or blank in a name: press-7 and press7.
+  level,        // One of them has a level more, and the others agree.
 };
 
 // `filter` is valid and not shared, `topic` is a valid name.
@@ -23,7 +23,7 @@ NearMiss near_miss(std::string_view filter, std::string_view topic);
 NearMiss misspelling(std::string_view filter, std::string_view topic);
 
 // "differs in upper case"; empty for none.
-std::string_view sentence_of(NearMiss miss);
+std::string_view describe_near_miss(NearMiss miss);
 
 // False: near_miss() gives `none` or `level`. It allocates nothing, so a search calls it first.
 bool may_be_misspelled(std::string_view filter, std::string_view topic);

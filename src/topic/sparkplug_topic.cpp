@@ -4,15 +4,12 @@
 #include <array>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 
-std::string SparkplugTopic::of_node(std::string_view message_type) const {
-  return std::string(kSparkplugPrefix)
-      .append(group)
-      .append("/")
-      .append(message_type)
-      .append("/")
-      .append(node);
+std::string SparkplugTopic::node_topic(std::string_view message_type) const {
+  return fmt::format("{}{}/{}/{}", kSparkplugPrefix, group, message_type, node);
 }
 
 SparkplugTopic parse_sparkplug(std::string_view topic) {

@@ -32,7 +32,7 @@ struct SparkplugTopic {
     return type != Type::none && type != Type::state && type != Type::ncmd && type != Type::dcmd;
   }
   // Returns the topic of the same edge node with another message type, such as "NDEATH".
-  [[nodiscard]] std::string of_node(std::string_view message_type) const;
+  [[nodiscard]] std::string node_topic(std::string_view message_type) const;
 
   Type type = Type::none;
   std::string_view group{};

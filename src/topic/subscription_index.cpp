@@ -72,12 +72,12 @@ bool SubscriptionIndex::remove(std::string_view filter, SessionId session) {
       shared ? remove_member(found, shared->group, session) : remove_direct(found, session);
   if (!removed) return false;
   --counts_.subscriptions;
-  if (found.crowd && found.crowd->groups.empty() && found.crowd->direct.size() <= 1) {
-    found.only = found.crowd->direct.size() == 1 ? found.crowd->direct.front() : Subscription{};
-    found.crowd.reset();
-    --crowds_;
+  if (found.many && found.many->groups.empty() && found.many->direct.size() <= 1) {
+    found.only = found.many->direct.size() == 1 ? found.many->direct.front() : Subscription{};
+    found.many.reset();
+    --subscriber_lists_;
   }
-  if (!found.crowd && found.only.session == SessionId::none) drop_filter(plain, id);
+  if (!found.many && found.only.session == SessionId::none) drop_filter(plain, id);
   return true;
 }
 
@@ -128,8 +128,8 @@ const std::vector<Subscription>* SubscriptionIndex::shared_members(std::uint64_t
 const std::vector<Subscription>* SubscriptionIndex::shared_members(std::string_view filter) const {
   const auto shared = split_shared(filter);
   const std::uint32_t id = shared ? find_filter(shared->filter) : 0;
-  if (id == 0 || !filters_[id].crowd) return nullptr;
-  const auto& groups = filters_[id].crowd->groups;
+  if (id == 0 || !filters_[id].many) return nullptr;
+  const auto& groups = filters_[id].many->groups;
   const auto group = group_place(groups, shared->group);
   return group == groups.end() || (*group)->name != shared->group ? nullptr : &(*group)->members;
 }
@@ -144,15 +144,16 @@ const Subscription* SubscriptionIndex::find(std::string_view filter, SessionId s
   const std::uint32_t id = find_filter(filter);
   if (id == 0) return nullptr;
   const Filter& found = filters_[id];
-  if (found.crowd) return found.crowd->direct.find(session);
+  if (found.many) return found.many->direct.find(session);
   return found.only.session == session ? &found.only : nullptr;
 }
 
 std::size_t SubscriptionIndex::memory_size() const {
   // A subscription stands in a list, unless its filter has no other one.
-  const std::size_t in_lists = counts_.subscriptions - counts_.filters + crowds_;
-  const std::size_t lists = crowds_ * (sizeof(Crowd) + sizeof(std::vector<Subscription>)) +
-                            counts_.groups * sizeof(Group) + in_lists * sizeof(Subscription);
+  const std::size_t in_lists = counts_.subscriptions - counts_.filters + subscriber_lists_;
+  const std::size_t lists =
+      subscriber_lists_ * (sizeof(Subscribers) + sizeof(std::vector<Subscription>)) +
+      counts_.groups * sizeof(Group) + in_lists * sizeof(Subscription);
   return filters_.memory_size() + nodes_.memory_size() + exact_.memory_size() +
          edges_.memory_size() + text_size_ + lists;
 }
@@ -274,28 +275,28 @@ void SubscriptionIndex::drop_unused_nodes(std::uint32_t node) {
   }
 }
 
-SubscriptionIndex::Crowd& SubscriptionIndex::obtain_crowd(Filter& filter) {
-  if (!filter.crowd) {
-    filter.crowd = std::make_unique<Crowd>();
-    ++crowds_;
-    if (filter.only.session != SessionId::none) filter.crowd->direct.put(filter.only);
+SubscriptionIndex::Subscribers& SubscriptionIndex::obtain_subscribers(Filter& filter) {
+  if (!filter.many) {
+    filter.many = std::make_unique<Subscribers>();
+    ++subscriber_lists_;
+    if (filter.only.session != SessionId::none) filter.many->direct.put(filter.only);
   }
-  return *filter.crowd;
+  return *filter.many;
 }
 
 bool SubscriptionIndex::add_direct(Filter& filter, const Subscription& subscription) {
-  if (filter.crowd) return filter.crowd->direct.put(subscription);
+  if (filter.many) return filter.many->direct.put(subscription);
   const bool vacant = filter.only.session == SessionId::none;
   if (vacant || filter.only.session == subscription.session) {
     filter.only = subscription;
     return vacant;
   }
-  return obtain_crowd(filter).direct.put(subscription);
+  return obtain_subscribers(filter).direct.put(subscription);
 }
 
 bool SubscriptionIndex::add_member(Filter& filter, std::string_view shared, std::string_view name,
                                    const Subscription& subscription) {
-  auto& groups = obtain_crowd(filter).groups;
+  auto& groups = obtain_subscribers(filter).groups;
   auto place = group_place(groups, name);
   if (place == groups.end() || (*place)->name != name) {
     auto group = std::make_unique<Group>(
@@ -315,15 +316,15 @@ bool SubscriptionIndex::add_member(Filter& filter, std::string_view shared, std:
 }
 
 bool SubscriptionIndex::remove_direct(Filter& filter, SessionId session) {
-  if (filter.crowd) return filter.crowd->direct.erase(session);
+  if (filter.many) return filter.many->direct.erase(session);
   if (filter.only.session != session) return false;
   filter.only = {};
   return true;
 }
 
 bool SubscriptionIndex::remove_member(Filter& filter, std::string_view name, SessionId session) {
-  if (!filter.crowd) return false;
-  auto& groups = filter.crowd->groups;
+  if (!filter.many) return false;
+  auto& groups = filter.many->groups;
   const auto place = group_place(groups, name);
   if (place == groups.end() || (*place)->name != name) return false;
   auto& members = (*place)->members;
@@ -347,12 +348,12 @@ std::uint64_t SubscriptionIndex::unused_key(std::string_view shared) const {
 
 void SubscriptionIndex::report(std::uint32_t id, Matches& out) const {
   const Filter& filter = filters_[id];
-  if (!filter.crowd) {
+  if (!filter.many) {
     out.direct.push_back(filter.only);
     return;
   }
-  filter.crowd->direct.append_to(out.direct);
-  for (const auto& group : filter.crowd->groups) {
+  filter.many->direct.append_to(out.direct);
+  for (const auto& group : filter.many->groups) {
     out.groups.push_back({group->key, &group->members});
   }
 }

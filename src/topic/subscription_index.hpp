@@ -95,14 +95,14 @@ class SubscriptionIndex {
     std::vector<Subscription> members;
   };
   // What a filter needs that does not have exactly one plain subscriber.
-  struct Crowd {
+  struct Subscribers {
     SubscriberList direct;
     std::vector<std::unique_ptr<Group>> groups;  // By name.
   };
   // One distinct filter. Most have one subscriber, which costs no allocation of its own.
   struct Filter {
-    std::unique_ptr<char[]> text;  // Of an exact filter; null for one with wildcards.
-    std::unique_ptr<Crowd> crowd;  // If set, holds all subscribers and `only` means nothing.
+    std::unique_ptr<char[]> text;       // Of an exact filter; null for one with wildcards.
+    std::unique_ptr<Subscribers> many;  // If set, holds all subscribers and `only` means nothing.
     Subscription only;
     std::uint32_t text_size = 0;
 
@@ -130,7 +130,7 @@ class SubscriptionIndex {
   void drop_filter(std::string_view filter, std::uint32_t id);
   void drop_unused_nodes(std::uint32_t node);
 
-  Crowd& obtain_crowd(Filter& filter);
+  Subscribers& obtain_subscribers(Filter& filter);
   bool add_direct(Filter& filter, const Subscription& subscription);
   bool add_member(Filter& filter, std::string_view shared, std::string_view name,
                   const Subscription& subscription);
@@ -145,7 +145,7 @@ class SubscriptionIndex {
   SlotTable edges_;                                   // Parent node and level -> node.
   std::unordered_map<std::uint64_t, Group*> groups_;  // By key; the filters own them.
   Counts counts_;
-  std::size_t crowds_ = 0;  // Filters that have one.
+  std::size_t subscriber_lists_ = 0;  // Filters that have one.
   std::size_t deep_nodes_ = 0;
   std::size_t text_size_ = 0;
 };

@@ -14,7 +14,7 @@ namespace tandemq {
 namespace {
 
 // What a search makes of one topic.
-enum class Verdict {
+enum class Comparison {
   match,
   skip,  // No match, and none before the name it seeks next.
   end,   // No match, and none after it either.
@@ -46,33 +46,33 @@ void append_literals(std::string_view level, LevelsView rest, std::string& seek)
 
 // The least name behind everything that starts with the levels of `prefix`. No name holds a 0 byte,
 // so nothing stands between.
-void seek_behind(std::string_view prefix, std::string& seek) {
+void seek_after(std::string_view prefix, std::string& seek) {
   seek.assign(prefix).push_back('\0');
 }
 
 // Compares the topic with the filter. For `skip`, fills `seek` with the least name after the topic
 // that can match.
-Verdict judge(std::string_view filter, std::string_view topic, std::string& seek) {
+Comparison compare_with_filter(std::string_view filter, std::string_view topic, std::string& seek) {
   const bool leading_wildcard = filter.front() == '+' || filter.front() == '#';
   if (topic.front() == '$' && leading_wildcard) {  // [MQTT-4.7.2-1]
     seek = "%";                                    // The byte after '$'.
-    return Verdict::skip;
+    return Comparison::skip;
   }
   std::optional<std::size_t> plus_end;  // Where the last level ends that "+" accepted.
   const auto next_sibling = [&] {
-    if (!plus_end) return Verdict::end;
-    seek_behind(topic.substr(0, *plus_end), seek);
-    return Verdict::skip;
+    if (!plus_end) return Comparison::end;
+    seek_after(topic.substr(0, *plus_end), seek);
+    return Comparison::skip;
   };
   LevelsView wanted(filter);
   LevelsView given(topic);
   while (!wanted.at_end()) {
     const std::string_view level = wanted.next();
-    if (level == "#") return Verdict::match;
+    if (level == "#") return Comparison::match;
     if (given.at_end()) {
       seek.assign(topic).push_back('/');
       append_literals(level, wanted, seek);
-      return Verdict::skip;
+      return Comparison::skip;
     }
     const std::size_t start = given.position();
     const std::string_view actual = given.next();
@@ -81,12 +81,12 @@ Verdict judge(std::string_view filter, std::string_view topic, std::string& seek
     } else if (actual < level) {
       seek.assign(topic.substr(0, start));
       append_literals(level, wanted, seek);
-      return Verdict::skip;
+      return Comparison::skip;
     } else if (level < actual) {
       return next_sibling();
     }
   }
-  return given.at_end() ? Verdict::match : next_sibling();
+  return given.at_end() ? Comparison::match : next_sibling();
 }
 
 }  // namespace
@@ -176,9 +176,9 @@ void TopicTree::match(std::string_view filter, TopicCursor& cursor, std::size_t 
       return;
     }
     visits += 1 + at->first.size() / kVisitBytes;
-    const Verdict verdict = judge(filter, at->first, cursor.from);
-    if (verdict == Verdict::end) break;
-    if (verdict == Verdict::match) {
+    const Comparison comparison = compare_with_filter(filter, at->first, cursor.from);
+    if (comparison == Comparison::end) break;
+    if (comparison == Comparison::match) {
       out.push_back({at->first, at->second});
       ++at;
     } else {

@@ -59,7 +59,7 @@ TEST_CASE("what is no network is refused with what it is and what is missing") {
       {"10.0.0.0/8x", "a number up to 32"},
       {"::/129", "a number up to 128"},
       {"::/256", "a number up to 128"},
-      {"10.0.0.1/8", "it has bits behind the first 8"},
+      {"10.0.0.1/8", "it has bits set after the first 8"},
   };
   for (const Row& row : kRows) {
     CAPTURE(row.text);

@@ -10,8 +10,8 @@ TEST_CASE("a payload goes as text if it is text, and as base64 if not, and comes
     Json object = Json::object();
     put_payload(object, "payload", bytes);
     CHECK(object.contains("payload_base64") == (bytes == "\xff\xfe"));
-    CHECK(take_payload(*parse_json(json_text(object)), "payload").value() == bytes);
+    CHECK(get_payload(*parse_json(json_text(object)), "payload").value() == bytes);
   }
-  CHECK(take_payload(Json::object(), "payload").value().empty());
-  CHECK_FALSE(take_payload(Json{{"payload_base64", "?"}}, "payload").has_value());
+  CHECK(get_payload(Json::object(), "payload").value().empty());
+  CHECK_FALSE(get_payload(Json{{"payload_base64", "?"}}, "payload").has_value());
 }

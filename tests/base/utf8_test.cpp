@@ -116,13 +116,13 @@ TEST_CASE("control characters are those below space, and U+007F to U+009F") {
 }
 
 TEST_CASE("harmless text has no control characters and is UTF-8") {
-  CHECK(harmless("plain \xC3\xA4\xC2\xA0\xF0\x9F\x98\x80") ==
+  CHECK(sanitize("plain \xC3\xA4\xC2\xA0\xF0\x9F\x98\x80") ==
         "plain \xC3\xA4\xC2\xA0\xF0\x9F\x98\x80");
-  CHECK(harmless("\x1b[31m\n\x7f") == "\\x1b[31m\\x0a\\x7f");
-  CHECK(harmless(std::string(1, '\0') + "\xC2\x85") == "\\x00\\x85");
-  CHECK(harmless("\x85 \xE2\x80") == "\\x85 \\xe2\\x80");
-  CHECK(harmless("\xE2\x80\xA8\xE2\x80\x8F") == "\\u2028\\u200f");
-  CHECK(harmless_lines("a\tb\r\n") == "a\tb\\x0d\n");
+  CHECK(sanitize("\x1b[31m\n\x7f") == "\\x1b[31m\\x0a\\x7f");
+  CHECK(sanitize(std::string(1, '\0') + "\xC2\x85") == "\\x00\\x85");
+  CHECK(sanitize("\x85 \xE2\x80") == "\\x85 \\xe2\\x80");
+  CHECK(sanitize("\xE2\x80\xA8\xE2\x80\x8F") == "\\u2028\\u200f");
+  CHECK(sanitize_lines("a\tb\r\n") == "a\tb\\x0d\n");
 }
 
 }  // namespace tandemq

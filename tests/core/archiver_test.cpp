@@ -47,7 +47,7 @@ TEST_CASE("the log keeps what is not archived, however long it gets") {
   changes.at.lsn = 100;
   committer.write_tables(TableChanges(changes));
   written.acquire();
-  store.settle();  // Now a crash leaves the tables whole, and the log before them may go.
+  store.flush_tables();  // Now a crash leaves the tables whole, and the log before them may go.
   committer.write_tables(TableChanges(changes));
   committer.stop();
   CHECK(store.last_lsn() == 100);

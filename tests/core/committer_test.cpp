@@ -230,7 +230,7 @@ TEST_CASE("the log keeps what a standby needs, as far as replication.log_keep_by
   changes.at.lsn = 100;
   committer.write_tables(TableChanges(changes));
   told.await_tables(1);
-  store.settle();
+  store.flush_tables();
   committer.write_tables(TableChanges(changes));
   committer.stop();
   if (needed == 70) {
@@ -262,7 +262,7 @@ TEST_CASE("the log is trimmed to its bound, but never beyond what a crash leaves
     told.await_tables(++rounds);
   };
   write_tables_at(50);
-  store.settle();
+  store.flush_tables();
   write_tables_at(99);  // It is not on the disk yet.
   // A batch is trimmed after its records were reported: before those of the next one.
   for (Lsn lsn = 101; lsn <= 102; ++lsn) {
@@ -270,7 +270,7 @@ TEST_CASE("the log is trimmed to its bound, but never beyond what a crash leaves
     told.await(lsn);
   }
   CHECK(store.first_lsn() == 50);
-  store.settle();
+  store.flush_tables();
   write_tables_at(102);
   committer.stop();
   CHECK(store.first_lsn() > 80);

@@ -325,7 +325,7 @@ TEST_CASE("a node of a pair notes any damage, keeps the damaged store, and start
   }
   SUBCASE("all files of the log") {
     for (const auto& file : tests::files_in(store))
-      if (LogFiles::is_file_of_log(file.first)) fs::remove(store + "/" + file.first);
+      if (Wal::is_wal_file(file.first)) fs::remove(store + "/" + file.first);
     needed = LogRescue::kUnknownEnd;
   }
   SUBCASE("the whole store, which an operator then tries to verify") {

@@ -22,7 +22,7 @@ Mutation opened(std::string client_id) {
   SessionOpened m;
   m.session = kOne;
   m.client_id = std::move(client_id);
-  m.durable = true;
+  m.persistent = true;
   return m;
 }
 

@@ -52,7 +52,7 @@ std::vector<Mutation> samples() {
           WillScheduled{"c", Instant{7}},
           WillCleared{"c"},
           TermStart{{7, UINT64_MAX}, 300},
-          SiteMessageTaken{UINT64_MAX, 1, Instant{9}, 3},
+          SiteMessageAccepted{UINT64_MAX, 1, Instant{9}, 3},
           BridgeSet{"west", "[west]\n", 10, UINT64_MAX, true},
           SiteNamed{UINT64_MAX, 1, kMessage},
           IncomingAccepted{kSession, 6, UINT32_MAX},

@@ -92,7 +92,7 @@ TEST_CASE("a socket on which nobody listens any more is replaced, another one ne
 TEST_CASE("what is no socket is left alone, and what cannot be made is told") {
   const SocketPlace place;
   std::ofstream(place.path) << "a letter";
-  CHECK(refusal_to_open(place.path) == "'" + place.path + "' is there and is not a socket");
+  CHECK(refusal_to_open(place.path) == "'" + place.path + "' exists and is not a socket");
   CHECK(fs::file_size(place.path) == 8);
   const std::string missing = place.directory.path() + "/none/mqtt.sock";
   CHECK(refusal_to_open(missing) ==

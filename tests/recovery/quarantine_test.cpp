@@ -31,6 +31,6 @@ TEST_CASE("a quarantine file is never written over") {
   REQUIRE(write_quarantine(path, {{"first", "", {}}}));
   const auto again = write_quarantine(path, {{"second", "", {}}});
   REQUIRE_FALSE(again);
-  CHECK(again.error().text.find(path + " cannot be made: File exists") == 0);
+  CHECK(again.error().text.find(path + " cannot be created: File exists") == 0);
   CHECK(read_file(path).value().find("first") != std::string::npos);
 }

@@ -138,7 +138,7 @@ TEST_CASE("a damaged row of a queue is lost to its session alone") {
 
 TEST_CASE("a damaged row of retained ids is named, and its messages are retained no more") {
   Sample sample;
-  damage_row(sample.store, Table::retained, retained_key(0));
+  damage_row(sample.store, Table::retained, block_key(0));
   const Recovered recovered(sample.store);
   CHECK(recovered.tells("retained row 0000000000000000: checksum does not match"));
   CHECK(recovered.result.damage.size() == 1);

@@ -151,7 +151,7 @@ TEST_CASE("a node state that cannot be written is an error that names the file")
   const auto written = write_node_state(directory.path() + "/missing", sample());
   REQUIRE_FALSE(written.has_value());
   CHECK(written.error().text == directory.path() +
-                                    "/missing/node.state.new cannot be made: No such file or "
+                                    "/missing/node.state.new cannot be created: No such file or "
                                     "directory");
 }
 

@@ -31,8 +31,8 @@ TEST_CASE("a packed message has its size, expiry and digest, and its neighbours 
   CHECK(table.summary(MessageId{11}).expires_at == Instant{-5});
   CHECK(table.summary(MessageId{11}).size == 70'000);
   CHECK(table.digest(MessageId{11}) == UINT64_MAX);
-  CHECK_FALSE(table.is_behind_rows(MessageId{14}));
-  CHECK(table.is_behind_rows(MessageId{15}));
+  CHECK_FALSE(table.is_after_rows(MessageId{14}));
+  CHECK(table.is_after_rows(MessageId{15}));
 }
 
 TEST_CASE("a message is packed only while it has neither a body nor an unpacked delivery") {
@@ -40,7 +40,7 @@ TEST_CASE("a message is packed only while it has neither a body nor an unpacked 
   const MessageRef body = tests::stored(1, "t", "payload").message;
   StoredMessage& stored = table.add(body);
   table.add_row(body->id, std::vector<MessageRef>{body});
-  stored.tabled = true;
+  stored.has_row = true;
   table.add_packed_reference(body->id);
   table.pack_if_idle(stored);
   REQUIRE(table.packed_count() == 0);

@@ -6,8 +6,8 @@ namespace tandemq::tests {
 
 using mqtt::QoS;
 
-SessionOpened opened(SessionId id, std::string client_id, bool durable) {
-  return {id, std::move(client_id), "", 60, Instant{1}, durable};
+SessionOpened opened(SessionId id, std::string client_id, bool persistent) {
+  return {id, std::move(client_id), "", 60, Instant{1}, persistent};
 }
 
 MessageStored stored(std::uint64_t id, std::string topic, std::string payload) {
@@ -44,7 +44,7 @@ std::vector<Mutation> RandomSteps::next(const State& state) {
   if (luck_.once_in(3)) return message(state);
   const std::string client = luck_.once_in(6) ? "heir" : client_id();
   if (const Session* session = state.find_session(client)) return of_session(state, *session);
-  SessionOpened open = opened(state.free_session_id(), client, durable());
+  SessionOpened open = opened(state.free_session_id(), client, persistent());
   open.at = Instant{now_ms_};
   return {open};
 }
@@ -71,7 +71,7 @@ std::vector<Mutation> RandomSteps::of_session(const State& state, const Session&
     case 6:
       // Ends, and its id goes to another client at once.
       if (!luck_.once_in(3) || state.find_session("heir") != nullptr) return {};
-      return {SessionEnded{session.id}, opened(session.id, "heir", durable())};
+      return {SessionEnded{session.id}, opened(session.id, "heir", persistent())};
     default:
       return of_delivery(session);
   }
@@ -119,7 +119,7 @@ Mutation RandomSteps::of_site(const State& state) {
   if (now_ms_ % 4 == 0)
     return ConfigPut{config_version_key(1 + luck_.below(5)), std::string(luck_.below(3), 'x')};
   const std::uint64_t next = state.site_messages().size() + 1;
-  return SiteMessageTaken{next, luck_.below(100), Instant{now_ms_}, 0};
+  return SiteMessageAccepted{next, luck_.below(100), Instant{now_ms_}, 0};
 }
 
 // Stored once for all who get it; kept as its topic's, or its topic's is cleared, now and then.
@@ -142,7 +142,7 @@ std::vector<Mutation> RandomSteps::message(const State& state) {
     if (luck_.once_in(4)) queue.subscription_ids = {1 + luck_.below(300), 7};
     const bool at_once = queue.qos != QoS::at_most_once && session.outgoing.queued_count() == 0;
     if (at_once && luck_.once_in(2)) queue.packet_id = session.outgoing.free_packet_id();
-    if (!session.durable) {
+    if (!session.persistent) {
       queue.message = MessageId::none;
       queue.volatile_message = store.message;
     }

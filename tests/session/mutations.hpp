@@ -15,7 +15,7 @@ namespace tandemq::tests {
 inline constexpr auto kAnn = static_cast<SessionId>(1);
 inline constexpr auto kBob = static_cast<SessionId>(2);
 
-SessionOpened opened(SessionId id, std::string client_id, bool durable = true);
+SessionOpened opened(SessionId id, std::string client_id, bool persistent = true);
 MessageStored stored(std::uint64_t id, std::string topic, std::string payload = "x");
 // Of QoS 2.
 Queued queued(SessionId session, std::uint64_t message, std::uint64_t sequence,
@@ -50,7 +50,7 @@ class RandomSteps {
   Mutation of_site(const State& state);
   std::vector<Mutation> message(const State& state);
   std::string topic() { return "t/" + std::to_string(luck_.below(5)); }
-  bool durable() { return !volatile_too_ || !luck_.once_in(3); }
+  bool persistent() { return !volatile_too_ || !luck_.once_in(3); }
   std::string client_id() { return "c" + std::to_string(luck_.below(6)); }
 
   Luck luck_;

@@ -101,7 +101,7 @@ class LongQueues {
   static constexpr std::uint32_t kSessions = 3;
 
   void apply(const Mutation& mutation) {
-    if (!state_.objection_to(mutation).empty()) FAIL(state_.objection_to(mutation));
+    if (!state_.validation_error(mutation).empty()) FAIL(state_.validation_error(mutation));
     state_.apply(mutation);
     plain_.apply(mutation);
   }
@@ -203,7 +203,7 @@ class LongQueues {
       if (outgoing[i].on_disk()) wanted.push_back(outgoing[i].message_id());
     const BodiesRead read = read_bodies(store_, wanted);
     REQUIRE(read.failed.empty());
-    for (const MessageRef& body : read.bodies) state_.take_body(body);
+    for (const MessageRef& body : read.bodies) state_.restore_body(body);
   }
 
   std::uint64_t any_budget() { return luck_.once_in(2) ? 0 : luck_.below(100'000); }

@@ -16,7 +16,7 @@ namespace {
 Session ann() {
   Session session;
   session.id = static_cast<SessionId>(7);
-  session.durable = true;
+  session.persistent = true;
   session.expiry_s = kNeverExpires;
   session.client_id = "ann";
   session.user_name = "user";
@@ -66,7 +66,7 @@ TEST_CASE("a session comes back from its fields as it was") {
   const auto read = read_session(session_key(session.id), session_fields(session));
   REQUIRE(read);
   CHECK(read->id == session.id);
-  CHECK(read->durable);
+  CHECK(read->persistent);
   CHECK(read->expiry_s == session.expiry_s);
   CHECK(read->client_id == "ann");
   CHECK(read->user_name == "user");

@@ -7,7 +7,7 @@
 namespace tandemq {
 namespace {
 
-SiteMessageTaken taken(std::uint64_t number, std::int64_t at_ms, std::uint32_t forgotten = 0) {
+SiteMessageAccepted taken(std::uint64_t number, std::int64_t at_ms, std::uint32_t forgotten = 0) {
   return {number, number, Instant{at_ms}, forgotten};
 }
 
@@ -23,10 +23,10 @@ TEST_CASE("messages of other sites are known until their block is forgotten") {
   CHECK(known.size() == kCount);
   CHECK(known.check().empty());
   CHECK_FALSE(known.contains({1, 2}));
-  CHECK(known.surplus(kCount + 1, Instant{0}) == 0);
-  CHECK(known.surplus(kCount, Instant{0}) == 1);
-  CHECK(known.surplus(kCount + 1, Instant{1'500}) == 1);
-  CHECK(known.surplus(0, Instant{0}) == 3);  // The last block stays.
+  CHECK(known.surplus_blocks(kCount + 1, Instant{0}) == 0);
+  CHECK(known.surplus_blocks(kCount, Instant{0}) == 1);
+  CHECK(known.surplus_blocks(kCount + 1, Instant{1'500}) == 1);
+  CHECK(known.surplus_blocks(0, Instant{0}) == 3);  // The last block stays.
   known.forget(2);
   CHECK(known.check().empty());
   CHECK(known.size() == SiteMessages::kBlockSize + 1);
@@ -39,8 +39,8 @@ TEST_CASE("messages of other sites are known until their block is forgotten") {
 TEST_CASE("the window comes back from its rows, and forgotten blocks leave none") {
   State state;
   const auto add = [&](std::uint64_t number, std::uint32_t forgotten) {
-    const SiteMessageTaken one = taken(number, static_cast<std::int64_t>(number), forgotten);
-    CHECK(state.objection_to(one).empty());
+    const SiteMessageAccepted one = taken(number, static_cast<std::int64_t>(number), forgotten);
+    CHECK(state.validation_error(one).empty());
     state.apply(one);
   };
   for (std::uint64_t i = 1; i <= 2'500; ++i) add(i, 0);
@@ -74,7 +74,7 @@ TEST_CASE("a block that is missing in a damaged store stays empty") {
   CHECK(known.block(7) == nullptr);
   CHECK_FALSE(known.restore({1'000'000, Instant{2}, {}}));
   Reader cut(ByteView("\1\1\1", 3));
-  CHECK_FALSE(read_site_block(site_block_key(1), cut));
+  CHECK_FALSE(read_site_block(block_key(1), cut));
 }
 
 }  // namespace tandemq

@@ -148,7 +148,7 @@ TEST_CASE("where a body is makes no difference to the digest") {
   write_tables(state);
   state.keep_bodies_within(kNothing);
   CHECK(state.digest() == before);
-  state.take_body(second);
+  state.restore_body(second);
   CHECK(state.digest() == before);
 }
 
@@ -181,8 +181,8 @@ TEST_CASE("a body that was read back is in memory again, and leaves after the ot
   write_tables(state);
   state.keep_bodies_within(kNothing);
   CHECK(state.body_bytes() == 0);
-  for (const MessageRef& body : away) state.take_body(body);
-  state.take_body(away[0]);  // Asked for twice.
+  for (const MessageRef& body : away) state.restore_body(body);
+  state.restore_body(away[0]);  // Asked for twice.
   CHECK(bodies(state, 3) == "111");
   CHECK(state.body_bytes() == 3 * cost(state, 1));
   state.apply(stored(4, "t", std::string(99, 'p')));
@@ -199,7 +199,7 @@ TEST_CASE("an answer for a message that is gone meanwhile changes nothing") {
   write_tables(state);
   state.keep_bodies_within(kNothing);
   state.apply(Discarded{kAnn, 0});
-  state.take_body(body);
+  state.restore_body(body);
   CHECK(state.message_count() == 0);
   CHECK(state.body_bytes() == 0);
   CHECK(state.check().empty());

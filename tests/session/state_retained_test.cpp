@@ -60,7 +60,7 @@ TEST_CASE_FIXTURE(Retained, "retained topics share a row for each 256 message id
 
 TEST_CASE_FIXTURE(Retained, "retained messages that are replaced between two rounds cost nothing") {
   for (int i = 0; i < 100; ++i) set(1, 10);
-  CHECK(state.marks().noted() == 0);
+  CHECK(state.marks().entry_count() == 0);
   CHECK(state.marks().unwritten_retained == 10);
   const TableChanges changes = round();
   CHECK(changes.deletes.empty());

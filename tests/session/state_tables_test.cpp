@@ -25,7 +25,7 @@ namespace {
 bool nothing_to_write(const State& state) {
   const TableMarks& marks = state.marks();
   return marks.unwritten.empty() && marks.gone.empty() && marks.blocks.empty() &&
-         marks.sparse.empty() && marks.noted() == 0;
+         marks.sparse.empty() && marks.entry_count() == 0;
 }
 
 // A State with its tables, written round by round.
@@ -75,7 +75,7 @@ class Books {
       const auto table = static_cast<Table>(i);
       const auto read = store.read_table(table, [&](ByteView key, ByteView value) {
         if (table == Table::meta) {
-          const auto at = read_tables_at(key, value);
+          const auto at = read_tables_meta(key, value);
           REQUIRE(at.has_value());
           CHECK(at->position == Position{{1, 2}, lsn_, lsn_ * 7});
           into.restore(*at);
@@ -100,7 +100,7 @@ class Books {
     CHECK(again.next_message_id() == state.next_message_id());
     state.for_each_session([&](const Session& session) {
       const Session* same = again.session(session.id);
-      REQUIRE((same != nullptr) == session.durable);
+      REQUIRE((same != nullptr) == session.persistent);
       if (same != nullptr)
         CHECK(same->outgoing.next_sequence() == session.outgoing.next_sequence());
     });
@@ -465,7 +465,7 @@ TEST_CASE("whatever happens between the rounds, the tables lead back to the Stat
       if (steps.luck().once_in(100)) {
         const std::uint64_t id = number(books.state.next_message_id());
         const Session* someone = books.state.find_session("c1");
-        if (someone != nullptr && someone->durable)
+        if (someone != nullptr && someone->persistent)
           books.apply(queue_of(someone->id, id, id + 260, someone->outgoing.next_sequence()));
       }
       if (steps.luck().once_in(4)) books.state.keep_bodies_within(steps.luck().below(3'000));

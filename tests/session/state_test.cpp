@@ -14,8 +14,8 @@ namespace {
 constexpr auto kAnn = static_cast<SessionId>(1);
 constexpr auto kBob = static_cast<SessionId>(2);
 
-SessionOpened opened(SessionId id, std::string client_id, bool durable = true) {
-  return {id, std::move(client_id), "", 60, Instant{1}, durable};
+SessionOpened opened(SessionId id, std::string client_id, bool persistent = true) {
+  return {id, std::move(client_id), "", 60, Instant{1}, persistent};
 }
 
 MessageStored stored(std::uint64_t id, std::string topic, std::string payload = "x") {
@@ -85,7 +85,7 @@ TEST_CASE("only sessions that outlive their connection are counted as durable") 
   State state = sample();
   state.apply(opened(static_cast<SessionId>(3), "eve", false));
   CHECK(state.session_count() == 3);
-  CHECK(state.durable_count() == 2);
+  CHECK(state.persistent_count() == 2);
   CHECK(state.check().empty());
 }
 
@@ -99,7 +99,7 @@ TEST_CASE("the end of a session takes its subscriptions, and its id is free agai
   CHECK(state.free_session_id() == kAnn);
   CHECK(state.queued_count() == 1);
   CHECK(state.inflight_count() == 0);
-  CHECK(state.durable_count() == 1);
+  CHECK(state.persistent_count() == 1);
   state.apply(SessionEnded{kBob});
   CHECK(state.queued_count() == 0);
   CHECK(state.message_count() == 0);

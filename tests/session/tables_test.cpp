@@ -123,7 +123,7 @@ TEST_CASE("a retained row names the messages of its block") {
   const TableRow row = retained_row(2, bits);
   CHECK(read_retained_row(row.key, row.value) ==
         std::vector{MessageId{512}, MessageId{514}, MessageId{767}});
-  CHECK_FALSE(read_retained_row(retained_key(3), row.value).has_value());
+  CHECK_FALSE(read_retained_row(block_key(3), row.value).has_value());
   const auto is_read = [](const std::string& key, const std::string& fields) {
     return read_retained_row(key, seal_row(Table::retained, key, fields)).has_value();
   };
@@ -136,27 +136,28 @@ TEST_CASE("a retained row names the messages of its block") {
 }
 
 TEST_CASE("where the tables stand comes back from its row") {
-  const TablesAt at{
+  const TablesMeta at{
       {{3, 4}, 5, 0xFFFFFFFFFFFFFFFF}, MessageId{6}, {{{2, UINT64_MAX}, 1}, {{3, 4}, 300}}};
-  const TableRow row = tables_at_row(at);
+  const TableRow row = tables_meta_row(at);
   CHECK(row.table == Table::meta);
-  const auto read = read_tables_at(row.key, row.value);
+  const auto read = read_tables_meta(row.key, row.value);
   REQUIRE(read.has_value());
   CHECK(read->position == at.position);
   CHECK(read->next_message_id == at.next_message_id);
   CHECK(read->terms == at.terms);
-  CHECK_FALSE(read_tables_at("other", row.value).has_value());
+  CHECK_FALSE(read_tables_meta("other", row.value).has_value());
   const auto fields = open_row(row.table, row.key, row.value);
   REQUIRE(fields.has_value());
-  CHECK_FALSE(read_tables_at(row.key, seal_row(row.table, row.key, fields->substr(1))).has_value());
+  CHECK_FALSE(
+      read_tables_meta(row.key, seal_row(row.table, row.key, fields->substr(1))).has_value());
   const std::string cut(fields->substr(0, fields->size() - 1));
-  CHECK_FALSE(read_tables_at(row.key, seal_row(row.table, row.key, cut)).has_value());
+  CHECK_FALSE(read_tables_meta(row.key, seal_row(row.table, row.key, cut)).has_value());
 }
 
 TEST_CASE("a row of meta from before there were terms is read as one without any") {
-  const TablesAt at{{{3, 4}, 5, 6}, MessageId{7}, {}};
-  const TableRow row = tables_at_row(at);
-  const auto read = read_tables_at(row.key, row.value);
+  const TablesMeta at{{{3, 4}, 5, 6}, MessageId{7}, {}};
+  const TableRow row = tables_meta_row(at);
+  const auto read = read_tables_meta(row.key, row.value);
   REQUIRE(read.has_value());
   CHECK(read->position == at.position);
   CHECK(read->terms.empty());

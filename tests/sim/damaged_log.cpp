@@ -1,7 +1,7 @@
 #include "tests/sim/damaged_log.hpp"
 
 #include "base/ensure.hpp"
-#include "store/log_files.hpp"
+#include "store/wal.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -50,7 +50,7 @@ DamagedLog::~DamagedLog() {
 }
 
 void DamagedLog::write(const Store& store, Luck& luck) const {
-  const auto log = LogFiles::open({directory_, nullptr, 8'000});
+  const auto log = Wal::open({directory_, nullptr, 8'000});
   ENSURE(log.has_value(), "an empty directory is an empty log");
   std::vector<Record> group;
   const auto read = store.read(store.first_lsn(), [&](Lsn lsn, ByteView bytes) {
@@ -90,11 +90,11 @@ void DamagedLog::add_fault(Luck& luck) {
 }
 
 std::optional<Lsn> DamagedLog::end_at_start(Lsn from) const {
-  LogFiles::Options options;
+  Wal::Options options;
   options.directory = directory_;
-  options.keeps_tail = true;
+  options.read_only = true;
   options.read_at = read_at_;
-  const auto log = LogFiles::open(std::move(options));
+  const auto log = Wal::open(std::move(options));
   if (!log) return std::nullopt;
   const Lsn last = (*log)->last_lsn();
   const auto ignore = [](Lsn, ByteView) { return true; };

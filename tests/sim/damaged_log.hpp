@@ -1,5 +1,5 @@
 // DamagedLog: the log of a simulated store in real files, one of which has a fault. The real
-// LogFiles then decides whether that is damage, and which records can still be read.
+// Wal then decides whether that is damage, and which records can still be read.
 // Owned by a PairNode.
 #pragma once
 

@@ -31,15 +31,15 @@ class FaultyDisk final : public Store {
   [[nodiscard]] Lsn first_lsn() const override { return store_.first_lsn(); }
   [[nodiscard]] Lsn last_lsn() const override { return store_.last_lsn(); }
   [[nodiscard]] std::uint64_t log_bytes() const override { return store_.log_bytes(); }
-  void settle() override { store_.settle(); }
+  void flush_tables() override { store_.flush_tables(); }
   void write_tables(const TableChanges& changes) override { store_.write_tables(changes); }
-  [[nodiscard]] Lsn tables_kept() const override { return store_.tables_kept(); }
+  [[nodiscard]] Lsn tables_flushed_lsn() const override { return store_.tables_flushed_lsn(); }
   Result<void> read_table(Table table,
                           const std::function<bool(ByteView, ByteView)>& visit) const override {
     return store_.read_table(table, visit);
   }
-  [[nodiscard]] std::uint64_t rows_about(Table table) const override {
-    return store_.rows_about(table);
+  [[nodiscard]] std::uint64_t estimated_rows(Table table) const override {
+    return store_.estimated_rows(table);
   }
   [[nodiscard]] DamageReport& damage() const override { return store_.damage(); }
 

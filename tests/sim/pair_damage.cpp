@@ -19,9 +19,9 @@ void PairNode::damage_log(Luck& luck) {
   if (store_->last_lsn() < store_->first_lsn()) return;
   rescue_.reset();
   damaged_log_.emplace(*store_, luck);
-  std::optional<Lsn> end = damaged_log_->end_at_start(store_->tables_kept() + 1);
+  std::optional<Lsn> end = damaged_log_->end_at_start(store_->tables_flushed_lsn() + 1);
   if (!end && has(PairFault::cuts_unreadable_log))
-    end = std::max(LogRescue(damaged_log_->rescue()).end().lsn, store_->tables_kept());
+    end = std::max(LogRescue(damaged_log_->rescue()).end().lsn, store_->tables_flushed_lsn());
   tell(end ? "starts with a faulty log, up to " + std::to_string(*end) : "cannot read its log");
   if (!end) return replace_store(damaged_log_->rescue());
   store_->cut(*end + 1);

@@ -12,7 +12,7 @@ constexpr Milliseconds kDialEvery = 250ms;
 Position tables_of(const MemoryStore& store) {
   Position position;
   static_cast<void>(store.read_table(Table::meta, [&](ByteView key, ByteView value) {
-    if (const auto at = read_tables_at(key, value)) position = at->position;
+    if (const auto at = read_tables_meta(key, value)) position = at->position;
     return false;
   }));
   return position;

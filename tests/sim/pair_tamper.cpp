@@ -27,7 +27,7 @@ void PairNode::apply_twice(const Record& record) {
   State& state = life_->state;
   const auto opened = open_record(record.bytes);
   for (const Mutation& mutation : opened->mutations) {
-    if (!state.objection_to(mutation).empty()) continue;
+    if (!state.validation_error(mutation).empty()) continue;
     return state.apply(mutation);
   }
 }

@@ -97,7 +97,7 @@ void SimBridge::tamper(mqtt::Packet& packet) {
   if (message == nullptr || (!forgets && fault_ != BridgeFault::loses_identity)) return;
   mqtt::Properties others;
   for (const mqtt::Property& one : message->properties.list()) {
-    const auto via = mqtt::read_via(one.value);
+    const auto via = mqtt::parse_via(one.value);
     if (one.text != mqtt::kViaProperty || !via) {
       others.add(one);
     } else if (!forgets) {

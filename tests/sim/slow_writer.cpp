@@ -144,7 +144,7 @@ void SlowWriter::overtake() {
 void SlowWriter::trim() {
   if (fault_ == Fault::trims_too_much) return store_.trim(store_.last_lsn());
   const Lsn first = store_.first_lsn();
-  const Lsn kept = store_.tables_kept();
+  const Lsn kept = store_.tables_flushed_lsn();
   if (store_.log_bytes() <= log_keep_bytes_ || kept <= first) return;
   Lsn before = first + luck_.below(kept - first + 1);
   if (followed_ && store_.log_bytes() <= followed_bytes_max_())

@@ -61,7 +61,7 @@ TEST_CASE("what is not there or damaged is named, and the others are read") {
   CHECK(read.absent == std::vector<MessageId>{id_of(2), id_of(8)});
   CHECK_FALSE(read.error.empty());
   store.damage().clear(store.damage().count());  // A scrub cannot see this kind of damage.
-  CHECK(store.damage().sentence().starts_with("the row of message 6 is damaged"));
+  CHECK(store.damage().message().starts_with("the row of message 6 is damaged"));
 }
 
 TEST_CASE("a damaged row is not read again for each of its messages") {

@@ -120,7 +120,7 @@ std::uint64_t MemoryStore::log_bytes() const {
   return bytes_;
 }
 
-void MemoryStore::settle() {
+void MemoryStore::flush_tables() {
   const Lock lock(mutex_);
   unsynced_.clear();
   old_rows_.clear();
@@ -149,7 +149,7 @@ void MemoryStore::write_tables(const TableChanges& changes) {
   kept_at_ = written_at_;
 }
 
-Lsn MemoryStore::tables_kept() const {
+Lsn MemoryStore::tables_flushed_lsn() const {
   const Lock lock(mutex_);
   return kept_at_;
 }
@@ -163,7 +163,7 @@ Result<void> MemoryStore::read_table(
   return {};
 }
 
-std::uint64_t MemoryStore::rows_about(Table table) const {
+std::uint64_t MemoryStore::estimated_rows(Table table) const {
   const Lock lock(mutex_);
   return tables_[index(table)].size();
 }

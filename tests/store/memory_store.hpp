@@ -36,12 +36,12 @@ class MemoryStore final : public Store {
   [[nodiscard]] Lsn last_lsn() const override;
   [[nodiscard]] std::uint64_t log_bytes() const override;
 
-  void settle() override;
+  void flush_tables() override;
   void write_tables(const TableChanges& changes) override;
-  [[nodiscard]] Lsn tables_kept() const override;
+  [[nodiscard]] Lsn tables_flushed_lsn() const override;
   Result<void> read_table(
       Table table, const std::function<bool(ByteView key, ByteView value)>& visit) const override;
-  [[nodiscard]] std::uint64_t rows_about(Table table) const override;
+  [[nodiscard]] std::uint64_t estimated_rows(Table table) const override;
   [[nodiscard]] Result<TableRow> find(Table table, ByteView key) const override;
   [[nodiscard]] std::unique_ptr<TableSnapshot> snapshot() const override;  // A copy.
   [[nodiscard]] DamageReport& damage() const override { return damage_; }
@@ -51,7 +51,7 @@ class MemoryStore final : public Store {
   void lose_power(std::size_t survivors);
   // From now on read() fails when it reaches this record, as on a damaged disk. 0: it never does.
   void damage_record(Lsn lsn) { damaged_record_ = lsn; }
-  // The tables go back to where tables_kept() stands.
+  // The tables go back to where tables_flushed_lsn() stands.
   void crash();
   [[nodiscard]] std::size_t unsynced() const;  // Writes of the log since the last sync().
 

@@ -72,7 +72,7 @@ TEST_CASE(
   append(store, 1, "one");
   store.write_tables(put(Table::meta, "state", "1"));
   CHECK(store.unsynced() == 1);
-  store.settle();
+  store.flush_tables();
   CHECK(store.unsynced() == 0);
   append(store, 2, "two");
   store.write_tables(put(Table::meta, "state", "2"));
@@ -94,7 +94,7 @@ TEST_CASE("a crash takes the tables back to where they stood at tables_kept()") 
     changes.at.lsn = lsn;
     store.write_tables(changes);
   }
-  const Lsn kept = store.tables_kept();
+  const Lsn kept = store.tables_flushed_lsn();
   CHECK(kept > 10);
   CHECK(kept < 22);
   store.crash();

@@ -103,7 +103,7 @@ std::string row_key(std::uint32_t number) {
 TableChanges tables_at(Lsn lsn) {
   TableChanges changes;
   changes.at.lsn = lsn;
-  changes.puts.push_back(tables_at_row({changes.at, MessageId{1}, {}}));
+  changes.puts.push_back(tables_meta_row({changes.at, MessageId{1}, {}}));
   return changes;
 }
 
@@ -145,7 +145,7 @@ TEST_CASE("a damaged block of a table is an error that names it; in repair the r
     const Result<void> read =
         store->read_table(Table::queue, [](ByteView, ByteView) { return true; });
     REQUIRE_FALSE(read.has_value());
-    CHECK(says(read.error().text, "queue cannot be read behind key "));
+    CHECK(says(read.error().text, "queue cannot be read after key "));
     CHECK(says(read.error().text, "--repair"));
     std::size_t seen = 0;
     const Result<void> of_snapshot =
@@ -154,7 +154,7 @@ TEST_CASE("a damaged block of a table is an error that names it; in repair the r
           return true;
         });
     REQUIRE_FALSE(of_snapshot.has_value());
-    CHECK(says(of_snapshot.error().text, "queue cannot be read behind key 00000000: "));
+    CHECK(says(of_snapshot.error().text, "queue cannot be read after key 00000000: "));
     CHECK(says(of_snapshot.error().text, "--repair"));
     CHECK(seen > 0);
     for (const std::uint32_t i : {0U, 1'999U})
@@ -185,7 +185,7 @@ TEST_CASE("a row in a damaged block is an error and a damage report, not an abse
     if (row) CHECK(row->key == row_key(i));
   }
   CHECK(failed > 0);
-  CHECK(says(store->damage().sentence(), "table queue cannot be read: "));
+  CHECK(says(store->damage().message(), "table queue cannot be read: "));
 }
 
 TEST_CASE("a compaction that meets damage reports it, and the store still takes writes") {
@@ -195,13 +195,13 @@ TEST_CASE("a compaction that meets damage reports it, and the store still takes 
   const auto store = opened(directory.path());
   for (int round = 0; round < 6; ++round) {
     write_rows(*store, Table::queue, 10);
-    store->settle();
+    store->flush_tables();
   }
   while (!store->damage().found()) std::this_thread::yield();
-  CHECK(says(store->damage().sentence(), "a compaction cannot read the tables"));
+  CHECK(says(store->damage().message(), "a compaction cannot read the tables"));
   store->write_tables(tables_at(7));
-  store->settle();
-  CHECK(store->tables_kept() == 7);
+  store->flush_tables();
+  CHECK(store->tables_flushed_lsn() == 7);
 }
 
 TEST_CASE("a scrub reads the log, the tables and the MANIFEST, and names a damaged file") {
@@ -209,7 +209,7 @@ TEST_CASE("a scrub reads the log, the tables and the MANIFEST, and names a damag
   const auto store = opened(directory.path());
   for (Lsn lsn = 1; lsn <= 100; ++lsn) append(*store, lsn, noise(lsn, 1'000));
   write_rows(*store, Table::queue, 2'000);
-  store->settle();
+  store->flush_tables();
   std::uint64_t bytes = 0;
   const auto count = [&bytes](std::uint64_t more) { return (bytes += more) > 0; };
   CHECK(store->scrub(count));
@@ -234,14 +234,14 @@ TEST_CASE("a scrub reads the log, the tables and the MANIFEST, and names a damag
     if (entry.path().filename().string().starts_with(prefix))
       flip_byte(entry.path(), entry.file_size() / 2);
   CHECK_FALSE(store->scrub(count));
-  CHECK(says(store->damage().sentence(), expected));
-  CHECK_FALSE(says(store->damage().sentence(), "--repair"));
+  CHECK(says(store->damage().message(), expected));
+  CHECK_FALSE(says(store->damage().message(), "--repair"));
 }
 
 TEST_CASE("a scrub does not report a log that is appended to, trimmed or cut meanwhile") {
   const TempDirectory directory;
   RocksOptions options = options_of(directory.path());
-  options.log_file_bytes = 10'000;
+  options.wal_segment_bytes = 10'000;
   const auto store = opened(options);
   for (Lsn lsn = 1; lsn <= 100; ++lsn) append(*store, lsn, noise(lsn, 1'000));
   std::function<void()> change;
@@ -362,7 +362,7 @@ TEST_CASE("a copy that is made while others write has a log that leads on from i
   std::thread log([&] {
     for (Lsn lsn = 1; !copied || lsn <= 100; ++lsn) {
       append(*store, lsn, std::to_string(lsn));
-      store->trim(store->tables_kept());
+      store->trim(store->tables_flushed_lsn());
       appended = lsn;
     }
   });
@@ -378,8 +378,8 @@ TEST_CASE("a copy that is made while others write has a log that leads on from i
   CHECK_FALSE(store->checkpoint(directory.path() + "/copy").has_value());
   const auto copy = opened(directory.path() + "/copy");
   CHECK(table_of(*copy, Table::queue).size() == 100);
-  CHECK(copy->tables_kept() <= copy->last_lsn());
-  CHECK(copy->first_lsn() <= copy->tables_kept() + 1);
+  CHECK(copy->tables_flushed_lsn() <= copy->last_lsn());
+  CHECK(copy->first_lsn() <= copy->tables_flushed_lsn() + 1);
   for (const auto& [lsn, bytes] : tests::log_of(*copy)) CHECK(bytes == std::to_string(lsn));
 }
 
@@ -394,20 +394,20 @@ TEST_CASE("a crash takes the tables back to where tables_kept() stood, and the l
   Lsn lsn = 1;
   for (; lsn <= 10; ++lsn) append(*store, lsn, "record");
   store->write_tables(tables_at(10));
-  CHECK(store->tables_kept() == 0);
-  CHECK(crashed()->tables_kept() == 0);
+  CHECK(store->tables_flushed_lsn() == 0);
+  CHECK(crashed()->tables_flushed_lsn() == 0);
   CHECK(table_of(*store, Table::meta).size() == 1);
-  store->settle();
-  CHECK(store->tables_kept() == 10);
-  CHECK(crashed()->tables_kept() == 10);
+  store->flush_tables();
+  CHECK(store->tables_flushed_lsn() == 10);
+  CHECK(crashed()->tables_flushed_lsn() == 10);
 
-  // Without settle() they get there when so much of the log would have to be replayed.
-  const std::string bytes(2 * LogFiles::kFileBytes / 8, 'x');
+  // Without flush_tables() they get there when so much of the log would have to be replayed.
+  const std::string bytes(2 * Wal::kSegmentBytes / 8, 'x');
   for (int i = 0; i < 8; ++i) append(*store, lsn++, bytes);
   store->write_tables(tables_at(lsn - 1));
-  while (store->tables_kept() == 10) std::this_thread::yield();
-  CHECK(store->tables_kept() == 18);
-  CHECK(crashed()->tables_kept() == 18);
+  while (store->tables_flushed_lsn() == 10) std::this_thread::yield();
+  CHECK(store->tables_flushed_lsn() == 18);
+  CHECK(crashed()->tables_flushed_lsn() == 18);
   CHECK(crashed()->last_lsn() == 18);
 }
 

@@ -26,9 +26,9 @@ TEST_CASE("a filter that nearly matches a topic says in what it differs") {
     NearMiss miss;
   };
   constexpr Row kRows[] = {
-      {"Hall/+/temp", "hall/3/temp", NearMiss::letter},
-      {"hall/3/temp ", "hall/3/temp", NearMiss::blank},
-      {"hall/ 3/temp", "Hall/3/temp", NearMiss::blank},
+      {"Hall/+/temp", "hall/3/temp", NearMiss::letter_case},
+      {"hall/3/temp ", "hall/3/temp", NearMiss::space},
+      {"hall/ 3/temp", "Hall/3/temp", NearMiss::space},
       {"/hall/3/temp", "hall/3/temp", NearMiss::slash},
       {"hall/3/temp/", "hall/3/temp", NearMiss::slash},
       {"hall/+/temp", "hall//3/temp", NearMiss::slash},
@@ -52,7 +52,7 @@ TEST_CASE("a filter that nearly matches a topic says in what it differs") {
     CAPTURE(row.filter);
     CAPTURE(row.topic);
     CHECK(near_miss(row.filter, row.topic) == row.miss);
-    CHECK(sentence_of(row.miss).empty() == (row.miss == NearMiss::none));
+    CHECK(describe_near_miss(row.miss).empty() == (row.miss == NearMiss::none));
   }
 }
 

@@ -9,7 +9,7 @@ TEST_CASE("the topics of Sparkplug have a fixed number of levels, none of them e
   const SparkplugTopic data = parse_sparkplug("spBv1.0/hall/DDATA/press/motor");
   CHECK(data.type == Type::ddata);
   CHECK(data.device == "motor");
-  CHECK(data.of_node("NDEATH") == "spBv1.0/hall/NDEATH/press");
+  CHECK(data.node_topic("NDEATH") == "spBv1.0/hall/NDEATH/press");
   CHECK(parse_sparkplug("spBv1.0/STATE/scada").node == "scada");
   CHECK(parse_sparkplug("STATE/scada").type == Type::state);
   for (const char* other :

@@ -61,7 +61,7 @@ std::string show_list(const Json& values) {
   std::string text;
   for (const Json& value : values) {
     if (!text.empty()) text += text.ends_with('.') ? " " : "; ";
-    text += harmless(value.is_string() ? value.get_ref<const std::string&>() : json_text(value));
+    text += sanitize(value.is_string() ? value.get_ref<const std::string&>() : json_text(value));
   }
   return text.empty() ? std::string(kNoValue) : text;
 }
@@ -78,15 +78,15 @@ std::string show_value(const Json& record, const CommandColumn& column, Instant 
   if (value == nullptr && column.show == Show::payload) {
     const Json* encoded = find_value(record, std::string(column.key) + "_base64");
     return encoded == nullptr ? std::string(kNoValue)
-                              : "base64:" + harmless(encoded->get_ref<const std::string&>());
+                              : "base64:" + sanitize(encoded->get_ref<const std::string&>());
   }
   if (value == nullptr || value->is_null()) return std::string(kNoValue);
   if (value->is_boolean()) return value->get<bool>() ? "yes" : "no";
   if (value->is_number_integer()) return show_number(*value, column.show, now);
   if (value->is_array()) return show_list(*value);
-  if (!value->is_string()) return harmless(json_text(*value));
+  if (!value->is_string()) return sanitize(json_text(*value));
   const auto& text = value->get_ref<const std::string&>();
-  return text.empty() ? std::string(kNoValue) : harmless(text);
+  return text.empty() ? std::string(kNoValue) : sanitize(text);
 }
 
 std::string show_record(std::span<const CommandColumn> columns, const Json& record, Instant now,

@@ -140,7 +140,7 @@ Result<Json> purge(const AdminContext& admin, const Json& arguments) {
 }
 
 Result<Json> publish(const AdminContext& admin, const Json& arguments) {
-  Result<std::string> payload = take_payload(arguments, "payload");
+  Result<std::string> payload = get_payload(arguments, "payload");
   if (!payload) return tl::unexpected(payload.error());
   Message message;
   message.topic = text_of(arguments, "topic");

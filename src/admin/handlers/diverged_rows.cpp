@@ -137,7 +137,7 @@ Json describe(const WillCleared& m) {
 Json describe(const TermStart& m) {
   return row_of_type("term begun", fmt::format("term {}", m.term.counter));
 }
-Json describe(const SiteMessageTaken&) {
+Json describe(const SiteMessageAccepted&) {
   return row_of_type("message of another site taken");
 }
 Json describe(const BridgeSet& m) {

@@ -286,7 +286,7 @@ Result<TopicSubscriptions> subscriptions_of(Runner& runner, const std::string& t
       const NearMiss miss = near_miss(filter, topic);
       if (miss != NearMiss::none)
         found.near.push_back(fmt::format("'{}': '{}' {}", excerpt(one.client_id),
-                                         excerpt(one.filter), sentence_of(miss)));
+                                         excerpt(one.filter), describe_near_miss(miss)));
       else if (one.granted && matches(filter, topic))
         found.receivers.push_back(
             fmt::format("'{}' by '{}'", excerpt(one.client_id), excerpt(one.filter)));

@@ -52,7 +52,7 @@ Result<Json> show_status(const AdminContext& admin, const Json&) {
   }
   status["memory_bytes"] = resident_bytes();
   status["process"] = {{"max_open_files", open_files_max()}};
-  if (const auto raw = may_send_raw()) status["process"]["net_raw"] = *raw;
+  if (const auto raw = has_cap_net_raw()) status["process"]["net_raw"] = *raw;
   return status;
 }
 

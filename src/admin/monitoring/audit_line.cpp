@@ -33,7 +33,7 @@ std::string word_of(const Json& value) {
   if (!value.is_string()) return json_text(value);
   const auto& text = value.get_ref<const std::string&>();
   const bool is_word =
-      !text.empty() && text.find_first_of(" \"=\\") == std::string::npos && harmless(text) == text;
+      !text.empty() && text.find_first_of(" \"=\\") == std::string::npos && sanitize(text) == text;
   return is_word ? text : json_text(value);
 }
 

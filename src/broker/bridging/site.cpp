@@ -192,7 +192,7 @@ Arrival arrive(Step& step, Connection& connection, const mqtt::Publish& packet) 
   const auto& list = packet.properties.list();
   // The last one: a client there may have set another one itself.
   const auto found = std::find_if(list.rbegin(), list.rend(), is_via);
-  const auto via = found == list.rend() ? std::nullopt : mqtt::read_via(found->value);
+  const auto via = found == list.rend() ? std::nullopt : mqtt::parse_via(found->value);
   if (!via) {
     Arrival arrival;
     if (packet.retried) return arrival;  // Each attempt would look like another round of a ring.
@@ -208,7 +208,7 @@ Arrival arrive(Step& step, Connection& connection, const mqtt::Publish& packet) 
   }
   Arrival arrival{std::make_shared<const std::string>(found->value),
                   digest_of(via->identity, packet)};
-  const bool returned = mqtt::has_been_at(*via, step.context.sites.own);
+  const bool returned = mqtt::has_visited(*via, step.context.sites.own);
   // A tandemq has added the last name itself. Other brokers pass the property on as it is.
   if (connection.of_tandemq && via->sites.ends_with(step.context.sites.own))
     step.context.telemetry.notes.problems.see(
@@ -249,16 +249,17 @@ void take_site_message(Step& step, const SiteDigest& digest, const Message& mess
   const bool logged = message.id != MessageId::none;
   if (!logged && message.qos == mqtt::QoS::at_most_once) {
     sites.order.take(*message.via, message.topic, publisher, step.now);
-    sites.passing.forget(sites.passing.surplus(kPassingMax, step.now - kPassingAgeMax));
+    sites.passing.forget(sites.passing.surplus_blocks(kPassingMax, step.now - kPassingAgeMax));
     return sites.passing.add(digest, step.now);
   }
   const Instant since = step.now - kSiteMessageAgeMax;
   if (!logged) {
-    sites.unstored.forget(sites.unstored.surplus(kSiteMessagesMax, since));
+    sites.unstored.forget(sites.unstored.surplus_blocks(kSiteMessagesMax, since));
     return sites.unstored.add(digest, step.now);
   }
-  const std::uint32_t forgotten = step.state.site_messages().surplus(kSiteMessagesMax, since);
-  step.apply(SiteMessageTaken{digest.high, digest.low, step.now, forgotten});
+  const std::uint32_t forgotten =
+      step.state.site_messages().surplus_blocks(kSiteMessagesMax, since);
+  step.apply(SiteMessageAccepted{digest.high, digest.low, step.now, forgotten});
 }
 
 std::uint64_t identity_number(Sites& sites, const Message& message) {

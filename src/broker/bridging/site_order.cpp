@@ -15,7 +15,7 @@ constexpr Milliseconds kOrderKept = 10min;  // The clock of that site may have b
 }  // namespace
 
 void SiteOrder::take(std::string_view via, std::string_view topic, SessionId path, Instant now) {
-  const auto read = mqtt::read_via(via);
+  const auto read = mqtt::parse_via(via);
   if (!read) return;
   latest_.resize(kOrderPlaces);
   const std::uint64_t key = checksum(topic, checksum(read->origin));
@@ -25,7 +25,7 @@ void SiteOrder::take(std::string_view via, std::string_view topic, SessionId pat
 
 bool SiteOrder::is_late(std::string_view via, std::string_view topic, SessionId path,
                         Instant now) const {
-  const auto read = mqtt::read_via(via);
+  const auto read = mqtt::parse_via(via);
   if (!read || latest_.empty()) return false;
   const std::uint64_t key = checksum(topic, checksum(read->origin));
   const Latest& latest = latest_[key % kOrderPlaces];

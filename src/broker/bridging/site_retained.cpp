@@ -16,7 +16,7 @@ using RetainedStamp = std::pair<std::int64_t, std::string_view>;
 
 RetainedStamp stamp_of(const Sites& sites, const Message& message) {
   if (message.via)
-    if (const auto via = mqtt::read_via(*message.via)) return {via->published_ms, via->origin};
+    if (const auto via = mqtt::parse_via(*message.via)) return {via->published_ms, via->origin};
   return {message.published_at.ms, sites.own};
 }
 
@@ -56,7 +56,7 @@ void outdate_retained(Step& step, Message& message) {
   const MessageRef held = step.state.find_retained(message.topic);
   if (!held || stamp_of(sites, message) >= stamp_of(sites, *held)) return;
   const std::int64_t held_ms = std::min(stamp_of(sites, *held).first, INT64_MAX - 1);
-  const auto via = message.via ? mqtt::read_via(*message.via) : std::nullopt;
+  const auto via = message.via ? mqtt::parse_via(*message.via) : std::nullopt;
   message.via = std::make_shared<const std::string>(
       mqtt::first_via(held_ms + 1, identity_number(sites, message),
                       via ? via->sites : std::string_view(sites.own)));

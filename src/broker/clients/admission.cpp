@@ -227,14 +227,15 @@ bool may_keep(Step& step, Connection& connection, const mqtt::Connect& packet) {
     return false;
   };
   const Session* session = step.state.find_session(connection.client_id);
-  const bool is_new = connection.session_expiry_s > 0 && (session == nullptr || !session->durable);
+  const bool is_new =
+      connection.session_expiry_s > 0 && (session == nullptr || !session->persistent);
   const auto is_reached = [is_new](std::size_t count, std::uint32_t most) {
     return is_new && most > 0 && count >= most;
   };
-  if (is_reached(step.state.durable_count(), limits.max_sessions))
+  if (is_reached(step.state.persistent_count(), limits.max_sessions))
     return refuse_by(Limit::max_sessions, connection.client_id);
   const std::string& user = connection.user_name;
-  if (is_reached(step.state.durable_count_of(user), limits.sessions_per_user))
+  if (is_reached(step.state.persistent_count_of(user), limits.sessions_per_user))
     return refuse_by(Limit::sessions_per_user, user);
   if (!packet.will) return true;
   const std::uint64_t memory = step.context.backpressure.memory.max_bytes();

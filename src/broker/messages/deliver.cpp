@@ -68,7 +68,7 @@ Queued queued_of(const Session& session, const MessageRef& message, const Assign
   queued.retain = assignment.retain;
   queued.share = assignment.share;
   queued.subscription_ids = assignment.subscription_ids;
-  if (session.durable) {
+  if (session.persistent) {
     queued.message = message->id;
   } else {
     queued.volatile_message = message;
@@ -252,7 +252,7 @@ void assign(Step& step, const Session& session, Connection* connection, const Me
   const bool qos0 = assignment.qos == mqtt::QoS::at_most_once;
   if (!sends_at_once(session, connection, assignment.qos) ||
       (session.bridge && !qos0 && would_fill_bridge(step.context, *connection, message->size()))) {
-    const bool kept = !qos0 || (session.durable && step.context.policy.config.mqtt.queue_qos0);
+    const bool kept = !qos0 || (session.persistent && step.context.policy.config.mqtt.queue_qos0);
     const Wait wait = connection == nullptr                 ? Wait::away
                       : session.outgoing.queued_count() > 0 ? Wait::behind
                                                             : Wait::window;

@@ -76,7 +76,7 @@ void fetch_ahead(Step& step, Connection& connection, bool window_has_room) {
 
 void receive_bodies(Step& step, std::uint64_t request, const std::vector<MessageRef>& bodies,
                     const std::vector<MessageId>& failed) {
-  for (const MessageRef& body : bodies) step.context.state.take_body(body);
+  for (const MessageRef& body : bodies) step.context.state.restore_body(body);
   const std::set<MessageId> failed_ids(failed.begin(), failed.end());
   std::vector<ConnectionId> answered;
   std::erase_if(step.context.ongoing.fetching, [&](const OngoingWork::Fetch& fetch) {

@@ -41,7 +41,7 @@ MessageRef with_identity(const Message& message, const std::string& cluster) {
       writer, {mqtt::PropertyId::user_property, 0, std::string(mqtt::kIdentityProperty), value});
   // arrive() replaces the time that an untrusted bridge claims with the time of arrival. A time
   // after the arrival is from a wrong clock.
-  const auto via = message.via ? mqtt::read_via(*message.via) : std::nullopt;
+  const auto via = message.via ? mqtt::parse_via(*message.via) : std::nullopt;
   if (via && via->published_ms > 0 && via->published_ms < message.published_at.ms)
     mqtt::write_property(writer,
                          {mqtt::PropertyId::user_property, 0, std::string(mqtt::kPublishedProperty),

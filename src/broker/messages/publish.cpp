@@ -89,7 +89,7 @@ Objection message_objection(const Step& step, const Connection& connection,
     return {ReasonCode::topic_name_invalid,
             "the topic has a control character (mqtt.allow_control_characters)"};
   if (is_reserved(packet.topic))
-    return {ReasonCode::not_authorized, kReservedWhy, DropReason::reserved_topic};
+    return {ReasonCode::not_authorized, kReservedTopicError, DropReason::reserved_topic};
   if (step.context.policy.access->has_rules() &&
       !may(step, connection, Action::publish, packet.topic))
     return {ReasonCode::not_authorized, "no right to publish to this topic",
@@ -233,7 +233,7 @@ void route_and_answer(Step& step, Connection& connection, mqtt::Publish& packet,
   if (!packet.retried) count(step, connection, message, packet.packet_id);
   const bool qos2 = packet.qos == QoS::exactly_once;
   const std::uint32_t digest = qos2 ? publish_digest(message.topic, message.payload) : kNoDigest;
-  message.awaits_commit = qos2 && step.state.session(connection.session)->durable;
+  message.awaits_commit = qos2 && step.state.session(connection.session)->persistent;
   publication.sender = &connection;
   step.gathers = may_gather(step, connection, message);
   const Routed routed = route(step, publication);

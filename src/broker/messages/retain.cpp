@@ -91,7 +91,7 @@ void continue_retained(Step& step, Connection& connection) {
   const Session& session = *step.state.session(connection.session);
   for (std::size_t looked_at = 0; session.outgoing.queued_count() == 0;) {
     // QoS 0 waits for the record of its page, too. Otherwise a crash would send the page twice.
-    if (session.durable) step.hold_outputs(connection);
+    if (session.persistent) step.hold_outputs(connection);
     const std::string filter = walks->begin()->first;
     TopicCursor cursor{walks->begin()->second, false};
     // A walk that finds nothing costs time, too: a client may subscribe to 100,000 filters at once.

@@ -196,7 +196,7 @@ void record_drops(Step& step, const Message& message, const std::vector<Excluded
 
 // QoS 0 is queued for an absent client only if mqtt.queue_qos0 is set.
 bool must_store(const BrokerContext& context, const Target& target) {
-  return target.session->durable && (target.qos > 0 || context.policy.config.mqtt.queue_qos0);
+  return target.session->persistent && (target.qos > 0 || context.policy.config.mqtt.queue_qos0);
 }
 
 // Whether the message can go neither to a queue nor to the log.

@@ -51,7 +51,7 @@ mqtt::QoS qos_for(const Subscription& member, mqtt::QoS of_message) {  // [MQTT-
 bool has_spare_room(const BrokerContext& context, const Session& session, std::size_t size) {
   const QueueLimits limits = queue_limits(context, session);
   const Outgoing& queue = session.outgoing;
-  if (!session.durable && queue.queued_count() >= kReclaimedVolatileMax) return false;
+  if (!session.persistent && queue.queued_count() >= kReclaimedVolatileMax) return false;
   return queue.queued_count() < limits.messages / 2 &&
          queue.queued_bytes() + size <= limits.bytes / 2;
 }
@@ -66,7 +66,7 @@ Taking taking_of(const Step& step, const Subscription& member, const Connection*
   if (offer.message == nullptr) {
     if (connection != nullptr && offer.size + kHeadBytes > connection->packet_size_max)
       return Taking::too_large;
-    if (!session.durable) return Taking::unkept;  // Only a queue in the log can refer to it.
+    if (!session.persistent) return Taking::unkept;  // Only a queue in the log can refer to it.
   } else {
     if (context.policy.access->has_rules() &&
         !is_granted(context, session, connection, Action::receive, offer.message->topic))
@@ -132,7 +132,7 @@ void give(Step& step, const SharedChoice& heir, const Move& move) {
   const Session& session = *step.state.session(heir.member->session);
   const mqtt::QoS qos = qos_for(*heir.member, move.qos);
   const bool waits = qos != mqtt::QoS::at_most_once || heir.taking != Taking::at_once;
-  const bool logged = session.durable && waits;
+  const bool logged = session.persistent && waits;
   SubscriptionIds ids = ids_of(*heir.member);
   const MessageRef message = logged && move.message ? store(step, move.message) : move.message;
   if (message) {

@@ -98,7 +98,7 @@ Blocker blocker(const Step& step, const Connection& connection, const mqtt::Subs
             "the filter has a control character (mqtt.allow_control_characters)"};
   if (!may(step, connection, Action::subscribe, entry.filter))
     return {ReasonCode::not_authorized, "no right to subscribe to this filter"};
-  if (step.context.backpressure.disk_low && session.durable &&
+  if (step.context.backpressure.disk_low && session.persistent &&
       !session.filters.contains(entry.filter))
     return {ReasonCode::quota_exceeded, kDiskFull};
   const std::size_t count =

@@ -89,7 +89,7 @@ std::string will_fault(const Step& step, const Connection& connection, const Spa
   if (connection.bridge) return {};
   const auto stored = step.state.wills().find(connection.client_id);
   if (stored == step.state.wills().end() ||
-      stored->second.will.message->topic != topic.of_node("NDEATH"))
+      stored->second.will.message->topic != topic.node_topic("NDEATH"))
     return "has no will on its NDEATH topic";
   const Message& will = *stored->second.will.message;
   if (will.retain) return "has a retained NDEATH";
@@ -226,7 +226,7 @@ void note_node_message(Step& step, const Connection* publisher, const SparkplugT
       note_birth_for_hosts(step, topic, !birth_receiver(step.context, publisher).empty());
     if (topic.type == MessageType::ndeath) note_death_for_hosts(step, message);
   }
-  if (topic.type == MessageType::nbirth) drop_waiting_deaths(step, topic.of_node("NDEATH"));
+  if (topic.type == MessageType::nbirth) drop_waiting_deaths(step, topic.node_topic("NDEATH"));
   if (topic.is_birth()) keep_certificate(step, publisher, message);
 }
 
@@ -249,7 +249,7 @@ SparkplugNode* node_entry(SparkplugView& view, const SparkplugTopic& topic) {
   if (view.entries >= SparkplugView::kEntriesMax) return nullptr;
   ++view.entries;
   SparkplugNode& node = view.nodes[std::move(name)];
-  node.data_topic = topic.of_node("NDATA");
+  node.data_topic = topic.node_topic("NDATA");
   return &node;
 }
 

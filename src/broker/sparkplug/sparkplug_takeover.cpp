@@ -105,7 +105,7 @@ void send_deaths(Step& step, const Connection& host, const Subscription& subscri
 }
 
 void request_rebirth(Step& step, const Connection& host, const SparkplugTopic& node) {
-  std::string command = node.of_node("NCMD");
+  std::string command = node.node_topic("NCMD");
   if (!step.context.policy.access->may_publish(host.identity(), command)) {
     step.context.telemetry.notes.problems.see(
         {ProblemKind::denied, host.client_id, {}, command, "publish to"}, step.now);
@@ -145,7 +145,7 @@ bool catch_up_page(Step& step, const Connection& host, SparkplugHost::CatchUp& p
       continue;
     const SparkplugTopic node = parse_sparkplug(note.topic);
     const Subscription* const subscription =
-        subscription_to(step, host, is_dead ? note.topic : node.of_node("NBIRTH"));
+        subscription_to(step, host, is_dead ? note.topic : node.node_topic("NBIRTH"));
     if (subscription == nullptr) {
       progress.has_skipped = true;
     } else if (is_dead) {
@@ -252,7 +252,7 @@ void note_dropped_death(Step& step, const WillSet& dropped) {
 
 void note_birth_for_hosts(Step& step, const SparkplugTopic& birth, bool is_seen) {
   if (step.state.sparkplug_notes().empty()) return;
-  SparkplugNoted note = note_of(step.state, birth.of_node("NDEATH"));
+  SparkplugNoted note = note_of(step.state, birth.node_topic("NDEATH"));
   note.kind = is_missed_by_host(step.context) ? NoteKind::node_born : NoteKind::none;
   // The first death is for the hosts that have been away for longest.
   if (is_seen) note.deaths = {note.deaths.front()};
@@ -281,7 +281,7 @@ void publish_owed_death(Step& step, const Connection& ended) {
   const auto node = step.context.sparkplug.by_connection.find(ended.id);
   if (node == step.context.sparkplug.by_connection.end()) return;
   const SparkplugNoted note =
-      note_of(step.state, parse_sparkplug(node->second->data_topic).of_node("NDEATH"));
+      note_of(step.state, parse_sparkplug(node->second->data_topic).node_topic("NDEATH"));
   if (note.kind == NoteKind::node_dead || note.deaths.front().empty()) return;
   Publication publication{message_now(step, note.topic, note.deaths.front())};
   route(step, publication);

@@ -49,7 +49,7 @@ Result<void> save_path(const std::string& name, int depth, SavedFiles& files) {
     return failure("{} cannot be read: {}", path, std::strerror(errno));
   if (S_ISREG(file.st_mode)) {
     auto content = read_file(*pinned);
-    if (!content) return failure(owned.shown(content.error().text));
+    if (!content) return failure(owned.with_original_path(content.error().text));
     files[name] = {entry_of(name, file), std::move(*content)};
     files[name].entry.size = files[name].content.size();
     // A link becomes a file, and loses the protection of its target's directory.
@@ -63,7 +63,7 @@ Result<void> save_path(const std::string& name, int depth, SavedFiles& files) {
   if (!S_ISDIR(file.st_mode)) return {};
   files[name] = {entry_of(name, file), {}};
   const auto entries = list_directory(*pinned);
-  if (!entries) return failure(owned.shown(entries.error().text));
+  if (!entries) return failure(owned.with_original_path(entries.error().text));
   for (const std::string& entry : *entries)
     if (auto saved = save_path(fmt::format("{}/{}", name, entry), depth + 1, files); !saved)
       return saved;

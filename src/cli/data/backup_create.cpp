@@ -140,8 +140,8 @@ Result<Json> create_backup_file(const AdminClient& client, const std::string& pa
                                 const std::function<void(const std::string&)>& progress) {
   const OwnedPath directory(parent_directory(path));
   const auto refused = [&](const Error& error) {
-    std::string text =
-        fmt::format("No backup was written to {}: {}", path, directory.shown(error.text));
+    std::string text = fmt::format("No backup was written to {}: {}", path,
+                                   directory.with_original_path(error.text));
     return failure(text.ends_with('.') ? text : text + ".");
   };
   const auto pinned = check_backup_place(path).and_then([&] { return directory.for_root(); });

@@ -63,7 +63,7 @@ Result<void> mark_directory(const std::string& path) {
     if (fs::exists(fs::symlink_status(marker, ignored))) return Result<void>();
     return write_file(marker, "tandemq writes nightly backups here only while this file exists.\n");
   });
-  return marked ? marked : failure(directory.shown(marked.error().text));
+  return marked ? marked : failure(directory.with_original_path(marked.error().text));
 }
 
 Result<void> set_schedule(const Json& arguments, const std::string& data_dir, Instant now) {
@@ -106,7 +106,7 @@ Result<std::size_t> prune(const std::string& path, const std::string& node,
                    why);
   };
   const auto names = list_directory(*pinned);
-  if (!names) return failed(directory.shown(names.error().text));
+  if (!names) return failed(directory.with_original_path(names.error().text));
   const std::vector<std::string> expired = expired_backups(*names, node, newest, retention);
   for (const std::string& name : expired)
     if (std::error_code error; !fs::remove(fmt::format("{}/{}", *pinned, name), error) && error)

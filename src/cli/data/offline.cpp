@@ -49,8 +49,8 @@ Result<StoreReport> inspect_store(const std::string& data_dir, bool verifies, co
   become(store.owner());
   auto answer = check_no_links(directory).and_then(
       [&] { return verifies ? verify(directory, progress) : show_store(directory); });
-  if (!answer) return failure(store.shown(answer.error().text));
-  for (std::string& finding : answer->findings) finding = store.shown(finding);
+  if (!answer) return failure(store.with_original_path(answer.error().text));
+  for (std::string& finding : answer->findings) finding = store.with_original_path(finding);
   return answer;
 }
 

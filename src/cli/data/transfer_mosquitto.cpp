@@ -62,11 +62,11 @@ std::string translated_text(const MosquittoConf& conf, const std::string& path) 
 // Writes the translation to `out`, or prints it.
 Result<void> put_conf(const MosquittoConf& conf, const std::string& path, const std::string& out,
                       bool is_dry) {
-  std::cerr << harmless_lines(report_of(conf));
+  std::cerr << sanitize_lines(report_of(conf));
   const std::string text = translated_text(conf, path);
   if (!out.empty() && !is_dry) return write_mosquitto_conf(conf, out, text);
   const bool is_terminal = screen_of_output().columns > 0;  // A file needs the exact bytes.
-  std::cout << (is_terminal ? harmless_lines(text) : text) << std::flush;
+  std::cout << (is_terminal ? sanitize_lines(text) : text) << std::flush;
   if (out.empty() && !conf.files.empty())
     std::cerr << "\nSome of these files are new. --out=FILE writes them.\n";
   return {};

@@ -1,6 +1,6 @@
 #include "cli/doctor/checks.hpp"
 
-#include "base/file_shares.hpp"
+#include "base/file_budget.hpp"
 #include "base/format.hpp"
 #include "base/text.hpp"
 #include "config/listeners/listener_url.hpp"
@@ -84,7 +84,7 @@ void check_data(const Facts& facts, Report& report) {
 
 void check_files_max(const Facts& facts, Report& report) {
   if (!facts.config || facts.files_max == 0) return;
-  const std::uint32_t most = share_files(facts.files_max).clients;
+  const std::uint32_t most = split_file_limit(facts.files_max).clients;
   const std::uint32_t wanted = facts.config->limits.max_connections;
   const std::string may =
       fmt::format("tandemqd may open {} files, enough for {} clients", facts.files_max, most);

@@ -85,7 +85,7 @@ Result<std::vector<ConfigFile>> common_files(const Config& config,
   const OwnedPath secret_file(config.replication.secret_file);
   const auto secret = secret_file.for_root().and_then(read_text_file);
   if (!secret && !config.replication.secret_file.empty())
-    return failure(secret_file.shown(secret.error().text));
+    return failure(secret_file.with_original_path(secret.error().text));
   if (secret) files.push_back({kPairSecret, *secret});
   if ((!secret && !keep(kPairSecret, random_hex())) || !keep(kPairToken, random_hex()))
     return failure("OpenSSL has no random bytes.");
@@ -143,7 +143,7 @@ Result<std::vector<ConfigFile>> parse_offer(const Json& message, const MachineFa
     const std::string path = text_of(one, "path");
     if (!has_path(offered->files, path))
       return failure("The other machine may not write '{}' on this one.", path);
-    auto content = take_payload(one, "content");
+    auto content = get_payload(one, "content");
     if (!content) return tl::unexpected(content.error());
     files.push_back(pair_file(path, std::move(*content)));
   }

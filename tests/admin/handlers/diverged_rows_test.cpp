@@ -87,7 +87,7 @@ TEST_CASE("every kind of mutation is shown in words") {
                                      WillCleared{"ann"},
                                      SessionEnded{kAnn},
                                      TermStart{{4, 0}, 7},
-                                     SiteMessageTaken{},
+                                     SiteMessageAccepted{},
                                      BridgeSet{},
                                      SiteNamed{},
                                      IncomingAccepted{kAnn, 9, 1},

@@ -53,7 +53,7 @@ TEST_CASE("a retained message is later than the one that it replaces, whatever t
   sites.device.publish(retained("t", "closed", 1));
   CHECK(sites.value() == "closed");
   const auto sent = sites.bridge.take<mqtt::Publish>();
-  CHECK(mqtt::read_via(sent.properties.list().back().value)->published_ms >
+  CHECK(mqtt::parse_via(sent.properties.list().back().value)->published_ms >
         sites.lab.now.ms + 60'000);
 }
 
@@ -97,6 +97,6 @@ TEST_CASE("a retained message is later than the one that it replaces before a br
   sites.lab.restart();
   sites.lab.join(v5("device")).publish(retained("t", "closed", 1));
   const auto sent = sites.lab.join_trusted(TwoWays::hello()).take<mqtt::Publish>();
-  CHECK(mqtt::read_via(sent.properties.list().back().value)->published_ms >
+  CHECK(mqtt::parse_via(sent.properties.list().back().value)->published_ms >
         sites.lab.now.ms + 60'000);
 }

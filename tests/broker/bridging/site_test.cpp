@@ -86,7 +86,7 @@ TEST_CASE("a message that comes back to its site is not taken") {
   lab.join(v5("device")).publish("t", "x", 1);
   auto sent = bridge.take<mqtt::Publish>();
   bridge.acknowledge(sent);
-  CHECK(mqtt::read_via(last_via(sent)));
+  CHECK(mqtt::parse_via(last_via(sent)));
   CHECK(payloads(reader).size() == 1);
   sent.dup = false;
   CHECK(join_bridge(lab, "two").publish(sent) == ReasonCode::success);
@@ -316,8 +316,8 @@ TEST_CASE("a site name that a client has planted is removed and reported") {
     Client& bridge = join_bridge(lab, "one");
     bridge.subscribe("t", 1);
     const std::string via = last_via(bridge.take<mqtt::Publish>());
-    REQUIRE(mqtt::read_via(via).has_value());
-    CHECK(mqtt::read_via(via)->sites == lab.context().sites.own);
+    REQUIRE(mqtt::parse_via(via).has_value());
+    CHECK(mqtt::parse_via(via)->sites == lab.context().sites.own);
     CHECK(lab.context().sites.own != name);
   }
 }

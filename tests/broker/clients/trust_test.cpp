@@ -122,7 +122,7 @@ TEST_CASE("a message of an untrusted bridge gets a new identity, and keeps its s
   guest.publish(stamped(retained("t", "x", 1), forged));
   const auto sent = next.take<mqtt::Publish>();
   REQUIRE(sent.properties.list().size() == 1);
-  const auto via = mqtt::read_via(sent.properties.list().back().value);
+  const auto via = mqtt::parse_via(sent.properties.list().back().value);
   CHECK(via->published_ms == lab.now.ms + 6);  // Just after the value that it replaces.
   CHECK(via->sites == own + " far " + own);
   guest.publish(stamped(message("t", "again", 1), sent.properties.list().back().value));

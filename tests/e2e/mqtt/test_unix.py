@@ -82,7 +82,7 @@ def test_a_socket_in_use_and_another_file_stay_as_they_are(daemon, path, tmp_pat
         client.disconnect()
     letter = tmp_path / "letter"
     letter.write_text("dear")
-    assert f"'{letter}' is there and is not a socket" in refusal(tmp_path, option(letter))
+    assert f"'{letter}' exists and is not a socket" in refusal(tmp_path, option(letter))
     assert letter.read_text() == "dear"
 
 

@@ -37,11 +37,11 @@ def test_a_flipped_bit_in_the_last_record_is_damage(one, stop, tmp_path):
     assert verify.returncode == 1
     one.launch()
     assert one.process.wait(TIMEOUT_S) == 1
-    assert f"{path.name} is damaged behind record" in one.text()
+    assert f"{path.name} is damaged after record" in one.text()
     assert path.read_bytes() == content
     one.options = ("--repair",)
     one.start()
-    assert "the log lacks its records" in one.text()
+    assert "the log is missing records" in one.text()
     with one.connected() as client:
         client.publish("t", "fourth", 1, 1)
     assert [p for p in queued(one) if p != "third"] == ["first", "second", "fourth"]

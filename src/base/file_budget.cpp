@@ -1,4 +1,4 @@
-#include "base/file_shares.hpp"
+#include "base/file_budget.hpp"
 
 #include <algorithm>
 
@@ -15,7 +15,7 @@ constexpr std::uint64_t kClientsMin = 16;
 
 }  // namespace
 
-FileShares share_files(std::uint64_t files_max) {
+FileBudget split_file_limit(std::uint64_t files_max) {
   const std::uint64_t part = std::clamp(files_max / kPart, kPartMin, kPartMax);
   const std::uint64_t kept = kOthers + 2 * part;
   const std::uint64_t clients =

@@ -1,4 +1,4 @@
-// The format of a log file, which LogFiles writes, and its reader.
+// The format of a log file, which Wal writes, and its reader.
 //
 //   file:   header | group | group | ...
 //   header: "TQWAL" | u8 format | u64 lsn of the first record | u64 salt | u64 salt of the previous
@@ -28,18 +28,18 @@
 
 namespace tandemq {
 
-inline constexpr std::uint8_t kLogFileFormat = 2;
-inline constexpr std::uint64_t kLogHeaderBytes = 38;  // Also the offset of the first group.
+inline constexpr std::uint8_t kWalFormat = 2;
+inline constexpr std::uint64_t kWalHeaderBytes = 38;  // Also the offset of the first group.
 inline constexpr std::uint64_t kNoSalt = 0;           // The salt of a file that is absent.
 
 using ReadAt = std::function<ssize_t(int, void*, std::size_t, off_t)>;  // Behaves like pread().
 
-struct LogFileHeader {
+struct WalSegmentHeader {
   std::uint64_t salt = kNoSalt;
   std::uint64_t previous_salt = kNoSalt;
 };
 
-std::string log_file_header(Lsn first, const LogFileHeader& header);
+std::string wal_segment_header(Lsn first, const WalSegmentHeader& header);
 // `offset` is the place in the file at which the header will be written.
 void put_group_header(std::string& out, std::uint64_t salt, std::uint64_t offset, Lsn first,
                       Lsn synced);
@@ -49,7 +49,7 @@ void put_record_header(std::string& out, std::uint64_t salt, std::uint64_t offse
 // Returns whether an errno means that stored data are lost. Errors such as EACCES or EMFILE do not.
 bool is_disk_damage(int error);
 
-class LogFileReader {
+class WalSegmentReader {
  public:
   struct Place {
     std::string path;
@@ -58,11 +58,11 @@ class LogFileReader {
     Lsn lsn = 0;
     std::uint64_t end = 0;  // The offset at which reading ends.
   };
-  LogFileReader(const Place& place, ReadAt read_at);
+  WalSegmentReader(const Place& place, ReadAt read_at);
 
   // Returns the header of a file that begins with record `first`, or nothing if the header is
   // damaged or unreadable. Fails if the file has another format.
-  Result<std::optional<LogFileHeader>> header(Lsn first);
+  Result<std::optional<WalSegmentHeader>> header(Lsn first);
   // Returns the next record, valid until the next call, or nothing at the end and at invalid data.
   std::optional<ByteView> next();
   [[nodiscard]] bool at_invalid_data() const { return invalid_at_.has_value(); }
@@ -80,7 +80,7 @@ class LogFileReader {
   [[nodiscard]] Lsn lsn() const { return lsn_; }  // Of the next record.
   // The start (including a group header) and the end of the record that was returned last.
   [[nodiscard]] std::uint64_t offset() const { return at_; }
-  [[nodiscard]] std::uint64_t end_offset() const { return behind_; }
+  [[nodiscard]] std::uint64_t end_offset() const { return end_offset_; }
   [[nodiscard]] Lsn synced() const { return synced_; }  // The highest of all groups so far.
 
  private:
@@ -97,7 +97,7 @@ class LogFileReader {
   int error_;
   const std::uint64_t salt_;
   std::uint64_t at_;
-  std::uint64_t behind_;
+  std::uint64_t end_offset_;
   Lsn lsn_;
   const std::uint64_t end_;
   Lsn synced_ = 0;

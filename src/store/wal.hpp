@@ -1,4 +1,4 @@
-// LogFiles: the log of a store, as files of its directory (log_file.hpp), each of which is written
+// Wal: the log of a store, as files of its directory (log_file.hpp), each of which is written
 // once and deleted as a whole. records-00000000000000000017 begins with record 17 and ends before
 // the first record of the next file. The file log-end (log_end.hpp) says how far the log must
 // reach. One thread appends, trims and cuts. sync(), read() and copy_to() are for any thread.
@@ -7,9 +7,9 @@
 #include "base/result.hpp"
 #include "journal/record.hpp"
 #include "os/descriptor.hpp"
-#include "store/log_end.hpp"
-#include "store/log_file.hpp"
-#include "store/log_sizes.hpp"
+#include "store/wal_end.hpp"
+#include "store/wal_segment.hpp"
+#include "store/wal_sizes.hpp"
 
 #include <atomic>
 #include <cstdint>
@@ -28,28 +28,28 @@ struct iovec;
 
 namespace tandemq {
 
-class LogFiles {
+class Wal {
  public:
-  static constexpr std::uint64_t kFileBytes = 64ULL << 20;
+  static constexpr std::uint64_t kSegmentBytes = 64ULL << 20;
   using Visit = std::function<bool(Lsn, ByteView)>;
 
   struct Options {
     std::string directory;
     // Gets a sentence for each part that cannot be read and is skipped. Null: damage is an error.
     std::function<void(const std::string&)> skipped;
-    std::uint64_t file_bytes = kFileBytes;
-    bool keeps_tail = false;  // For a check: open() changes no file.
+    std::uint64_t segment_bytes = kSegmentBytes;
+    bool read_only = false;  // For a check: open() changes no file.
     std::uint64_t boot = this_boot();
     ReadAt read_at = ::pread;
   };
   // Removes an interrupted write from the end of the log. Changes no file if it finds damage, which
   // includes read errors and missing files. A file of another format and an error such as EACCES
   // are no damage, and make it fail even with `skipped`.
-  static Result<std::unique_ptr<LogFiles>> open(Options options);
-  static bool is_file_of_log(const std::string& path);
-  ~LogFiles();
-  LogFiles(const LogFiles&) = delete;
-  LogFiles& operator=(const LogFiles&) = delete;
+  static Result<std::unique_ptr<Wal>> open(Options options);
+  static bool is_wal_file(const std::string& path);
+  ~Wal();
+  Wal(const Wal&) = delete;
+  Wal& operator=(const Wal&) = delete;
 
   void append(std::span<const Record> records);
   void sync();
@@ -80,36 +80,36 @@ class LogFiles {
     Lsn lsn = 0;
     std::uint64_t offset = 0;
   };
-  struct File {
+  struct SegmentFile {
     Lsn first = 0;
     std::uint64_t size = 0;
     std::uint64_t salt = kNoSalt;
     std::vector<Mark> marks;
   };
   struct Place {  // Where to begin to read a file.
-    LogFileReader::Place begin;
+    WalSegmentReader::Place begin;
     Lsn end = 0;  // The first record of the next file.
   };
 
-  explicit LogFiles(Options options) : options_(std::move(options)) {}
-  void find_files(Findings& findings);
-  std::optional<LogEnd> read_end(Findings& findings) const;
-  void read_headers(const std::optional<LogEnd>& end, Findings& findings);
+  explicit Wal(Options options) : options_(std::move(options)) {}
+  void find_segments(Findings& findings);
+  std::optional<WalEnd> read_end(Findings& findings) const;
+  void read_headers(const std::optional<WalEnd>& end, Findings& findings);
   Lsn scan_newest(Lsn required, Findings& findings);
   static std::string missing_records(Lsn first, Lsn end);
-  Result<void> damage_found(const std::string& sentence) const;
+  Result<void> damage_found(const std::string& message) const;
 
   [[nodiscard]] std::string path_of(Lsn first) const;
-  [[nodiscard]] std::string end_path() const { return options_.directory + "/" + kLogEndFile; }
+  [[nodiscard]] std::string end_path() const { return options_.directory + "/" + kWalEndFile; }
   [[nodiscard]] Place place_of(Lsn lsn) const;
   // Visits the records of one file from `next` on, and advances it. False if the visitor stopped.
-  Result<bool> read_file_from(Lsn& next, Lsn end, const Visit& visit) const;
-  void begin_file(Lsn first);
+  Result<bool> read_segment_from(Lsn& next, Lsn end, const Visit& visit) const;
+  void begin_segment(Lsn first);
   void open_newest();
   void open_end();
   bool write_end(Lsn limit = UINT64_MAX);
   void drop_newest();
-  void delete_files(const std::vector<std::string>& paths);
+  void delete_segments(const std::vector<std::string>& paths);
   Result<void> shorten_newest(Lsn from);
   void write_all(std::vector<iovec> parts, std::uint64_t offset);
   void zero_ahead(std::uint64_t end);
@@ -121,11 +121,11 @@ class LogFiles {
   std::uint64_t zeroed_end_ = 0;  // Of the newest file: zeros follow its records up to here.
   std::uint64_t torn_bytes_ = 0;
   bool lacks_tail_ = false;
-  LogSizes sizes_;
-  std::future<void> closing_;  // See delete_files().
+  WalSizes sizes_;
+  std::future<void> closing_;  // See delete_segments().
 
   mutable std::mutex mutex_;                  // Guards the next two.
-  std::vector<File> files_;                   // Oldest first.
+  std::vector<SegmentFile> segments_;         // Oldest first.
   std::shared_ptr<const Descriptor> newest_;  // Null: the next append starts a new file.
 
   std::mutex end_mutex_;  // Guards the next two, and orders the writes of log-end.

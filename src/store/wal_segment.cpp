@@ -1,4 +1,4 @@
-#include "store/log_file.hpp"
+#include "store/wal_segment.hpp"
 
 #include "base/checksum.hpp"
 
@@ -12,7 +12,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::string_view kLogFileMagic = "TQWAL";
+constexpr std::string_view kWalMagic = "TQWAL";
 constexpr std::string_view kGroupMark = "\xff\xff\xff\xff";
 constexpr std::uint64_t kGroupHeaderBytes = 24;
 constexpr std::uint64_t kRecordHeaderBytes = 8;
@@ -28,11 +28,11 @@ std::uint32_t salted_checksum(ByteView bytes, std::uint64_t salt, std::uint64_t 
 
 }  // namespace
 
-std::string log_file_header(Lsn first, const LogFileHeader& header) {
+std::string wal_segment_header(Lsn first, const WalSegmentHeader& header) {
   std::string bytes;
   Writer writer(bytes);
-  writer.bytes(kLogFileMagic);
-  writer.u8(kLogFileFormat);
+  writer.bytes(kWalMagic);
+  writer.u8(kWalFormat);
   writer.u64(first);
   writer.u64(header.salt);
   writer.u64(header.previous_salt);
@@ -63,38 +63,38 @@ bool is_disk_damage(int error) {
          error == ENOENT;
 }
 
-LogFileReader::LogFileReader(const Place& place, ReadAt read_at)
+WalSegmentReader::WalSegmentReader(const Place& place, ReadAt read_at)
     : read_at_(std::move(read_at)),
       path_(place.path),
       file_(Descriptor::open(path_, O_RDONLY)),
       error_(file_ ? 0 : errno),
       salt_(place.salt),
       at_(place.offset),
-      behind_(place.offset),
+      end_offset_(place.offset),
       lsn_(place.lsn),
       end_(place.end) {}
 
-Result<std::optional<LogFileHeader>> LogFileReader::header(Lsn first) {
-  const ByteView bytes = peek(0, kLogHeaderBytes);
+Result<std::optional<WalSegmentHeader>> WalSegmentReader::header(Lsn first) {
+  const ByteView bytes = peek(0, kWalHeaderBytes);
   Reader reader(bytes);
-  const bool is_log = reader.bytes(kLogFileMagic.size()) == kLogFileMagic;
+  const bool is_log = reader.bytes(kWalMagic.size()) == kWalMagic;
   const std::uint8_t format = reader.u8();
   reader.u64();
-  const LogFileHeader found{reader.u64(), reader.u64()};
-  const std::string expected = log_file_header(first, found);
+  const WalSegmentHeader found{reader.u64(), reader.u64()};
+  const std::string expected = wal_segment_header(first, found);
   if (bytes == expected) return std::optional(found);
   // If the checksum fits our format, the format byte itself is damaged.
-  const bool is_ours = reader.ok() && bytes.ends_with(expected.substr(kLogFileMagic.size() + 1));
-  if (!is_log || format == 0 || format == kLogFileFormat || is_ours) return std::nullopt;
+  const bool is_ours = reader.ok() && bytes.ends_with(expected.substr(kWalMagic.size() + 1));
+  if (!is_log || format == 0 || format == kWalFormat || is_ours) return std::nullopt;
   return failure(
       "{} was written by another version of tandemq: its format is {}, and this version reads "
       "format {}. Install that version again",
-      path_, format, kLogFileFormat);
+      path_, format, kWalFormat);
 }
 
-std::optional<ByteView> LogFileReader::next() {
+std::optional<ByteView> WalSegmentReader::next() {
   if (invalid_at_) return std::nullopt;
-  at_ = behind_;
+  at_ = end_offset_;
   std::uint64_t begin = at_;
   Lsn first = 0;
   for (Lsn synced = 0; read_group(begin, first, synced) && first == lsn_;
@@ -107,13 +107,13 @@ std::optional<ByteView> LogFileReader::next() {
     return std::nullopt;
   }
   ++lsn_;
-  behind_ = begin + kRecordHeaderBytes + record->size();
+  end_offset_ = begin + kRecordHeaderBytes + record->size();
   return record;
 }
 
 // An interrupted write leaves zeros from some byte of the item to the end of a sector. That byte is
 // the first of the item or of a sector, or the write stopped there and nothing follows.
-bool LogFileReader::looks_torn() {
+bool WalSegmentReader::looks_torn() {
   const auto zeros_from = [this](std::uint64_t offset) {
     return peek(offset, kSectorBytes - offset % kSectorBytes).find_first_not_of('\0') ==
            ByteView::npos;
@@ -127,10 +127,10 @@ bool LogFileReader::looks_torn() {
 }
 
 // First assumes that only the item itself is invalid, then searches for a group.
-bool LogFileReader::skip_invalid_data() {
+bool WalSegmentReader::skip_invalid_data() {
   const std::uint64_t invalid = std::exchange(invalid_at_, std::nullopt).value_or(end_);
   const auto resume = [this](std::uint64_t offset, Lsn lsn) {
-    at_ = behind_ = offset;
+    at_ = end_offset_ = offset;
     lsn_ = lsn;
     return true;
   };
@@ -157,7 +157,7 @@ bool LogFileReader::skip_invalid_data() {
   return false;
 }
 
-std::uint64_t LogFileReader::data_bytes_from(std::uint64_t offset) {
+std::uint64_t WalSegmentReader::data_bytes_from(std::uint64_t offset) {
   std::uint64_t bytes = 0;
   for (std::uint64_t at = offset; at < end_; at += kBlockBytes) {
     const std::size_t last = peek(at, kBlockBytes).find_last_not_of('\0');
@@ -166,7 +166,7 @@ std::uint64_t LogFileReader::data_bytes_from(std::uint64_t offset) {
   return bytes;
 }
 
-bool LogFileReader::read_group(std::uint64_t offset, Lsn& first, Lsn& synced) {
+bool WalSegmentReader::read_group(std::uint64_t offset, Lsn& first, Lsn& synced) {
   const ByteView bytes = peek(offset, kGroupHeaderBytes);
   Reader reader(bytes);
   if (reader.bytes(kGroupMark.size()) != kGroupMark) return false;
@@ -177,7 +177,7 @@ bool LogFileReader::read_group(std::uint64_t offset, Lsn& first, Lsn& synced) {
          sealed == salted_checksum(bytes.substr(0, kGroupHeaderBytes - 4), salt_, offset, 0);
 }
 
-std::optional<ByteView> LogFileReader::record_at(std::uint64_t offset, Lsn lsn) {
+std::optional<ByteView> WalSegmentReader::record_at(std::uint64_t offset, Lsn lsn) {
   Reader reader(peek(offset, kRecordHeaderBytes));
   const std::uint32_t size = reader.u32();
   const std::uint32_t sealed = reader.u32();
@@ -189,19 +189,19 @@ std::optional<ByteView> LogFileReader::record_at(std::uint64_t offset, Lsn lsn) 
 }
 
 // Recognises a damaged group header by its mark or by its lsn.
-bool LogFileReader::is_group_header(std::uint64_t offset) {
+bool WalSegmentReader::is_group_header(std::uint64_t offset) {
   Reader reader(peek(offset, kGroupHeaderBytes));
   return reader.bytes(kGroupMark.size()) == kGroupMark || reader.u64() == lsn_;
 }
 
 // Returns where the group header or record at `offset` claims to end.
-std::uint64_t LogFileReader::end_of_item(std::uint64_t offset) {
+std::uint64_t WalSegmentReader::end_of_item(std::uint64_t offset) {
   if (is_group_header(offset)) return offset + kGroupHeaderBytes;
   return offset + kRecordHeaderBytes + Reader(peek(offset, kRecordHeaderBytes)).u32();
 }
 
 // Returns that part of the file, shortened only by `end_`.
-ByteView LogFileReader::peek(std::uint64_t offset, std::uint64_t size) {
+ByteView WalSegmentReader::peek(std::uint64_t offset, std::uint64_t size) {
   if (offset >= end_) return {};
   size = std::min(size, end_ - offset);
   if (offset < buffer_at_ || offset + size > buffer_at_ + buffer_.size()) {
@@ -220,7 +220,7 @@ ByteView LogFileReader::peek(std::uint64_t offset, std::uint64_t size) {
 }
 
 // Reads a range of the buffer from the file. Returns `end`, or the place of the error.
-std::size_t LogFileReader::fill(std::size_t begin, std::size_t end) {
+std::size_t WalSegmentReader::fill(std::size_t begin, std::size_t end) {
   while (begin < end && file_) {
     const ssize_t count = read_at_(file_.number(), buffer_.data() + begin, end - begin,
                                    static_cast<off_t>(buffer_at_ + begin));

@@ -1,9 +1,9 @@
-// LogEnd: the content of the file `log-end`, which says how far the log must reach. With it a start
+// WalEnd: the content of the file `log-end`, which says how far the log must reach. With it a start
 // can distinguish a write that was interrupted from records that were lost later.
 //
 //   u64 boot | u64 written | u64 synced | u64 salt | u64 checksum
 //
-// LogFiles overwrites the file after each append and each sync, and forces it to the disk only at a
+// Wal overwrites the file after each append and each sync, and forces it to the disk only at a
 // clean stop and before a cut. Until the machine restarts, the page cache keeps it exact. After a
 // power loss it may be out of date, but it never claims too much. It lies within one sector, so a
 // write cannot tear it. Plain value and functions; any thread.
@@ -18,10 +18,10 @@
 
 namespace tandemq {
 
-inline constexpr const char* kLogEndFile = "log-end";
-inline constexpr std::size_t kLogEndBytes = 40;
+inline constexpr const char* kWalEndFile = "log-end";
+inline constexpr std::size_t kWalEndBytes = 40;
 
-struct LogEnd {
+struct WalEnd {
   std::uint64_t boot = 0;  // this_boot() of the writer.
   Lsn written = 0;         // The last record that was written completely.
   Lsn synced = 0;          // The last record that was forced to the disk.
@@ -33,8 +33,8 @@ struct LogEnd {
   }
 };
 
-std::string encode_log_end(const LogEnd& end);
-std::optional<LogEnd> decode_log_end(ByteView bytes);  // Returns nothing for damaged bytes.
+std::string encode_wal_end(const WalEnd& end);
+std::optional<WalEnd> decode_wal_end(ByteView bytes);  // Returns nothing for damaged bytes.
 
 // Returns a digest of the kernel's boot id, or 0 if the id is not available.
 std::uint64_t this_boot();

@@ -1,6 +1,6 @@
-#include "store/log_files.hpp"
+#include "store/wal.hpp"
 
-#include "store/log_file.hpp"
+#include "store/wal_segment.hpp"
 #include "tests/store/samples.hpp"
 
 #include <algorithm>
@@ -26,20 +26,19 @@ using tests::noise;
 using tests::record_of;
 using tests::TempDirectory;
 
-constexpr std::uint64_t kFileBytes = 20'000;
+constexpr std::uint64_t kSegmentBytes = 20'000;
 
 // Keeps in `told` what is skipped.
-LogFiles::Options options_of(const std::string& directory,
-                             std::vector<std::string>* told = nullptr) {
-  LogFiles::Options options{directory, nullptr, kFileBytes};
+Wal::Options options_of(const std::string& directory, std::vector<std::string>* told = nullptr) {
+  Wal::Options options{directory, nullptr, kSegmentBytes};
   if (told != nullptr)
     options.skipped = [told](const std::string& sentence) { told->push_back(sentence); };
   return options;
 }
 
-std::unique_ptr<LogFiles> opened(const std::string& directory,
-                                 std::vector<std::string>* told = nullptr) {
-  auto log = LogFiles::open(options_of(directory, told));
+std::unique_ptr<Wal> opened(const std::string& directory,
+                            std::vector<std::string>* told = nullptr) {
+  auto log = Wal::open(options_of(directory, told));
   REQUIRE_MESSAGE(log.has_value(), (log ? "" : log.error().text));
   return std::move(*log);
 }
@@ -48,7 +47,7 @@ std::string bytes_of(Lsn lsn) {
   return noise(lsn, lsn * 37 % 2'000);
 }
 
-void write(LogFiles& log, Lsn first, Lsn last, bool synced = true) {
+void write(Wal& log, Lsn first, Lsn last, bool synced = true) {
   for (Lsn lsn = first; lsn <= last; lsn += 2) {
     std::vector<Record> records{record_of(lsn, bytes_of(lsn))};
     if (lsn < last) records.push_back(record_of(lsn + 1, bytes_of(lsn + 1)));
@@ -57,7 +56,7 @@ void write(LogFiles& log, Lsn first, Lsn last, bool synced = true) {
   }
 }
 
-LogContent content_of(const LogFiles& log) {
+LogContent content_of(const Wal& log) {
   LogContent content;
   const auto read = log.read(log.first_lsn(), [&](Lsn lsn, ByteView bytes) {
     content.emplace_back(lsn, bytes);
@@ -68,7 +67,7 @@ LogContent content_of(const LogFiles& log) {
 }
 
 // Whether it has these records, and each is as it was written.
-bool holds(const LogFiles& log, Lsn first, Lsn last) {
+bool holds(const Wal& log, Lsn first, Lsn last) {
   const LogContent content = content_of(log);
   for (const auto& [lsn, bytes] : content)
     if (bytes != bytes_of(lsn)) return false;
@@ -78,7 +77,7 @@ bool holds(const LogFiles& log, Lsn first, Lsn last) {
 std::vector<fs::path> files_of(const std::string& directory) {
   std::vector<fs::path> files;
   for (const auto& entry : fs::directory_iterator(directory))
-    if (entry.path().filename() != kLogEndFile) files.push_back(entry.path());
+    if (entry.path().filename() != kWalEndFile) files.push_back(entry.path());
   std::sort(files.begin(), files.end());
   return files;
 }
@@ -98,7 +97,7 @@ bool says(const std::string& text, const std::string& words) {
 
 // Leaves log-end as a power loss does if none of its updates has reached the disk.
 void forget_end(const std::string& directory) {
-  std::ofstream(directory + "/" + kLogEndFile, std::ios::binary) << encode_log_end({});
+  std::ofstream(directory + "/" + kWalEndFile, std::ios::binary) << encode_wal_end({});
 }
 
 void overwrite(const fs::path& path, std::uintmax_t at, const std::string& bytes) {
@@ -108,9 +107,9 @@ void overwrite(const fs::path& path, std::uintmax_t at, const std::string& bytes
 }
 
 // Returns the error of an open() that must fail and change no file.
-std::string refusal(const LogFiles::Options& options) {
+std::string refusal(const Wal::Options& options) {
   const auto before = files_in(options.directory);
-  const auto log = LogFiles::open(options);
+  const auto log = Wal::open(options);
   REQUIRE_FALSE(log.has_value());
   CHECK((files_in(options.directory) == before));
   return log.error().text;
@@ -210,7 +209,7 @@ TEST_CASE("a log that is torn anywhere keeps a prefix, and goes on behind it") {
   const Lsn first = std::stoull(file.filename().string().substr(8));
   const std::uintmax_t size = fs::file_size(file);
   Lsn last = 0;
-  for (std::uintmax_t at = kLogHeaderBytes; at < size; at += 97) {
+  for (std::uintmax_t at = kWalHeaderBytes; at < size; at += 97) {
     CAPTURE(at);
     const std::string torn = directory.path() + "/torn";
     fs::copy(whole, torn);
@@ -268,16 +267,16 @@ TEST_CASE("after a power loss, an unwritten sector in unsynced records is the en
   write(*opened(directory.path()), 1, 12, false);
   const fs::path file = files_of(directory.path()).back();
   const std::uintmax_t size = fs::file_size(file);
-  LogFiles::Options options = options_of(directory.path());
+  Wal::Options options = options_of(directory.path());
   options.boot = this_boot() + 1;
   SUBCASE("a flipped bit is damage") {
     flip_byte(file, size - 20);
-    CHECK(says(refusal(options), "is damaged behind record 11"));
+    CHECK(says(refusal(options), "is damaged after record 11"));
   }
   SUBCASE("a sector of zeros is not") {
     overwrite(file, 512, std::string(512, '\0'));
-    CHECK(says(refusal(options_of(directory.path())), "is damaged behind record 4"));  // Same boot.
-    const auto log = LogFiles::open(options);
+    CHECK(says(refusal(options_of(directory.path())), "is damaged after record 4"));  // Same boot.
+    const auto log = Wal::open(options);
     REQUIRE(log.has_value());
     CHECK(holds(**log, 1, 4));
     CHECK((*log)->torn_bytes() == size - fs::file_size(file));
@@ -289,32 +288,32 @@ TEST_CASE("the loss of the last records is damage, which a repair reports and le
   write(*opened(directory.path()), 1, 100);
   const std::vector<fs::path> files = files_of(directory.path());
   const std::uintmax_t size = fs::file_size(files.back());
-  std::string expected = "the log lacks its records ";
+  std::string expected = "the log is missing records ";
   SUBCASE("a flipped bit") {
     flip_byte(files.back(), size - 1);
-    expected = "is damaged behind record 99";
+    expected = "is damaged after record 99";
   }
   SUBCASE("a lost write") {
     overwrite(files.back(), size - 600, std::string(600, '\0'));
-    expected = "is damaged behind record 99";
+    expected = "is damaged after record 99";
   }
   SUBCASE("a missing newest file") {
     fs::remove(files.back());
   }
   SUBCASE("a missing file in the middle") {
     fs::remove(files[1]);
-    expected = "a file of the log is missing after " + files[0].string();
+    expected = "a WAL segment is missing after " + files[0].string();
   }
   SUBCASE("no files") {
     for (const fs::path& file : files) fs::remove(file);
     expected = "its last record was 100";
   }
   SUBCASE("no log-end") {
-    fs::remove(directory.path() + "/" + kLogEndFile);
+    fs::remove(directory.path() + "/" + kWalEndFile);
     expected = "log-end is missing";
   }
   for (const std::uint64_t boot : {this_boot(), this_boot() + 1}) {
-    LogFiles::Options options = options_of(directory.path());
+    Wal::Options options = options_of(directory.path());
     options.boot = boot;
     CHECK(says(refusal(options), expected));
     std::vector<std::string> skipped;
@@ -344,7 +343,7 @@ TEST_CASE("a read error is not the end of the log") {
   const TempDirectory directory;
   write(*opened(directory.path()), 1, 20);
   std::vector<std::string> skipped;
-  LogFiles::Options options = options_of(directory.path());
+  Wal::Options options = options_of(directory.path());
   int error = EIO;
   int failures = 1;
   options.read_at = [&](int file, void* to, std::size_t size, off_t at) -> ssize_t {
@@ -425,12 +424,12 @@ TEST_CASE("a check of a damaged log changes no file, so the next start still fin
   flip_byte(file, size - 1);    // Record 5. Its group says that record 4 was on the disk.
   flip_byte(file, size - 250);  // Record 4.
   std::vector<std::string> skipped;
-  LogFiles::Options options = options_of(directory.path(), &skipped);
-  options.keeps_tail = true;
-  CHECK(LogFiles::open(options).has_value());
+  Wal::Options options = options_of(directory.path(), &skipped);
+  options.read_only = true;
+  CHECK(Wal::open(options).has_value());
   CHECK_FALSE(skipped.empty());
   CHECK(fs::file_size(file) == size);
-  CHECK_FALSE(LogFiles::open(options_of(directory.path())).has_value());
+  CHECK_FALSE(Wal::open(options_of(directory.path())).has_value());
 }
 
 TEST_CASE("damage in what was on the disk is an error, and in repair skipped and told") {
@@ -439,9 +438,9 @@ TEST_CASE("damage in what was on the disk is an error, and in repair skipped and
   const std::vector<fs::path> files = files_of(directory.path());
   SUBCASE("of the newest file") {
     flip_byte(files.back(), 2'000);
-    const auto log = LogFiles::open(options_of(directory.path()));
+    const auto log = Wal::open(options_of(directory.path()));
     REQUIRE_FALSE(log.has_value());
-    CHECK(says(log.error().text, "is damaged behind record "));
+    CHECK(says(log.error().text, "is damaged after record "));
     CHECK(says(log.error().text, "start tandemqd once with --repair"));
   }
   SUBCASE("of an older one") {
@@ -457,7 +456,7 @@ TEST_CASE("damage in what was on the disk is an error, and in repair skipped and
   told.clear();
   const LogContent rest = content_of(*log);
   REQUIRE(told.size() == 1);
-  CHECK(says(told[0], "the log lacks its records "));
+  CHECK(says(told[0], "the log is missing records "));
   CHECK(rest.size() >= 98);
   CHECK(rest.size() < 100);
   for (const auto& [lsn, bytes] : rest) CHECK(bytes == bytes_of(lsn));

@@ -1,6 +1,6 @@
 // Opening a log: finds its files and its end, and distinguishes an interrupted write from damage.
 // No file is changed until everything has been checked.
-#include "store/log_files.hpp"
+#include "store/wal.hpp"
 
 #include "base/text.hpp"
 #include "os/files.hpp"
@@ -35,7 +35,7 @@ std::optional<Lsn> first_lsn_of(std::string_view name) {
 
 }  // namespace
 
-struct LogFiles::Findings {
+struct Wal::Findings {
   std::vector<std::string> damage;
   std::string blocker;  // An error that a repair must not bypass, because no data are lost.
 
@@ -50,22 +50,22 @@ struct LogFiles::Findings {
   }
 };
 
-Result<std::unique_ptr<LogFiles>> LogFiles::open(Options options) {
-  std::unique_ptr<LogFiles> log(new LogFiles(std::move(options)));
+Result<std::unique_ptr<Wal>> Wal::open(Options options) {
+  std::unique_ptr<Wal> log(new Wal(std::move(options)));
   Findings findings;
-  log->find_files(findings);
-  const std::optional<LogEnd> end = log->read_end(findings);
+  log->find_segments(findings);
+  const std::optional<WalEnd> end = log->read_end(findings);
   log->read_headers(end, findings);
   if (!findings.blocker.empty()) return failure(findings.blocker);
   const Lsn last = log->scan_newest(end ? end->required(log->options_.boot) : 0, findings);
   if (!findings.blocker.empty()) return failure(findings.blocker);
   for (const std::string& text : findings.damage)
     if (auto reported = log->damage_found(text); !reported) return tl::unexpected(reported.error());
-  if (log->files_.empty()) return log;
-  log->first_lsn_ = log->files_.front().first;
+  if (log->segments_.empty()) return log;
+  log->first_lsn_ = log->segments_.front().first;
   log->publish(last);
-  if (log->options_.keeps_tail || !findings.damage.empty()) return log;
-  const File& newest = log->files_.back();
+  if (log->options_.read_only || !findings.damage.empty()) return log;
+  const SegmentFile& newest = log->segments_.back();
   const std::string path = log->path_of(newest.first);
   if (::truncate(path.c_str(), static_cast<off_t>(newest.size)) != 0)
     return file_failure(path, "written");
@@ -75,17 +75,17 @@ Result<std::unique_ptr<LogFiles>> LogFiles::open(Options options) {
   return log;
 }
 
-bool LogFiles::is_file_of_log(const std::string& path) {
+bool Wal::is_wal_file(const std::string& path) {
   const std::string name = std::filesystem::path(path).filename();
-  return name == kLogEndFile || first_lsn_of(name).has_value();
+  return name == kWalEndFile || first_lsn_of(name).has_value();
 }
 
-std::string LogFiles::path_of(Lsn first) const {
+std::string Wal::path_of(Lsn first) const {
   return fmt::format("{}/{}{:0{}}", options_.directory, kFilePrefix, first, kFileDigits);
 }
 
 // The numbers in the names have a fixed width, so the order of the names is that of the records.
-void LogFiles::find_files(Findings& findings) {
+void Wal::find_segments(Findings& findings) {
   const auto names = list_directory(options_.directory);
   if (!names) findings.blocker = names.error().text;
   for (const std::string& name : names.value_or(FileNames())) {
@@ -94,33 +94,33 @@ void LogFiles::find_files(Findings& findings) {
     std::error_code unknown;
     const std::uint64_t size = std::filesystem::file_size(path_of(*first), unknown);
     findings.add_error(path_of(*first), unknown.value());
-    files_.push_back({*first, unknown ? 0 : size, kLostSalt, {}});
+    segments_.push_back({*first, unknown ? 0 : size, kLostSalt, {}});
   }
 }
 
 // Returns nothing if the file is damaged or absent. A new log has none.
-std::optional<LogEnd> LogFiles::read_end(Findings& findings) const {
+std::optional<WalEnd> Wal::read_end(Findings& findings) const {
   const std::string path = end_path();
   const auto file = Descriptor::open(path, O_RDONLY);
   if (!file) {
     if (errno != ENOENT) findings.add_error(path, errno);
     return std::nullopt;
   }
-  std::string bytes(kLogEndBytes, '\0');
+  std::string bytes(kWalEndBytes, '\0');
   const int error = options_.read_at(file.number(), bytes.data(), bytes.size(), 0) < 0 ? errno : 0;
   findings.add_error(path, error);
-  const std::optional<LogEnd> end = decode_log_end(bytes);
+  const std::optional<WalEnd> end = decode_wal_end(bytes);
   if (!end && error == 0) findings.damage.push_back(path + " is damaged");
   return end;
 }
 
 // Goes from the newest file to the oldest, because each salt has a copy in the following file.
-void LogFiles::read_headers(const std::optional<LogEnd>& end, Findings& findings) {
+void Wal::read_headers(const std::optional<WalEnd>& end, Findings& findings) {
   std::uint64_t copy = end ? end->salt : kLostSalt;
-  for (auto file = files_.rbegin(); file != files_.rend(); ++file) {
+  for (auto file = segments_.rbegin(); file != segments_.rend(); ++file) {
     const std::string path = path_of(file->first);
-    const std::uint64_t size = std::min(file->size, kLogHeaderBytes);
-    LogFileReader reader({path, kNoSalt, 0, file->first, size}, options_.read_at);
+    const std::uint64_t size = std::min(file->size, kWalHeaderBytes);
+    WalSegmentReader reader({path, kNoSalt, 0, file->first, size}, options_.read_at);
     const auto header = reader.header(file->first);
     findings.add_error(path, reader.error());
     if (!header) {
@@ -134,8 +134,8 @@ void LogFiles::read_headers(const std::optional<LogEnd>& end, Findings& findings
       continue;
     }
     file->salt = (*header)->salt;
-    if (file != files_.rbegin() && copy != kLostSalt && copy != file->salt)
-      findings.damage.push_back("a file of the log is missing after " + path);
+    if (file != segments_.rbegin() && copy != kLostSalt && copy != file->salt)
+      findings.damage.push_back("a WAL segment is missing after " + path);
     if (!end && findings.damage.empty()) findings.damage.push_back(end_path() + " is missing");
     copy = (*header)->previous_salt;
   }
@@ -143,20 +143,19 @@ void LogFiles::read_headers(const std::optional<LogEnd>& end, Findings& findings
 
 // Returns the last valid record. The older files were synced before the next one was created, so
 // only the newest can end with an interrupted write. The log must reach the record `required`.
-Lsn LogFiles::scan_newest(Lsn required, Findings& findings) {
-  if (files_.empty()) {
+Lsn Wal::scan_newest(Lsn required, Findings& findings) {
+  if (segments_.empty()) {
     if (required > 0)
-      findings.damage.push_back(
-          fmt::format("all files of the log in {} are missing; its last record was {}",
-                      options_.directory, required));
+      findings.damage.push_back(fmt::format(
+          "all WAL files in {} are missing; its last record was {}", options_.directory, required));
     return 0;
   }
-  sizes_.start(files_.front().first);
-  for (std::size_t i = 0; i + 1 < files_.size(); ++i)
-    sizes_.add(files_[i + 1].first, files_[i].size);
-  File& newest = files_.back();
+  sizes_.start(segments_.front().first);
+  for (std::size_t i = 0; i + 1 < segments_.size(); ++i)
+    sizes_.add(segments_[i + 1].first, segments_[i].size);
+  SegmentFile& newest = segments_.back();
   const Place place = place_of(newest.first);
-  LogFileReader reader(place.begin, options_.read_at);
+  WalSegmentReader reader(place.begin, options_.read_at);
   Mark end{newest.first, place.begin.offset};  // After the last valid record.
   std::optional<Mark> invalid;                 // The first invalid data.
   bool torn = true;
@@ -183,8 +182,7 @@ Lsn LogFiles::scan_newest(Lsn required, Findings& findings) {
   findings.add_error(path, reader.error());
   // If only zeros follow, the next message says what is missing.
   if (invalid && reader.data_bytes_from(invalid->offset) > 0)
-    findings.damage.push_back(
-        fmt::format("{} is damaged behind record {}", path, invalid->lsn - 1));
+    findings.damage.push_back(fmt::format("{} is damaged after record {}", path, invalid->lsn - 1));
   lacks_tail_ = end.lsn <= required;
   if (lacks_tail_)
     findings.damage.push_back(fmt::format("{}, which belong at the end of {} or in a later file",

@@ -28,7 +28,7 @@ State sample() {
   for (const Mutation& mutation : std::initializer_list<Mutation>{
            opened(kAnn, "ann"), opened(kBob, "bob"), stored(1, "t"), queued(kAnn, 1, 0, 1),
            queued(kAnn, 1, 1, 2), queued(kAnn, 1, 2), Released{kAnn, 2}, IncomingAccepted{kAnn, 5},
-           will_of("ann"), TermStart{{3, 7}, 1}, SiteMessageTaken{7, 7, {}, 0}})
+           will_of("ann"), TermStart{{3, 7}, 1}, SiteMessageAccepted{7, 7, {}, 0}})
     state.apply(mutation);
   return state;
 }
@@ -40,7 +40,7 @@ Queued of_qos(Queued queue, mqtt::QoS qos) {
 
 struct Row {
   Mutation mutation;
-  std::string_view objection;
+  std::string_view error;
 };
 
 }  // namespace
@@ -52,7 +52,7 @@ TEST_CASE("what does not fit is told, of each kind of mutation") {
            {zero, "its session id is not valid"},
            {far, "its session id is not valid"},
            {opened(kAnn, "new"), "its session id is in use"},
-           {opened(kNobody, "bob"), "its client has a session already"},
+           {opened(kNobody, "bob"), "its client already has a session"},
            {SessionResumed{kNobody, "", 1, {}}, "its session is missing"},
            {SessionSuspended{kNobody, 1, {}}, "its session is missing"},
            {SessionEnded{kNobody}, "its session is missing"},
@@ -66,15 +66,15 @@ TEST_CASE("what does not fit is told, of each kind of mutation") {
            {BridgeSet{std::string(kSiteKey), ""}, "its name is not valid"},
            {Unsubscribed{kNobody, "t"}, "its session is missing"},
            {RetainedProgress{kAnn, "never/subscribed", "", false}, "its subscription is missing"},
-           {stored(1, "t"), "a later message is there already"},
+           {stored(1, "t"), "a later message already exists"},
            {queued(kNobody, 1, 3), "its session is missing"},
            {queued(kAnn, 2, 3), "its message is missing"},
-           {queued(kAnn, 1, 2), "a later delivery is there already"},
-           {queued(kAnn, 1, 3, 7), "others wait before it"},
+           {queued(kAnn, 1, 2), "a later delivery already exists"},
+           {queued(kAnn, 1, 3, 7), "earlier deliveries are still queued"},
            {of_qos(queued(kBob, 1, 0, 7), mqtt::QoS::at_most_once), "QoS 0 has no packet id"},
            {Sent{kNobody, 1}, "its session is missing"},
            {Sent{kBob, 1}, "its delivery is missing"},
-           {Sent{kAnn, 0}, "its QoS is another"},
+           {Sent{kAnn, 0}, "its packet id does not match its QoS"},
            {Sent{kAnn, 1}, "its packet id is in use"},
            {Released{kNobody, 1}, "its session is missing"},
            {Released{kAnn, 3}, "its delivery is missing"},
@@ -85,16 +85,16 @@ TEST_CASE("what does not fit is told, of each kind of mutation") {
            {Discarded{kAnn, 3}, "its delivery is missing"},
            {IncomingAccepted{kNobody, 1}, "its session is missing"},
            {IncomingReleased{kNobody, 5}, "its session is missing"},
-           {IncomingReleased{kAnn, 6}, "its packet id was not taken"},
+           {IncomingReleased{kAnn, 6}, "its packet id is not in use"},
            {RetainedSet{MessageId{2}}, "its message is missing"},
            {WillScheduled{"bob", {}}, "its will is missing"},
-           {TermStart{{3, 7}, 2}, "a later term has begun already"},
-           {TermStart{{3, 6}, 2}, "a later term has begun already"},
-           {TermStart{{2, 8}, 2}, "a later term has begun already"},
-           {SiteMessageTaken{7, 7, {}, 0}, "it was taken already"},
-           {SiteMessageTaken{8, 8, {}, 1}, "its blocks are missing"}}) {
+           {TermStart{{3, 7}, 2}, "a later term has already begun"},
+           {TermStart{{3, 6}, 2}, "a later term has already begun"},
+           {TermStart{{2, 8}, 2}, "a later term has already begun"},
+           {SiteMessageAccepted{7, 7, {}, 0}, "it is a duplicate"},
+           {SiteMessageAccepted{8, 8, {}, 1}, "its blocks are missing"}}) {
     INFO("mutation ", row.mutation.index());
-    CHECK(sample().objection_to(row.mutation) == row.objection);
+    CHECK(sample().validation_error(row.mutation) == row.error);
   }
 }
 
@@ -128,30 +128,30 @@ TEST_CASE("what fits has no objection and can be applied, of each kind of mutati
                                        WillCleared{"nobody"},
                                        TermStart{{3, 8}, 2},
                                        TermStart{{4, 1}, 2},
-                                       SiteMessageTaken{7, 8, {}, 0}}) {
+                                       SiteMessageAccepted{7, 8, {}, 0}}) {
     INFO("mutation ", mutation.index());
     State state = sample();
-    CHECK(state.objection_to(mutation).empty());
+    CHECK(state.validation_error(mutation).empty());
     state.apply(mutation);
     CHECK(state.check().empty());
   }
   State state = sample();
-  CHECK(state.objection_to(stored(2, "t")).empty());
-  CHECK(state.objection_to(stored(200, "t")).empty());
+  CHECK(state.validation_error(stored(2, "t")).empty());
+  CHECK(state.validation_error(stored(200, "t")).empty());
 }
 
 TEST_CASE("a packet id in flight speaks against another delivery with it") {
   State state = sample();
   state.apply(Sent{kAnn, 3});
-  CHECK(state.objection_to(queued(kAnn, 1, 3, 3)) == "its packet id is in use");
-  CHECK(state.objection_to(queued(kAnn, 1, 3, 4)).empty());
+  CHECK(state.validation_error(queued(kAnn, 1, 3, 3)) == "its packet id is in use");
+  CHECK(state.validation_error(queued(kAnn, 1, 3, 4)).empty());
 }
 
 TEST_CASE("QoS 0 that waits is sent without a packet id only") {
   State state = sample();
   state.apply(of_qos(queued(kBob, 1, 0), mqtt::QoS::at_most_once));
-  CHECK(state.objection_to(Sent{kBob, 1}) == "its QoS is another");
-  CHECK(state.objection_to(Sent{kBob, 0}).empty());
+  CHECK(state.validation_error(Sent{kBob, 1}) == "its packet id does not match its QoS");
+  CHECK(state.validation_error(Sent{kBob, 0}).empty());
   state.apply(Sent{kBob, 0});
   CHECK(state.check().empty());
 }
@@ -161,8 +161,8 @@ TEST_CASE("a topic cannot be given a message whose body is on disk only") {
   (void)state.collect_changes({});
   state.tables_written();
   state.keep_bodies_within(0);
-  CHECK(state.objection_to(RetainedSet{MessageId{1}}) == "its message is missing");
-  CHECK(state.objection_to(queued(kBob, 1, 0)).empty());
+  CHECK(state.validation_error(RetainedSet{MessageId{1}}) == "its message is missing");
+  CHECK(state.validation_error(queued(kBob, 1, 0)).empty());
 }
 
 TEST_CASE("of a log that is whole there is no objection to anything") {
@@ -172,8 +172,8 @@ TEST_CASE("of a log that is whole there is no objection to anything") {
     RandomSteps steps(seed, false);
     for (int i = 0; i < 300; ++i) {
       for (const Mutation& mutation : steps.next(state)) {
-        const std::string_view objection = state.objection_to(mutation);
-        CHECK_MESSAGE(objection.empty(), objection);
+        const std::string_view error = state.validation_error(mutation);
+        CHECK_MESSAGE(error.empty(), error);
         state.apply(mutation);
       }
     }
@@ -195,7 +195,7 @@ TEST_CASE("of a log with holes, what has no objection can be applied") {
       for (const Mutation& mutation : steps.next(whole)) {
         whole.apply(mutation);
         if (hole) continue;
-        if (behind.objection_to(mutation).empty()) {
+        if (behind.validation_error(mutation).empty()) {
           behind.apply(mutation);
         } else {
           ++passed_over;

@@ -1,4 +1,4 @@
-// LogSizes: tracks the size of the log without storing a size for each record. It sets a mark every
+// WalSizes: tracks the size of the log without storing a size for each record. It sets a mark every
 // kMarkBytes. Records between two marks are assumed to be of equal size.
 // Plain value; owned by the store that writes the log.
 #pragma once
@@ -10,7 +10,7 @@
 
 namespace tandemq {
 
-class LogSizes {
+class WalSizes {
  public:
   static constexpr std::uint64_t kMarkBytes = 64ULL << 10;
 

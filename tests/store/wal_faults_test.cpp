@@ -1,8 +1,8 @@
-// Random writes, stops and disk faults on the real LogFiles. Every promised record is returned or
+// Random writes, stops and disk faults on the real Wal. Every promised record is returned or
 // damage is reported, and a stop without a fault is never damage.
 //
 //   TANDEMQ_LOG_SEEDS=n runs n seeds, beginning with TANDEMQ_LOG_SEED.
-#include "store/log_files.hpp"
+#include "store/wal.hpp"
 #include "tests/store/samples.hpp"
 
 #include <algorithm>
@@ -47,7 +47,7 @@ class LogTrial {
   std::uint64_t below(std::uint64_t bound) { return random_() % bound; }
   [[nodiscard]] Image image() const { return tests::files_in(directory_.path()); }
 
-  [[nodiscard]] LogFiles::Options options() const {
+  [[nodiscard]] Wal::Options options() const {
     return {directory_.path(), nullptr, 12'000, false, boot_};
   }
 
@@ -59,7 +59,7 @@ class LogTrial {
   }
 
   // Returns how many records up to `promised` are missing, or nothing if the log reports an error.
-  std::optional<Lsn> missing(const LogFiles& log, Lsn promised) const {
+  std::optional<Lsn> missing(const Wal& log, Lsn promised) const {
     Lsn found = 0;
     const auto read = log.read(log.first_lsn(), [&](Lsn lsn, ByteView bytes) {
       REQUIRE(lsn <= records_.size());
@@ -71,7 +71,7 @@ class LogTrial {
   }
 
   void start() {
-    auto log = LogFiles::open(options());
+    auto log = Wal::open(options());
     REQUIRE_MESSAGE(log.has_value(), (log ? "" : log.error().text));
     log_ = std::move(*log);
     REQUIRE((missing(*log_, promised_) == Lsn{0}));
@@ -96,7 +96,7 @@ class LogTrial {
   void sync() {
     log_->sync();
     durable_ = image();
-    ends_.push_back(durable_.at(kLogEndFile));
+    ends_.push_back(durable_.at(kWalEndFile));
   }
 
   void step() {
@@ -137,10 +137,10 @@ class LogTrial {
   void lose_power(Image& files) {
     ++boot_;
     promised_ = log_->synced_lsn();
-    files[kLogEndFile] = ends_[below(ends_.size())];
-    provable_ = decode_log_end(files[kLogEndFile])->synced;
+    files[kWalEndFile] = ends_[below(ends_.size())];
+    provable_ = decode_wal_end(files[kWalEndFile])->synced;
     auto& [name, bytes] = *files.rbegin();
-    std::string old = durable_.contains(name) ? durable_[name] : bytes.substr(0, kLogHeaderBytes);
+    std::string old = durable_.contains(name) ? durable_[name] : bytes.substr(0, kWalHeaderBytes);
     if (below(2) == 0) bytes.resize(old.size() + below(bytes.size() - old.size() + 1));
     old.resize(bytes.size());
     for (std::size_t at = 0; at < bytes.size(); at += kSector)
@@ -169,7 +169,7 @@ class LogTrial {
     const std::size_t at = below(bytes.size());
     const std::size_t block = at - at % kBlock;
     const std::size_t block_size = std::min(kBlock, bytes.size() - block);
-    LogFiles::Options how = options();
+    Wal::Options how = options();
     Lsn promised = provable_;
     const std::uint64_t kind = below(6);
     INFO("fault ", kind, " at ", at, " of file ", pick, " of ", files.size());
@@ -184,14 +184,14 @@ class LogTrial {
       promised = promised_;
     }
     put(files);
-    if (const auto log = LogFiles::open(how)) {
+    if (const auto log = Wal::open(how)) {
       REQUIRE(missing(**log, promised).value_or(0) == 0);
     } else {
       REQUIRE((image() == files));
     }
     bool reported = false;
     how.skipped = [&](const std::string&) { reported = true; };
-    const auto repaired = LogFiles::open(how);
+    const auto repaired = Wal::open(how);
     REQUIRE_MESSAGE(repaired.has_value(), (repaired ? "" : repaired.error().text));
     const std::optional<Lsn> lost = missing(**repaired, promised);
     REQUIRE((lost && (*lost == 0 || reported)));
@@ -199,7 +199,7 @@ class LogTrial {
 
   std::mt19937_64 random_;
   const tests::TempDirectory directory_;
-  std::unique_ptr<LogFiles> log_;
+  std::unique_ptr<Wal> log_;
   std::uint64_t boot_ = 1;
   std::vector<std::string> records_;  // From record 1 on.
   Image durable_;                     // The files at the last sync.

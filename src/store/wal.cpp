@@ -1,8 +1,9 @@
-#include "store/log_files.hpp"
+#include "store/wal.hpp"
 
 #include "base/ensure.hpp"
 #include "os/files.hpp"
 #include "store/disk_failure.hpp"
+#include "store/read_failure.hpp"
 
 #include <algorithm>
 #include <cerrno>
@@ -30,11 +31,11 @@ constexpr std::size_t kZeroedBytes = 64U << 10U;  // Ahead of the end, at a time
 constexpr std::uint64_t kSmallSyncBytes = 8'192;
 
 void ensure_done(bool done) {
-  if (!done) end_for_disk(std::strerror(errno));
+  if (!done) exit_on_disk_failure(std::strerror(errno));
 }
 
 void ensure_stored(const Result<void>& stored) {
-  if (!stored) end_for_disk(stored.error().text);
+  if (!stored) exit_on_disk_failure(stored.error().text);
 }
 
 Descriptor ensure_open(const std::string& path, int flags) {
@@ -52,7 +53,7 @@ std::uint64_t new_salt() {
   return std::uniform_int_distribution<std::uint64_t>()(device) | 1U;
 }
 
-std::string unreadable_record(const std::string& path, Lsn lsn, const LogFileReader& reader) {
+std::string unreadable_record(const std::string& path, Lsn lsn, const WalSegmentReader& reader) {
   const char* const why = reader.error() != 0        ? std::strerror(reader.error())
                           : reader.at_invalid_data() ? "its checksum does not match"
                                                      : "the file ends before it";
@@ -62,40 +63,37 @@ std::string unreadable_record(const std::string& path, Lsn lsn, const LogFileRea
 }  // namespace
 
 // Failures are harmless here: the next open() removes the zeros and accepts an older log-end.
-LogFiles::~LogFiles() {
-  if (newest_ && zeroed_end_ > files_.back().size)
-    std::ignore = ::ftruncate(newest_->number(), static_cast<off_t>(files_.back().size));
+Wal::~Wal() {
+  if (newest_ && zeroed_end_ > segments_.back().size)
+    std::ignore = ::ftruncate(newest_->number(), static_cast<off_t>(segments_.back().size));
   if (end_file_ && write_end()) ::fdatasync(end_file_.number());
 }
 
-std::string LogFiles::missing_records(Lsn first, Lsn end) {
-  return fmt::format("the log lacks its records {} to {}", first, end - 1);
+std::string Wal::missing_records(Lsn first, Lsn end) {
+  return fmt::format("the log is missing records {} to {}", first, end - 1);
 }
 
-Result<void> LogFiles::damage_found(const std::string& sentence) const {
-  if (!options_.skipped)
-    return failure(
-        sentence + "; start tandemqd once with --repair, which keeps all that can be read",
-        Error::Cause::damage);
-  options_.skipped(sentence);
+Result<void> Wal::damage_found(const std::string& message) const {
+  if (!options_.skipped) return failure(message + kRepairAdvice, Error::Cause::damage);
+  options_.skipped(message);
   return {};
 }
 
 // ---------------------------------------------------------------- writing
 
-void LogFiles::append(std::span<const Record> records) {
+void Wal::append(std::span<const Record> records) {
   if (records.empty()) return;
   const Lsn first = records.front().position.lsn;
   if (last_lsn() == 0) {
     ENSURE(first > 0, "the first lsn is 1");
-    while (!files_.empty()) drop_newest();
+    while (!segments_.empty()) drop_newest();
     sizes_.start(first);
     first_lsn_ = first;
   }
   ENSURE(last_lsn() == 0 || first == last_lsn() + 1, "the log has no gap");
-  if (!newest_ || files_.back().size >= options_.file_bytes) begin_file(first);
-  const std::uint64_t salt = files_.back().salt;
-  const std::uint64_t offset = files_.back().size;
+  if (!newest_ || segments_.back().size >= options_.segment_bytes) begin_segment(first);
+  const std::uint64_t salt = segments_.back().salt;
+  const std::uint64_t offset = segments_.back().size;
 
   constexpr std::size_t kHeaderBytes = 32;  // More than any.
   headers_.clear();
@@ -122,7 +120,7 @@ void LogFiles::append(std::span<const Record> records) {
   if (std::max(bytes, last_sync_bytes_.load()) <= kSmallSyncBytes) zero_ahead(offset + bytes);
   {
     const std::scoped_lock lock(mutex_);
-    File& newest = files_.back();
+    SegmentFile& newest = segments_.back();
     const std::uint64_t marked = newest.marks.empty() ? 0 : newest.marks.back().offset;
     if (newest.size - marked >= kMarkEveryBytes) newest.marks.push_back({first, newest.size});
     newest.size += bytes;
@@ -134,16 +132,16 @@ void LogFiles::append(std::span<const Record> records) {
 
 // A sync of a file that has grown must write its size as well: a second write to the disk, or a
 // commit of the file system's journal. So small groups overwrite zeros, as in PostgreSQL's log.
-void LogFiles::zero_ahead(std::uint64_t end) {
+void Wal::zero_ahead(std::uint64_t end) {
   static const std::string kZeros(kZeroedBytes, '\0');
-  if (end < zeroed_end_ || end >= options_.file_bytes) return;
-  const std::size_t size = std::min<std::uint64_t>(kZeros.size(), options_.file_bytes - end);
+  if (end < zeroed_end_ || end >= options_.segment_bytes) return;
+  const std::size_t size = std::min<std::uint64_t>(kZeros.size(), options_.segment_bytes - end);
   zeroed_end_ = end + size;
   // A failure is harmless, because the zeros only save time.
   std::ignore = ::pwrite(newest_->number(), kZeros.data(), size, static_cast<off_t>(end));
 }
 
-void LogFiles::write_all(std::vector<iovec> parts, std::uint64_t offset) {
+void Wal::write_all(std::vector<iovec> parts, std::uint64_t offset) {
   for (std::size_t done = 0; done < parts.size();) {
     const std::size_t count = std::min(parts.size() - done, kPartsMax);
     const ssize_t written = ::pwritev(newest_->number(), parts.data() + done,
@@ -160,7 +158,7 @@ void LogFiles::write_all(std::vector<iovec> parts, std::uint64_t offset) {
 }
 
 // One at a time: the kernel reports a failed write to only one of two concurrent calls.
-void LogFiles::sync() {
+void Wal::sync() {
   const std::scoped_lock only_one(sync_mutex_);
   const std::uint64_t appended = appended_bytes_;
   last_sync_bytes_ = appended - std::exchange(appended_at_sync_, appended);
@@ -179,35 +177,35 @@ void LogFiles::sync() {
 }
 
 // Updates log-end, but claims no record after `limit`. Returns false and sets errno on failure.
-bool LogFiles::write_end(Lsn limit) {
+bool Wal::write_end(Lsn limit) {
   const std::scoped_lock lock(end_mutex_);
   if (!end_file_) return true;
   const Lsn written = std::min(last_lsn(), limit);
   const std::string bytes =
-      encode_log_end({options_.boot, written, std::min(synced_lsn(), written), newest_salt_});
+      encode_wal_end({options_.boot, written, std::min(synced_lsn(), written), newest_salt_});
   return ::pwrite(end_file_.number(), bytes.data(), bytes.size(), 0) == std::ssize(bytes);
 }
 
-void LogFiles::trim(Lsn before) {
+void Wal::trim(Lsn before) {
   before = std::min(before, last_lsn() + 1);
   if (before <= first_lsn()) return;
   first_lsn_ = before;  // First, so that a reader does not take a deleted file for damage.
   std::vector<std::string> ended;
   {
     const std::scoped_lock lock(mutex_);
-    while (held_.use_count() == 1 && files_.size() > 1 && files_[1].first <= before) {
-      ended.push_back(path_of(files_.front().first));
-      files_.erase(files_.begin());
+    while (held_.use_count() == 1 && segments_.size() > 1 && segments_[1].first <= before) {
+      ended.push_back(path_of(segments_.front().first));
+      segments_.erase(segments_.begin());
     }
   }
   sizes_.forget_before(before);
   publish(last_lsn());
-  if (!ended.empty()) delete_files(ended);
+  if (!ended.empty()) delete_segments(ended);
 }
 
 // The kernel frees the pages and blocks of a file at its last close(). That takes milliseconds, so
 // another thread does it while commits continue. The names are removed at once, oldest first.
-void LogFiles::delete_files(const std::vector<std::string>& paths) {
+void Wal::delete_segments(const std::vector<std::string>& paths) {
   std::vector<Descriptor> open;
   for (const std::string& path : paths) {
     if (open.size() < kClosingMax) open.push_back(Descriptor::open(path, O_RDONLY));
@@ -217,7 +215,7 @@ void LogFiles::delete_files(const std::vector<std::string>& paths) {
 }
 
 // Lowers log-end first and deletes the newest file first, so a crash leaves an intact log.
-Result<void> LogFiles::cut(Lsn from) {
+Result<void> Wal::cut(Lsn from) {
   ENSURE(from > 0, "the first lsn is 1");
   if (from > last_lsn()) return {};
   sizes_.forget_from(from);
@@ -225,17 +223,17 @@ Result<void> LogFiles::cut(Lsn from) {
   synced_lsn_ = std::min(synced_lsn(), from - 1);
   publish(from - 1);
   open_end();
-  ensure_done(write_end(files_.front().first < from ? from - 1 : 0) &&
+  ensure_done(write_end(segments_.front().first < from ? from - 1 : 0) &&
               ::fdatasync(end_file_.number()) == 0);
-  while (!files_.empty() && files_.back().first >= from) drop_newest();
-  Result<void> shortened = files_.empty() ? Result<void>() : shorten_newest(from);
+  while (!segments_.empty() && segments_.back().first >= from) drop_newest();
+  Result<void> shortened = segments_.empty() ? Result<void>() : shorten_newest(from);
   // The new file also hides the surplus records of a file that could not be shortened.
-  if (files_.empty() || !shortened) begin_file(from);
+  if (segments_.empty() || !shortened) begin_segment(from);
   ensure_done(write_end());
   return shortened;
 }
 
-void LogFiles::publish(Lsn last) {
+void Wal::publish(Lsn last) {
   last_lsn_ = last;
   bytes_ = sizes_.bytes() - sizes_.bytes_before(first_lsn());
 }
@@ -244,53 +242,53 @@ void LogFiles::publish(Lsn last) {
 
 // A file appears with its complete header, and only after log-end, so a crash explains neither a
 // bad header nor a missing log-end. It replaces a file of the same name, which has no valid record.
-void LogFiles::begin_file(Lsn first) {
+void Wal::begin_segment(Lsn first) {
   sync();
   open_end();
-  const bool replaces = !files_.empty() && files_.back().first == first;
-  const std::size_t older = files_.size() - (replaces ? 1 : 0);
-  const LogFileHeader header{new_salt(), older > 0 ? files_[older - 1].salt : kNoSalt};
-  ensure_stored(replace_file(path_of(first), log_file_header(first, header)));
+  const bool replaces = !segments_.empty() && segments_.back().first == first;
+  const std::size_t older = segments_.size() - (replaces ? 1 : 0);
+  const WalSegmentHeader header{new_salt(), older > 0 ? segments_[older - 1].salt : kNoSalt};
+  ensure_stored(replace_file(path_of(first), wal_segment_header(first, header)));
   {
     const std::scoped_lock lock(mutex_);
-    files_.resize(older);
-    files_.push_back({first, kLogHeaderBytes, header.salt, {}});
+    segments_.resize(older);
+    segments_.push_back({first, kWalHeaderBytes, header.salt, {}});
   }
   open_newest();
 }
 
-void LogFiles::open_newest() {
+void Wal::open_newest() {
   const auto file =
-      std::make_shared<Descriptor>(ensure_open(path_of(files_.back().first), O_WRONLY));
+      std::make_shared<Descriptor>(ensure_open(path_of(segments_.back().first), O_WRONLY));
   zeroed_end_ = 0;
   const std::scoped_lock lock(mutex_, end_mutex_);
   newest_ = file;
-  newest_salt_ = files_.back().salt;
+  newest_salt_ = segments_.back().salt;
 }
 
-void LogFiles::open_end() {
+void Wal::open_end() {
   if (end_file_) return;
   const std::string path = end_path();
-  if (::access(path.c_str(), F_OK) != 0) ensure_stored(replace_file(path, encode_log_end({})));
+  if (::access(path.c_str(), F_OK) != 0) ensure_stored(replace_file(path, encode_wal_end({})));
   Descriptor file = ensure_open(path, O_WRONLY);
   const std::scoped_lock lock(end_mutex_);
   end_file_ = std::move(file);
 }
 
-void LogFiles::drop_newest() {
-  ::unlink(path_of(files_.back().first).c_str());
+void Wal::drop_newest() {
+  ::unlink(path_of(segments_.back().first).c_str());
   {
     const std::scoped_lock lock(mutex_);
-    files_.pop_back();
+    segments_.pop_back();
     newest_.reset();
   }
   sync_path(options_.directory);
 }
 
 // By a copy, because a backup may share the file and others may be reading it.
-Result<void> LogFiles::shorten_newest(Lsn from) {
-  const LogFileReader::Place place = place_of(from).begin;
-  LogFileReader reader(place, options_.read_at);
+Result<void> Wal::shorten_newest(Lsn from) {
+  const WalSegmentReader::Place place = place_of(from).begin;
+  WalSegmentReader reader(place, options_.read_at);
   while (reader.lsn() < from)
     if (!reader.next()) return failure(unreadable_record(place.path, reader.lsn(), reader));
   const std::string copy = place.path + ".part";
@@ -301,12 +299,12 @@ Result<void> LogFiles::shorten_newest(Lsn from) {
     return failure("{} cannot be read: {}", place.path, error.message());
   }
   if (!error) fs::resize_file(copy, reader.end_offset(), error);
-  if (error) end_for_disk(error.message());
+  if (error) exit_on_disk_failure(error.message());
   sync_path(copy);
   ensure_stored(rename_file(copy, place.path));
   {
     const std::scoped_lock lock(mutex_);
-    File& newest = files_.back();
+    SegmentFile& newest = segments_.back();
     newest.size = reader.end_offset();
     while (!newest.marks.empty() && newest.marks.back().lsn >= from) newest.marks.pop_back();
   }
@@ -314,17 +312,17 @@ Result<void> LogFiles::shorten_newest(Lsn from) {
   return {};
 }
 
-Result<void> LogFiles::copy_to(const std::string& directory) const {
+Result<void> Wal::copy_to(const std::string& directory) const {
   std::vector<std::string> paths;
   std::uint64_t newest_size = 0;  // What lies behind it may change during the copy.
-  LogEnd end;
+  WalEnd end;
   {
     const std::scoped_lock lock(mutex_);
-    for (const File& file : files_) paths.push_back(path_of(file.first));
-    if (!files_.empty()) {
-      newest_size = files_.back().size;
+    for (const SegmentFile& file : segments_) paths.push_back(path_of(file.first));
+    if (!segments_.empty()) {
+      newest_size = segments_.back().size;
       end.written = end.synced = last_lsn();
-      end.salt = files_.back().salt;
+      end.salt = segments_.back().salt;
     }
   }
   std::error_code error;
@@ -340,44 +338,44 @@ Result<void> LogFiles::copy_to(const std::string& directory) const {
     if (!error) sync_path(copy);
   }
   if (error) return failure("the log cannot be copied to {}: {}", directory, error.message());
-  return replace_file(fmt::format("{}/{}", directory, kLogEndFile), encode_log_end(end));
+  return replace_file(fmt::format("{}/{}", directory, kWalEndFile), encode_wal_end(end));
 }
 
 // ---------------------------------------------------------------- reading
 
-Result<void> LogFiles::read(Lsn from, const Visit& visit) const {
+Result<void> Wal::read(Lsn from, const Visit& visit) const {
   const Lsn end = last_lsn() + 1;  // What is appended meanwhile is not awaited.
   Result<bool> more = true;
   for (Lsn next = from; more && *more;) {
     if (next < first_lsn())
       return failure("record {} is no longer in the log, which begins at {}", next, first_lsn());
     if (next >= end) return {};
-    more = read_file_from(next, end, visit);
+    more = read_segment_from(next, end, visit);
   }
   return more ? Result<void>() : tl::unexpected(more.error());
 }
 
-LogFiles::Place LogFiles::place_of(Lsn lsn) const {
+Wal::Place Wal::place_of(Lsn lsn) const {
   const std::scoped_lock lock(mutex_);
-  auto behind = std::find_if(files_.begin(), files_.end(),
-                             [lsn](const File& file) { return file.first > lsn; });
-  if (behind == files_.begin()) return {};  // It was deleted just now.
-  const File& file = *(behind - 1);
-  Mark begin{file.first, kLogHeaderBytes};
+  auto behind = std::find_if(segments_.begin(), segments_.end(),
+                             [lsn](const SegmentFile& file) { return file.first > lsn; });
+  if (behind == segments_.begin()) return {};  // It was deleted just now.
+  const SegmentFile& file = *(behind - 1);
+  Mark begin{file.first, kWalHeaderBytes};
   for (const Mark& mark : file.marks)
     if (mark.lsn <= lsn) begin = mark;
   Place place{{path_of(file.first), file.salt, begin.offset, begin.lsn, file.size}, UINT64_MAX};
-  if (behind != files_.end()) place.end = behind->first;
+  if (behind != segments_.end()) place.end = behind->first;
   return place;
 }
 
-Result<bool> LogFiles::read_file_from(Lsn& next, Lsn end, const Visit& visit) const {
+Result<bool> Wal::read_segment_from(Lsn& next, Lsn end, const Visit& visit) const {
   const Place place = place_of(next);
   const Lsn stop = std::min(end, place.end);
   const std::string& path = place.begin.path;
-  LogFileReader reader(place.begin, options_.read_at);
+  WalSegmentReader reader(place.begin, options_.read_at);
   // A scrub must find a damaged header too. With `skipped`, open() has reported it.
-  const bool at_start = next == place.begin.lsn && place.begin.offset == kLogHeaderBytes;
+  const bool at_start = next == place.begin.lsn && place.begin.offset == kWalHeaderBytes;
   if (at_start && !options_.skipped && !reader.header(next).value_or(std::nullopt) &&
       reader.error() == 0)
     return damage_found(fmt::format("the header of {} is damaged", path)).map([] { return true; });

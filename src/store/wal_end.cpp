@@ -1,4 +1,4 @@
-#include "store/log_end.hpp"
+#include "store/wal_end.hpp"
 
 #include "base/checksum.hpp"
 
@@ -6,19 +6,19 @@
 
 namespace tandemq {
 
-std::string encode_log_end(const LogEnd& end) {
+std::string encode_wal_end(const WalEnd& end) {
   std::string bytes;
-  bytes.reserve(kLogEndBytes);
+  bytes.reserve(kWalEndBytes);
   Writer writer(bytes);
   for (const std::uint64_t field : {end.boot, end.written, end.synced, end.salt}) writer.u64(field);
   writer.u64(checksum(bytes));
   return bytes;
 }
 
-std::optional<LogEnd> decode_log_end(ByteView bytes) {
+std::optional<WalEnd> decode_wal_end(ByteView bytes) {
   Reader reader(bytes);
-  const LogEnd end{reader.u64(), reader.u64(), reader.u64(), reader.u64()};
-  return bytes == encode_log_end(end) ? std::optional(end) : std::nullopt;
+  const WalEnd end{reader.u64(), reader.u64(), reader.u64(), reader.u64()};
+  return bytes == encode_wal_end(end) ? std::optional(end) : std::nullopt;
 }
 
 std::uint64_t this_boot() {
