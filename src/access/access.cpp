@@ -29,7 +29,7 @@ Result<Anonymous> parse_anonymous(std::string_view text) {
   if (text == "loopback") return Anonymous::loopback;
   if (text == "true") return Anonymous::everywhere;
   if (text == "false") return Anonymous::nowhere;
-  return failure("auth.anonymous is {}, allowed are loopback, true and false.", in_quotes(text));
+  return failure("auth.anonymous is {}, but must be loopback, true or false.", in_quotes(text));
 }
 
 PasswordCheck::PasswordCheck(PasswordEntry entry, std::string password,
@@ -80,7 +80,7 @@ CheckResult PasswordCheck::verify_token(const Token& token) const {
   if (!claims) {
     result.reason = std::move(claims.error().text);
   } else if (!token.user_name.empty() && token.user_name != claims->user) {
-    result.reason = "the user name is not that of the token";
+    result.reason = "the user name does not match the token";
   } else {
     result.granted = true;
     result.user = std::move(claims->user);
@@ -102,7 +102,10 @@ Access::Access(Policy policy) : policy_(std::move(policy)) {
 }
 
 Login Access::decide_login(const LoginRequestView& request) const {
-  if (request.certificate_user && !request.foreign_page) return decide_certified(request);
+  if (request.certificate_user && !request.foreign_page) {
+    if (!request.certificate_user->empty()) return granted(*request.certificate_user);
+    return refused(Login::Kind::not_authorized, "the client's certificate names no user");
+  }
   if (policy_.tokens && request.password && looks_like_jwt(*request.password))
     return must_verify(PasswordCheck(policy_.tokens, request.user_name.value_or(""),
                                      std::string(*request.password), request.now));
@@ -115,7 +118,7 @@ Login Access::decide_login(const LoginRequestView& request) const {
     if (request.foreign_page)
       return refused(
           Login::Kind::not_authorized,
-          "web pages of another host need a password; allow the page with origin= in the "
+          "web pages from another host need a password; allow the page with origin= in the "
           "URL of the listener");
     return refused(Login::Kind::not_authorized,
                    request.user_name ? "no password file is configured and anonymous clients are "
@@ -143,13 +146,6 @@ Login Access::decide_login(const LoginRequestView& request) const {
   PasswordEntry decoy = file->decoy(user, file->kind_of_decoy(user));
   if (entry == nullptr) return must_verify(PasswordCheck(std::move(decoy), std::move(password)));
   return must_verify(PasswordCheck(*entry, std::move(password), std::move(decoy)));
-}
-
-Login Access::decide_certified(const LoginRequestView& request) {
-  const std::string_view user = *request.certificate_user;
-  if (user.empty())
-    return refused(Login::Kind::not_authorized, "the client's certificate names no user");
-  return granted(user);
 }
 
 PasswordWork Access::password_work() const {

@@ -190,7 +190,6 @@ class Access {
   [[nodiscard]] const Rules& rules_of(std::uint16_t listener) const {
     return rules_[listener < rules_.size() ? listener : 0];
   }
-  static Login decide_certified(const LoginRequestView& request);
   [[nodiscard]] bool allows_anonymous(const LoginRequestView& request) const;
   [[nodiscard]] Verdict check_with(const Acl* acl, const PrincipalView& client, Action action,
                                    std::string_view topic) const;

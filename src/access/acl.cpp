@@ -43,7 +43,7 @@ Result<RuleView> parse_rule(std::string_view text) {
     const auto* found = std::find_if(kKindNames.begin(), kKindNames.end(),
                                      [&](const KindName& each) { return each.name == word; });
     if (found == kKindNames.end())
-      return failure("the kind is {}, allowed are read, write, readwrite, subscribe and deny",
+      return failure("the kind is {}, but must be read, write, readwrite, subscribe or deny",
                      in_quotes(word));
     rule = {found->kind, rest};
   }
@@ -120,7 +120,7 @@ class Acl::Parser {
     const auto is = [keyword](std::string_view word) { return keyword == word; };
     if (!is("user") && !is("topic") && !is("pattern") && !is("role") && !is("group") &&
         !is("member") && !is("roles"))
-      return failure("a line begins with user, topic, pattern, role, group, member or roles");
+      return failure("a line must begin with user, topic, pattern, role, group, member or roles");
     if (rest.empty()) return failure("nothing follows " + std::string(keyword));
     if (is("user")) return begin(Section::user, rest);
     if (is("role") || is("group")) return begin_shared(is("role"), rest);
@@ -151,10 +151,10 @@ class Acl::Parser {
   Result<void> begin_shared(bool is_role, std::string_view name) {
     const std::string word(is_role ? "role" : "group");
     if (name.find_first_of(" \t") != std::string_view::npos)
-      return failure("the name of a {} is one word", word);
+      return failure("the name of a {} must be one word", word);
     const std::string key(name);
     if (is_role ? acl_.roles_.contains(key) : groups_.contains(key))
-      return failure("there is another {} of this name", word);
+      return failure("another {} has this name", word);
     tree_ = static_cast<std::uint32_t>(acl_.shared_.size());
     acl_.shared_.emplace_back();
     if (is_role)
@@ -165,14 +165,14 @@ class Acl::Parser {
   }
 
   Result<void> add_member(std::string_view user) {
-    if (section_ != Section::group) return failure("a member line stands below a group line");
+    if (section_ != Section::group) return failure("a member line must follow a group line");
     groups_[name_].members.emplace_back(user);
     return {};
   }
 
   Result<void> add_roles(std::string_view rest, std::uint32_t number) {
     if (section_ != Section::user && section_ != Section::group)
-      return failure("a roles line stands below a user or a group line");
+      return failure("a roles line must follow a user or a group line");
     const bool to_user = section_ == Section::user;
     while (!rest.empty()) {
       const std::string role(take_word(rest));
@@ -274,7 +274,7 @@ std::string Acl::explain_ignored_pattern(const PrincipalView& client) const {
     const auto why_unsafe = [](std::string_view name) {
       return name.find_first_of("+#") == std::string_view::npos
                  ? " has more than 1,024 bytes"
-                 : " holds + or #, which would match more";
+                 : " contains + or #, which would act as a wildcard";
     };
     std::string reason;
     if (needs_client && is_unsafe_name(client.client_id))

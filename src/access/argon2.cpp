@@ -60,7 +60,7 @@ Result<Argon2Cost> parse_argon2_cost(std::string_view text) {
       parse_cost_field(rest, 'p', kArgon2Max.lanes, cost.lanes) && rest.empty() &&
       cost.memory_kib >= kBlocksOfLane * cost.lanes)
     return cost;
-  return failure("the cost of Argon2id is {}, allowed is m=8*p to {},t=1 to {},p=1 to {}",
+  return failure("the Argon2id cost is {}, but must be m=8*p to {},t=1 to {},p=1 to {}",
                  in_quotes(text), kArgon2Max.memory_kib, kArgon2Max.passes, kArgon2Max.lanes);
 }
 

@@ -13,11 +13,6 @@
 #include <fmt/core.h>
 
 namespace tandemq {
-namespace {
-
-constexpr int kOk = 200;
-
-}  // namespace
 
 std::string http_login_request(const RemoteLogin& login) {
   return json_text({{"username", login.user_name},
@@ -35,10 +30,10 @@ CheckResult http_login_unavailable(const std::string& reason) {
 }
 
 CheckResult parse_http_login_response(const RemoteLogin& login, int status, std::string_view body) {
-  if (status != kOk) return http_login_unavailable(fmt::format("it answers {}", status));
+  if (status != 200) return http_login_unavailable(fmt::format("it responds with HTTP {}", status));
   const auto response = parse_strict_object(body);
   if (!response)
-    return http_login_unavailable("its answer cannot be used: " + response.error().text);
+    return http_login_unavailable("its response cannot be used: " + response.error().text);
   const std::string* word = text_member(*response, "result");
   CheckResult result;
   if (word != nullptr && *word == "deny") {
@@ -48,17 +43,17 @@ CheckResult parse_http_login_response(const RemoteLogin& login, int status, std:
     return result;
   }
   if (word == nullptr || *word != "allow")
-    return http_login_unavailable("result in its answer is neither allow nor deny");
+    return http_login_unavailable("result in its response is neither allow nor deny");
   result.user = login.user_name;
   if (response->contains("user")) {
     const std::string* user = text_member(*response, "user");
     if (user == nullptr || user->empty() || !is_mqtt_utf8(*user))
-      return http_login_unavailable("user in its answer is not a user name");
+      return http_login_unavailable("user in its response is not a user name");
     result.user = *user;
   }
   if (const auto roles = response->find("roles"); roles != response->end()) {
     auto names = parse_role_list(*roles);
-    if (!names) return http_login_unavailable("roles in its answer " + names.error().text);
+    if (!names) return http_login_unavailable("roles in its response " + names.error().text);
     result.roles = std::move(*names);
   }
   result.granted = true;

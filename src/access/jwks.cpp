@@ -71,7 +71,7 @@ Result<void> add_jwk(const StrictJson& jwk, JwtKeys& keys) {
   const auto algorithm = algorithm_of(jwk);
   if (!algorithm || !may_verify(jwk, *algorithm)) return {};
   if (jwk.contains("kid") && text_member(jwk, "kid") == nullptr)
-    return failure("its kid is not a text");
+    return failure("its kid is not a string");
   auto key = key_of(jwk, *algorithm);
   if (!key) return tl::unexpected(std::move(key.error()));
   const std::string* id = text_member(jwk, "kid");
@@ -113,7 +113,7 @@ Result<JwtKeys> parse_secret(std::string_view line) {
   if (is_bare_public_key(line))
     return failure(
         "this is a public key without its -----BEGIN PUBLIC KEY----- and -----END PUBLIC "
-        "KEY-----, and would be a secret that is public.");
+        "KEY-----, and must not be used as a secret.");
   auto key = VerifyKey::from_secret(std::string(line));
   if (!key) return failure(key.error().text + ".");
   JwtKeys keys;
@@ -132,7 +132,7 @@ Result<JwtKeys> parse_jwt_keys(std::string_view text) {
   if (!keys) return keys;
   if (keys->empty()) return failure("it holds no key for HS256, RS256, ES256 or EdDSA.");
   if (keys->size() > kJwtKeysMax)
-    return failure("it holds {} keys, allowed are {}.", keys->size(), kJwtKeysMax);
+    return failure("it holds {} keys, but the limit is {}.", keys->size(), kJwtKeysMax);
   return keys;
 }
 

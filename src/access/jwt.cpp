@@ -40,12 +40,12 @@ Result<StrictJson> parse_part(std::string_view part, const std::string& name) {
 Result<void> check_signature(const TokenView& token, const StrictJson& header,
                              const JwtKeys& keys) {
   if (header.contains("crit"))
-    return failure("the token's header has crit, and no extension is known here");
+    return failure("the token's header has crit, but no extension is supported");
   const std::string* alg = text_member(header, "alg");
   const auto algorithm = alg == nullptr ? std::nullopt : signature_algorithm(*alg);
   if (!algorithm) return failure("the token's alg is not HS256, RS256, ES256 or EdDSA");
   const std::string* id = text_member(header, "kid");
-  if (id == nullptr && header.contains("kid")) return failure("the token's kid is not a text");
+  if (id == nullptr && header.contains("kid")) return failure("the token's kid is not a string");
   const auto signature = decode_base64url(token.signature);
   if (!signature) return failure("the token's signature is not base64url");
 
@@ -58,8 +58,8 @@ Result<void> check_signature(const TokenView& token, const StrictJson& header,
     fits = true;
     if (one.key.verify(token.signed_part, *signature)) return {};
   }
-  if (!known) return failure("the token's kid is that of no key");
-  if (!fits) return failure("the token's alg is not that of its key");
+  if (!known) return failure("the token's kid matches no key");
+  if (!fits) return failure("the token's alg does not match its key");
   return failure("the token's signature is wrong");
 }
 
@@ -114,7 +114,7 @@ Result<void> check_parties(const StrictJson& claims, const JwtPolicy& policy) {
 Result<std::string> user_of(const StrictJson& claims, const std::string& claim) {
   const std::string* user = text_member(claims, claim.c_str());
   if (user == nullptr || user->empty() || !is_mqtt_utf8(*user))
-    return failure("the token's claim auth.jwt_user_claim is missing or no user name");
+    return failure("the token's claim auth.jwt_user_claim is missing or not a user name");
   return *user;
 }
 
@@ -132,7 +132,7 @@ Result<JwtClaims> verify_jwt(std::string_view token, const JwtKeys& keys, const 
                              Instant now) {
   if (token.size() > kJwtSizeMax) return failure("the token is larger than {} bytes", kJwtSizeMax);
   const auto parts = split_token(token);
-  if (!parts) return failure("the token has not three parts");
+  if (!parts) return failure("the token does not have three parts");
   const auto header = parse_part(parts->header, "header");
   if (!header) return tl::unexpected(header.error());
   // Nothing of the payload is believed, or even read, before the signature.

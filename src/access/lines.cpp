@@ -9,11 +9,6 @@
 #include <fmt/core.h>
 
 namespace tandemq {
-namespace {
-
-constexpr std::size_t kQuotedSizeMax = 100;  // Enough to recognise a line by.
-
-}  // namespace
 
 bool LinesView::next() {
   while (!rest_.empty()) {
@@ -32,6 +27,7 @@ std::size_t find_password_hash(std::string_view text) {
 }
 
 std::string in_quotes(std::string_view text) {
+  constexpr std::size_t kQuotedSizeMax = 100;  // Enough to recognise a line.
   const std::string_view start = text.substr(0, kQuotedSizeMax);
   std::string out(start.substr(0, find_password_hash(start)));
   const bool is_utf8 = is_mqtt_utf8(out);
@@ -39,7 +35,7 @@ std::string in_quotes(std::string_view text) {
     const auto value = static_cast<unsigned char>(byte);
     if (value < 0x20 || value == 0x7F || (value > 0x7F && !is_utf8)) byte = '?';
   }
-  return fmt::format("'{}{}", out, text.size() > out.size() ? "...'" : "'");
+  return fmt::format("'{}{}'", out, text.size() > out.size() ? "..." : "");
 }
 
 }  // namespace tandemq

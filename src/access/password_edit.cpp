@@ -33,15 +33,10 @@ std::string replace_lines(std::string_view file, UserLines& lines) {
   return out;
 }
 
-Result<void> check_file(std::string_view file) {
-  const auto parsed = PasswordFile::parse(file);
-  return parsed ? Result<void>() : tl::unexpected(parsed.error());
-}
-
 }  // namespace
 
 Result<std::vector<PasswordUser>> password_users(std::string_view file) {
-  if (auto good = check_file(file); !good) return tl::unexpected(good.error());
+  if (auto parsed = PasswordFile::parse(file); !parsed) return tl::unexpected(parsed.error());
   std::vector<PasswordUser> users;
   for (const std::string_view each : split_lines(file)) {
     const std::string_view line = trim(each);
@@ -55,7 +50,7 @@ Result<std::vector<PasswordUser>> password_users(std::string_view file) {
 
 Result<PasswordEdit> change_user(std::string_view file, std::string_view user,
                                  std::string_view line) {
-  if (auto good = check_file(file); !good) return tl::unexpected(good.error());
+  if (auto parsed = PasswordFile::parse(file); !parsed) return tl::unexpected(parsed.error());
   UserLines lines{{std::string(user), std::string(line)}};
   std::string edited = replace_lines(file, lines);
   if (lines.empty()) return PasswordEdit{std::move(edited), line.empty() ? "deleted" : "replaced"};

@@ -29,7 +29,7 @@ constexpr std::size_t kUsualSaltSize = 16;
 Result<std::uint32_t> parse_iterations(std::string_view text, std::uint32_t least) {
   const auto value = parse_number<std::uint32_t>(text);
   if (!value || *value < least || *value > kPasswordIterationsMax)
-    return failure("the iterations are {}, allowed are {} to {}", in_quotes(text), least,
+    return failure("the iteration count is {}, but must be {} to {}", in_quotes(text), least,
                    kPasswordIterationsMax);
   return *value;
 }
@@ -39,7 +39,7 @@ Result<std::string> parse_bytes(std::string_view text, std::string_view name, st
   auto bytes = decode_base64(text);
   if (!bytes) return failure("the {} is not base64", name);
   if (bytes->size() < size_min || bytes->size() > size_max)
-    return failure("the {} has {} bytes, allowed are {} to {}", name, bytes->size(), size_min,
+    return failure("the {} has {} bytes, but must have {} to {}", name, bytes->size(), size_min,
                    size_max);
   return *std::move(bytes);
 }
@@ -48,10 +48,16 @@ std::string padded(std::string_view base64) {
   return std::string(base64).append((4 - base64.size() % 4) % 4, '=');
 }
 
+std::string unpadded_base64(std::string_view bytes) {
+  const std::string text = encode_base64(bytes);
+  return text.substr(0, text.find('='));
+}
+
 Result<PasswordEntry> parse_argon2id(std::string_view user,
                                      const std::vector<std::string_view>& fields) {
   if (fields.size() != 5 || fields[1] != kArgon2Version)
-    return failure("a hash of Argon2id is $argon2id$v=19$m=KIB,t=PASSES,p=LANES$SALT$HASH");
+    return failure(
+        "an Argon2id hash must have the form $argon2id$v=19$m=KIB,t=PASSES,p=LANES$SALT$HASH");
   const auto cost = parse_argon2_cost(fields[2]);
   if (!cost) return tl::unexpected(cost.error());
   auto salt = parse_bytes(padded(fields[3]), "salt", kArgon2SaltMin, kPasswordSaltSizeMax);
@@ -134,11 +140,11 @@ bool is_valid_file_user(std::string_view user) {
 Result<void> check_new(std::string_view user, std::string_view salt, std::size_t salt_min) {
   if (!is_valid_file_user(user))
     return failure(
-        "The user name {} cannot stand in a password file: it must be UTF-8, not empty, without "
+        "The user name {} cannot be used in a password file: it must be UTF-8, not empty, without "
         "':' and control characters, and not begin with '#' or white space or end with it.",
         in_quotes(user));
   if (salt.size() < salt_min || salt.size() > kPasswordSaltSizeMax)
-    return failure("The salt has {} bytes, allowed are {} to {}.", salt.size(), salt_min,
+    return failure("The salt has {} bytes, but must have {} to {}.", salt.size(), salt_min,
                    kPasswordSaltSizeMax);
   return {};
 }
@@ -172,7 +178,7 @@ Result<void> PasswordFile::add(PasswordEntry entry) {
                       Shape{entry.iterations, entry.salt.size(), entry.cost, entry.hash.size()});
   std::string user = entry.user;
   if (!entries_.try_emplace(user, std::move(entry)).second)
-    return failure("user {} is there already", tandemq::in_quotes(user));
+    return failure("user {} is listed twice", tandemq::in_quotes(user));
   return {};
 }
 
@@ -234,16 +240,10 @@ Result<std::string> make_argon2id_entry(std::string_view user, std::string_view 
   if (auto checked = check_new(user, salt, kArgon2SaltMin); !checked)
     return tl::unexpected(checked.error());
   const Argon2Cost cost;
-  std::string line(user);
-  line.append(":$").append(kArgon2Mark).append("$").append(kArgon2Version);
-  line.append("$").append(text_of(cost));
-  for (const std::string& bytes :
-       {std::string(salt), argon2id(password, salt, cost, kArgon2HashSize)}) {
-    std::string text = encode_base64(bytes);
-    while (text.back() == '=') text.pop_back();
-    line.append("$").append(text);
-  }
-  return line;
+  const std::string hash = argon2id(password, salt, cost, kArgon2HashSize);
+  if (hash.empty()) return failure("There is not enough memory to hash the password.");
+  return fmt::format("{}:${}${}${}${}${}", user, kArgon2Mark, kArgon2Version, text_of(cost),
+                     unpadded_base64(salt), unpadded_base64(hash));
 }
 
 Result<std::string> make_sha512_entry(std::string_view user, std::string_view password,
@@ -257,15 +257,12 @@ Result<std::string> make_scram_entry(std::string_view user, std::string_view pas
                                      std::string_view salt, std::uint32_t iterations) {
   if (auto checked = check_new(user, salt, 1); !checked) return tl::unexpected(checked.error());
   if (iterations < kScramIterationsMin || iterations > kPasswordIterationsMax)
-    return failure("The iterations are {}, allowed are {} to {}.", iterations, kScramIterationsMin,
-                   kPasswordIterationsMax);
+    return failure("The iteration count is {}, but must be {} to {}.", iterations,
+                   kScramIterationsMin, kPasswordIterationsMax);
   const std::string salted = pbkdf2_sha256(password, salt, iterations);
-  std::string line(user);
-  line.append(":$").append(kScramMark).append("$").append(std::to_string(iterations));
-  for (const std::string& bytes :
-       {std::string(salt), sha256(scram_client_key(salted)), hmac_sha256(salted, "Server Key")})
-    line.append("$").append(encode_base64(bytes));
-  return line;
+  return fmt::format("{}:${}${}${}${}${}", user, kScramMark, iterations, encode_base64(salt),
+                     encode_base64(sha256(scram_client_key(salted))),
+                     encode_base64(hmac_sha256(salted, "Server Key")));
 }
 
 }  // namespace tandemq

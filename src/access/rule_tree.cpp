@@ -16,10 +16,6 @@ bool contains_text(std::string_view pattern, std::string_view what) {
   return pattern.find(what) != std::string_view::npos;
 }
 
-bool begins_with_dollar(std::string_view level) {
-  return !level.empty() && level.front() == '$';
-}
-
 // True if the level of a pattern can be filled in for this client.
 bool applies_to(std::string_view level, const PrincipalView& client) {
   if (contains_text(level, kClient) && is_unsafe_name(client.client_id)) return false;
@@ -32,28 +28,26 @@ bool becomes_several(std::string_view level, const PrincipalView& client) {
          (contains_text(level, kUser) && contains_text(client.user, "/"));
 }
 
+// Removes the first placeholder or character of `pattern`, and returns the text that it stands for.
+inline std::string_view take_expanded(std::string_view& pattern, const PrincipalView& client) {
+  const std::string_view mark = pattern.substr(0, 2);
+  const bool is_mark = mark == kClient || mark == kUser;
+  pattern.remove_prefix(is_mark ? 2 : 1);
+  return !is_mark ? mark.substr(0, 1) : mark == kClient ? client.client_id : client.user;
+}
+
 std::string filled(std::string_view pattern, const PrincipalView& client) {
   std::string text;
-  while (!pattern.empty()) {
-    const std::string_view mark = pattern.substr(0, 2);
-    const bool is_mark = mark == kClient || mark == kUser;
-    text += !is_mark ? pattern.substr(0, 1) : mark == kClient ? client.client_id : client.user;
-    pattern.remove_prefix(is_mark ? 2 : 1);
-  }
+  while (!pattern.empty()) text += take_expanded(pattern, client);
   return text;
 }
 
 // True if the level of a pattern, filled in for this client, is the level of the topic.
 bool fills_to(std::string_view pattern, const PrincipalView& client, std::string_view level) {
   while (!pattern.empty()) {
-    const std::string_view mark = pattern.substr(0, 2);
-    const bool is_mark = mark == kClient || mark == kUser;
-    const std::string_view part = !is_mark          ? pattern.substr(0, 1)
-                                  : mark == kClient ? client.client_id
-                                                    : client.user;
-    if (level.substr(0, part.size()) != part) return false;
+    const std::string_view part = take_expanded(pattern, client);
+    if (!level.starts_with(part)) return false;
     level.remove_prefix(part.size());
-    pattern.remove_prefix(is_mark ? 2 : 1);
   }
   return level.empty();
 }
@@ -84,7 +78,7 @@ void note(RuleHits& rules, RuleKind kind, std::uint32_t line) {
 class RuleTree::Match {
  public:
   Match(const RuleTree& tree, const PrincipalView& client, std::string_view topic, RuleHits& hits)
-      : tree_(tree), client_(client), hits_(hits), is_reserved_(begins_with_dollar(topic)) {
+      : tree_(tree), client_(client), hits_(hits), is_reserved_(topic.starts_with('$')) {
     visit(kRoot, LevelsView(topic));
   }
 
@@ -100,7 +94,7 @@ class RuleTree::Match {
     if (literal != node.literals.end()) visit(literal->second, rest);
     if (wildcards && node.plus != kRoot) visit(node.plus, rest);
     for (const auto& [pattern, child] : node.templates) {
-      if (!(wildcards || begins_with_dollar(pattern)) || !applies_to(pattern, client_)) continue;
+      if (!(wildcards || pattern.starts_with('$')) || !applies_to(pattern, client_)) continue;
       if (becomes_several(pattern, client_))
         visit_filled(child, filled(pattern, client_), all);
       else if (fills_to(pattern, client_, level))
@@ -126,7 +120,7 @@ class RuleTree::Overlap {
  public:
   Overlap(const RuleTree& tree, const PrincipalView& client, std::string_view filter,
           RuleHits& hits)
-      : tree_(tree), client_(client), hits_(hits), is_reserved_(begins_with_dollar(filter)) {
+      : tree_(tree), client_(client), hits_(hits), is_reserved_(filter.starts_with('$')) {
     visit(kRoot, LevelsView(filter), true);
   }
 
@@ -145,7 +139,7 @@ class RuleTree::Overlap {
     for (const auto& [pattern, child] : node.templates) {
       const bool reachable = level == "+"
                                  ? is_reachable(index, pattern)
-                                 : index != kRoot || !is_reserved_ || begins_with_dollar(pattern);
+                                 : index != kRoot || !is_reserved_ || pattern.starts_with('$');
       if (reachable && applies_to(pattern, client_) && becomes_several(pattern, client_))
         visit_filled(child, filled(pattern, client_), all, covers);
     }
@@ -170,7 +164,7 @@ class RuleTree::Overlap {
     if (literal != node.literals.end()) visit(literal->second, rest, covers);
     if (wildcards && node.plus != kRoot) visit(node.plus, rest, covers);
     for (const auto& [pattern, child] : node.templates)
-      if ((wildcards || begins_with_dollar(pattern)) && applies_to(pattern, client_) &&
+      if ((wildcards || pattern.starts_with('$')) && applies_to(pattern, client_) &&
           !becomes_several(pattern, client_) && fills_to(pattern, client_, level))
         visit(child, rest, covers);
   }
@@ -200,7 +194,7 @@ class RuleTree::Overlap {
 
   // A wildcard of the filter does not match a first level with '$' [MQTT-4.7.2-1].
   static bool is_reachable(std::uint32_t index, std::string_view level) {
-    return index != kRoot || !begins_with_dollar(level);
+    return index != kRoot || !level.starts_with('$');
   }
 
   void add_hits(const RuleHits& rules, bool covers) {

@@ -1,8 +1,8 @@
 #include "access/strict_json.hpp"
 
+#include <functional>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 namespace tandemq {
@@ -31,15 +31,10 @@ struct NameWatch {
 Result<StrictJson> parse_strict_object(std::string_view text) {
   NameWatch watch;
   constexpr bool kThrows = false;
-  StrictJson value = StrictJson::parse(
-      text,
-      [&watch](int depth, StrictJson::parse_event_t event, StrictJson& part) {
-        return watch(depth, event, part);
-      },
-      kThrows);
+  StrictJson value = StrictJson::parse(text, std::ref(watch), kThrows);
   if (watch.deep) return failure("it is nested too deeply");
   if (value.is_discarded()) return failure("it is not JSON");
-  if (watch.twice) return failure("it has a name twice");
+  if (watch.twice) return failure("it has a duplicate key");
   if (!value.is_object()) return failure("it is not a JSON object");
   return value;
 }

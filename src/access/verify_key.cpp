@@ -86,8 +86,8 @@ void VerifyKey::Free::operator()(evp_pkey_st* key) const {
 
 Result<VerifyKey> VerifyKey::from_secret(std::string secret) {
   if (secret.size() < kSigningSecretSizeMin)
-    return failure("a secret of HS256 has {} bytes or more, this one has {}", kSigningSecretSizeMin,
-                   secret.size());
+    return failure("an HS256 secret needs {} bytes or more, but this one has {}",
+                   kSigningSecretSizeMin, secret.size());
   VerifyKey key;
   key.secret_ = std::move(secret);
   return key;
@@ -111,8 +111,8 @@ Result<VerifyKey> VerifyKey::from_pem_block(std::string_view block) {
   // OpenSSL would take the public part of a private key, which has no business here.
   if (label != "PUBLIC KEY" && label != "RSA PUBLIC KEY")
     return failure(
-        "this is not a PUBLIC KEY; of a private key or a certificate give its public "
-        "part, which openssl pkey -pubout or openssl x509 -pubkey prints");
+        "this is not a PUBLIC KEY; to extract one from a private key or a certificate, run openssl "
+        "pkey -pubout or openssl x509 -pubkey");
   const Bio bio(BIO_new_mem_buf(block.data(), static_cast<int>(block.size())));
   ENSURE(bio != nullptr, "OpenSSL has memory for a PEM block");
   // A daemon cannot ask for a password.
@@ -134,7 +134,7 @@ Result<VerifyKey> VerifyKey::from_rsa(std::string_view modulus, std::string_view
 
 Result<VerifyKey> VerifyKey::from_p256(std::string_view x, std::string_view y) {
   if (x.size() != kCoordinateSize || y.size() != kCoordinateSize)
-    return failure("x and y of P-256 have 32 bytes each");
+    return failure("x and y of a P-256 key must have 32 bytes each");
   std::string point("\x04");  // Not compressed.
   point.append(x).append(y);
   std::string curve(kP256);
@@ -154,7 +154,7 @@ Result<VerifyKey> VerifyKey::from_handle(Handle key) {
   const KeyContext context(key ? EVP_PKEY_CTX_new_from_pkey(nullptr, key.get(), nullptr) : nullptr);
   const bool sound = context != nullptr && EVP_PKEY_public_check(context.get()) == 1;
   ERR_clear_error();
-  if (!sound) return failure("this is not a sound public key");
+  if (!sound) return failure("this is not a valid public key");
   VerifyKey out;
   const int kind = EVP_PKEY_get_base_id(key.get());
   std::array<char, 32> curve{};
@@ -163,7 +163,7 @@ Result<VerifyKey> VerifyKey::from_handle(Handle key) {
   ERR_clear_error();
   if (kind == EVP_PKEY_RSA) {
     if (EVP_PKEY_get_bits(key.get()) < kRsaBitsMin)
-      return failure("an RSA key has {} bits or more, this one has {}", kRsaBitsMin,
+      return failure("an RSA key needs {} bits or more, but this one has {}", kRsaBitsMin,
                      EVP_PKEY_get_bits(key.get()));
     out.algorithm_ = SignatureAlgorithm::rs256;
   } else if (kind == EVP_PKEY_EC && has_curve && curve.data() == kP256) {
@@ -171,7 +171,7 @@ Result<VerifyKey> VerifyKey::from_handle(Handle key) {
   } else if (kind == EVP_PKEY_ED25519) {
     out.algorithm_ = SignatureAlgorithm::eddsa;
   } else {
-    return failure("this is a key neither of RSA, nor of P-256, nor of Ed25519");
+    return failure("this is not an RSA, P-256 or Ed25519 key");
   }
   out.key_ = std::move(key);
   return out;
@@ -201,11 +201,9 @@ bool is_bare_public_key(std::string_view text) {
   const auto der = decode_base64(joined);
   if (!der) return false;
   const unsigned char* at = octets_of(*der);
-  EVP_PKEY* key = d2i_PUBKEY(nullptr, &at, static_cast<long>(der->size()));
+  const CPtr<EVP_PKEY, EVP_PKEY_free> key(d2i_PUBKEY(nullptr, &at, static_cast<long>(der->size())));
   ERR_clear_error();
-  const bool is_key = key != nullptr;
-  EVP_PKEY_free(key);
-  return is_key;
+  return key != nullptr;
 }
 
 }  // namespace tandemq

@@ -62,15 +62,17 @@ void Acceptor::consume_budget(std::uint16_t listener) {
 
 bool Acceptor::is_full(std::uint16_t listener) const {
   const std::uint64_t most = limits_.of(listener).max_connections;
-  return most > 0 &&
-         (listener == 0 ? connections() : connections_of(listener)) >= most + newcomers_max_;
+  return most > 0 && connections(listener) >= most + newcomers_max_;
 }
 
-std::uint64_t Acceptor::connections_of(std::uint16_t listener) const {
+std::uint64_t Acceptor::connections(std::uint16_t listener) const {
   std::uint64_t count = 0;
   for (const Hub* hub : hubs_) {
     const HubCounters& counters = hub->counters();
-    count += counters.by_listener[counters.index_of(listener)].load(std::memory_order_relaxed);
+    count +=
+        listener == 0
+            ? counters.connections.load(std::memory_order_relaxed)
+            : counters.by_listener[counters.index_of(listener)].load(std::memory_order_relaxed);
   }
   return count;
 }
@@ -79,14 +81,6 @@ void Acceptor::warn_rate_limited(const std::string& reason, Instant now) {
   if (now - warned_at_ < 1s) return;
   warned_at_ = now;
   warn_(reason);
-}
-
-std::uint64_t Acceptor::connections() const {
-  std::uint64_t count = 0;
-  for (const Hub* hub : hubs_) {
-    count += hub->counters().connections.load(std::memory_order_relaxed);
-  }
-  return count;
 }
 
 Traffic Acceptor::traffic() const {

@@ -37,14 +37,13 @@ class Acceptor {
   void refuse_unlisted(Descriptor socket, const Origin& origin, Instant now);
   void warn_rate_limited(const std::string& reason, Instant now);
 
-  [[nodiscard]] std::uint64_t connections() const;  // Of all hubs.
-  [[nodiscard]] NetCounts events() const;           // The same; any thread.
-  [[nodiscard]] Traffic traffic() const;            // The same.
+  [[nodiscard]] std::uint64_t connections(std::uint16_t listener = 0) const;  // Of all hubs.
+  [[nodiscard]] NetCounts events() const;  // The same; any thread.
+  [[nodiscard]] Traffic traffic() const;   // The same.
 
  private:
   void consume_budget(std::uint16_t listener);
   [[nodiscard]] bool is_full(std::uint16_t listener) const;  // 0: all of them.
-  [[nodiscard]] std::uint64_t connections_of(std::uint16_t listener) const;
   [[nodiscard]] AcceptBudget& budget_of(std::uint16_t listener) {
     return budgets_[listener < budgets_.size() ? listener : 0];
   }

@@ -1,13 +1,13 @@
 #include "net/bridge_session.hpp"
 
 #include "base/shell_word.hpp"
+#include "base/text.hpp"
 #include "bridge/bridge_topics.hpp"
 #include "broker/bridging/site.hpp"
 #include "broker/operate.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
-#include <sstream>
 #include <utility>
 
 #include <fmt/core.h>
@@ -43,9 +43,10 @@ void drop_changed_lines(Step& step, const BridgeSettings& next) {
 // Adds the lines of `text` that `other` lacks.
 void add_difference(std::vector<std::string>& lines, const char* sign, const std::string& text,
                     const std::string& other) {
-  std::istringstream rest(text.substr(text.find('\n') + 1));
-  for (std::string line; std::getline(rest, line);)
-    if (other.find(fmt::format("\n{}\n", line)) == std::string::npos) lines.push_back(sign + line);
+  for (const std::string_view line :
+       split_lines(std::string_view(text).substr(text.find('\n') + 1)))
+    if (other.find(fmt::format("\n{}\n", line)) == std::string::npos)
+      lines.push_back(fmt::format("{}{}", sign, line));
 }
 
 // "12", or "up to 12" if some are on the disk only, or too many to look at now. Empty: none.
@@ -87,10 +88,10 @@ void add_losses(std::vector<std::string>& lines, const State& state, const Bridg
           "! No line carries {} of the waiting messages. They are kept for 'bridge retry'.",
           count));
   if (before.client_id != next.client_id)
-    lines.push_back(
-        fmt::format("! What waits at the other site for '{}' does not arrive, and that session "
-                    "stays there until it expires.",
-                    before.client_id));
+    lines.push_back(fmt::format(
+        "! Messages that wait at the other site for '{}' will not arrive, and that session "
+        "stays there until it expires.",
+        before.client_id));
 }
 
 }  // namespace

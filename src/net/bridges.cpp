@@ -124,7 +124,9 @@ void Bridges::update_links(std::vector<BridgeSettings> settings) {
     retire(std::move(*link));
     link = links_.erase(link);
   }
-  for (BridgeSettings& one : settings) add(std::move(one));
+  for (BridgeSettings& one : settings)
+    links_.emplace_back(std::make_unique<BridgeLink>(worker_.io(), std::move(one), callbacks_))
+        ->start();
   if (!settings.empty() || !stopping_.empty()) watch_demand();
 }
 
@@ -172,11 +174,6 @@ void Bridges::retire(std::unique_ptr<BridgeLink> link) {
       std::erase_if(stopping_, [stopping](const auto& one) { return one.get() == stopping; });
     });
   });
-}
-
-void Bridges::add(BridgeSettings settings) {
-  links_.push_back(std::make_unique<BridgeLink>(worker_.io(), std::move(settings), callbacks_));
-  links_.back()->start();
 }
 
 void Bridges::set_packet_size_max(std::uint32_t bytes) {
@@ -248,7 +245,7 @@ Result<std::vector<BridgeStatus>> Bridges::status() {
     promise->set_value(std::move(all));
   });
   if (reply.wait_for(kStatusTimeout) != std::future_status::ready)
-    return failure("The bridges of this node are too busy to answer. Try again.");
+    return failure("The bridges of this node are too busy to respond. Try again.");
   return reply.get();
 }
 

@@ -50,7 +50,6 @@ class Bridges {
 
   void update_links(std::vector<BridgeSettings> settings);
   void retire(std::unique_ptr<BridgeLink> link);
-  void add(BridgeSettings settings);
   void watch_demand();  // The links have changed.
   void scan(std::uint64_t number, DemandCursor cursor);
   void want(const std::vector<std::string>& filters, bool ends_scan);

@@ -1,7 +1,6 @@
 #include "net/client_registry.hpp"
 
 #include <cstddef>
-#include <cstdint>
 
 namespace tandemq {
 namespace {

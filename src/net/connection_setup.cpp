@@ -135,7 +135,7 @@ void ConnectionSetup::read_header(ClientSocket& socket) {
   // A look at the port alone, as checks of health without a header are.
   if (seen == 0 && before == 0)
     return callbacks_.remove(socket, "the connection ended without data");
-  if (seen == 0) return refuse_header(socket, "the connection ended within it");
+  if (seen == 0) return refuse_header(socket, "the connection ended inside the header");
   bytes.append(buffer.data(), static_cast<std::size_t>(seen));
   const auto header = parse_proxy_header(bytes);
   if (!header) return refuse_header(socket, header.error().text);
@@ -143,7 +143,7 @@ void ConnectionSetup::read_header(ClientSocket& socket) {
   const std::size_t end = *header ? (*header)->size : bytes.size();
   if (::recv(socket.descriptor.number(), buffer.data(), end - before, 0) !=
       static_cast<ssize_t>(end - before))
-    return refuse_header(socket, "the connection ended within it");
+    return refuse_header(socket, "the connection ended inside the header");
   if (*header) on_header(socket, **header);
 }
 

@@ -3,8 +3,6 @@
 #include "base/ensure.hpp"
 #include "outbound/client_tls.hpp"
 
-#include <algorithm>
-#include <string_view>
 #include <utility>
 
 namespace tandemq {
@@ -17,8 +15,7 @@ Result<std::unique_ptr<HttpLogins>> HttpLogins::make(const AuthConfig& config,
   if (url->server.tls) {
     auto made = make_client_context({"auth.http_", config.http_ca, "", ""});
     if (!made)
-      return failure("auth.http_ca = '{}' holds no certificates that can be read, PEM",
-                     config.http_ca);
+      return failure("auth.http_ca = '{}' contains no readable PEM certificates", config.http_ca);
     tls = std::move(*made);
   }
   return std::unique_ptr<HttpLogins>(

@@ -1,7 +1,6 @@
 // Places for newcomers at a full broker: connections that are no longer needed give up theirs.
 #include "net/hub.hpp"
 
-#include <string>
 #include <utility>
 
 namespace tandemq {
@@ -35,7 +34,7 @@ void Hub::close_waiting(std::uint16_t listener) {
     if (now - accepted_at < kSilentMax) break;
     ClientSocket* socket = find(id);
     if (is_there(socket) && !socket->inbox.has_connect() && !socket->ending)
-      remove(*socket, "no CONNECT, and others wait for its place");
+      remove(*socket, "no CONNECT, and other clients are waiting to connect");
   }
 }
 

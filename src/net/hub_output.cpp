@@ -19,9 +19,8 @@ constexpr Seconds kCloseMax = 1s;             // For a peer to take our last pac
 void Hub::execute(Outputs&& outputs) {
   for (Output& output : outputs.list) {
     ClientSocket* socket = find(output.connection);
-    if (socket != nullptr && socket->phase == ClientSocket::Phase::serving) {
+    if (socket != nullptr && socket->phase == ClientSocket::Phase::serving)
       execute(*socket, output, outputs);
-    }
   }
   if (!in_turn_ && !(dirty_.empty() && dropped_.empty())) schedule_turn();
 }
@@ -35,9 +34,8 @@ void Hub::execute(ClientSocket& socket, Output& output, const Outputs& outputs) 
     send_packet(socket, **packet);
   } else if (const auto* accepted = std::get_if<Accepted>(&output.action)) {
     ENSURE(accepted->version == socket.inbox.version(), "both sides have read the same CONNECT");
-    if (accepted->max_topic_alias > 0) {
+    if (accepted->max_topic_alias > 0)
       socket.aliases = std::make_unique<mqtt::OutboundAliases>(accepted->max_topic_alias);
-    }
     socket.inflight_max = accepted->inflight_max;
     if (accepted->logged_in) {
       hold(socket, 0);

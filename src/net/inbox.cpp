@@ -108,8 +108,9 @@ std::size_t Inbox::cut(ByteView bytes, ConnectionId from, std::uint32_t packet_s
 
 std::size_t Inbox::cut_too_large(ByteView rest, const mqtt::Frame& frame, std::uint32_t size_max,
                                  ConnectionId from, std::vector<Event>& events, PublishGate* gate) {
-  const std::string reason = fmt::format(
-      "a packet of {} bytes, at most {} are taken (limits.max_packet_size)", frame.size, size_max);
+  const std::string reason =
+      fmt::format("a packet of {} bytes, but at most {} are accepted (limits.max_packet_size)",
+                  frame.size, size_max);
   const ByteView arrived = rest.substr(0, frame.size);
   const bool may_skip = has_connect() && version() != mqtt::Version::v5 && is_publish(rest);
   const std::size_t head_size = may_skip ? publish_head_size(arrived, frame.header_size) : 0;

@@ -59,24 +59,21 @@ Result<void> Listener::open() {
   const auto found =
       resolver.resolve(config_.host, std::to_string(config_.port),
                        tcp::resolver::passive | tcp::resolver::numeric_service, error);
-  if (error) {
+  if (error)
     return failure("listener {}: the name '{}' has no address: {}", config_.url, config_.host,
                    error.message());
-  }
   for (const auto& entry : found) {
     ListenSocket& listen_socket = listen_sockets_.emplace_back(io_, entry.endpoint());
     error = open(listen_socket);
     if (!error) continue;
     // A machine without IPv6 still has names with IPv6 addresses.
-    if (!(found.size() > 1 && is_missing_family(error))) {
-      return tl::unexpected(explain(listen_socket, error));
-    }
+    if (!(found.size() > 1 && is_missing_family(error)))
+      return failure("listener {}: {}", config_.url, explain(listen_socket, error));
     listen_sockets_.pop_back();
   }
-  if (listen_sockets_.empty()) {
+  if (listen_sockets_.empty())
     return failure("listener {}: no address of '{}' belongs to this machine", config_.url,
                    config_.host);
-  }
   return {};
 }
 
@@ -101,7 +98,8 @@ Result<void> Listener::try_to_open() {
   if (error) return {};
   ListenSocket listen_socket(io_, tcp::endpoint(address, config_.port));
   error = bind(listen_socket);
-  return error ? tl::unexpected(explain(listen_socket, error)) : Result<void>();
+  return error ? failure("listener {}: {}", config_.url, explain(listen_socket, error))
+               : Result<void>();
 }
 
 asio::error_code Listener::bind(ListenSocket& listen_socket) {
@@ -110,9 +108,8 @@ asio::error_code Listener::bind(ListenSocket& listen_socket) {
   acceptor.open(listen_socket.endpoint.protocol(), error);
   if (!error) acceptor.set_option(AsioAcceptor::reuse_address(true), error);
   // Otherwise [::] would take 0.0.0.0 too, and a listener of its own for that could not be.
-  if (!error && listen_socket.endpoint.address().is_v6()) {
+  if (!error && listen_socket.endpoint.address().is_v6())
     acceptor.set_option(asio::ip::v6_only(true), error);
-  }
   if (!error) acceptor.non_blocking(true, error);
   if (!error) acceptor.bind(listen_socket.endpoint, error);
   return error;
@@ -129,24 +126,19 @@ asio::error_code Listener::open(ListenSocket& listen_socket) {
   return error;
 }
 
-Error Listener::explain(const ListenSocket& listen_socket, const asio::error_code& error) const {
-  const std::string start = fmt::format("listener {}: ", config_.url);
+std::string Listener::explain(const ListenSocket& listen_socket, const asio::error_code& error) {
   const std::string at = text_of(listen_socket.endpoint);
-  if (error == asio::error::address_in_use) {
-    return {
-        fmt::format("{}{} is in use by another process; stop that one ('ss -ltnp' shows it), or "
-                    "choose another port in 'listener'",
-                    start, at)};
-  }
-  if (error == asio::error::access_denied) {
-    return {fmt::format("{}no right to listen on {}; ports below 1024 need CAP_NET_BIND_SERVICE",
-                        start, at)};
-  }
-  if (error.value() == EADDRNOTAVAIL) {
-    return {fmt::format("{}no interface of this machine has the address {}", start,
-                        listen_socket.endpoint.address().to_string())};
-  }
-  return {fmt::format("{}cannot listen on {}: {}", start, at, error.message())};
+  if (error == asio::error::address_in_use)
+    return at +
+           " is in use by another process; stop that one ('ss -ltnp' shows it), or choose another "
+           "port in 'listener'";
+  if (error == asio::error::access_denied)
+    return fmt::format("no permission to listen on {}; ports below 1024 need CAP_NET_BIND_SERVICE",
+                       at);
+  if (error.value() == EADDRNOTAVAIL)
+    return "no interface of this machine has the address " +
+           listen_socket.endpoint.address().to_string();
+  return fmt::format("cannot listen on {}: {}", at, error.message());
 }
 
 void Listener::start() {
@@ -190,9 +182,8 @@ void Listener::accept_later(ListenSocket& listen_socket, Milliseconds pause) {
 
 void Listener::accept_waiting(ListenSocket& listen_socket) {
   if (!listen_socket.acceptor.is_open()) return;
-  for (int i = 0; i < kAcceptsMax; ++i) {
+  for (int i = 0; i < kAcceptsMax; ++i)
     if (!accept_one(listen_socket)) return;
-  }
   wait(listen_socket);
 }
 
@@ -211,8 +202,8 @@ bool Listener::accept_one(ListenSocket& listen_socket) {
     if (error == EINTR || error == ECONNABORTED) return true;
     if (error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM) {
       acceptor_.warn_rate_limited(
-          "no file descriptor or memory for a new connection; LimitNOFILE of "
-          "the service, or limits.max_connections, does not fit",
+          "no file descriptor or memory for a new connection; raise LimitNOFILE of the service, or "
+          "lower limits.max_connections",
           at);
       accept_later(listen_socket, kNoFilesPause);
     } else {

@@ -57,8 +57,7 @@ class Listener {
   Result<void> open_socket_file();
   [[nodiscard]] Origin origin_of(int socket, const ListenSocket& listen_socket,
                                  const asio::ip::tcp::endpoint& peer) const;
-  [[nodiscard]] Error explain(const ListenSocket& listen_socket,
-                              const asio::error_code& error) const;
+  static std::string explain(const ListenSocket& listen_socket, const asio::error_code& error);
   void wait(ListenSocket& listen_socket);
   void accept_later(ListenSocket& listen_socket, Milliseconds pause);
   void accept_waiting(ListenSocket& listen_socket);

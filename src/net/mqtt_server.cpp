@@ -8,7 +8,6 @@
 #include "os/entropy.hpp"
 #include "os/process_limits.hpp"
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
@@ -167,7 +166,8 @@ void MqttServer::serve() {
   run_on_accept_thread([this] {
     for (const auto& listener : listeners_) listener->start();
   });
-  for (const std::string& url : bound_urls()) parts_.log->info("listening on {}", url);
+  for (const auto& listener : listeners_)
+    for (const std::string& url : listener->bound_urls()) parts_.log->info("listening on {}", url);
   serves_ = true;
   if (!net_threads_.empty() && !config_.threads_net_always) place_hubs(HubPlacement(sample_load()));
 }
@@ -181,7 +181,7 @@ std::string MqttServer::try_to_open() {
 }
 
 void MqttServer::close() {
-  bridges_.leave();
+  bridges_.stop();
   run_on_accept_thread([this] {
     for (const auto& listener : listeners_) listener->close();
   });
@@ -190,7 +190,7 @@ void MqttServer::close() {
 Result<int> MqttServer::connect_bridge() {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0)
-    return failure(std::string("this broker has no socket left: ") + std::strerror(errno));
+    return failure("this broker has no socket left: {}", std::strerror(errno));
   auto origin = std::make_unique<Origin>();
   origin->address = "bridge";
   origin->listener = "bridge";
@@ -198,13 +198,6 @@ Result<int> MqttServer::connect_bridge() {
   Hub& hub = core_hub_ ? *core_hub_ : net_threads_.front()->hub();
   hub.offer(ends[0], std::move(origin));
   return ends[1];
-}
-
-std::vector<std::string> MqttServer::bound_urls() const {
-  std::vector<std::string> urls;
-  for (const auto& listener : listeners_)
-    for (std::string& url : listener->bound_urls()) urls.push_back(std::move(url));
-  return urls;
 }
 
 // ---------------------------------------------------------------- logins, and changed settings

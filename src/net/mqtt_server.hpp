@@ -80,7 +80,6 @@ class MqttServer {
   // Listeners and Acceptor belong to the thread that accepts. Waits until it has done `work`.
   void run_on_accept_thread(const std::function<void()>& work);
   Result<void> open_all();
-  [[nodiscard]] std::vector<std::string> bound_urls() const;
 
   const Parts parts_;
   const Config& config_;

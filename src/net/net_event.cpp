@@ -4,11 +4,11 @@ namespace tandemq {
 namespace {
 
 constexpr const char* kHandshakes =
-    "Handshakes of TLS with clients: full ones, those that resumed a session, those that failed.";
-constexpr const char* kUpgrades = "Clients that asked for a WebSocket, and what they got.";
+    "TLS handshakes with clients, by result: full, resumed or failed.";
+constexpr const char* kUpgrades = "WebSocket upgrade requests, by result: accepted or refused.";
 constexpr const char* kRefused =
-    "Connections to listeners for proxies that were refused: from an address that is not a proxy, "
-    "without a good PROXY header.";
+    "Connections that PROXY protocol listeners refused, by reason: an untrusted address or no "
+    "valid PROXY header.";
 
 constexpr std::array<NetMetric, kNetEvents> kMetrics = {{
     {NetPart::tls, "tls_handshakes_total", "result", "full", kHandshakes},

@@ -9,7 +9,6 @@
 #include "os/worker_thread.hpp"
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <vector>

@@ -45,7 +45,7 @@ Parsed parse_line(std::string_view line, ProxyHeader header) {
   const bool is_v6 = family == "TCP6";
   if ((!is_v6 && family != "TCP4") || words != 4 || !source || !target || !source_port ||
       !target_port || source->is_v6 != is_v6 || target->is_v6 != is_v6)
-    return failure("a PROXY line that names no two addresses");
+    return failure("a PROXY line without two valid addresses and ports");
   set_client(header, *source, *source_port);
   return header;
 }
@@ -136,7 +136,7 @@ Parsed parse_binary(ByteView bytes) {
   const std::uint8_t family = fixed.u8();
   const std::size_t size = fixed.u16();
   if (command != kLocal && command != kProxy)
-    return failure("a PROXY header of a version or with a command that does not exist");
+    return failure("a PROXY header with an unknown version or command");
   if (size > kProxyHeaderSizeMax - kFixedSize)
     return failure("a PROXY header of more than 2048 bytes");
   if (bytes.size() < kFixedSize + size) return std::nullopt;
@@ -148,8 +148,9 @@ Parsed parse_binary(ByteView bytes) {
   }
   Reader reader(bytes.substr(kFixedSize, size));
   if (!read_addresses(family, reader, header))
-    return failure("a PROXY header for something else than a stream");
-  if (!read_fields(reader, header)) return failure("a PROXY header whose parts do not fit");
+    return failure("a PROXY header for a protocol that is not a stream");
+  if (!read_fields(reader, header))
+    return failure("a PROXY header whose fields do not match its length");
   return header;
 }
 

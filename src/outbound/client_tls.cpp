@@ -35,7 +35,7 @@ Result<void> load(SSL_CTX* context, const ClientTlsFiles& files) {
 
 Result<std::shared_ptr<asio::ssl::context>> make_client_context(const ClientTlsFiles& files) {
   if (files.cert.empty() != files.key.empty())
-    return failure("{}cert and {}key: one needs the other", files.keys, files.keys);
+    return failure("{0}cert and {0}key: one needs the other", files.keys);
   auto context = std::make_shared<asio::ssl::context>(asio::ssl::context::tls_client);
   SSL_CTX* const native = context->native_handle();
   SSL_CTX_set_min_proto_version(native, TLS1_2_VERSION);
@@ -61,7 +61,7 @@ std::string client_tls_failure(SSL* connection, const asio::error_code& error) {
   const long verified = SSL_get_verify_result(connection);
   if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED &&
       (verified == X509_V_ERR_HOSTNAME_MISMATCH || verified == X509_V_ERR_IP_ADDRESS_MISMATCH))
-    return "its certificate is refused: it is for another name than that of the address";
+    return "its certificate is refused: it does not match the host name of the address";
   if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED)
     return "its certificate is refused: " + std::string(X509_verify_cert_error_string(verified));
   return "no TLS with it: " + error.message();

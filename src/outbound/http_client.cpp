@@ -112,7 +112,7 @@ void HttpClient::Impl::read() {
 
 void HttpClient::Impl::on_data(std::size_t size, bool ended) {
   incoming.append(buffer.data(), size);
-  if (incoming.size() > kHttpResponseMax) return fail("an answer that is too long");
+  if (incoming.size() > kHttpResponseMax) return fail("a response that is too long");
   auto parsed = parse_http_response(incoming, ended);
   if (!parsed) return fail(parsed.error().text);
   if (!*parsed) return read();

@@ -9,7 +9,6 @@
 #include "outbound/http_message.hpp"
 
 #include <chrono>
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>

@@ -63,7 +63,7 @@ Result<Head> parse_head(std::string_view text) {
   std::size_t end = text.find(kLineEnd);
   const std::string_view first = text.substr(0, end);
   const auto status = status_of(first);
-  if (!status) return failure("no answer in HTTP/1.1");
+  if (!status) return failure("no valid HTTP/1.1 response");
   head.status = *status;
   head.stays_open = first.starts_with("HTTP/1.1");
   while (end != std::string_view::npos) {
@@ -78,7 +78,7 @@ Result<Head> parse_head(std::string_view text) {
 }
 
 Parsed more_unless(bool ended) {
-  if (ended) return failure("an answer that ends before it is complete");
+  if (ended) return failure("a response that ends before it is complete");
   return std::nullopt;
 }
 
@@ -98,7 +98,7 @@ Parsed parse_chunks(const Head& head, std::string_view rest, bool ended) {
     rest.remove_prefix(line_end + kLineEnd.size());
     if (rest.size() < *size + kLineEnd.size()) return more_unless(ended);
     if (rest.substr(*size, kLineEnd.size()) != kLineEnd)
-      return failure("a chunk that does not end where it says");
+      return failure("a chunk that does not match its size");
     body += rest.substr(0, *size);
     rest.remove_prefix(*size + kLineEnd.size());
   }
@@ -155,7 +155,7 @@ Result<std::optional<HttpResponse>> parse_http_response(std::string_view bytes, 
     if (!ended) return std::nullopt;
     return response_of(*head, std::string(rest), true);
   }
-  if (*head->body_size > kHttpResponseMax) return failure("an answer that is too long");
+  if (*head->body_size > kHttpResponseMax) return failure("a response that is too long");
   if (rest.size() < *head->body_size) return more_unless(ended);
   return response_of(*head, std::string(rest.substr(0, *head->body_size)),
                      rest.size() > *head->body_size);

@@ -67,16 +67,16 @@ void WebSocketInput::begin(Frame& frame, Parsed& parsed) {
       (control && (!frame.final || frame.size > kControlSizeMax)))
     return refuse("a frame is malformed");
   if (frame.mask.empty() != (from_ == From::server))
-    return refuse(frame.mask.empty() ? "a frame is not masked" : "a frame of a server is masked");
+    return refuse(frame.mask.empty() ? "a frame is not masked" : "a frame from a server is masked");
   frame.mask.resize(4);  // A mask of zeros changes nothing.
-  if ((first & 0x70U) != 0) return refuse("a frame of an extension; none was agreed on");
+  if ((first & 0x70U) != 0) return refuse("a frame uses an extension, but none was negotiated");
   switch (frame.opcode) {
     case kWebSocketPing:
     case kWebSocketPong:
     case kWebSocketClose:
       return;
     case kWebSocketBinary:
-      if (in_message_) return refuse("a message begins before the one before it has ended");
+      if (in_message_) return refuse("a message begins before the previous one has ended");
       break;
     case kWebSocketContinuation:
       if (!in_message_) return refuse("a frame continues no message");
@@ -84,7 +84,7 @@ void WebSocketInput::begin(Frame& frame, Parsed& parsed) {
     case kWebSocketText:  // [MQTT-6.0.0-1]
       return fail(kWebSocketUnsupportedData, "a text frame; MQTT is binary", parsed);
     default:
-      return refuse("a frame of a kind that there is not");
+      return refuse("a frame has an unknown opcode");
   }
   if (frame.size > kWebSocketFrameMax)
     return fail(kWebSocketTooBig, "a frame of more than a gigabyte", parsed);
@@ -125,7 +125,7 @@ void WebSocketInput::parse_close(ByteView body, Parsed& parsed) {
   if (!reader.ok() || !may_be_sent(code))
     return fail(kWebSocketProtocolError, "a close without a valid code", parsed);
   if (!is_payload_utf8(reader.remaining()))
-    return fail(kInvalidText, "the reason of a close is not UTF-8", parsed);
+    return fail(kInvalidText, "the reason in a close frame is not UTF-8", parsed);
   ended_ = true;
   parsed.close = code;
   parsed.reason = from_ == From::client ? "closed by the client" : "closed by the server";

@@ -193,7 +193,7 @@ TEST_CASE("a token is the word of its signer on who somebody is, and until when"
   }
   const CheckResult other = verified("bob", R"({"sub":"ann","exp":1700000100})");
   CHECK_FALSE(other.granted);
-  CHECK(other.reason == "the user name is not that of the token");
+  CHECK(other.reason == "the user name does not match the token");
   const CheckResult expired = verified("ann", R"({"sub":"ann","exp":1600000100})");
   CHECK_FALSE(expired.granted);
   CHECK(expired.user.empty());

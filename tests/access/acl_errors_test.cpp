@@ -14,7 +14,7 @@ TEST_CASE("a bad line is named with its number, its text and why") {
     const char* reason;
   };
   const std::vector<Case> cases = {
-      {"topics read a", "a line begins with user, topic, pattern"},
+      {"topics read a", "a line must begin with user, topic, pattern"},
       {"topic", "nothing follows topic"},
       {"user", "nothing follows user"},
       {"pattern  ", "nothing follows pattern"},

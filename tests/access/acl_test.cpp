@@ -449,15 +449,14 @@ TEST_CASE("what is wrong with roles and groups is told with its line") {
   CHECK(why("user ann\nroles gone\n") ==
         "ACL file, line 2, 'roles gone': there is no line 'role gone'.");
   CHECK(why("role a\ntopic x\nrole a\n") ==
-        "ACL file, line 3, 'role a': there is another role of this name.");
-  CHECK(why("group g\ngroup g\n") ==
-        "ACL file, line 2, 'group g': there is another group of this name.");
+        "ACL file, line 3, 'role a': another role has this name.");
+  CHECK(why("group g\ngroup g\n") == "ACL file, line 2, 'group g': another group has this name.");
   CHECK(why("role two words\n") ==
-        "ACL file, line 1, 'role two words': the name of a role is one word.");
+        "ACL file, line 1, 'role two words': the name of a role must be one word.");
   CHECK(why("role a\nroles a\n") ==
-        "ACL file, line 2, 'roles a': a roles line stands below a user or a group line.");
+        "ACL file, line 2, 'roles a': a roles line must follow a user or a group line.");
   CHECK(why("member ann\n") ==
-        "ACL file, line 1, 'member ann': a member line stands below a group line.");
+        "ACL file, line 1, 'member ann': a member line must follow a group line.");
   CHECK(why("roles\n") == "ACL file, line 1, 'roles': nothing follows roles.");
 }
 

@@ -31,7 +31,7 @@ TEST_CASE("a cost is read as it is written, within its bounds") {
     INFO(bad);
     const auto read = parse_argon2_cost(bad);
     REQUIRE_FALSE(read.has_value());
-    CHECK(read.error().text.find("allowed is m=8*p to 262144,t=1 to 50,p=1 to 16") !=
+    CHECK(read.error().text.find("must be m=8*p to 262144,t=1 to 50,p=1 to 16") !=
           std::string::npos);
   }
 }

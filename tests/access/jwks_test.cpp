@@ -116,9 +116,9 @@ TEST_CASE("a file that is no file of keys says so") {
   CHECK(error_of(Signer::ed25519().private_pem()).starts_with("PEM block 1: "));
   const std::string pem = Signer::ed25519().public_pem();
   const std::size_t begin = pem.find('\n') + 1;
-  CHECK(error_of(pem.substr(begin, pem.find('\n', begin) - begin)).find("secret that is public") !=
-        std::string::npos);
+  CHECK(error_of(pem.substr(begin, pem.find('\n', begin) - begin))
+            .find("must not be used as a secret") != std::string::npos);
   std::string many = "{\"keys\":[" + secret_jwk();
   for (std::size_t i = 0; i < kJwtKeysMax; ++i) many += "," + secret_jwk();
-  CHECK(error_of(many + "]}").find("allowed are 64") != std::string::npos);
+  CHECK(error_of(many + "]}").find("the limit is 64") != std::string::npos);
 }

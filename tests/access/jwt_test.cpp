@@ -104,10 +104,10 @@ TEST_CASE("a token is good only with the algorithm of its key") {
   CHECK(verdict(ed25519.token(R"({"alg":"EdDSA","kid":"e"})", kAnn), all) == kGood);
   CHECK(verdict(ed25519.token(R"({"alg":"EdDSA"})", kAnn), all) == kGood);
 
-  const std::string other = "the token's alg is not that of its key";
+  const std::string other = "the token's alg does not match its key";
   CHECK(verdict(rsa.token(R"({"alg":"RS256","kid":"p"})", kAnn), all) == other);
   CHECK(verdict(rsa.token(R"({"alg":"RS256","kid":"new"})", kAnn), all) ==
-        "the token's kid is that of no key");
+        "the token's kid matches no key");
   // The public key, which everybody has, as a secret.
   for (const std::string& secret : {rsa.public_pem(), p256.public_pem(), rsa.jwk()}) {
     CHECK(verdict(secret_token(secret, kHs256, kAnn), all) == other);
@@ -135,7 +135,7 @@ TEST_CASE("nobody gets in without a signature") {
   }
   const std::string good = secret_token(kKey, kHs256, kAnn);
   CHECK(verdict(good.substr(0, good.rfind('.') + 1), keys) == "the token's signature is wrong");
-  CHECK(verdict(good, {}) == "the token's kid is that of no key");
+  CHECK(verdict(good, {}) == "the token's kid matches no key");
   CHECK(verdict(secret_token("another key", kHs256, kAnn), keys) ==
         "the token's signature is wrong");
 }
@@ -148,8 +148,8 @@ TEST_CASE("headers that mean more than is known here are refused") {
   CHECK(with_header(R"({"alg":"HS256","typ":"JWT","jku":"http://x","x":1})") == kGood);
   CHECK(with_header(R"({"alg":"HS256","crit":["exp"]})").find("crit") != std::string::npos);
   CHECK(with_header(R"({"alg":"HS256","crit":[]})").find("crit") != std::string::npos);
-  CHECK(with_header(R"({"alg":"HS256","kid":1})") == "the token's kid is not a text");
-  CHECK(with_header(R"({"alg":"HS256","alg":"HS256"})").ends_with("a name twice"));
+  CHECK(with_header(R"({"alg":"HS256","kid":1})") == "the token's kid is not a string");
+  CHECK(with_header(R"({"alg":"HS256","alg":"HS256"})").ends_with("a duplicate key"));
   CHECK(with_header(R"(["alg","HS256"])").ends_with("not a JSON object"));
   CHECK(with_header("alg").ends_with("not JSON"));
 }
@@ -157,9 +157,9 @@ TEST_CASE("headers that mean more than is known here are refused") {
 TEST_CASE("a token that is not valid is refused") {
   const JwtKeys keys = keys_from(std::string(kKey));
   const std::string good = secret_token(kKey, kHs256, kAnn);
-  CHECK(verdict("", keys) == "the token has not three parts");
-  CHECK(verdict("a.b", keys) == "the token has not three parts");
-  CHECK(verdict(good + ".x", keys) == "the token has not three parts");
+  CHECK(verdict("", keys) == "the token does not have three parts");
+  CHECK(verdict("a.b", keys) == "the token does not have three parts");
+  CHECK(verdict(good + ".x", keys) == "the token does not have three parts");
   CHECK(verdict("?" + good, keys) == "the token's header is not base64url");
   CHECK(verdict(good + "=", keys) == "the token's signature is not base64url");
   const std::string large =
@@ -231,13 +231,13 @@ TEST_CASE("the user is a text in the claim that the settings name") {
                       policy);
   };
   CHECK(with_device(R"("bob")") == "bob 1700000160000");
-  const std::string wrong = "the token's claim auth.jwt_user_claim is missing or no user name";
+  const std::string wrong = "the token's claim auth.jwt_user_claim is missing or not a user name";
   for (const char* value : {R"("")", "7", "null", R"(["bob"])", R"("b\u0000b")"}) {
     CAPTURE(value);
     CHECK(with_device(value) == wrong);
   }
   CHECK(verdict_on(kAnn, policy) == wrong);
-  CHECK(verdict_on(R"({"sub":"ann","sub":"bob","exp":1700000100})").ends_with("a name twice"));
+  CHECK(verdict_on(R"({"sub":"ann","sub":"bob","exp":1700000100})").ends_with("a duplicate key"));
   CHECK(verdict_on("[]").ends_with("not a JSON object"));
   CHECK(verdict_on("ann").ends_with("not JSON"));
 }

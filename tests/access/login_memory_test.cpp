@@ -26,9 +26,9 @@ TEST_CASE("a login is remembered as right or as wrong, whichever was found last"
   CHECK(memory.find(digest) == Known::unknown);
   CHECK(memory.put(digest, false));
   CHECK_FALSE(memory.put(digest, false));
-  CHECK(memory.find(digest) == Known::wrong);
+  CHECK(memory.find(digest) == Known::invalid);
   CHECK(memory.put(digest, true));
-  CHECK(memory.find(digest) == Known::right);
+  CHECK(memory.find(digest) == Known::valid);
   CHECK(memory.valid_count() == 1);
 }
 
@@ -64,9 +64,9 @@ TEST_CASE("the memory is bounded, keeps what is used, and wrong logins push out 
   memory.put(unused, false);
   for (std::size_t i = 0; i < 2 * LoginMemory::kInvalidMax; ++i) {
     memory.put(memory.digest_of({std::to_string(i)}), false);
-    if (i % 1'000 == 0) CHECK(memory.find(used) == Known::wrong);
+    if (i % 1'000 == 0) CHECK(memory.find(used) == Known::invalid);
   }
-  CHECK(memory.find(right) == Known::right);
+  CHECK(memory.find(right) == Known::valid);
   CHECK(memory.find(unused) == Known::unknown);
 }
 
@@ -84,8 +84,8 @@ TEST_CASE("a standby with the same secret knows the right logins of the primary,
   for (std::string piece; !(piece = primary.take_unshared(1)).empty(); ++pieces)
     standby.learn(piece);
   CHECK(pieces == 2);
-  CHECK(standby.find(standby.digest_of({"old"})) == Known::right);
-  CHECK(standby.find(standby.digest_of({"new"})) == Known::right);
+  CHECK(standby.find(standby.digest_of({"old"})) == Known::valid);
+  CHECK(standby.find(standby.digest_of({"new"})) == Known::valid);
   CHECK(standby.find(standby.digest_of({"wrong"})) == Known::unknown);
   standby.set_salt(primary.salt());  // The link was lost for a moment.
   CHECK(standby.valid_count() == 2);
@@ -115,7 +115,7 @@ TEST_CASE("saved logins are restored with their salt, and wrong ones are not sav
 
   SUBCASE("whole") {
     LoginMemory second = restored();
-    CHECK(second.find(second.digest_of({"bob"})) == Known::right);
+    CHECK(second.find(second.digest_of({"bob"})) == Known::valid);
     CHECK(second.find(second.digest_of({"wrong"})) == Known::unknown);
     second.put(second.digest_of({"carl"}), true);
     CHECK(restored().valid_count() == 3);
@@ -126,7 +126,7 @@ TEST_CASE("saved logins are restored with their salt, and wrong ones are not sav
     second.put(second.digest_of({"carl"}), true);
     LoginMemory third = restored();
     CHECK(third.valid_count() == 2);
-    CHECK(third.find(third.digest_of({"carl"})) == Known::right);
+    CHECK(third.find(third.digest_of({"carl"})) == Known::valid);
   }
   SUBCASE("a standby saves the salt and the digests of its primary") {
     LoginMemory primary("secret", std::string(LoginMemory::kSaltSize, 'p'));
@@ -135,7 +135,7 @@ TEST_CASE("saved logins are restored with their salt, and wrong ones are not sav
     first.learn({digest.data(), digest.size()});
     LoginMemory second = restored();
     CHECK(second.valid_count() == 1);
-    CHECK(second.find(second.digest_of({"dora"})) == Known::right);
+    CHECK(second.find(second.digest_of({"dora"})) == Known::valid);
   }
 }
 

@@ -86,7 +86,7 @@ TEST_CASE("Argon2id: what is wrong with a line is said") {
   const auto with = [](const std::string& cost) {
     return "a:$argon2id$v=19$" + cost + "$c29tZXNhbHQ$nf65EOgLrQMR/uIPnA4rEsF5h7TKyQwu9U1bMCHGi/4";
   };
-  CHECK(error_of(with("m=7,t=2,p=1")).find("the cost of Argon2id is") != std::string::npos);
+  CHECK(error_of(with("m=7,t=2,p=1")).find("the Argon2id cost is") != std::string::npos);
   CHECK(error_of("a:$argon2id$v=16$m=256,t=2,p=1$c29tZXNhbHQ$nf65").find("v=19") !=
         std::string::npos);
   CHECK(error_of("a:$argon2id$v=19$m=256,t=2,p=1$c29t$nf65EOgLrQMR/uIPnA4rEg")
@@ -123,11 +123,11 @@ TEST_CASE("a bad line is named with its number and reason, and its hash is not t
       {"eve:$6$secret!$secret", "the salt is not base64"},
       {"eve:$6$$aGFzaA==", "the salt has 0 bytes"},
       {"eve:$6$c2FsdA==$aGFzaA==", "the hash has 4 bytes"},
-      {"eve:$7$0$c2FsdA==$aGFzaA==", "the iterations are '0'"},
-      {"eve:$7$-1$c2FsdA==$aGFzaA==", "the iterations are '-1'"},
-      {"eve:$7$10000001$c2FsdA==$aGFzaA==", "allowed are 1 to 10000000"},
-      {"eve:$7$99999999999$c2FsdA==$aGFzaA==", "the iterations are '99999999999'"},
-      {"eve:$scram-sha-256$4095$c2FsdA==$aGFzaA==$aGFzaA==", "allowed are 4096 to"},
+      {"eve:$7$0$c2FsdA==$aGFzaA==", "the iteration count is '0'"},
+      {"eve:$7$-1$c2FsdA==$aGFzaA==", "the iteration count is '-1'"},
+      {"eve:$7$10000001$c2FsdA==$aGFzaA==", "must be 1 to 10000000"},
+      {"eve:$7$99999999999$c2FsdA==$aGFzaA==", "the iteration count is '99999999999'"},
+      {"eve:$scram-sha-256$4095$c2FsdA==$aGFzaA==$aGFzaA==", "must be 4096 to"},
       {"eve:$scram-sha-256$4096$c2FsdA==$aGFzaA==", "parts"},
   };
   for (const Case& each : cases) {

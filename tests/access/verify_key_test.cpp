@@ -70,7 +70,7 @@ TEST_CASE("keys that are weak, of another kind or no public keys are refused") {
         std::string::npos);
   CHECK(VerifyKey::from_pem(Signer::curve("P-384").public_pem())
             .error()
-            .text.find("neither of RSA, nor of P-256") != std::string::npos);
+            .text.find("not an RSA, P-256") != std::string::npos);
   const Signer ed25519 = Signer::ed25519();
   CHECK(VerifyKey::from_pem(ed25519.private_pem()).error().text.find("openssl pkey -pubout") !=
         std::string::npos);

@@ -30,7 +30,7 @@ TEST_CASE("a file of keys that holds none is an error that names its key and pat
   config.auth.jwt_keys = "/dev/null";
   const auto access = load_access(config);
   REQUIRE_FALSE(access.has_value());
-  CHECK(access.error().text.starts_with("auth.jwt_keys = /dev/null: a secret of HS256 has 32"));
+  CHECK(access.error().text.starts_with("auth.jwt_keys = /dev/null: an HS256 secret needs 32"));
 }
 
 }  // namespace tandemq

@@ -112,7 +112,7 @@ TEST_CASE("a server that errs, is silent, says too much or is gone lets nobody i
         "auth.http_url: no answer in time");
   CHECK(refused([](const std::string&) {
           return http_message(std::string(kHttpResponseMax, ' '));
-        }).starts_with("auth.http_url: an answer that is too long"));
+        }).starts_with("auth.http_url: a response that is too long"));
   CHECK(refused([](const std::string&) {
           return "SSH-2.0-x\r\n\r\n";
         }).starts_with("auth.http_url: "));

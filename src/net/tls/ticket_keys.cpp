@@ -2,6 +2,7 @@
 
 #include "access/digest.hpp"
 #include "base/ensure.hpp"
+#include "base/wire.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -12,7 +13,6 @@ namespace tandemq {
 namespace {
 
 constexpr std::string_view kTicketSalt = "tandemq TLS session tickets";
-constexpr int kPeriodBytes = 8;
 
 }  // namespace
 
@@ -27,8 +27,7 @@ std::shared_ptr<const TicketKeys> TicketKeys::random() {
 
 TicketKey TicketKeys::key_of(std::int64_t period) const {
   std::string info;
-  for (int i = kPeriodBytes - 1; i >= 0; --i)
-    info.push_back(static_cast<char>(static_cast<std::uint64_t>(period) >> (8U * unsigned(i))));
+  Writer(info).u64(static_cast<std::uint64_t>(period));
   TicketKey key;
   std::string bytes;
   std::string block;

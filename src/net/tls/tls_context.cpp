@@ -27,6 +27,10 @@ constexpr std::string_view kSessionIdContext = "tandemq";
 constexpr std::string_view kMqttProtocol = "\x04mqtt";
 constexpr std::string_view kHttpProtocol = "\x08http/1.1";  // WebSocket begins with it.
 
+const TlsContext& context_of(const SSL* connection) {
+  return *static_cast<const TlsContext*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(connection)));
+}
+
 std::int64_t unix_time_s() {
   using std::chrono::system_clock;
   return std::chrono::duration_cast<Seconds>(system_clock::now().time_since_epoch()).count();
@@ -133,10 +137,9 @@ std::optional<std::string> TlsContext::user_of(const SSL* connection) const {
 unsigned TlsContext::Callbacks::find_key(SSL* connection, const char* identity, unsigned char* key,
                                          unsigned size_max) {
   if (SSL_version(connection) >= TLS1_3_VERSION) return 0;  // find_session() has looked.
-  const auto* context =
-      static_cast<const TlsContext*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(connection)));
-  const auto found = context->files_.psk.find(std::string_view(identity));
-  if (found == context->files_.psk.end() || found->second.size() > size_max) return 0;
+  const auto& keys = context_of(connection).files_.psk;
+  const auto found = keys.find(std::string_view(identity));
+  if (found == keys.end() || found->second.size() > size_max) return 0;
   std::copy(found->second.begin(), found->second.end(), key);
   return static_cast<unsigned>(found->second.size());
 }
@@ -146,11 +149,9 @@ unsigned TlsContext::Callbacks::find_key(SSL* connection, const char* identity, 
 int TlsContext::Callbacks::find_session(SSL* connection, const unsigned char* identity,
                                         std::size_t size, SSL_SESSION** session) {
   *session = nullptr;
-  const auto* context =
-      static_cast<const TlsContext*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(connection)));
-  const auto found =
-      context->files_.psk.find(std::string_view(reinterpret_cast<const char*>(identity), size));
-  if (found == context->files_.psk.end()) return 1;
+  const auto& keys = context_of(connection).files_.psk;
+  const auto found = keys.find(std::string_view(reinterpret_cast<const char*>(identity), size));
+  if (found == keys.end()) return 1;
   SSL_SESSION* const made = make_psk_session(connection, found->second);
   if (made == nullptr || SSL_SESSION_set1_ticket_appdata(made, identity, size) != 1) {
     SSL_SESSION_free(made);
@@ -173,9 +174,7 @@ int TlsContext::Callbacks::staple(SSL* connection, void* context) {
 // Returns 0 for an invalid ticket, and 2 for a valid one. The client then gets a new ticket.
 int TlsContext::Callbacks::with_ticket_key(SSL* connection, unsigned char* name, unsigned char* iv,
                                            EVP_CIPHER_CTX* cipher, EVP_MAC_CTX* mac, int encrypt) {
-  const auto* context =
-      static_cast<const TlsContext*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(connection)));
-  const TicketKeys& keys = *context->keys_;
+  const TicketKeys& keys = *context_of(connection).keys_;
   std::optional<TicketKey> key;
   if (encrypt == 1) {
     // A handshake by a shared key is cheap, and is not to outlive that key.

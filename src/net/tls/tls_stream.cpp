@@ -90,7 +90,7 @@ std::string text_of_error(const SSL* connection) {
   if (SSL_get_certificate(connection) == nullptr &&
       (reason_code == SSL_R_NO_SUITABLE_SIGNATURE_ALGORITHM ||
        reason_code == SSL_R_NO_SHARED_CIPHER))
-    text += "; the client has shown no identity of the listener's psk file";
+    text += "; the client offered no identity from the listener's psk file";
   return text;
 }
 

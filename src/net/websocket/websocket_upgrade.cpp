@@ -126,11 +126,11 @@ UpgradeResponse respond_to_upgrade(ByteView text, const ListenerWebSocket& rules
   UpgradeRequest request;
   if (!read_request(text, request)) return refuse_malformed_upgrade();
   if (request.version != "HTTP/1.1") return refuse_form("this port needs HTTP/1.1");
-  if (request.has_duplicate) return refuse_form("a header field stands twice");
+  if (request.has_duplicate) return refuse_form("a header field is repeated");
   if (request.method != "GET")
-    return refuse("405 Method Not Allowed", "a WebSocket is asked for by GET", "Allow: GET\r\n");
+    return refuse("405 Method Not Allowed", "a WebSocket upgrade must use GET", "Allow: GET\r\n");
   if (request.has_body) return refuse_form("the request has a body");
-  if (!request.host) return refuse_form("there is no Host");
+  if (!request.host) return refuse_form("the Host header is missing");
   if (!request.target.starts_with('/')) return refuse_form("the target is not a path");
   const ByteView path = request.target.substr(0, request.target.find('?'));
   const bool is_default = rules.path.empty() && (path == "/" || path == "/mqtt");
@@ -141,7 +141,7 @@ UpgradeResponse respond_to_upgrade(ByteView text, const ListenerWebSocket& rules
   if (!request.upgrades || !request.is_upgrade)
     return refuse("426 Upgrade Required", "this port accepts only WebSocket", kWanted);
   if (request.key_version != ByteView("13"))
-    return refuse("426 Upgrade Required", "the version of WebSocket is 13", kWanted);
+    return refuse("426 Upgrade Required", "the WebSocket version must be 13", kWanted);
   const auto nonce = request.key ? decode_base64(*request.key) : std::nullopt;
   if (!nonce || nonce->size() != kWebSocketKeyBytes)
     return refuse_form("Sec-WebSocket-Key is not 16 bytes in Base64");
@@ -155,16 +155,15 @@ UpgradeResponse respond_to_upgrade(ByteView text, const ListenerWebSocket& rules
   response.forwarded = request.forwarded;
   response.foreign_page = request.origin && rules.origins.empty() &&
                           !is_of_host(*request.origin, *request.host, is_local);
-  response.bytes =
+  response.bytes = fmt::format(
       "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
-      "Sec-WebSocket-Accept: " +
-      websocket_accept(*request.key) + "\r\nSec-WebSocket-Protocol: " +  // [MQTT-6.0.0-4]
-      std::string(request.protocol) + "\r\n\r\n";
+      "Sec-WebSocket-Accept: {}\r\nSec-WebSocket-Protocol: {}\r\n\r\n",  // [MQTT-6.0.0-4]
+      websocket_accept(*request.key), request.protocol);
   return response;
 }
 
 UpgradeResponse refuse_malformed_upgrade() {
-  return refuse_form("this is not a request of HTTP/1.1");
+  return refuse_form("this is not an HTTP/1.1 request");
 }
 
 UpgradeResponse refuse_oversized_upgrade() {

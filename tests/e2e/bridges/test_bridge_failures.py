@@ -52,7 +52,7 @@ def test_bridges_that_do_not_answer_are_an_error_and_not_an_empty_list(daemon, t
         pipe.rename(password)
         wait_until(lambda: one.ask_rows("bridge list") is None, "the bridge to hang", one.text)
         for words in (["list"], ["show", "west"]):
-            assert "too busy to answer" in ctl_of(one).refused("bridge", *words)
+            assert "too busy to respond" in ctl_of(one).refused("bridge", *words)
         (tmp_path / "kept").rename(password)
     assert bridge_of(one)["state"] != "connected"
 

@@ -27,7 +27,7 @@ def start(daemon, directory, name, port, *others, rows=("t/# both 2", "state/# b
 
 
 def bridges(one):
-    """Each site has a bridge, but the command fails while the bridges are too busy to answer."""
+    """Each site has a bridge, but the command fails while the bridges are too busy to respond."""
     return wait_until(lambda: [row for row in one.ask_rows("bridge list") or []
                                if "name" in row],
                       "the bridges to be listed", one.text)

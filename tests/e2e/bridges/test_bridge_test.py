@@ -95,7 +95,7 @@ def test_another_authority(daemon, site, tmp_path):
 
 
 def test_a_certificate_for_another_name(daemon, site):
-    failure_of(daemon, site.file(host="localhost"), "TLS", "it is for another name")
+    failure_of(daemon, site.file(host="localhost"), "TLS", "does not match the host name")
 
 
 def test_our_certificate_has_expired(daemon, site):

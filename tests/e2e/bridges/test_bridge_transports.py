@@ -164,7 +164,7 @@ def test_bridge_test_names_the_step_that_fails(daemon, hub, tinyproxy, tmp_path)
         (f"{ws}?{tinyproxy('ConnectPort 443')}", "proxy", "403: its rules forbid"),
         (f"ws://127.0.0.1:{closed}?{open_proxy}", "proxy", "cannot resolve or reach"),
         (through(hub.urls["wss"].replace("localhost", "127.0.0.1"), open_proxy), "TLS",
-         "it is for another name"),
+         "does not match the host name"),
         (f"{ws}/other", "WebSocket", "404: it has no WebSocket at this path"),
         (f"ws://127.0.0.1:{hub.port}", "WebSocket", "this is not a WebSocket"),
     ]

@@ -83,7 +83,7 @@ def test_other_files(daemon, tmp_path, keys, version):
     one = daemon(*token_options(written(tmp_path / "keys.pem", pems)))
     for alg in ("RS256", "EdDSA"):
         one.connected(version, password=keys[alg].token()).disconnect()
-    refused(one, version, keys["ES256"].token(), "alg is not that of its key")
+    refused(one, version, keys["ES256"].token(), "alg does not match its key")
     two = daemon(*token_options(written(tmp_path / "secret", SECRET + "\n")))
     two.connected(version, password=keys["HS256"].token()).disconnect()
 
@@ -125,12 +125,12 @@ def test_confusion(guarded, keys, version):
     header, claims = {"alg": "HS256", "kid": "RS256"}, {"sub": "root", "exp": 4_000_000_000}
     message = f"{url64(header)}.{url64(claims)}"
     signature = hmac.new(keys["RS256"].pem().encode(), message.encode(), hashlib.sha256).digest()
-    refused(guarded, version, f"{message}.{url64(signature)}", "alg is not that of its key")
+    refused(guarded, version, f"{message}.{url64(signature)}", "alg does not match its key")
 
 
 @rule("another user's name beside a token is refused", ALL)
 def test_other_name(guarded, keys, version):
-    refused(guarded, version, keys["EdDSA"].token(), "not that of the token", user="root")
+    refused(guarded, version, keys["EdDSA"].token(), "does not match the token", user="root")
 
 
 @rule("where there are keys and no password file a password is refused", ALL)
@@ -156,7 +156,7 @@ def test_rotation(daemon, tmp_path, version):
     old, new = (Key(tmp_path, "ES256", kid) for kid in ("2025", "2026"))
     path = key_set(tmp_path / "keys.json", old)
     one = daemon(*token_options(path))
-    refused(one, version, new.token(), "kid is that of no key")
+    refused(one, version, new.token(), "kid matches no key")
     with one.connected(version, password=old.token()) as before:
         key_set(path, old, new)
         reload(one)
@@ -164,7 +164,7 @@ def test_rotation(daemon, tmp_path, version):
             one.connected(version, password=key.token()).disconnect()
         key_set(path, new)
         reload(one)
-        refused(one, version, old.token(), "kid is that of no key")
+        refused(one, version, old.token(), "kid matches no key")
         path.write_text('{"keys":[')
         one.process.send_signal(signal.SIGHUP)
         one.await_text("Nothing was changed. auth.jwt_keys")
