@@ -110,7 +110,7 @@ TEST_CASE("a file that is no file of keys says so") {
   CHECK(error_of(std::string("\x30\x59\x00", 3) + std::string(80, 'x')).find("one line") !=
         std::string::npos);
   CHECK(error_of("{\"keys\":{}}").find("not an array") != std::string::npos);
-  CHECK(error_of("{\"keys\":[],\"keys\":[]}").find("twice") != std::string::npos);
+  CHECK(error_of("{\"keys\":[],\"keys\":[]}").find("duplicate key") != std::string::npos);
   CHECK(error_of("{\"keys\":").find("not JSON") != std::string::npos);
   CHECK(error_of("{\"keys\":[]}").starts_with("it holds no key"));
   CHECK(error_of(Signer::ed25519().private_pem()).starts_with("PEM block 1: "));

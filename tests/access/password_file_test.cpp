@@ -142,7 +142,7 @@ TEST_CASE("a bad line is named with its number and reason, and its hash is not t
 
 TEST_CASE("a user who is there twice is an error") {
   const std::string error = error_of(kSha512Line + kPbkdf2Line + kSha512Line);
-  CHECK(error.find("line 3: user 'alice' is there already") != std::string::npos);
+  CHECK(error.find("line 3: user 'alice' is listed twice") != std::string::npos);
 }
 
 TEST_CASE("a decoy looks like an entry, is always the same, and opens with nothing") {

@@ -107,7 +107,7 @@ TEST_CASE("a server that errs, is silent, says too much or is gone lets nobody i
     return result.reason;
   };
   CHECK(refused([](const std::string&) { return http_message("x", "500 Oh"); }) ==
-        "auth.http_url: it answers 500");
+        "auth.http_url: it responds with HTTP 500");
   CHECK(refused([](const std::string&) { return std::nullopt; }, 300ms) ==
         "auth.http_url: no answer in time");
   CHECK(refused([](const std::string&) {

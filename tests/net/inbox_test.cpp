@@ -149,7 +149,7 @@ TEST_CASE("MQTT 3: the payload of a message that is too large is skipped and nev
     REQUIRE(events.size() == 3);
     const auto& taken = std::get<mqtt::Publish>(std::get<Received>(events[1]).packet);
     CHECK((taken.too_large && taken.topic == "camera" && taken.packet_id == 9));
-    CHECK(taken.payload.starts_with("a packet of 10013 bytes, at most 10000 are taken"));
+    CHECK(taken.payload.starts_with("a packet of 10013 bytes, but at most 10000 are accepted"));
     CHECK(payload_of(events[2]) == "next");
   }
 }

@@ -94,8 +94,8 @@ TEST_CASE("a frame that the RFC forbids ends the connection, with what came befo
   expect_end(client_frame(kFin | 0x20 | kBinary, "x"), 1'002, "extension");
   expect_end(client_frame(kFin | 0x10 | kPing, "x"), 1'002, "extension");
   expect_end(client_frame(kFin | kContinuation, "x"), 1'002, "continues no message");
-  expect_end(client_frame(kFin | 0x3, "x"), 1'002, "kind");
-  expect_end(client_frame(kFin | 0xB, "x"), 1'002, "kind");
+  expect_end(client_frame(kFin | 0x3, "x"), 1'002, "opcode");
+  expect_end(client_frame(kFin | 0xB, "x"), 1'002, "opcode");
   expect_end(client_frame(kPing, "x"), 1'002, "malformed");
   expect_end(client_frame(kFin | kPing, std::string(126, 'x')), 1'002, "malformed");
   expect_end(client_header(kFin | kBinary, std::uint64_t{1} << 63U), 1'002, "malformed");

@@ -75,7 +75,7 @@ ALLOW = b'{"result":"allow"}'
 
 @rule("whatever is no answer lets nobody in and is no wrong password", BOTH)
 @pytest.mark.parametrize("answer, why", [
-    (lambda login: (500, ALLOW), "it answers 500"),
+    (lambda login: (500, ALLOW), "it responds with HTTP 500"),
     (lambda login: (200, b"garbage\xff"), "its response cannot be used"),
     (lambda login: (200, b'{"result":"maybe"}'), "neither allow nor deny"),
     (lambda login: (200, b" " * 1_000_000 + ALLOW), "too long"),

@@ -54,7 +54,7 @@ def test_clients_return_after_restarts_and_an_outage_of_the_login_service(daemon
                 return min(users.count(make.__name__) for make, _ in CLIENTS)
 
             wait_until(lambda: attempts() >= 2, "a second attempt for each client", one.text)
-            assert "it answers 503" in str(one.ask_rows("problems"))
+            assert "it responds with HTTP 503" in str(one.ask_rows("problems"))
             time.sleep(scaled(0, 20))  # The length of the outage.
             server.answer = decide
             await_all(one, clients, **local)
