@@ -39,13 +39,13 @@ Error no_broker(const std::string& socket_path) {
   return {std::move(text), Error::Cause::no_broker};
 }
 
-Error failure_of(int status, const std::string& body) {
+Error error_of_response(int status, const std::string& body) {
   constexpr int kBadRequest = 400;
   constexpr int kNotFound = 404;
-  const Result<Json> answer = parse_json(body);
-  const bool has_error = answer && answer->is_object() && answer->contains("error");
-  std::string text = has_error ? (*answer)["error"].get<std::string>()
-                               : fmt::format("The broker answered with HTTP status {}.", status);
+  const Result<Json> reply = parse_json(body);
+  const bool has_error = reply && reply->is_object() && reply->contains("error");
+  std::string text = has_error ? (*reply)["error"].get<std::string>()
+                               : fmt::format("The broker responded with HTTP status {}.", status);
   const bool usage = status == kBadRequest || status == kNotFound;
   return {std::move(text), usage ? Error::Cause::usage : Error::Cause::other};
 }
@@ -53,14 +53,14 @@ Error failure_of(int status, const std::string& body) {
 // Passes on the whole lines of `text` and leaves the rest in it.
 bool pass_lines(std::string& text, const AdminClient::LineReader& read_line) {
   std::size_t begin = 0;
-  bool goes_on = true;
-  for (std::size_t end = text.find('\n'); goes_on && end != std::string::npos;
+  bool keep_reading = true;
+  for (std::size_t end = text.find('\n'); keep_reading && end != std::string::npos;
        end = text.find('\n', begin)) {
-    goes_on = read_line(std::string_view(text).substr(begin, end - begin));
+    keep_reading = read_line(std::string_view(text).substr(begin, end - begin));
     begin = end + 1;
   }
   text.erase(0, begin);
-  return goes_on;
+  return keep_reading;
 }
 
 }  // namespace
@@ -100,7 +100,7 @@ Result<void> AdminClient::run(std::string_view command, const Json& arguments, b
   const httplib::Result result = client.send(request);
   std::signal(SIGPIPE, on_closed_pipe);
   if (stopped) return {};
-  if (status != 0 && status != kHttpOk) return tl::unexpected(failure_of(status, text));
+  if (status != 0 && status != kHttpOk) return tl::unexpected(error_of_response(status, text));
   if (result) return {};
   if (result.error() == httplib::Error::Connection) return tl::unexpected(no_broker(socket_path_));
   if (status == 0)
@@ -109,17 +109,17 @@ Result<void> AdminClient::run(std::string_view command, const Json& arguments, b
                     "for a new role. Try again; 'systemctl status tandemq' shows what it is doing.",
                     socket_path_),
         Error::Cause::no_broker);
-  return failure("The broker ended the answer before it was complete.");
+  return failure("The broker closed the connection before its response was complete.");
 }
 
 Result<Json> AdminClient::ask(std::string_view command, const Json& arguments) const {
-  Json answer;
+  Json reply;
   const auto done = run(command, arguments, false, [&](std::string_view line) {
-    if (Result<Json> value = parse_json(line)) answer = std::move(*value);
+    if (Result<Json> value = parse_json(line)) reply = std::move(*value);
     return true;
   });
   if (!done) return tl::unexpected(done.error());
-  return answer;
+  return reply;
 }
 
 Result<std::vector<Json>> AdminClient::ask_rows(std::string_view command,

@@ -18,15 +18,15 @@ namespace {
 using Kind = CommandArgument::Kind;
 using Type = CommandArgument::Type;
 
-constexpr std::size_t kSlipsMax = 3;  // The largest edit distance of a suggestion.
+constexpr std::size_t kEditDistanceMax = 3;  // The largest edit distance of a suggestion.
 
 struct Option {
   std::string name;  // As it was written, without the dashes.
   std::optional<std::string> value;
 };
 
-struct Sorted {
-  std::vector<std::string> plain;
+struct SplitWords {
+  std::vector<std::string> positional;
   std::vector<Option> options;
 };
 
@@ -44,87 +44,89 @@ bool takes_value(std::string_view option) {
   return option == "socket";
 }
 
-Result<Sorted> sort_words(const std::vector<std::string>& words) {
-  Sorted sorted;
-  bool only_plain = false;
+Result<SplitWords> split_arguments(const std::vector<std::string>& words) {
+  SplitWords parts;
+  bool options_ended = false;
   for (std::size_t i = 0; i < words.size(); ++i) {
     const std::string& word = words[i];
-    const bool is_option = !only_plain && word.size() > 1 && word.starts_with("-");
+    const bool is_option = !options_ended && word.size() > 1 && word.starts_with("-");
     if (word == "-h" && is_option) {
-      sorted.options.push_back({"help", {}});
+      parts.options.push_back({"help", {}});
     } else if (!is_option || !word.starts_with("--")) {
-      sorted.plain.push_back(word);
+      parts.positional.push_back(word);
     } else if (word == "--") {
-      only_plain = true;
+      options_ended = true;
     } else if (const std::size_t equals = word.find('='); equals != std::string::npos) {
-      sorted.options.push_back({word.substr(2, equals - 2), word.substr(equals + 1)});
+      parts.options.push_back({word.substr(2, equals - 2), word.substr(equals + 1)});
     } else if (!takes_value(word.substr(2))) {
-      sorted.options.push_back({word.substr(2), {}});
+      parts.options.push_back({word.substr(2), {}});
     } else if (i + 1 < words.size()) {
-      sorted.options.push_back({word.substr(2), words[++i]});
+      parts.options.push_back({word.substr(2), words[++i]});
     } else {
       return failure("{} needs a value: {}=VALUE.", word, word);
     }
   }
-  return sorted;
+  return parts;
 }
 
 // Few slips for the size of the word: three in a word of five letters make another one.
-bool is_near(std::string_view wrong, std::string_view right, std::size_t& least) {
-  const std::size_t slips = edit_distance(wrong, right);
-  if (slips == 0 || slips >= least || slips * 3 > right.size()) return false;
-  least = slips;
+bool is_near(std::string_view typed, std::string_view candidate, std::size_t& best_distance) {
+  const std::size_t distance = edit_distance(typed, candidate);
+  if (distance == 0 || distance >= best_distance || distance * 3 > candidate.size()) return false;
+  best_distance = distance;
   return true;
 }
 
 // What the first one or two words were meant to be; empty: nothing looks like them.
-std::string nearest_command(const std::vector<std::string>& plain) {
-  std::size_t least = kSlipsMax + 1;
+std::string nearest_command(const std::vector<std::string>& positional) {
+  std::size_t best_distance = kEditDistanceMax + 1;
   std::string nearest;
-  const std::string two = plain.size() > 1 ? fmt::format("{} {}", plain[0], plain[1]) : plain[0];
+  const std::string two =
+      positional.size() > 1 ? fmt::format("{} {}", positional[0], positional[1]) : positional[0];
   for (const Command& command : public_commands()) {
     const std::string_view first = command.name.substr(0, command.name.find(' '));
-    if (is_near(two, command.name, least)) nearest = command.name;
-    if (is_near(plain.front(), first, least)) nearest = first;
+    if (is_near(two, command.name, best_distance)) nearest = command.name;
+    if (is_near(positional.front(), first, best_distance)) nearest = first;
   }
   if (!nearest.empty()) return nearest;
   for (const Command& command : public_commands())
-    if (command.name.ends_with(" " + plain.front())) return std::string(command.name);
+    if (command.name.ends_with(" " + positional.front())) return std::string(command.name);
   return {};
 }
 
 // Returns the command that the first words name, longest first, and removes them. Null: none.
-const Command* take_name(std::vector<std::string>& plain) {
+const Command* take_name(std::vector<std::string>& positional) {
   constexpr std::ptrdiff_t kNameWordsMax = 3;
-  for (auto count = std::min(std::ssize(plain), kNameWordsMax); count > 0; --count) {
+  for (auto count = std::min(std::ssize(positional), kNameWordsMax); count > 0; --count) {
     const Command* command =
-        find_command(join(std::span(plain.begin(), plain.begin() + count), " "));
+        find_command(join(std::span(positional.begin(), positional.begin() + count), " "));
     if (command == nullptr) continue;
-    plain.erase(plain.begin(), plain.begin() + count);
+    positional.erase(positional.begin(), positional.begin() + count);
     return command;
   }
   return nullptr;
 }
 
-std::string commands_beginning(const std::string& words) {
+std::string commands_starting_with(const std::string& words) {
   std::string names;
   for (const Command& command : public_commands())
     if (command.name.starts_with(words + " ")) append_item(names, command.name);
   return names;
 }
 
-Result<const Command*> take_command(std::vector<std::string>& plain) {
-  if (plain.empty()) return failure("No command is given. Run 'tandemqctl --help' for a list.");
-  if (const Command* command = take_name(plain)) return command;
-  if (const std::string longer = commands_beginning(join(plain, " ")); !longer.empty())
-    return failure("'{}' needs one more word: {}.", join(plain, " "), longer);
-  const std::string choices = commands_beginning(plain.front());
-  const std::string nearest = nearest_command(plain);
+Result<const Command*> take_command(std::vector<std::string>& positional) {
+  if (positional.empty())
+    return failure("No command is given. Run 'tandemqctl --help' for a list.");
+  if (const Command* command = take_name(positional)) return command;
+  if (const std::string longer = commands_starting_with(join(positional, " ")); !longer.empty())
+    return failure("'{}' needs one more word: {}.", join(positional, " "), longer);
+  const std::string choices = commands_starting_with(positional.front());
+  const std::string nearest = nearest_command(positional);
   const std::string guess = nearest.empty() ? "" : fmt::format(" Did you mean '{}'?", nearest);
   if (!choices.empty())
-    return failure("Unknown command '{} {}'.{} These exist: {}.", plain[0], plain[1], guess,
-                   choices);
-  return failure("Unknown command '{}'.{} Run 'tandemqctl --help' for a list.", plain.front(),
+    return failure("Unknown command '{} {}'.{} These exist: {}.", positional[0], positional[1],
+                   guess, choices);
+  return failure("Unknown command '{}'.{} Run 'tandemqctl --help' for a list.", positional.front(),
                  guess);
 }
 
@@ -135,16 +137,16 @@ Json value_of(const CommandArgument& argument, const std::string& text) {
   return number ? Json(*number) : Json(text);
 }
 
-std::string nearest_option(const Command& command, std::string_view wrong) {
-  std::size_t least = kSlipsMax + 1;
+std::string nearest_option(const Command& command, std::string_view typed) {
+  std::size_t best_distance = kEditDistanceMax + 1;
   std::string nearest;
   for (const CommandArgument& argument : command.arguments)
-    if (!argument.is_positional() && is_near(wrong, name_of(argument).substr(2), least))
+    if (!argument.is_positional() && is_near(typed, name_of(argument).substr(2), best_distance))
       nearest = name_of(argument);
   return nearest.empty() ? "" : fmt::format(" Did you mean {}?", nearest);
 }
 
-Result<void> take_option(Request& request, const Option& option) {
+Result<void> apply_option(Request& request, const Option& option) {
   const CommandArgument* const argument = option_named(*request.command, option.name);
   const std::string name(request.command->name);
   if (argument == nullptr)
@@ -167,28 +169,29 @@ Result<void> take_option(Request& request, const Option& option) {
 }
 
 // "-n N" is --limit=N, where a command has that.
-void take_short_limit(const Command& command, std::vector<std::string>& plain,
-                      std::vector<Option>& options) {
-  const auto dash = std::find(plain.begin(), plain.end(), "-n");
-  if (find_argument(command, "limit") == nullptr || dash == plain.end() || dash + 1 == plain.end())
+void expand_short_limit(const Command& command, std::vector<std::string>& positional,
+                        std::vector<Option>& options) {
+  const auto dash = std::find(positional.begin(), positional.end(), "-n");
+  if (find_argument(command, "limit") == nullptr || dash == positional.end() ||
+      dash + 1 == positional.end())
     return;
   options.push_back({"limit", *(dash + 1)});
-  plain.erase(dash, dash + 2);
+  positional.erase(dash, dash + 2);
 }
 
-Result<void> take_plain(Request& request, const std::vector<std::string>& plain) {
+Result<void> apply_positional(Request& request, const std::vector<std::string>& positional) {
   std::size_t used = 0;
   for (const CommandArgument& argument : request.command->arguments) {
-    if (used >= plain.size()) break;
+    if (used >= positional.size()) break;
     if (argument.kind == Kind::word) {
-      request.arguments[std::string(argument.name)] = value_of(argument, plain[used++]);
+      request.arguments[std::string(argument.name)] = value_of(argument, positional[used++]);
     } else if (argument.kind == Kind::words) {
       Json list = Json::array();
-      while (used < plain.size()) list.push_back(plain[used++]);
+      while (used < positional.size()) list.push_back(positional[used++]);
       request.arguments[std::string(argument.name)] = std::move(list);
     }
   }
-  if (used < plain.size()) return failure("'{}' is one word too many.", plain[used]);
+  if (used < positional.size()) return failure("'{}' is one word too many.", positional[used]);
   return {};
 }
 
@@ -202,7 +205,7 @@ Result<void> check(const Request& request) {
 }
 
 // Extracts the options that are common to all commands.
-Request take_common(std::vector<Option>& options) {
+Request take_common_options(std::vector<Option>& options) {
   Request request;
   std::vector<Option> others;
   for (Option& option : options) {
@@ -224,34 +227,34 @@ Request take_common(std::vector<Option>& options) {
 
 }  // namespace
 
-Result<Request> parse_words(const std::vector<std::string>& words) {
-  Result<Sorted> sorted = sort_words(words);
-  if (!sorted) return tl::unexpected(sorted.error());
-  std::vector<std::string>& plain = sorted->plain;
-  Request request = take_common(sorted->options);
+Result<Request> parse_request(const std::vector<std::string>& words) {
+  Result<SplitWords> parts = split_arguments(words);
+  if (!parts) return tl::unexpected(parts.error());
+  std::vector<std::string>& positional = parts->positional;
+  Request request = take_common_options(parts->options);
   const bool asks_help = request.action == Request::Action::help;
   if (request.action == Request::Action::version) {
-    for (const Option& option : sorted->options) request.verbose |= option.name == "verbose";
+    for (const Option& option : parts->options) request.verbose |= option.name == "verbose";
     return request;
   }
-  if (asks_help || (!plain.empty() && plain.front() == "help")) {
-    if (!asks_help) plain.erase(plain.begin());
+  if (asks_help || (!positional.empty() && positional.front() == "help")) {
+    if (!asks_help) positional.erase(positional.begin());
     request.action = Request::Action::help;
-    const Command* command = take_name(plain);
-    if (plain.size() > 2) plain.resize(2);
-    request.topic = command != nullptr ? std::string(command->name) : join(plain, " ");
+    const Command* command = take_name(positional);
+    if (positional.size() > 2) positional.resize(2);
+    request.topic = command != nullptr ? std::string(command->name) : join(positional, " ");
     return request;
   }
-  const Result<const Command*> command = take_command(plain);
+  const Result<const Command*> command = take_command(positional);
   if (!command) return tl::unexpected(command.error());
   request.command = *command;
-  take_short_limit(**command, plain, sorted->options);
-  Result<void> taken = take_plain(request, plain);
-  for (const Option& option : sorted->options)
-    if (taken) taken = take_option(request, option);
-  if (taken) taken = check(request);
-  if (taken) return request;
-  return failure("{} Usage: tandemqctl {}", taken.error().text, usage_of(*request.command));
+  expand_short_limit(**command, positional, parts->options);
+  Result<void> result = apply_positional(request, positional);
+  for (const Option& option : parts->options)
+    if (result) result = apply_option(request, option);
+  if (result) result = check(request);
+  if (result) return request;
+  return failure("{} Usage: tandemqctl {}", result.error().text, usage_of(*request.command));
 }
 
 }  // namespace tandemq

@@ -33,6 +33,6 @@ struct Request {
 
 // `words` are those behind the name of the program. Options may stand anywhere, "--" ends them. The
 // error says what is wrong and how to get on.
-Result<Request> parse_words(const std::vector<std::string>& words);
+Result<Request> parse_request(const std::vector<std::string>& words);
 
 }  // namespace tandemq

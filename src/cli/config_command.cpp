@@ -31,15 +31,15 @@ constexpr const char* kSettingsFile = "settings.conf";
 int send_change(const AdminClient& client, const Request& request, std::string_view command,
                 const Json& arguments) {
   const auto rows = client.ask_rows(command, arguments);
-  if (!rows) return complain(rows.error());
+  if (!rows) return print_error(rows.error());
   print_rows(request, rows);
   if (!arguments.value("dry_run", false)) pull_after_change(client);
-  return kDone;
+  return kExitOk;
 }
 
 int send_edits(const AdminClient& client, const Request& request,
                const Result<std::vector<ItemEdit>>& edits) {
-  if (!edits) return complain(kRefused, "Nothing was changed. " + edits.error().text);
+  if (!edits) return print_error("Nothing was changed. " + edits.error().text);
   Json arguments = Json::object();
   for (const char* const name : {"author", "dry_run", "if_version"})
     if (request.arguments.contains(name)) arguments[name] = request.arguments[name];
@@ -123,11 +123,11 @@ Result<std::vector<ItemEdit>> read_directory(const std::string& directory) {
     const ItemKind kind = kind_of_item(name);
     if (name != kSettingsFile && (kind == ItemKind::unknown || is_setting(kind))) {
       if (!name.starts_with('.'))
-        inform(fmt::format("'{}' is ignored: no shared file has this name.", name));
+        print_note(fmt::format("'{}' is ignored: no shared file has this name.", name));
       continue;
     }
     const std::string path = fmt::format("{}/{}", directory, name);
-    auto text = read_operators_file(path);
+    auto text = read_operator_file(path);
     if (!text) return tl::unexpected(std::move(text.error()));
     if (name != kSettingsFile) {
       edits.push_back({name, make_content(std::move(*text))});
@@ -146,7 +146,7 @@ Result<std::vector<ItemEdit>> read_directory(const std::string& directory) {
 Result<FileContents> read_certificate(const std::string& cert, const std::string& key) {
   FileContents files;
   for (const std::string& path : {cert, key}) {
-    auto text = read_operators_file(path);
+    auto text = read_operator_file(path);
     if (!text) return tl::unexpected(std::move(text.error()));
     files.put(path, make_content(std::move(*text)));
   }
@@ -162,7 +162,7 @@ Result<FileContents> read_certificate(const std::string& cert, const std::string
   const auto made = make_listener_context(listener, files);
   if (!made || !made->warning.empty())
     return failure(without_listener(made ? made->warning : made.error().text));
-  for (const std::string& note : made->notes) inform("warning: " + without_listener(note));
+  for (const std::string& note : made->notes) print_note("warning: " + without_listener(note));
   return files;
 }
 
@@ -197,7 +197,7 @@ Result<std::vector<ItemEdit>> certificate_edits(const Config& config, const Json
 
 }  // namespace
 
-Result<std::string> read_operators_file(const std::string& path) {
+Result<std::string> read_operator_file(const std::string& path) {
   const OwnedPath file(path);
   return file.for_root().and_then(read_text_file).map_error([&](const Error& error) {
     return Error{file.with_original_path(error.text)};
@@ -231,13 +231,13 @@ int run_config_export(const AdminClient& client, const Request& request) {
   if (request.arguments.contains("at_version"))
     arguments["at_version"] = request.arguments["at_version"];
   const auto items = client.ask_rows("config items", arguments);
-  if (!items) return complain(items.error());
+  if (!items) return print_error(items.error());
   const OwnedPath directory(text_of(request.arguments, "directory"));
   const ActingAs acting(directory.owner());
   const auto rows = make_private_directory(directory.for_owner()).and_then([&] {
     return write_items(*items, directory.for_owner(), request.arguments.value("secrets", false));
   });
-  if (!rows) return complain(kRefused, directory.with_original_path(rows.error().text));
+  if (!rows) return print_error(directory.with_original_path(rows.error().text));
   return print_rows(request, rows);
 }
 
@@ -245,18 +245,18 @@ int run_config_export(const AdminClient& client, const Request& request) {
 int run_config_rollback(const AdminClient& client, const Request& request) {
   Json arguments = request.arguments;
   if (::isatty(STDIN_FILENO) == 1 && !request.json && !arguments.value("dry_run", false)) {
-    Json trial = arguments;
-    trial["dry_run"] = true;
-    auto rows = client.ask_rows("config rollback", trial);
-    if (!rows) return complain(rows.error());
+    Json preview = arguments;
+    preview["dry_run"] = true;
+    auto rows = client.ask_rows("config rollback", preview);
+    if (!rows) return print_error(rows.error());
     if (!rows->empty() && rows->back().value("changed", false)) {
       arguments["if_version"] = rows->back().value("version", 0U);
       rows->pop_back();
       print_rows(request, rows);
       std::cerr << "Apply these changes? [y/N] " << std::flush;
-      std::string answer;
-      std::getline(std::cin, answer);
-      if (answer != "y" && answer != "yes") return complain(kRefused, "Nothing was changed.");
+      std::string reply;
+      std::getline(std::cin, reply);
+      if (reply != "y" && reply != "yes") return print_error("Nothing was changed.");
     }
   }
   return send_change(client, request, "config rollback", arguments);
@@ -268,19 +268,19 @@ int run_config_apply(const AdminClient& client, const Request& request) {
 
 int run_tls_set(const AdminClient& client, const Request& request) {
   const auto settings = ask_settings(client);
-  if (!settings) return complain(settings.error());
+  if (!settings) return print_error(settings.error());
   return send_edits(client, request, certificate_edits(settings->config, request.arguments));
 }
 
 int run_config_pull(const AdminClient& client, const Request& request) {
   const auto pulled = pull_files(client, !request.arguments.value("keep_edits", false));
-  if (!pulled) return complain(pulled.error());
+  if (!pulled) return print_error(pulled.error());
   std::vector<Json> rows;
   for (const std::string& line : pulled->lines) rows.push_back({{"change", line}});
   if (rows.empty() && pulled->errors.empty()) rows.push_back({{"note", "No file is outdated."}});
   if (!rows.empty()) print_rows(request, rows);
-  for (const std::string& error : pulled->errors) complain(kRefused, error);
-  return pulled->errors.empty() ? kDone : kRefused;
+  for (const std::string& error : pulled->errors) print_error(error);
+  return pulled->errors.empty() ? kExitOk : kExitFailure;
 }
 
 }  // namespace tandemq

@@ -19,7 +19,7 @@ int run_config_pull(const AdminClient& client, const Request& request);
 int run_tls_set(const AdminClient& client, const Request& request);
 
 // Reads a file that the operator has named. Root follows no link of another user.
-Result<std::string> read_operators_file(const std::string& path);
+Result<std::string> read_operator_file(const std::string& path);
 
 // For `doctor`: what the next reload or start of the running broker would apply, or refuse.
 void add_unapplied_edits(const AdminClient& client, std::vector<Finding>& findings);

@@ -20,10 +20,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* kAside = ".before-pair";
+constexpr const char* kSavedSuffix = ".before-pair";
 
-Error cannot(const std::string& what, const std::string& path, const std::string& why) {
-  return {fmt::format("'{}' cannot be {}: {}.", path, what, why)};
+Error cannot(const std::string& verb, const std::string& path, const std::string& reason) {
+  return {fmt::format("'{}' cannot be {}: {}.", path, verb, reason)};
 }
 
 Result<FileRights> rights_of(const ConfigFile& file) {
@@ -53,22 +53,22 @@ Result<void> ConfigFiles::make_directory_of(const std::string& path) {
 }
 
 // A second link, so that the file is never missing.
-Result<void> ConfigFiles::set_aside(const std::string& path) {
+Result<void> ConfigFiles::save_old_file(const std::string& path) {
   if (std::ranges::find(changes_, path, &Change::path) != changes_.end()) return {};
   std::error_code error;
   const bool was_there = fs::exists(fs::symlink_status(path, error));
-  const std::string aside = was_there ? path + kAside : std::string();
-  if (was_there && ((::unlink(aside.c_str()) != 0 && errno != ENOENT) ||
-                    ::link(path.c_str(), aside.c_str()) != 0))
+  const std::string saved_as = was_there ? path + kSavedSuffix : std::string();
+  if (was_there && ((::unlink(saved_as.c_str()) != 0 && errno != ENOENT) ||
+                    ::link(path.c_str(), saved_as.c_str()) != 0))
     return tl::unexpected(cannot("replaced", path, std::strerror(errno)));
-  changes_.push_back({path, aside});
+  changes_.push_back({path, saved_as});
   return {};
 }
 
 Result<void> ConfigFiles::put(const std::vector<ConfigFile>& files) {
   for (const ConfigFile& file : files) {
     auto done = make_directory_of(file.path)
-                    .and_then([&] { return set_aside(file.path); })
+                    .and_then([&] { return save_old_file(file.path); })
                     .and_then([&] { return rights_of(file); })
                     .and_then([&](const FileRights& rights) {
                       return replace_file(file.path, file.content, rights);
@@ -81,7 +81,7 @@ Result<void> ConfigFiles::put(const std::vector<ConfigFile>& files) {
 Result<void> ConfigFiles::remove(const std::string& path) {
   std::error_code error;
   if (!fs::exists(path, error)) return {};
-  if (auto kept = set_aside(path); !kept) return kept;
+  if (auto kept = save_old_file(path); !kept) return kept;
   fs::remove(path, error);
   if (error) return tl::unexpected(cannot("deleted", path, error.message()));
   return sync_directory(parent_directory(path));
@@ -91,9 +91,9 @@ void ConfigFiles::undo() {
   std::error_code ignored;  // Each is tried, whatever became of the others.
   for (; !changes_.empty(); changes_.pop_back()) {
     const Change& change = changes_.back();
-    if (!change.aside.empty()) fs::rename(change.aside, change.path, ignored);
+    if (!change.saved_as.empty()) fs::rename(change.saved_as, change.path, ignored);
     // A directory too, when it is empty. rename() leaves both names if they are the same file.
-    fs::remove(change.aside.empty() ? change.path : change.aside, ignored);
+    fs::remove(change.saved_as.empty() ? change.path : change.saved_as, ignored);
     static_cast<void>(sync_directory(parent_directory(change.path)));
   }
 }
@@ -101,7 +101,7 @@ void ConfigFiles::undo() {
 void ConfigFiles::keep() {
   std::error_code ignored;
   for (const Change& change : std::exchange(changes_, {}))
-    if (!change.aside.empty()) fs::remove(change.aside, ignored);
+    if (!change.saved_as.empty()) fs::remove(change.saved_as, ignored);
 }
 
 }  // namespace tandemq

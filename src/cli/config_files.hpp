@@ -37,10 +37,10 @@ class ConfigFiles {
  private:
   struct Change {
     std::string path;
-    std::string aside;  // The file that was there; empty: there was none.
+    std::string saved_as;  // The file that was there; empty: there was none.
   };
   Result<void> make_directory_of(const std::string& path);
-  Result<void> set_aside(const std::string& path);
+  Result<void> save_old_file(const std::string& path);
 
   std::vector<Change> changes_;
 };

@@ -81,8 +81,8 @@ Result<std::string> write_offered(const Json& row, const std::string& path, bool
 
 Result<std::string> pull_file(const Json& row, const AdminClient& client, bool discard) {
   const std::string path = text_of(row, "path");
-  const auto refused = [&](const std::string& why) {
-    return failure("{} is outdated, and was not updated: {}", path, why);
+  const auto refused = [&](const std::string& reason) {
+    return failure("{} is outdated, and was not updated: {}", path, reason);
   };
   const auto writer = writer_of(text_of(row, "name"), path, client);
   if (!writer) return refused(writer.error().text);
@@ -101,7 +101,7 @@ Result<std::string> pull_file(const Json& row, const AdminClient& client, bool d
 Result<PulledFiles> pull_files(const AdminClient& client, bool discard) {
   const auto lock =
       Descriptor::open(parent_directory(client.socket_path()), O_RDONLY | O_DIRECTORY);
-  if (!lock_for_pull(lock)) return failure("Another 'tandemqctl config pull' does not end.");
+  if (!lock_for_pull(lock)) return failure("Another 'tandemqctl config pull' is still running.");
   PulledFiles pulled;
   std::set<std::string> tried;  // Path and version.
   // The last round writes nothing: it lets the broker see the new files.
@@ -123,13 +123,13 @@ Result<PulledFiles> pull_files(const AdminClient& client, bool discard) {
 
 void pull_after_change(const AdminClient& client) {
   const auto pulled = pull_files(client, false);
-  if (!pulled) return inform("The files of this node were not updated: " + pulled.error().text);
-  for (const std::string& error : pulled->errors) inform(error);
+  if (!pulled) return print_note("The files of this node were not updated: " + pulled.error().text);
+  for (const std::string& error : pulled->errors) print_note(error);
 }
 
 Result<std::optional<std::string>> read_plain_file(const std::string& path) {
-  const auto unreadable = [&](const std::string& why) {
-    return failure("'{}' cannot be read: {}.", path, why);
+  const auto unreadable = [&](const std::string& reason) {
+    return failure("'{}' cannot be read: {}.", path, reason);
   };
   const auto file = Descriptor::open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
   if (!file && errno == ENOENT) return std::nullopt;
@@ -142,9 +142,9 @@ Result<std::optional<std::string>> read_plain_file(const std::string& path) {
 }
 
 Result<void> replace_broker_file(const std::string& path, const std::string& content,
-                                 const std::string& like) {
+                                 const std::string& model) {
   struct stat before = {};
-  const bool exists = ::lstat(like.c_str(), &before) == 0 && S_ISREG(before.st_mode);
+  const bool exists = ::lstat(model.c_str(), &before) == 0 && S_ISREG(before.st_mode);
   const bool is_root = ::geteuid() == 0;
   const bool is_hidden =
       is_root && before.st_uid == 0 && (before.st_mode & (S_IRGRP | S_IROTH)) == 0;

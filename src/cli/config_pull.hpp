@@ -32,6 +32,6 @@ Result<std::optional<std::string>> read_plain_file(const std::string& path);
 // Replaces a file that the broker reads, and keeps its owner and mode. A new file, or one that only
 // root may read, is given to the broker's user. `like`: the file whose owner and mode apply.
 Result<void> replace_broker_file(const std::string& path, const std::string& content,
-                                 const std::string& like);
+                                 const std::string& model);
 
 }  // namespace tandemq

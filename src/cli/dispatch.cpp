@@ -50,14 +50,14 @@ int run_on_broker(const AdminClient& client, const Request& request, const Json&
   const bool live = command.response == Command::Response::live || arguments.value("follow", false);
   // The columns of a table that soon ends are made to fit all its rows.
   const bool row_by_row = live && command.name != "bridge test";
-  Printer printer(command, request.json, row_by_row, screen_of_output());
+  Printer printer(command, request.json, row_by_row, stdout_screen());
   const auto done = client.run(command.name, arguments, live, [&](std::string_view line) {
-    print_text(printer.take(line, wall_time()));
+    print_text(printer.add_line(line, wall_time()));
     return printer.error().empty() && std::cout.good();
   });
   print_text(printer.finish(done.has_value(), wall_time()));
-  if (!printer.error().empty()) return complain(kRefused, printer.error());
-  return done ? kDone : complain(done.error());
+  if (!printer.error().empty()) return print_error(printer.error());
+  return done ? kExitOk : print_error(done.error());
 }
 
 // The short form also shows the problems.
@@ -65,11 +65,11 @@ int run_status(const AdminClient& client, const Request& request) {
   if (request.json || request.arguments.contains("all"))
     return run_on_broker(client, request, request.arguments);
   const auto status = client.ask("status");
-  if (!status) return complain(status.error());
+  if (!status) return print_error(status.error());
   const auto problems = client.ask_rows("problems");
-  if (!problems) return complain(problems.error());
-  print_text(status_screen(*status, *problems, screen_of_output()));
-  return kDone;
+  if (!problems) return print_error(problems.error());
+  print_text(status_screen(*status, *problems, stdout_screen()));
+  return kExitOk;
 }
 
 int run_console(const AdminClient& client, const Request& request) {
@@ -83,10 +83,10 @@ int run_publish(const AdminClient& client, const Request& request) {
   if (const std::string path = request.payload_stdin ? "-" : request.file; !path.empty()) {
     std::ifstream file;
     if (auto opened = open_input(path, file); !opened)
-      return complain(kWrongUse, opened.error().text);
+      return print_usage_error(opened.error().text);
     std::istream& input = path == "-" ? std::cin : file;
     put_payload(arguments, "payload", std::string(std::istreambuf_iterator<char>(input), {}));
-    if (input.bad()) return complain(kWrongUse, fmt::format("'{}' cannot be read.", path));
+    if (input.bad()) return print_usage_error(fmt::format("'{}' cannot be read.", path));
   }
   return run_on_broker(client, request, arguments);
 }
@@ -95,8 +95,8 @@ int run_publish(const AdminClient& client, const Request& request) {
 int run_bridge_apply(const AdminClient& client, const Request& request) {
   Json arguments = request.arguments;
   if (!arguments.contains("text")) {
-    const auto text = read_operators_file(text_of(arguments, "file"));
-    if (!text) return complain(kWrongUse, text.error().text);
+    const auto text = read_operator_file(text_of(arguments, "file"));
+    if (!text) return print_usage_error(text.error().text);
     arguments["text"] = *text;
   }
   return run_on_broker(client, request, arguments);
@@ -105,7 +105,7 @@ int run_bridge_apply(const AdminClient& client, const Request& request) {
 // Returns a function that prints the steps of a command once that command has run for a second.
 std::function<void(const std::string&)> late_progress() {
   return [begin = std::chrono::steady_clock::now()](const std::string& text) {
-    if (std::chrono::steady_clock::now() - begin >= 1s) inform(text);
+    if (std::chrono::steady_clock::now() - begin >= 1s) print_note(text);
   };
 }
 
@@ -134,21 +134,21 @@ int run_store(const AdminClient& client, const Request& request) {
     return run_on_broker(client, request, request.arguments);
   const auto report =
       inspect_store(text_of(request.arguments, "data_dir"), verifies, late_progress());
-  if (!report) return complain(report.error());
+  if (!report) return print_error(report.error());
   print_record(request, report->record);
-  for (const std::string& finding : report->findings) complain(kRefused, finding);
-  return report->findings.empty() ? kDone : kRefused;
+  for (const std::string& finding : report->findings) print_error(finding);
+  return report->findings.empty() ? kExitOk : kExitFailure;
 }
 
 // Runs a command that adds a machine to a pair or removes it, and then the checks of `doctor`.
 template <CliHandler run>
 int run_setup(const AdminClient& client, const Request& request) {
-  if (const auto root = check_root(); !root) return complain(root.error());
+  if (const auto root = check_root(); !root) return print_error(root.error());
   catch_interruptions();
-  if (const int status = run(client, request); status != kDone) return status;
-  for (const doctor::Diagnosis& verdict : diagnose(client, Json::object(), request.now))
-    if (verdict.level != doctor::Diagnosis::Level::ok) complain(kDone, verdict.text);
-  return kDone;
+  if (const int status = run(client, request); status != kExitOk) return status;
+  for (const doctor::Diagnosis& diagnosis : diagnose(client, Json::object(), request.now))
+    if (diagnosis.level != doctor::Diagnosis::Level::ok) print_error(diagnosis.text);
+  return kExitOk;
 }
 
 template <ChangePlanner plan>

@@ -43,14 +43,15 @@ Result<std::vector<DrillTarget>> named_targets(const std::string& named) {
   return targets;
 }
 
-std::string fewer(std::uint64_t before, std::uint64_t now, const std::string& where) {
+std::string missing_sessions(std::uint64_t before, std::uint64_t now, const std::string& where) {
   return fmt::format(
       "{} persistent sessions of {} were missing {}: unless their clients have ended them, they "
       "are lost.",
       before - now, before, where);
 }
 
-void judge_move(const DrillLook& before, const DrillMove& move, std::vector<std::string>& out) {
+void evaluate_switchover(const DrillSnapshot& before, const DrillSwitchover& move,
+                         std::vector<std::string>& out) {
   if (move.term <= before.term)
     out.push_back(fmt::format("{} led in term {}, which is not newer than {}.", move.to, move.term,
                               before.term));
@@ -60,40 +61,41 @@ void judge_move(const DrillLook& before, const DrillMove& move, std::vector<std:
   if (!move.gap)
     out.push_back(fmt::format(
         "No client was served when {} led: is its listener, or the virtual address, reachable from "
-        "here? --probe=HOST:PORT,HOST:PORT names what clients connect to.",
+        "here? --probe=HOST:PORT,HOST:PORT names the addresses that clients use.",
         move.to));
 }
 
 }  // namespace
 
-DrillLook drill_look_of(const Json& status) {
+DrillSnapshot drill_snapshot_of(const Json& status) {
   const Json peer = part_of(status, "peer");
-  DrillLook look;
-  look.node = text_of(status, "node");
-  look.peer = text_of(peer, "node");
-  look.leads = text_of(status, "role") == "primary";
-  look.in_sync = peer.value("in_sync", false);
-  look.term = status.value("term", std::uint64_t{0});
-  look.lsn = status.value("lsn", std::uint64_t{0});
-  look.peer_lsn = peer.value("lsn", std::uint64_t{0});
-  look.committed = look.leads ? part_of(status, "replication").value("committed", look.lsn)
-                              : std::max(look.lsn, look.peer_lsn);
-  look.persistent_sessions = status.value("persistent_sessions", std::uint64_t{0});
-  return look;
+  DrillSnapshot snapshot;
+  snapshot.node = text_of(status, "node");
+  snapshot.peer = text_of(peer, "node");
+  snapshot.is_primary = text_of(status, "role") == "primary";
+  snapshot.in_sync = peer.value("in_sync", false);
+  snapshot.term = status.value("term", std::uint64_t{0});
+  snapshot.lsn = status.value("lsn", std::uint64_t{0});
+  snapshot.peer_lsn = peer.value("lsn", std::uint64_t{0});
+  snapshot.committed = snapshot.is_primary
+                           ? part_of(status, "replication").value("committed", snapshot.lsn)
+                           : std::max(snapshot.lsn, snapshot.peer_lsn);
+  snapshot.persistent_sessions = status.value("persistent_sessions", std::uint64_t{0});
+  return snapshot;
 }
 
-Result<void> may_drill(const Json& status) {
+Result<void> check_drill_possible(const Json& status) {
   const Json peer = part_of(status, "peer");
   const std::string name = text_of(peer, "node").empty() ? "the other node" : text_of(peer, "node");
   if (peer.empty()) return failure("This node has no peer: replication.peer is not set.");
   if (text_of(status, "role") != "primary")
-    return failure("This node is a standby: a drill begins on the one that leads, {}.", name);
+    return failure("This node is a standby: run the drill on the primary, {}.", name);
   if (!peer.value("connected", false))
     return failure("No standby is connected, so no node could take over: see 'tandemqctl doctor'.");
   if (!peer.value("in_sync", false))
     return failure(
         "The standby {} is not in sync, so it could not take over: 'tandemqctl wait --in-sync' "
-        "says when it is.",
+        "waits until it is.",
         name);
   const Json verdict = part_of(part_of(status, "failover"), "verdict");
   if (text_of(verdict, "state") == "blocked")
@@ -102,67 +104,69 @@ Result<void> may_drill(const Json& status) {
   return {};
 }
 
-Milliseconds longest_gap(std::vector<Milliseconds> answer_times, Milliseconds begin,
+Milliseconds longest_gap(std::vector<Milliseconds> response_times, Milliseconds begin,
                          Milliseconds end) {
-  answer_times.push_back(end);
-  std::sort(answer_times.begin(), answer_times.end());
+  response_times.push_back(end);
+  std::sort(response_times.begin(), response_times.end());
   Milliseconds longest{};
   Milliseconds last = begin;
-  for (const Milliseconds at : answer_times) {
+  for (const Milliseconds at : response_times) {
     longest = std::max(longest, at - last);
     last = std::max(last, at);
   }
   return longest;
 }
 
-std::uint64_t lost_records(const DrillLook& before, const DrillMove& move) {
+std::uint64_t lost_records(const DrillSnapshot& before, const DrillSwitchover& move) {
   return before.committed < move.lsn ? 0 : before.committed - move.lsn + 1;
 }
 
-DrillVerdict judge(const Drill& drill) {
+DrillVerdict evaluate_drill(const Drill& drill) {
   DrillVerdict verdict;
-  std::vector<std::string>& troubles = verdict.troubles;
-  judge_move(drill.before, drill.there, troubles);
-  judge_move(drill.between, drill.back, troubles);
-  verdict.rpo_records = lost_records(drill.before, drill.there) +
-                        lost_records(drill.between, drill.back) + drill.cut_off;
-  if (drill.there.gap && drill.back.gap) verdict.rto = std::max(*drill.there.gap, *drill.back.gap);
-  if (drill.cut_off > 0)
-    troubles.push_back(
+  std::vector<std::string>& problems = verdict.problems;
+  evaluate_switchover(drill.before, drill.switchover, problems);
+  evaluate_switchover(drill.between, drill.switchback, problems);
+  verdict.rpo_records = lost_records(drill.before, drill.switchover) +
+                        lost_records(drill.between, drill.switchback) + drill.truncated_records;
+  if (drill.switchover.gap && drill.switchback.gap)
+    verdict.rto = std::max(*drill.switchover.gap, *drill.switchback.gap);
+  if (drill.truncated_records > 0)
+    problems.push_back(
         fmt::format("{} records were cut off the log of this node: see 'tandemqctl diverged list'.",
-                    drill.cut_off));
+                    drill.truncated_records));
   const std::uint64_t sessions = drill.before.persistent_sessions;
   if (drill.between.persistent_sessions < sessions)
-    troubles.push_back(fewer(sessions, drill.between.persistent_sessions, "after the first move"));
+    problems.push_back(
+        missing_sessions(sessions, drill.between.persistent_sessions, "after the switchover"));
   if (drill.after.persistent_sessions < sessions)
-    troubles.push_back(fewer(sessions, drill.after.persistent_sessions, "at the end"));
-  if (!drill.after.leads || drill.after.node != drill.before.node)
-    troubles.push_back(fmt::format("The node {} does not lead again.", drill.before.node));
-  if (!drill.after.in_sync) troubles.emplace_back("The pair is not in sync again.");
-  for (const auto& [look, when] :
-       {std::pair(&drill.before, "before it"), std::pair(&drill.after, "after it")})
-    if (look->digest.empty() || look->digest != look->peer_digest)
-      troubles.push_back(fmt::format("The digests of both nodes were not equal {}.", when));
+    problems.push_back(missing_sessions(sessions, drill.after.persistent_sessions, "at the end"));
+  if (!drill.after.is_primary || drill.after.node != drill.before.node)
+    problems.push_back(fmt::format("The node {} is not the primary again.", drill.before.node));
+  if (!drill.after.in_sync) problems.emplace_back("The pair is not in sync again.");
+  for (const auto& [snapshot, when] :
+       {std::pair(&drill.before, "before the drill"), std::pair(&drill.after, "after the drill")})
+    if (snapshot->digest.empty() || snapshot->digest != snapshot->peer_digest)
+      problems.push_back(fmt::format("The digests of the two nodes differed {}.", when));
   return verdict;
 }
 
-std::string after_failure(const std::string& began_as, const std::optional<Json>& status) {
+std::string drill_failure_advice(const std::string& began_as, const std::optional<Json>& status) {
   if (!status)
     return "This node does not answer. 'tandemqctl status' on the other one says whether it leads; "
            "if it does, clients are served.";
-  const DrillLook look = drill_look_of(*status);
+  const DrillSnapshot snapshot = drill_snapshot_of(*status);
   const bool other_leads = text_of(part_of(*status, "peer"), "role") == "primary";
-  if (look.leads)
-    return fmt::format("The node {} leads now{}, and serves the clients; {}", look.node,
-                       look.node == began_as ? ", as before" : std::string(),
-                       look.in_sync
+  if (snapshot.is_primary)
+    return fmt::format("The node {} leads now{}, and serves the clients; {}", snapshot.node,
+                       snapshot.node == began_as ? ", as before" : std::string(),
+                       snapshot.in_sync
                            ? "its standby is in sync."
                            : "its standby is not in sync yet: 'tandemqctl wait --in-sync'.");
   if (other_leads)
     return fmt::format(
         "The node {} leads now and serves the clients; {}{} To make it lead again: 'tandemqctl "
         "wait --in-sync --timeout=10m && tandemqctl switchover' on either node.",
-        look.peer, look.node, look.in_sync ? " is in sync." : " is not in sync yet.");
+        snapshot.peer, snapshot.node, snapshot.in_sync ? " is in sync." : " is not in sync yet.");
   return "This node does not lead, and does not see that the other one does: ask 'tandemqctl "
          "status' on both. If neither leads within a minute, 'tandemqctl promote' on the one with "
          "the higher log position.";
@@ -170,17 +174,17 @@ std::string after_failure(const std::string& began_as, const std::optional<Json>
 
 Result<std::vector<DrillTarget>> drill_targets(const Config& config, const std::string& named) {
   if (!named.empty()) return named_targets(named);
-  const std::string missing = "--probe=HOST:PORT says where the clients connect.";
+  const std::string missing = "--probe=HOST:PORT names the address that clients use.";
   if (config.listeners.empty()) return failure("No listener is known here: " + missing);
   const auto listener =
       std::max_element(config.listeners.begin(), config.listeners.end(),
                        [](const auto& one, const auto& other) { return rank(one) < rank(other); });
   if (is_closed_here(*listener)) return failure("No listener can be tried from here: " + missing);
-  if (listener->port == 0) return failure("The listener has any port that is free: " + missing);
+  if (listener->port == 0) return failure("The listener has no fixed port: " + missing);
   const bool plain = listener->scheme == kPlain;
-  const std::vector<std::string> virtual_ones = vip_addresses(config.failover.vip_address);
-  if (!virtual_ones.empty())
-    return std::vector<DrillTarget>{{without_prefix(virtual_ones.front()), listener->port, plain}};
+  const std::vector<std::string> vips = vip_addresses(config.failover.vip_address);
+  if (!vips.empty())
+    return std::vector<DrillTarget>{{without_prefix(vips.front()), listener->port, plain}};
   const auto peer = parse_host_port(config.replication.peer);
   if (!peer) return failure(peer.error().text);
   std::vector<DrillTarget> targets{{reachable(listener->host), listener->port, plain}};
@@ -188,23 +192,25 @@ Result<std::vector<DrillTarget>> drill_targets(const Config& config, const std::
   return targets;
 }
 
-Json drill_row(const char* step, std::string what, Json value) {
-  return {{"step", step}, {"item", std::move(what)}, {"value", std::move(value)}};
+Json drill_row(const char* step, std::string item, Json value) {
+  return {{"step", step}, {"item", std::move(item)}, {"value", std::move(value)}};
 }
 
-std::vector<Json> rows_of(const char* step, const DrillLook& look) {
+std::vector<Json> rows_of(const char* step, const DrillSnapshot& snapshot) {
   std::vector<Json> rows = {
-      drill_row(step, "primary", look.leads ? look.node : look.peer),
-      drill_row(step, "term", look.term), drill_row(step, "log position of " + look.node, look.lsn),
-      drill_row(step, "log position of " + look.peer, look.peer_lsn),
-      drill_row(step, "persistent sessions of " + look.node, look.persistent_sessions)};
-  if (look.digest.empty()) return rows;
-  rows.push_back(drill_row(step, "digest of " + look.node, look.digest));
-  rows.push_back(drill_row(step, "digest of " + look.peer, look.peer_digest));
+      drill_row(step, "primary", snapshot.is_primary ? snapshot.node : snapshot.peer),
+      drill_row(step, "term", snapshot.term),
+      drill_row(step, "log position of " + snapshot.node, snapshot.lsn),
+      drill_row(step, "log position of " + snapshot.peer, snapshot.peer_lsn),
+      drill_row(step, "persistent sessions of " + snapshot.node, snapshot.persistent_sessions)};
+  if (snapshot.digest.empty()) return rows;
+  rows.push_back(drill_row(step, "digest of " + snapshot.node, snapshot.digest));
+  rows.push_back(drill_row(step, "digest of " + snapshot.peer, snapshot.peer_digest));
   return rows;
 }
 
-std::vector<Json> rows_of(const char* step, const DrillLook& before, const DrillMove& move) {
+std::vector<Json> rows_of(const char* step, const DrillSnapshot& before,
+                          const DrillSwitchover& move) {
   return {drill_row(step, "primary", move.to),
           drill_row(step, "term", move.term),
           drill_row(step, "its first record", move.lsn),
@@ -212,7 +218,7 @@ std::vector<Json> rows_of(const char* step, const DrillLook& before, const Drill
           drill_row(step, "move, ms", move.took.count()),
           drill_row(step, "time without service, ms", move.gap ? Json(move.gap->count()) : Json()),
           drill_row(step, "probes", move.probes),
-          drill_row(step, "- answered", move.answered),
+          drill_row(step, "- answered", move.responses),
           drill_row(step, "in sync again after, ms", move.sync_time.count())};
 }
 
@@ -221,9 +227,9 @@ std::vector<Json> rows_of(const DrillVerdict& verdict) {
   std::vector<Json> rows = {
       drill_row(kStep, "RPO, records", verdict.rpo_records),
       drill_row(kStep, "RTO, ms", verdict.rto ? Json(verdict.rto->count()) : Json()),
-      drill_row(kStep, "as before", verdict.troubles.empty())};
-  for (const std::string& trouble : verdict.troubles)
-    rows.push_back(drill_row(kStep, "problem", trouble));
+      drill_row(kStep, "as before", verdict.problems.empty())};
+  for (const std::string& problem : verdict.problems)
+    rows.push_back(drill_row(kStep, "problem", problem));
   return rows;
 }
 

@@ -17,10 +17,10 @@ namespace tandemq {
 struct Config;
 
 // What a node says of the pair at one moment.
-struct DrillLook {
+struct DrillSnapshot {
   std::string node;
   std::string peer;
-  bool leads = false;
+  bool is_primary = false;
   bool in_sync = false;
   std::uint64_t term = 0;
   std::uint64_t lsn = 0;
@@ -31,49 +31,49 @@ struct DrillLook {
   std::string digest;
   std::string peer_digest;
 };
-DrillLook drill_look_of(const Json& status);
+DrillSnapshot drill_snapshot_of(const Json& status);
 
 // One move of the leadership.
-struct DrillMove {
+struct DrillSwitchover {
   std::string to;
   std::uint64_t term = 0;
   std::uint64_t lsn = 0;  // The first record of the new term.
   Milliseconds took{};
   std::optional<Milliseconds> gap;  // None: no client was served any more.
   std::uint64_t probes = 0;
-  std::uint64_t answered = 0;  // Of them.
-  Milliseconds sync_time{};    // Until the pair was in sync again.
+  std::uint64_t responses = 0;  // Of them.
+  Milliseconds sync_time{};     // Until the pair was in sync again.
 };
 
 struct Drill {
-  DrillLook before;
-  DrillMove there;
-  DrillLook between;
-  DrillMove back;
-  DrillLook after;
-  std::uint64_t cut_off = 0;  // Records that this node has cut off its log meanwhile.
+  DrillSnapshot before;
+  DrillSwitchover switchover;
+  DrillSnapshot between;
+  DrillSwitchover switchback;
+  DrillSnapshot after;
+  std::uint64_t truncated_records = 0;  // Records that this node has cut off its log meanwhile.
 };
 
 // Why no drill begins, with what this status says.
-Result<void> may_drill(const Json& status);
+Result<void> check_drill_possible(const Json& status);
 
-// The longest time without an answer, between the two. `answer_times` in any order.
-Milliseconds longest_gap(std::vector<Milliseconds> answer_times, Milliseconds begin,
+// The longest time without an answer, between the two. `response_times` in any order.
+Milliseconds longest_gap(std::vector<Milliseconds> response_times, Milliseconds begin,
                          Milliseconds end);
 
 // Acknowledged records that the new primary did not have.
-std::uint64_t lost_records(const DrillLook& before, const DrillMove& move);
+std::uint64_t lost_records(const DrillSnapshot& before, const DrillSwitchover& move);
 
 struct DrillVerdict {
   std::uint64_t rpo_records = 0;
   std::optional<Milliseconds> rto;    // The longer one of the two gaps.
-  std::vector<std::string> troubles;  // Sentences; none: all is as it was before.
+  std::vector<std::string> problems;  // Sentences; none: all is as it was before.
 };
-DrillVerdict judge(const Drill& drill);
+DrillVerdict evaluate_drill(const Drill& drill);
 
 // Which node leads now, and what to do, after a drill that failed. Without a status the node does
 // not answer.
-std::string after_failure(const std::string& began_as, const std::optional<Json>& status);
+std::string drill_failure_advice(const std::string& began_as, const std::optional<Json>& status);
 
 struct DrillTarget {
   std::string host;
@@ -85,9 +85,10 @@ struct DrillTarget {
 Result<std::vector<DrillTarget>> drill_targets(const Config& config, const std::string& named);
 
 // {step, what, value}
-Json drill_row(const char* step, std::string what, Json value);
-std::vector<Json> rows_of(const char* step, const DrillLook& look);
-std::vector<Json> rows_of(const char* step, const DrillLook& before, const DrillMove& move);
+Json drill_row(const char* step, std::string item, Json value);
+std::vector<Json> rows_of(const char* step, const DrillSnapshot& snapshot);
+std::vector<Json> rows_of(const char* step, const DrillSnapshot& before,
+                          const DrillSwitchover& move);
 std::vector<Json> rows_of(const DrillVerdict& verdict);
 
 }  // namespace tandemq

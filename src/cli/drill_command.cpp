@@ -23,11 +23,11 @@ namespace {
 
 using Steady = std::chrono::steady_clock;
 
-constexpr Milliseconds kAnswerEvery = 5ms;
+constexpr Milliseconds kResponsePollInterval = 5ms;
 constexpr Milliseconds kServedTimeout = 10s;  // Of clients after a move; before one, a fifth.
-constexpr Milliseconds kSettling = 1s;        // What is served for a moment only is not served.
+constexpr Milliseconds kSettleTime = 1s;      // What is served for a moment only is not served.
 constexpr Milliseconds kDrillResponseTimeout = 30s;
-constexpr const char* kUsualTimeout = "5m";
+constexpr const char* kDefaultDrillTimeout = "5m";
 
 class DrillRun {
  public:
@@ -35,22 +35,22 @@ class DrillRun {
       : client_(socket, std::min(timeout, kDrillResponseTimeout)),
         request_(request),
         timeout_(timeout),
-        table_(request.command->columns, screen_of_output()) {}
+        table_(request.command->columns, stdout_screen()) {}
 
   int run();
 
  private:
   Result<void> prepare();
-  Result<void> there_and_back();
-  Result<DrillLook> move(const WantedState& wanted, DrillMove& made);
-  void end_probing(bool served, DrillMove& made);
+  Result<void> switch_over_and_back();
+  Result<DrillSnapshot> move(const WantedState& wanted, DrillSwitchover& made);
+  void end_probing(bool served, DrillSwitchover& made);
   [[nodiscard]] AdminClient client_until(Steady::time_point deadline) const;
-  [[nodiscard]] std::optional<DrillLook> observe(const WantedState& wanted,
-                                                 Steady::time_point deadline) const;
-  Result<void> compare(DrillLook& look);
-  Result<std::uint64_t> tail_records() const;
+  [[nodiscard]] std::optional<DrillSnapshot> observe(const WantedState& wanted,
+                                                     Steady::time_point deadline) const;
+  Result<void> compare(DrillSnapshot& snapshot);
+  Result<std::uint64_t> diverged_records() const;
   Result<bool> begin_probing();
-  Steady::time_point take_answers(Steady::time_point from);
+  Steady::time_point collect_responses(Steady::time_point from);
   void show(const std::vector<Json>& rows);
 
   const AdminClient client_;
@@ -59,43 +59,42 @@ class DrillRun {
   RowTable table_;
   std::vector<DrillTarget> targets_;
   Drill drill_;
-  std::uint64_t cut_before_ = 0;
+  std::uint64_t diverged_before_ = 0;
   std::optional<Prober> prober_;
   // Of the move that is under way.
   Steady::time_point began_;
-  std::uint64_t asked_before_ = 0;
-  std::vector<Milliseconds> answer_times_;  // Since it began.
+  std::uint64_t probes_before_ = 0;
+  std::vector<Milliseconds> response_times_;  // Since it began.
 };
 
 void progress(const std::string& text) {
-  inform("drill: " + text);
+  print_note("drill: " + text);
 }
 
 void DrillRun::show(const std::vector<Json>& rows) {
   if (!request_.json) return print_text(table_.add(rows, {}));
-  for (const Json& row : rows) say(json_text(row));
+  for (const Json& row : rows) print_line(json_text(row));
 }
 
 int DrillRun::run() {
-  if (const auto ready = prepare(); !ready)
-    return complain(kRefused, "No drill: " + ready.error().text);
-  const auto done = there_and_back();
+  if (const auto ready = prepare(); !ready) return print_error("No drill: " + ready.error().text);
+  const auto done = switch_over_and_back();
   if (!done) {
     const auto status = client_.ask("status");
-    complain(kRefused, "The drill has failed: " + done.error().text);
-    return complain(kRefused, after_failure(drill_.before.node,
-                                            status ? std::optional(*status) : std::nullopt));
+    print_error("The drill has failed: " + done.error().text);
+    return print_error(
+        drill_failure_advice(drill_.before.node, status ? std::optional(*status) : std::nullopt));
   }
-  const DrillVerdict verdict = judge(drill_);
+  const DrillVerdict verdict = evaluate_drill(drill_);
   show(rows_of(verdict));
-  return verdict.troubles.empty() ? kDone : kRefused;
+  return verdict.problems.empty() ? kExitOk : kExitFailure;
 }
 
 // Everything that can speak against it, before anything moves.
 Result<void> DrillRun::prepare() {
   const auto status = client_.ask("status");
   if (!status) return failure(status.error().text);
-  if (auto may = may_drill(*status); !may) return may;
+  if (auto may = check_drill_possible(*status); !may) return may;
   const auto settings = ask_settings(client_);
   if (!settings) return failure(settings.error().text);
   auto targets = drill_targets(settings->config, text_of(request_.arguments, "probe"));
@@ -108,15 +107,15 @@ Result<void> DrillRun::prepare() {
     for (const DrillTarget& one : targets_)
       append_item(where, fmt::format("{}:{}", one.host, one.port), " or ");
     return failure(
-        "no client is served at {} as seen from here. --probe=HOST:PORT,HOST:PORT names what "
-        "clients connect to.",
+        "no client is served at {} as seen from here. --probe=HOST:PORT,HOST:PORT names the "
+        "addresses that clients use.",
         where);
   }
   prober_.reset();
-  const auto cut = tail_records();
+  const auto cut = diverged_records();
   if (!cut) return tl::unexpected(cut.error());
-  cut_before_ = *cut;
-  drill_.before = drill_look_of(*status);
+  diverged_before_ = *cut;
+  drill_.before = drill_snapshot_of(*status);
   progress("comparing both nodes");
   if (auto compared = compare(drill_.before); !compared) return compared;
   if (drill_.before.digest != drill_.before.peer_digest)
@@ -125,33 +124,33 @@ Result<void> DrillRun::prepare() {
   return {};
 }
 
-Result<void> DrillRun::there_and_back() {
+Result<void> DrillRun::switch_over_and_back() {
   progress("the leadership moves to " + drill_.before.peer);
-  auto between = move({"insync", true}, drill_.there);
+  auto between = move({"insync", true}, drill_.switchover);
   if (!between) return tl::unexpected(between.error());
   drill_.between = *between;
-  show(rows_of("switchover", drill_.before, drill_.there));
+  show(rows_of("switchover", drill_.before, drill_.switchover));
   show(rows_of("switched", drill_.between));
 
   progress("the leadership moves back to " + drill_.before.node);
-  auto after = move({"primary", true}, drill_.back);
+  auto after = move({"primary", true}, drill_.switchback);
   if (!after) return tl::unexpected(after.error());
   drill_.after = *after;
-  show(rows_of("switchback", drill_.between, drill_.back));
+  show(rows_of("switchback", drill_.between, drill_.switchback));
   progress("comparing both nodes");
   if (auto compared = compare(drill_.after); !compared) return compared;
   show(rows_of("after", drill_.after));
-  const auto cut = tail_records();
+  const auto cut = diverged_records();
   if (!cut) return tl::unexpected(cut.error());
-  drill_.cut_off = *cut - std::min(*cut, cut_before_);
+  drill_.truncated_records = *cut - std::min(*cut, diverged_before_);
   return {};
 }
 
 // Asked of this node, whether it leads or not; it comes back when the pair is as wanted.
-Result<DrillLook> DrillRun::move(const WantedState& wanted, DrillMove& made) {
+Result<DrillSnapshot> DrillRun::move(const WantedState& wanted, DrillSwitchover& made) {
   if (const auto begun = begin_probing(); !begun) return tl::unexpected(begun.error());
-  answer_times_.clear();
-  asked_before_ = prober_->asked();
+  response_times_.clear();
+  probes_before_ = prober_->probe_count();
   began_ = Steady::now();
   const auto moved = client_.ask("switchover");
   if (!moved) return failure(moved.error().text);
@@ -163,29 +162,29 @@ Result<DrillLook> DrillRun::move(const WantedState& wanted, DrillMove& made) {
   progress(made.to + " leads; waiting for clients and for the pair to be in sync");
   const Steady::time_point deadline = moved_at + timeout_;
   bool served = false;
-  std::optional<DrillLook> look;
-  while (!look || prober_) {
+  std::optional<DrillSnapshot> snapshot;
+  while (!snapshot || prober_) {
     if (prober_) {
-      served = take_answers(began_) >= moved_at || served;
-      if (Steady::now() - moved_at >= (served ? kSettling : std::min(kServedTimeout, timeout_)))
+      served = collect_responses(began_) >= moved_at || served;
+      if (Steady::now() - moved_at >= (served ? kSettleTime : std::min(kServedTimeout, timeout_)))
         end_probing(served, made);
     }
-    if (!look && (look = observe(wanted, deadline)))
+    if (!snapshot && (snapshot = observe(wanted, deadline)))
       made.sync_time = std::chrono::floor<Milliseconds>(Steady::now() - moved_at);
-    if (!look && Steady::now() >= deadline)
+    if (!snapshot && Steady::now() >= deadline)
       return failure("the pair was not in sync again within {} ms.", timeout_.count());
     std::this_thread::sleep_for(kAdminPollInterval);
   }
-  return *look;
+  return *snapshot;
 }
 
-void DrillRun::end_probing(bool served, DrillMove& made) {
-  take_answers(began_);
+void DrillRun::end_probing(bool served, DrillSwitchover& made) {
+  collect_responses(began_);
   if (served)
     made.gap =
-        longest_gap(answer_times_, 0ms, std::chrono::floor<Milliseconds>(Steady::now() - began_));
-  made.probes = prober_->asked() - asked_before_;
-  made.answered = answer_times_.size();
+        longest_gap(response_times_, 0ms, std::chrono::floor<Milliseconds>(Steady::now() - began_));
+  made.probes = prober_->probe_count() - probes_before_;
+  made.responses = response_times_.size();
   prober_.reset();
 }
 
@@ -195,11 +194,11 @@ AdminClient DrillRun::client_until(Steady::time_point deadline) const {
       std::max(std::chrono::floor<Milliseconds>(deadline - Steady::now()), kAdminPollInterval));
 }
 
-std::optional<DrillLook> DrillRun::observe(const WantedState& wanted,
-                                           Steady::time_point deadline) const {
+std::optional<DrillSnapshot> DrillRun::observe(const WantedState& wanted,
+                                               Steady::time_point deadline) const {
   const auto status = client_until(deadline).ask("status");
   if (!status || !meets(*status, wanted)) return std::nullopt;
-  return drill_look_of(*status);
+  return drill_snapshot_of(*status);
 }
 
 // Whether a client is served.
@@ -208,36 +207,36 @@ Result<bool> DrillRun::begin_probing() {
   if (auto started = prober_->start(targets_); !started) return tl::unexpected(started.error());
   const Milliseconds limit = std::min(kServedTimeout / 5, timeout_);
   const Steady::time_point begin = Steady::now();
-  Steady::time_point asked{};
-  while (asked < begin && Steady::now() - begin < limit) {
-    std::this_thread::sleep_for(kAnswerEvery);
-    asked = std::max(asked, take_answers(begin));
+  Steady::time_point last_sent{};
+  while (last_sent < begin && Steady::now() - begin < limit) {
+    std::this_thread::sleep_for(kResponsePollInterval);
+    last_sent = std::max(last_sent, collect_responses(begin));
   }
-  return asked >= begin;
+  return last_sent >= begin;
 }
 
 // Returns when the last one of those that were answered was asked.
-Steady::time_point DrillRun::take_answers(Steady::time_point from) {
+Steady::time_point DrillRun::collect_responses(Steady::time_point from) {
   Steady::time_point last{};
-  for (const Prober::Answer& answer : prober_->take()) {
-    last = std::max(last, answer.asked);
-    answer_times_.push_back(
-        std::max(0ms, std::chrono::floor<Milliseconds>(answer.answered - from)));
+  for (const Prober::Response& response : prober_->take_responses()) {
+    last = std::max(last, response.sent_at);
+    response_times_.push_back(
+        std::max(0ms, std::chrono::floor<Milliseconds>(response.received_at - from)));
   }
   return last;
 }
 
 // A standby that has just been admitted may be asked for something else still.
-Result<void> DrillRun::compare(DrillLook& look) {
+Result<void> DrillRun::compare(DrillSnapshot& snapshot) {
   const Steady::time_point deadline = Steady::now() + timeout_;
   const auto verified = poll_until(timeout_, [&] { return client_until(deadline).ask("verify"); });
   if (!verified) return failure(verified.error().text);
-  look.digest = text_of(*verified, "local_digest");
-  look.peer_digest = text_of(*verified, "peer_digest");
+  snapshot.digest = text_of(*verified, "local_digest");
+  snapshot.peer_digest = text_of(*verified, "peer_digest");
   return {};
 }
 
-Result<std::uint64_t> DrillRun::tail_records() const {
+Result<std::uint64_t> DrillRun::diverged_records() const {
   const auto rows = client_.ask_rows("diverged list");
   if (!rows) return failure(rows.error().text);
   std::uint64_t records = 0;
@@ -249,8 +248,8 @@ Result<std::uint64_t> DrillRun::tail_records() const {
 
 int run_drill(const AdminClient& client, const Request& request) {
   const auto timeout =
-      parse_duration(request.arguments.value("timeout", std::string(kUsualTimeout)));
-  if (!timeout) return complain(kWrongUse, timeout.error().text);
+      parse_duration(request.arguments.value("timeout", std::string(kDefaultDrillTimeout)));
+  if (!timeout) return print_usage_error(timeout.error().text);
   return DrillRun(client.socket_path(), request, *timeout).run();
 }
 

@@ -22,29 +22,28 @@ namespace {
 int help(const Request& request) {
   const std::string text = help_text(request.topic);
   if (text.empty())
-    return complain(
-        kWrongUse,
+    return print_usage_error(
         fmt::format("Unknown command '{}'. Run 'tandemqctl --help' for a list.", request.topic));
   print_text(text);
-  return kDone;
+  return kExitOk;
 }
 
 // For the completion scripts of shells, which give the words of the line after --.
 int complete(const std::vector<std::string>& words) {
   for (const std::string& word : completions({words.begin() + 2, words.end()}))
     print_text(word + "\n");
-  return kDone;
+  return kExitOk;
 }
 
 int run(const std::vector<std::string>& words) {
   if (words.size() > 1 && words[0] == "completion" && words[1] == "--") return complete(words);
-  Result<Request> request = parse_words(words);
-  if (!request) return complain(kWrongUse, request.error().text);
+  Result<Request> request = parse_request(words);
+  if (!request) return print_usage_error(request.error().text);
   if (request->action == Request::Action::help) return help(*request);
   if (request->action == Request::Action::version) {
     print_text(fmt::format("tandemqctl {}\n", kVersion));
     if (request->verbose) print_text(kComponents);
-    return kDone;
+    return kExitOk;
   }
   return run_command(std::move(*request));
 }
@@ -57,6 +56,6 @@ int main(int argc, char** argv) {
   try {
     return tandemq::run({argv + 1, argv + argc});
   } catch (const std::exception& exception) {
-    return tandemq::complain(tandemq::kWrongUse, exception.what());
+    return tandemq::print_usage_error(exception.what());
   }
 }

@@ -100,7 +100,7 @@ constexpr std::string_view kManTail =
     ".SH SEE ALSO\n"
     ".BR tandemq.conf (5)\n";
 
-std::string first_sentence(std::string_view description) {
+std::string summary_of(std::string_view description) {
   return std::string(
       description.substr(0, std::min(description.find(". "), description.size() - 1) + 1));
 }
@@ -164,7 +164,7 @@ std::string help_text(std::string_view topic) {
   for (const Command& command : public_commands())
     if (is_group ? command.group == group->group
                  : command.name.starts_with(std::string(topic) + " "))
-      list += help_row(command.name, first_sentence(command.description), 22);
+      list += help_row(command.name, summary_of(command.description), 22);
   if (const Command* command = find_command(topic))
     return details_of(*command) + (list.empty() ? "" : "\nSee also:\n" + list);
   if (list.empty()) return {};

@@ -12,22 +12,24 @@
 
 namespace tandemq {
 
-inline constexpr int kDone = 0;
-inline constexpr int kRefused = 1;   // The broker refused the command, or the command failed.
-inline constexpr int kWrongUse = 2;  // The command line is wrong, or no broker responds.
+inline constexpr int kExitOk = 0;
+inline constexpr int kExitFailure = 1;  // The broker refused the command, or the command failed.
+inline constexpr int kExitUsage = 2;    // The command line is wrong, or no broker responds.
 
 // Writes text to the standard output at once, without escaping it.
 void print_text(std::string_view text);
 // Writes a line to the standard output at once.
-void say(const std::string& text);
+void print_line(const std::string& text);
 // Writes a line to the standard error.
-void inform(const std::string& text);
-// Writes an error to the standard error, and returns `status`.
-int complain(int status, const std::string& text);
+void print_note(const std::string& text);
+// Writes an error to the standard error, and returns kExitFailure.
+int print_error(const std::string& text);
+// Writes an error to the standard error, and returns kExitUsage.
+int print_usage_error(const std::string& text);
 // Writes an error to the standard error, and returns the exit status for its cause.
-int complain(const Error& error);
-// Writes the reasons why a command has changed nothing, and returns kRefused.
-int refuse(const std::vector<std::string>& reasons);
+int print_error(const Error& error);
+// Writes the reasons why a command has changed nothing, and returns kExitFailure.
+int print_refusal(const std::vector<std::string>& reasons);
 
 // Each function prints the response of the request's command, as text or as JSON, or else the
 // error. It returns the exit status.

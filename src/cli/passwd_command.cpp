@@ -36,26 +36,26 @@ constexpr std::size_t kGeneratedBytes = 16;  // Of a password, which has them as
 constexpr std::uint32_t kNewScramIterations = 15'000;  // RFC 7677 wants 4,096 at least.
 
 // The terminal shows nothing of what is typed meanwhile.
-class Unseen {
+class EchoOff {
  public:
-  Unseen() {
+  EchoOff() {
     if (::tcgetattr(STDIN_FILENO, &before_) != 0) return;
     termios quiet = before_;
     quiet.c_lflag &= ~static_cast<tcflag_t>(ECHO);
     changed_ = ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &quiet) == 0;
   }
-  ~Unseen() {
+  ~EchoOff() {
     if (changed_) ::tcsetattr(STDIN_FILENO, TCSAFLUSH, &before_);
   }
-  Unseen(const Unseen&) = delete;
-  Unseen& operator=(const Unseen&) = delete;
+  EchoOff(const EchoOff&) = delete;
+  EchoOff& operator=(const EchoOff&) = delete;
 
  private:
   termios before_{};
   bool changed_ = false;
 };
 
-std::string ask(const char* prompt) {
+std::string prompt_for(const char* prompt) {
   std::cerr << prompt << std::flush;
   std::string line;
   std::getline(std::cin, line);
@@ -66,9 +66,10 @@ std::string ask(const char* prompt) {
 Result<std::string> read_password() {
   std::string password;
   if (::isatty(STDIN_FILENO) == 1) {
-    const Unseen unseen;
-    password = ask("Password: ");
-    if (ask("Again: ") != password) return failure("The two passwords differ; nothing is changed.");
+    const EchoOff echo_off;
+    password = prompt_for("Password: ");
+    if (prompt_for("Again: ") != password)
+      return failure("The two passwords differ; nothing is changed.");
   } else {
     std::getline(std::cin, password);
   }
@@ -217,7 +218,7 @@ Result<EditedFile> file_in_force(const AdminClient& client) {
 }
 
 // For a file that is not in the log. Returns where the change is in force, as a sentence.
-Result<std::string> put_in_force(const AdminClient& client) {
+Result<std::string> reload_broker(const AdminClient& client) {
   const auto reloaded = client.ask_rows("config reload");
   if (reloaded) return std::string("In force on this node.");
   if (reloaded.error().cause == Error::Cause::no_broker)
@@ -250,7 +251,7 @@ Result<std::vector<Json>> generate_in_item(const AdminClient& client, const Requ
   const auto rows = client.ask_rows("config commit", arguments);
   if (!rows) return failure(rows.error().text);
   pull_after_change(client);
-  if (!request.json && !rows->empty()) inform(text_of(rows->back(), "change"));
+  if (!request.json && !rows->empty()) print_note(text_of(rows->back(), "change"));
   return std::move(users->rows);
 }
 
@@ -268,10 +269,10 @@ Result<std::vector<Json>> edit_item(const AdminClient& client, const Request& re
       "passwd change",
       Json{{"name", item}, {"user", change->user}, {"payload", change->line}, {"author", author}});
   if (!rows || rows->empty())
-    return failure(rows ? "The broker's answer is empty." : rows.error().text);
+    return failure(rows ? "The broker's response is empty." : rows.error().text);
   pull_after_change(client);
   if (!request.json)
-    for (const Json& row : std::span(*rows).subspan(1)) inform(text_of(row, "change"));
+    for (const Json& row : std::span(*rows).subspan(1)) print_note(text_of(row, "change"));
   return std::vector<Json>{change->row(text_of(rows->back(), "done"))};
 }
 
@@ -299,23 +300,24 @@ Result<std::vector<Json>> edit_file(const Request& request, const EditedFile& fi
 int run_passwd(const AdminClient& client, const Request& request) {
   const std::string named = text_of(request.arguments, "password_file");
   const auto file = named.empty() ? file_in_force(client) : EditedFile{named, {}};
-  if (!file) return complain(file.error());
+  if (!file) return print_error(file.error());
   const auto rows = file->item.empty() ? edit_file(request, *file)
                                        : edit_item(client, request, file->item, login_name());
-  if (const int status = print_rows(request, rows); status != kDone) return status;
+  if (const int status = print_rows(request, rows); status != kExitOk) return status;
   if (!std::cout && request.command->name == "passwd generate")
-    return complain(kRefused,
-                    "The passwords are stored, but could not be written to the output. Make room "
-                    "there, and repeat the command with --replace.");
-  if (request.command->name == "passwd list" || !file->item.empty()) return kDone;
+    return print_error(
+        "The passwords are stored, but could not be written to the output. Make room "
+        "there, and repeat the command with --replace.");
+  if (request.command->name == "passwd list" || !file->item.empty()) return kExitOk;
   if (!named.empty()) {
-    if (!request.json) inform("To apply this to a running broker, run 'tandemqctl config reload'.");
-    return kDone;
+    if (!request.json)
+      print_note("To apply this to a running broker, run 'tandemqctl config reload'.");
+    return kExitOk;
   }
-  const auto where = put_in_force(client);
-  if (!where) return complain(where.error());
-  inform(*where);
-  return kDone;
+  const auto where = reload_broker(client);
+  if (!where) return print_error(where.error());
+  print_note(*where);
+  return kExitOk;
 }
 
 }  // namespace tandemq

@@ -24,16 +24,16 @@ class Printer {
         screen_(screen),
         table_(command.columns, screen) {}
 
-  std::string take(std::string_view line, Instant now);
+  std::string add_line(std::string_view line, Instant now);
   // Behind the last line. A list that came whole has its titles even if it has no rows.
-  std::string finish(bool whole, Instant now);
+  std::string finish(bool complete, Instant now);
 
   // What an answer that began well said at its end; empty if nothing went wrong.
   [[nodiscard]] const std::string& error() const { return error_; }
 
  private:
   std::string flush(Instant now);
-  std::string begin_second(const Json& row);
+  std::string begin_sample(const Json& row);
 
   const Command& command_;
   bool json_;
@@ -42,8 +42,8 @@ class Printer {
   RowTable table_;
   std::vector<Json> rows_;
   bool printed_ = false;
-  std::size_t sentences_ = 0;   // They come behind the rows.
-  std::int64_t second_ms_ = 0;  // The time of the last row of `clients top`.
+  std::size_t notes_ = 0;       // They come behind the rows.
+  std::int64_t sample_ms_ = 0;  // The time of the last row of `clients top`.
   std::string error_;
 };
 

@@ -16,7 +16,7 @@ namespace {
 
 using asio::ip::tcp;
 
-constexpr Milliseconds kProbeEvery = 10ms;
+constexpr Milliseconds kProbeInterval = 10ms;
 constexpr Seconds kProbeTimeout = 1s;
 constexpr std::uint32_t kConnackSize = 4;  // In MQTT 3.1.1.
 
@@ -63,7 +63,7 @@ struct Prober::Probe : std::enable_shared_from_this<Prober::Probe> {
   }
 
   void served() {
-    prober.answers_.put({asked, Clock::now()});
+    prober.responses_.put({sent_at, Clock::now()});
     end();
   }
 
@@ -75,8 +75,8 @@ struct Prober::Probe : std::enable_shared_from_this<Prober::Probe> {
   Prober& prober;
   const std::shared_ptr<MqttConnection> connection;
   asio::steady_timer timer;
-  const std::uint64_t number = ++prober.asked_;
-  const Clock::time_point asked = Clock::now();
+  const std::uint64_t number = ++prober.probe_count_;
+  const Clock::time_point sent_at = Clock::now();
 };
 
 Result<void> Prober::start(const std::vector<DrillTarget>& targets) {
@@ -89,22 +89,22 @@ Result<void> Prober::start(const std::vector<DrillTarget>& targets) {
     targets_.push_back(
         {found.begin()->endpoint().address().to_string(), target.port, target.speaks_mqtt});
   }
-  worker_.post([this] { ask_all(); });
+  worker_.post([this] { probe_all(); });
   worker_.start("prober");
   return {};
 }
 
-std::vector<Prober::Answer> Prober::take() {
-  std::vector<Answer> answers;
-  answers_.drain(answers);
-  return answers;
+std::vector<Prober::Response> Prober::take_responses() {
+  std::vector<Response> responses;
+  responses_.drain(responses);
+  return responses;
 }
 
-void Prober::ask_all() {
+void Prober::probe_all() {
   for (const DrillTarget& target : targets_) std::make_shared<Probe>(*this)->begin(target);
-  timer_.expires_after(kProbeEvery);
+  timer_.expires_after(kProbeInterval);
   timer_.async_wait([this](const asio::error_code& error) {
-    if (!error) ask_all();
+    if (!error) probe_all();
   });
 }
 

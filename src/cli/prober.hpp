@@ -22,9 +22,9 @@ namespace tandemq {
 class Prober {
  public:
   using Clock = std::chrono::steady_clock;
-  struct Answer {
-    Clock::time_point asked;
-    Clock::time_point answered;
+  struct Response {
+    Clock::time_point sent_at;
+    Clock::time_point received_at;
   };
 
   ~Prober() { worker_.stop(); }
@@ -32,19 +32,21 @@ class Prober {
   // Once. The error says which name has no address.
   Result<void> start(const std::vector<DrillTarget>& targets);
   // The answers since the last call.
-  [[nodiscard]] std::vector<Answer> take();
-  [[nodiscard]] std::uint64_t asked() const { return asked_.load(); }  // Since the start.
+  [[nodiscard]] std::vector<Response> take_responses();
+  [[nodiscard]] std::uint64_t probe_count() const {
+    return probe_count_.load();
+  }  // Since the start.
 
  private:
   struct Probe;
 
-  void ask_all();
+  void probe_all();
 
   WorkerThread worker_;
   asio::steady_timer timer_{worker_.io()};
   std::vector<DrillTarget> targets_;  // Each host is an IP address.
-  std::atomic<std::uint64_t> asked_{0};
-  Mailbox<Answer> answers_{kUnbounded, [] {}};
+  std::atomic<std::uint64_t> probe_count_{0};
+  Mailbox<Response> responses_{kUnbounded, [] {}};
 };
 
 }  // namespace tandemq

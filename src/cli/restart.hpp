@@ -13,7 +13,7 @@ enum class RestartStep : std::uint8_t {
   restart,     // Clients of this node notice nothing, or it is alone.
   switchover,  // The other node is in sync and leads first.
   wait,        // This node leads, and the other one is on its way.
-  keep,        // This node leads, and the other one is away or blocked.
+  blocked,     // This node leads, and the other one is away or blocked.
 };
 
 RestartStep restart_step(const Json& status);
@@ -21,16 +21,16 @@ RestartStep restart_step(const Json& status);
 std::string restart_refusal(const Json& status);
 
 // After the restart: what is still missing.
-enum class RestartLack : std::uint8_t {
-  nothing,
-  answer,
-  other_node,  // It is not connected.
-  sync,
+enum class RestartProblem : std::uint8_t {
+  none,
+  no_response,
+  peer_disconnected,  // It is not connected.
+  not_in_sync,
 };
 
 // `status`: null if the node does not answer.
-RestartLack restart_lack(const Json* status);
+RestartProblem restart_problem(const Json* status);
 // For the operator, with what to do; not of `nothing`.
-std::string sentence_of(RestartLack lack);
+std::string restart_problem_text(RestartProblem problem);
 
 }  // namespace tandemq

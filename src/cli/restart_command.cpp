@@ -16,10 +16,10 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr Milliseconds kLookEvery = 100ms;
+constexpr Milliseconds kRestartPollInterval = 100ms;
 constexpr Milliseconds kAwayTimeout = 30s;  // The other node may be restarting, too.
 constexpr int kRefusalsMax = 7;             // The pauses double, and add up to 13 s.
-constexpr int kMovesMax = 2;
+constexpr int kSwitchoversMax = 2;
 
 class RestartRun {
  public:
@@ -30,7 +30,7 @@ class RestartRun {
   Result<std::string> run() {
     while (true) {
       const auto status = await_status(client_, before_ ? timeout_ - waited() : 0ms);
-      if (!status && !before_) return restart_silent();
+      if (!status && !before_) return restart_unresponsive();
       if (!status) return failure("Not restarted: " + status.error().text);
       const RestartStep step = restart_step(*status);
       if (!checked_ && !check_config())
@@ -39,12 +39,12 @@ class RestartRun {
       if (step == RestartStep::restart) return restart();
       if (step == RestartStep::switchover) {
         if (auto moved = switch_over(); !moved) return tl::unexpected(moved.error());
-      } else if (waited() >= (step == RestartStep::keep ? away_timeout() : timeout_)) {
+      } else if (waited() >= (step == RestartStep::blocked ? away_timeout() : timeout_)) {
         return failure(restart_refusal(*status));
       } else if (!std::exchange(waits_, true)) {
-        inform("Waiting for the other node, which cannot take over yet.");
+        print_note("Waiting for the other node, which cannot take over yet.");
       }
-      std::this_thread::sleep_for(kLookEvery);
+      std::this_thread::sleep_for(kRestartPollInterval);
     }
   }
 
@@ -59,26 +59,26 @@ class RestartRun {
   // the first ones.
   Result<void> switch_over() {
     if (waited() < next_attempt_ && waited() < timeout_) return {};
-    if (moves_ == kMovesMax)
+    if (switchovers_ == kSwitchoversMax)
       return failure(
-          "Not restarted: the other node gives the lead back after each switchover. The old "
-          "program goes on. Run 'tandemqctl doctor' there.");
+          "Not restarted: the other node gives the lead back after each switchover. The broker "
+          "keeps running. Run 'tandemqctl doctor' there.");
     const auto moved = client_.ask("switchover");
-    if (moved) ++moves_;
+    if (moved) ++switchovers_;
     if (!moved && (++refusals_ == kRefusalsMax || waited() >= timeout_))
       return failure(
-          "Not restarted, because the switchover was refused: {}\nThe old program goes on. Run "
+          "Not restarted, because the switchover was refused: {}\nThe broker keeps running. Run "
           "'tandemqctl doctor' on both nodes.",
           moved.error().text);
-    if (!moved) next_attempt_ = waited() + kLookEvery * (1 << refusals_);
+    if (!moved) next_attempt_ = waited() + kRestartPollInterval * (1 << refusals_);
     return {};
   }
 
   // One that does not answer may have no admin.socket, so its answer is not waited for.
-  static Result<std::string> restart_silent() {
+  static Result<std::string> restart_unresponsive() {
     if (!systemctl({"is-active", "--quiet", kBrokerUnit}))
       return failure(
-          "Not restarted: the broker does not run. To start it, run 'systemctl start {}'.",
+          "Not restarted: the broker is not running. To start it, run 'systemctl start {}'.",
           kBrokerUnit);
     if (auto done = systemctl({"try-restart", kBrokerUnit}); !done)
       return tl::unexpected(done.error());
@@ -91,7 +91,8 @@ class RestartRun {
     if (auto done = systemctl({"try-restart", kBrokerUnit}); !done)
       return tl::unexpected(done.error());
     return await_pair(client_, timeout_ - waited()).map([this] {
-      return std::string(moves_ > 0 ? "restarted, after the other node took over" : "restarted");
+      return std::string(switchovers_ > 0 ? "restarted, after the other node took over"
+                                          : "restarted");
     });
   }
 
@@ -101,7 +102,7 @@ class RestartRun {
   const Clock::time_point began_ = Clock::now();
   bool checked_ = false;
   bool waits_ = false;
-  int moves_ = 0;
+  int switchovers_ = 0;
   int refusals_ = 0;
   Milliseconds next_attempt_{};  // The time of the next switchover, counted from began_.
 };
@@ -115,14 +116,14 @@ Result<Json> await_status(const AdminClient& client, Milliseconds timeout) {
 
 Result<void> await_pair(const AdminClient& client, Milliseconds timeout) {
   const auto away_until = Clock::now() + kAwayTimeout;
-  RestartLack lack{};
+  RestartProblem problem{};
   poll_until(timeout, [&] {
     const auto status = client.ask("status");
-    lack = restart_lack(status ? &*status : nullptr);
-    return lack == RestartLack::nothing ||
-           (lack == RestartLack::other_node && Clock::now() >= away_until);
+    problem = restart_problem(status ? &*status : nullptr);
+    return problem == RestartProblem::none ||
+           (problem == RestartProblem::peer_disconnected && Clock::now() >= away_until);
   });
-  return lack == RestartLack::nothing ? Result<void>() : failure(sentence_of(lack));
+  return problem == RestartProblem::none ? Result<void>() : failure(restart_problem_text(problem));
 }
 
 Result<std::string> restart_node(const AdminClient& client, Milliseconds timeout,
@@ -132,9 +133,9 @@ Result<std::string> restart_node(const AdminClient& client, Milliseconds timeout
 
 int run_restart(const AdminClient& client, const Request& request) {
   const auto timeout = parse_duration(request.arguments.value("timeout", std::string("5m")));
-  if (!timeout) return complain(kWrongUse, timeout.error().text);
+  if (!timeout) return print_usage_error(timeout.error().text);
   const auto done = restart_node(client, *timeout, nullptr);
-  return done ? print_record(request, Json{{"done", *done}}) : complain(done.error());
+  return done ? print_record(request, Json{{"done", *done}}) : print_error(done.error());
 }
 
 }  // namespace tandemq

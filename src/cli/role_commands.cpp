@@ -18,7 +18,7 @@ constexpr Milliseconds kFenceTimeout = 40s;  // The command has 30 s.
 constexpr Milliseconds kHealthTimeout = 3s;  // A broker that is busy answers within 1 s.
 
 // The last answer, shown after a timeout.
-std::string last_words(const Result<Json>& status) {
+std::string describe_status(const Result<Json>& status) {
   if (!status) return status.error().text;
   const Json state = state_of(*status);
   const std::string role = state["role"];
@@ -33,7 +33,7 @@ int run_wait(const AdminClient& client, const Request& request) {
   const Json& arguments = request.arguments;
   const std::string text = arguments.value("timeout", std::string("30s"));
   const auto timeout = parse_duration(text);
-  if (!timeout) return complain(kWrongUse, timeout.error().text);
+  if (!timeout) return print_usage_error(timeout.error().text);
   const WantedState wanted{arguments.value("role", std::string()),
                            arguments.value("in_sync", false)};
   const Clock::time_point began = Clock::now();
@@ -47,17 +47,17 @@ int run_wait(const AdminClient& client, const Request& request) {
       return print_record(request, record);
     }
     const bool is_other_version = !status && status.error().cause == Error::Cause::usage;
-    if (is_other_version) return complain(status.error());
+    if (is_other_version) return print_error(status.error());
     if (waited >= *timeout)
-      return complain(kRefused, fmt::format("waited {} for {} in vain. {}", text, name_of(wanted),
-                                            last_words(status)));
+      return print_error(fmt::format("timed out after {} waiting for {}. {}", text, name_of(wanted),
+                                     describe_status(status)));
     std::this_thread::sleep_for(std::min(kAdminPollInterval, *timeout - waited));
   }
 }
 
 int run_health(const AdminClient& client, const Request& request) {
   const auto health = AdminClient(client.socket_path(), kHealthTimeout).ask("health");
-  if (!health) return complain(health.error());
+  if (!health) return print_error(health.error());
   print_record(request, health);
   const Json& arguments = request.arguments;
   const bool asks_live = arguments.value("live", false);
@@ -66,22 +66,22 @@ int run_health(const AdminClient& client, const Request& request) {
   const bool good = (!asks_live || health->value("live", false)) &&
                     (!asks_serving || health->value("primary", false)) &&
                     (!asks_ready || health->value("ready", false));
-  return good ? kDone : kRefused;
+  return good ? kExitOk : kExitFailure;
 }
 
 int run_verify(const AdminClient& client, const Request& request) {
   const auto verified = client.ask("verify");
-  if (!verified) return complain(kWrongUse, verified.error().text);
+  if (!verified) return print_usage_error(verified.error().text);
   print_record(request, verified);
-  return verified->value("verdict", std::string()) == "equal" ? kDone : kRefused;
+  return verified->value("verdict", std::string()) == "equal" ? kExitOk : kExitFailure;
 }
 
 int run_fence(const AdminClient& client, const Request& request) {
   const auto fenced =
       AdminClient(client.socket_path(), kFenceTimeout).ask("fence", request.arguments);
-  if (!fenced) return complain(fenced.error());
+  if (!fenced) return print_error(fenced.error());
   print_record(request, fenced);
-  return fenced->value("succeeded", false) ? kDone : kRefused;
+  return fenced->value("succeeded", false) ? kExitOk : kExitFailure;
 }
 
 }  // namespace tandemq

@@ -30,7 +30,7 @@ Result<void> run_program(std::vector<std::string> words) {
   if (error != 0) return failure(std::string("cannot be run: ") + std::strerror(error));
   int status = 0;
   while (::waitpid(process, &status, 0) < 0)
-    if (errno != EINTR) return failure("is lost");
+    if (errno != EINTR) return failure("has an unknown result");
   if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return {};
   return failure("has failed");
 }

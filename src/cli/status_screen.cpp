@@ -140,7 +140,7 @@ bool was_promoted(const Json& status) {
 }
 
 // What is wrong with the node itself; the rows of `problems` tell the rest.
-std::string trouble_of(const Json& status) {
+std::string node_problems_of(const Json& status) {
   std::string text;
   const std::string verdict = text_at(status, "/failover/verdict/state");
   if (status.contains(Json::json_pointer("/other_site/other_primary"))) {
@@ -205,7 +205,7 @@ std::string status_screen(const Json& status, const std::vector<Json>& problems,
     open.push_back(&one);
     count += 1 + one.value("others", std::size_t{0});
   }
-  std::string health = trouble_of(status);
+  std::string health = node_problems_of(status);
   add_count(health, count, "problem", "problems");
   Lines lines(screen);
   lines.add("role", role_of(status));

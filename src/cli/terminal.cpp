@@ -9,15 +9,15 @@
 
 namespace tandemq {
 
-Screen screen_of_output() {
-  constexpr std::size_t kUsualColumns = 80;
+Screen stdout_screen() {
+  constexpr std::size_t kDefaultColumns = 80;
   if (::isatty(STDOUT_FILENO) == 0) return {};
   winsize size{};
   const bool known = ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0;
   const char* term = std::getenv("TERM");
   const char* plain = std::getenv("NO_COLOR");
   const bool dumb = term == nullptr || std::string_view(term) == "dumb";
-  return {known ? size.ws_col : kUsualColumns, !dumb && (plain == nullptr || *plain == '\0')};
+  return {known ? size.ws_col : kDefaultColumns, !dumb && (plain == nullptr || *plain == '\0')};
 }
 
 std::string login_name() {

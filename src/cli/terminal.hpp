@@ -8,7 +8,7 @@
 namespace tandemq {
 
 // Returns the width and the colours; none for a file or a pipe. Honours NO_COLOR and TERM=dumb.
-Screen screen_of_output();
+Screen stdout_screen();
 // Returns the name of the user, or under sudo that of the user who ran sudo.
 std::string login_name();
 

@@ -22,24 +22,24 @@
 namespace tandemq {
 namespace {
 
-using Asked = Arguments::Action;
+using DaemonAction = Arguments::Action;
 
 struct Switch {
   std::string_view name;
-  Asked action;
-  std::string_view about;
+  DaemonAction action;
+  std::string_view description;
 };
 constexpr std::array kSwitches = {
-    Switch{"help", Asked::help, "print this help"},
-    Switch{"repair", Asked::repair,
+    Switch{"help", DaemonAction::help, "print this help"},
+    Switch{"repair", DaemonAction::repair,
            "start even if stored data are damaged, and move them to data.dir/quarantine"},
-    Switch{"version", Asked::version,
+    Switch{"version", DaemonAction::version,
            "print the version; with --verbose, also the libraries and their licences"},
-    Switch{"check-config", Asked::check_config,
+    Switch{"check-config", DaemonAction::check_config,
            "check the configuration and report every problem; exit with status 1 on an error"},
-    Switch{"print-config-sample", Asked::print_config_sample,
+    Switch{"print-config-sample", DaemonAction::print_config_sample,
            "print a configuration file that explains every setting"},
-    Switch{"print-config-man", Asked::print_config_man,
+    Switch{"print-config-man", DaemonAction::print_config_man,
            "print the manual page of the configuration file"},
 };
 constexpr std::string_view kConfigSwitch = "config";
@@ -53,9 +53,9 @@ std::vector<CommandSwitch> command_switches() {
   return all;
 }
 
-std::string help_line(std::string name, std::string_view about) {
+std::string help_line(std::string name, std::string_view description) {
   name.resize(std::max(name.size() + 1, kNameWidth), ' ');
-  return fmt::format("  {}{}\n", name, wrap(about, kHelpWidth, name.size() + 2));
+  return fmt::format("  {}{}\n", name, wrap(description, kHelpWidth, name.size() + 2));
 }
 
 std::string help_text() {
@@ -63,42 +63,43 @@ std::string help_text() {
       "Usage: tandemqd [--config=FILE] [--KEY=VALUE ...]\nRuns the tandemq MQTT broker.\n\n";
   text +=
       help_line("--config=FILE", "read the configuration from FILE; by default no file is read");
-  for (const Switch& row : kSwitches) text += help_line("--" + std::string(row.name), row.about);
+  for (const Switch& row : kSwitches)
+    text += help_line("--" + std::string(row.name), row.description);
   text += "\nSettings, with their defaults. On the command line they override FILE:\n" + key_list();
   return text;
 }
 
 // What the parts of the daemon would refuse when they are built.
 void check_parts(const Config& config, std::vector<Finding>& findings) {
-  const auto take = [&](const std::string& key, const auto& parsed) {
+  const auto check = [&](const std::string& key, const auto& parsed) {
     if (!parsed) findings.push_back({Finding::Severity::error, key + parsed.error().text});
   };
-  const auto take_file = [&](const std::string& key, const std::string& path, auto parse) {
+  const auto check_file = [&](const std::string& key, const std::string& path, auto parse) {
     if (path.empty()) return;
     if (const auto text = read_text_file(path))
-      take(fmt::format("{} = {}: ", key, path), parse(*text));
+      check(fmt::format("{} = {}: ", key, path), parse(*text));
   };
-  const auto take_command = [&](const std::string& key, const std::string& text) {
-    if (!text.empty()) take(key + ": ", parse_command(text));
+  const auto check_command = [&](const std::string& key, const std::string& text) {
+    if (!text.empty()) check(key + ": ", parse_command(text));
   };
-  take_file("auth.password_file", config.auth.password_file, PasswordFile::parse);
-  take_file("auth.acl_file", config.auth.acl_file, Acl::parse);
+  check_file("auth.password_file", config.auth.password_file, PasswordFile::parse);
+  check_file("auth.acl_file", config.auth.acl_file, Acl::parse);
   for (const ListenerConfig& listener : config.listeners) {
     const std::string place = fmt::format("listener = '{}': ", listener.url);
-    take_file(place + "auth.password_file", listener.auth.password_file.value_or(""),
-              PasswordFile::parse);
-    take_file(place + "auth.acl_file", listener.auth.acl_file.value_or(""), Acl::parse);
+    check_file(place + "auth.password_file", listener.auth.password_file.value_or(""),
+               PasswordFile::parse);
+    check_file(place + "auth.acl_file", listener.auth.acl_file.value_or(""), Acl::parse);
   }
-  take_file("auth.jwt_keys", config.auth.jwt_keys, parse_jwt_keys);
+  check_file("auth.jwt_keys", config.auth.jwt_keys, parse_jwt_keys);
   if (const auto text = read_text_file(config.bridge_file); !config.bridge_file.empty() && text)
-    take("bridge.file: ", parse_bridges(*text, config.bridge_file, config.cluster_id));
-  if (!config.auth.http_url.empty()) take("", parse_http_login_url(config.auth.http_url));
-  for (const std::string& url : config.witness.etcd) take("", parse_etcd_url(url));
-  take_command("failover.fence_command", config.failover.fence_command);
-  take_command("vip.command", config.failover.vip_command);
+    check("bridge.file: ", parse_bridges(*text, config.bridge_file, config.cluster_id));
+  if (!config.auth.http_url.empty()) check("", parse_http_login_url(config.auth.http_url));
+  for (const std::string& url : config.witness.etcd) check("", parse_etcd_url(url));
+  check_command("failover.fence_command", config.failover.fence_command);
+  check_command("vip.command", config.failover.vip_command);
 }
 
-Answer check_everything(const Arguments& arguments) {
+ActionOutput check_everything(const Arguments& arguments) {
   LoadedConfig loaded = load_config(arguments.config_path, arguments.command_line);
   const ActingAs daemon_user(owner_of(loaded.config.data_dir));
   const std::vector<Finding> of_files = check_files(loaded.config);
@@ -109,8 +110,8 @@ Answer check_everything(const Arguments& arguments) {
   return {0, "The configuration is valid.\n", report};
 }
 
-void take_switch(const Setting& used, Arguments& arguments) {
-  const auto complain = [&](const std::string& text) {
+void apply_switch(const Setting& used, Arguments& arguments) {
+  const auto add_error = [&](const std::string& text) {
     arguments.command_line.findings.push_back(
         {Finding::Severity::error, fmt::format("{}: --{}{}", used.place, used.key, text)});
   };
@@ -121,11 +122,12 @@ void take_switch(const Setting& used, Arguments& arguments) {
   const auto row = std::find_if(kSwitches.begin(), kSwitches.end(),
                                 [&](const Switch& each) { return each.name == used.key; });
   if (row == kSwitches.end()) {  // --config
-    if (used.value.empty() || !arguments.config_path.empty()) complain(" has to name one file");
+    if (used.value.empty() || !arguments.config_path.empty())
+      add_error(" must name exactly one file");
     arguments.config_path = used.value;
     return;
   }
-  if (arguments.action != Asked::run) complain(" comes after another switch, give only one");
+  if (arguments.action != DaemonAction::run) add_error(" cannot be combined with another action");
   arguments.action = row->action;
 }
 
@@ -136,31 +138,31 @@ Result<Arguments> parse_arguments(int argc, const char* const* argv) {
   Arguments arguments;
   arguments.command_line = parse_command_line(words, command_switches());
   std::vector<Finding>& findings = arguments.command_line.findings;
-  for (const Setting& used : arguments.command_line.switches_used) take_switch(used, arguments);
-  if (arguments.verbose && arguments.action != Asked::version)
+  for (const Setting& used : arguments.command_line.switches_used) apply_switch(used, arguments);
+  if (arguments.verbose && arguments.action != DaemonAction::version)
     findings.push_back({Finding::Severity::error,
                         "command line: --verbose needs --version; for a more detailed log, use "
                         "--log.level=debug"});
   // A configuration that is to be checked is judged as a whole, with what its file says.
-  if (!any_error(findings) || arguments.action == Asked::check_config) return arguments;
+  if (!any_error(findings) || arguments.action == DaemonAction::check_config) return arguments;
   return failure(report_of(findings) + "Try: tandemqd --help\n");
 }
 
-std::optional<Answer> answer(const Arguments& arguments) {
+std::optional<ActionOutput> run_action(const Arguments& arguments) {
   switch (arguments.action) {
-    case Asked::run:
-    case Asked::repair:
+    case DaemonAction::run:
+    case DaemonAction::repair:
       return std::nullopt;
-    case Asked::help:
-      return Answer{0, help_text(), {}};
-    case Asked::version:
-      return Answer{0, fmt::format("tandemqd {}\n", kVersion), {}};
-    case Asked::check_config:
+    case DaemonAction::help:
+      return ActionOutput{0, help_text(), {}};
+    case DaemonAction::version:
+      return ActionOutput{0, fmt::format("tandemqd {}\n", kVersion), {}};
+    case DaemonAction::check_config:
       return check_everything(arguments);
-    case Asked::print_config_sample:
-      return Answer{0, sample_config(), {}};
-    case Asked::print_config_man:
-      return Answer{0, config_man_page(), {}};
+    case DaemonAction::print_config_sample:
+      return ActionOutput{0, sample_config(), {}};
+    case DaemonAction::print_config_man:
+      return ActionOutput{0, config_man_page(), {}};
   }
   return std::nullopt;
 }

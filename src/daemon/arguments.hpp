@@ -28,7 +28,7 @@ struct Arguments {
   SettingList command_line;  // For load_config(), at start and on SIGHUP.
 };
 
-struct Answer {
+struct ActionOutput {
   int exit_code = 0;   // 1: there is an error.
   std::string output;  // For standard output.
   std::string errors;  // For standard error.
@@ -39,6 +39,6 @@ Result<Arguments> parse_arguments(int argc, const char* const* argv);
 
 // Nothing for Action::run and Action::repair: then load_config(config_path, command_line) is next.
 // Reads the disk for Action::check_config only.
-std::optional<Answer> answer(const Arguments& arguments);
+std::optional<ActionOutput> run_action(const Arguments& arguments);
 
 }  // namespace tandemq

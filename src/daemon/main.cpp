@@ -55,9 +55,8 @@ void raise_file_limit(std::uint32_t wanted, spdlog::logger& log) {
   const std::uint32_t most = clients_max(wanted, files, 0);
   if (most < wanted)
     log.warn(
-        "limits.max_connections is {}, but this process may open {} files only, which is enough "
-        "for "
-        "{} clients; raise LimitNOFILE of the service",
+        "limits.max_connections is {}, but this process may open only {} files, which is enough "
+        "for {} clients; raise LimitNOFILE of the service",
         wanted, files, most);
 }
 
@@ -67,23 +66,23 @@ class Signals {
  public:
   Signals() { wait(); }
 
-  bool end_asked() {
+  bool stop_requested() {
     io_.poll();
-    return end_asked_;
+    return stop_requested_;
   }
 
  private:
   void wait() {
     set_.async_wait([this](const asio::error_code& error, int signal) {
       if (error) return;
-      if (signal != SIGHUP) end_asked_ = true;
+      if (signal != SIGHUP) stop_requested_ = true;
       wait();
     });
   }
 
   asio::io_context io_;
   asio::signal_set set_{io_, SIGTERM, SIGINT, SIGHUP};
-  bool end_asked_ = false;
+  bool stop_requested_ = false;
 };
 
 // systemd names the socket behind the standard error as "device:inode".
@@ -140,7 +139,7 @@ int serve(const Arguments& arguments) {
     }
     Node node(configuration, admin_socket, std::move(*data), counts, log);
     if (const auto started = node.start(); !started) return fail(started.error().text);
-    again = node.run() && !signals->end_asked();
+    again = node.run() && !signals->stop_requested();
   }
   leave_address(vip_config_of(config));
   log->info("stopped");
@@ -150,7 +149,7 @@ int serve(const Arguments& arguments) {
 int run(int argc, char** argv) {
   const auto arguments = parse_arguments(argc, argv);
   if (!arguments) return fail(arguments.error().text);
-  if (const auto reply = answer(*arguments)) {
+  if (const auto reply = run_action(*arguments)) {
     std::fputs(reply->output.c_str(), stdout);
     if (arguments->verbose && reply->exit_code == 0) std::fputs(kComponents, stdout);
     std::fputs(reply->errors.c_str(), stderr);

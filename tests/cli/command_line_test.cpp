@@ -12,13 +12,13 @@ using Action = Request::Action;
 namespace {
 
 Request parsed(const std::vector<std::string>& words) {
-  Result<Request> request = parse_words(words);
+  Result<Request> request = parse_request(words);
   REQUIRE_MESSAGE(request.has_value(), request.error().text);
   return std::move(*request);
 }
 
 std::string problem(const std::vector<std::string>& words) {
-  const Result<Request> request = parse_words(words);
+  const Result<Request> request = parse_request(words);
   return request ? "" : request.error().text;
 }
 

@@ -26,28 +26,29 @@ Json status(const char* role, bool in_sync) {
           {"replication", {{"committed", 98}}}};
 }
 
-DrillLook look_at(const char* role, std::uint64_t term, std::uint64_t lsn) {
-  DrillLook look = drill_look_of(status(role, true));
-  look.term = term;
-  look.lsn = look.peer_lsn = look.committed = lsn;
-  return look;
+DrillSnapshot look_at(const char* role, std::uint64_t term, std::uint64_t lsn) {
+  DrillSnapshot snapshot = drill_snapshot_of(status(role, true));
+  snapshot.term = term;
+  snapshot.lsn = snapshot.peer_lsn = snapshot.committed = lsn;
+  return snapshot;
 }
 
 // There and back without a loss.
 Drill whole() {
   Drill drill;
   drill.before = look_at("primary", 3, 100);
-  drill.there = {"b", 4, 105, 20ms, 80ms, 40, 30, 2'000ms};
+  drill.switchover = {"b", 4, 105, 20ms, 80ms, 40, 30, 2'000ms};
   drill.between = look_at("standby", 4, 120);
-  drill.back = {"a", 5, 121, 25ms, 120ms, 44, 32, 2'100ms};
+  drill.switchback = {"a", 5, 121, 25ms, 120ms, 44, 32, 2'100ms};
   drill.after = look_at("primary", 5, 130);
-  for (DrillLook* look : {&drill.before, &drill.after}) look->digest = look->peer_digest = "0f";
+  for (DrillSnapshot* snapshot : {&drill.before, &drill.after})
+    snapshot->digest = snapshot->peer_digest = "0f";
   return drill;
 }
 
 std::string trouble_of(const Drill& drill) {
-  const DrillVerdict verdict = judge(drill);
-  return verdict.troubles.size() == 1 ? verdict.troubles.front() : std::string();
+  const DrillVerdict verdict = evaluate_drill(drill);
+  return verdict.problems.size() == 1 ? verdict.problems.front() : std::string();
 }
 
 bool has(const std::string& text, std::string_view part) {
@@ -55,7 +56,7 @@ bool has(const std::string& text, std::string_view part) {
 }
 
 std::string refusal(const Json& seen) {
-  const auto may = may_drill(seen);
+  const auto may = check_drill_possible(seen);
   return may ? std::string() : may.error().text;
 }
 
@@ -79,14 +80,14 @@ TEST_CASE("a drill begins on the primary of a pair in sync and nowhere else") {
 }
 
 TEST_CASE("a look has what the status says, and what the leader has acknowledged") {
-  const DrillLook leads = drill_look_of(status("primary", true));
-  CHECK(leads.leads);
-  CHECK(leads.peer == "b");
-  CHECK(leads.persistent_sessions == 7);
-  CHECK(leads.committed == 98);
+  const DrillSnapshot is_primary = drill_snapshot_of(status("primary", true));
+  CHECK(is_primary.is_primary);
+  CHECK(is_primary.peer == "b");
+  CHECK(is_primary.persistent_sessions == 7);
+  CHECK(is_primary.committed == 98);
   Json following = status("standby", true);
   following["peer"]["lsn"] = 140;
-  CHECK(drill_look_of(following).committed == 140);
+  CHECK(drill_snapshot_of(following).committed == 140);
 }
 
 TEST_CASE("the gap is the longest time between two answers, from the beginning to the end") {
@@ -100,72 +101,72 @@ TEST_CASE("the gap is the longest time between two answers, from the beginning t
 }
 
 TEST_CASE("there and back without a loss is as before, with the longer gap as RTO") {
-  const DrillVerdict verdict = judge(whole());
-  CHECK(verdict.troubles.empty());
+  const DrillVerdict verdict = evaluate_drill(whole());
+  CHECK(verdict.problems.empty());
   CHECK(verdict.rpo_records == 0);
   CHECK(verdict.rto == 120ms);
 }
 
 TEST_CASE("a new primary that begins behind what was acknowledged has lost something") {
   Drill drill = whole();
-  drill.there.lsn = 101;
-  CHECK(judge(drill).troubles.empty());
-  drill.there.lsn = 99;
-  CHECK(judge(drill).rpo_records == 2);
+  drill.switchover.lsn = 101;
+  CHECK(evaluate_drill(drill).problems.empty());
+  drill.switchover.lsn = 99;
+  CHECK(evaluate_drill(drill).rpo_records == 2);
   CHECK(trouble_of(drill) == "2 records of a were missing when b began to lead.");
 }
 
 TEST_CASE("records that were cut off are lost") {
   Drill drill = whole();
-  drill.cut_off = 5;
-  CHECK(judge(drill).rpo_records == 5);
+  drill.truncated_records = 5;
+  CHECK(evaluate_drill(drill).rpo_records == 5);
   CHECK(has(trouble_of(drill), "diverged list"));
 }
 
 TEST_CASE("whatever is not as before is told") {
   Drill drill = whole();
   drill.after.peer_digest = "10";
-  CHECK(trouble_of(drill) == "The digests of both nodes were not equal after it.");
+  CHECK(trouble_of(drill) == "The digests of the two nodes differed after the drill.");
   drill = whole();
   drill.before.digest = drill.before.peer_digest = "";
-  CHECK(trouble_of(drill) == "The digests of both nodes were not equal before it.");
+  CHECK(trouble_of(drill) == "The digests of the two nodes differed before the drill.");
   drill = whole();
-  drill.after.leads = false;
-  CHECK(trouble_of(drill) == "The node a does not lead again.");
+  drill.after.is_primary = false;
+  CHECK(trouble_of(drill) == "The node a is not the primary again.");
   drill = whole();
   drill.after.in_sync = false;
   CHECK(trouble_of(drill) == "The pair is not in sync again.");
   drill = whole();
   drill.between.persistent_sessions = 5;
-  CHECK(has(trouble_of(drill), "2 persistent sessions of 7 were missing after the first move"));
+  CHECK(has(trouble_of(drill), "2 persistent sessions of 7 were missing after the switchover"));
   drill = whole();
   drill.after.persistent_sessions = 6;
   CHECK(has(trouble_of(drill), "1 persistent sessions of 7 were missing at the end"));
   drill = whole();
-  drill.back.term = 4;
+  drill.switchback.term = 4;
   CHECK(has(trouble_of(drill), "not newer than 4"));
   drill = whole();
-  drill.there.gap.reset();
+  drill.switchover.gap.reset();
   CHECK(has(trouble_of(drill), "No client was served when b led"));
-  CHECK_FALSE(judge(drill).rto.has_value());
+  CHECK_FALSE(evaluate_drill(drill).rto.has_value());
 }
 
 TEST_CASE("more sessions, and a log that has grown, are no trouble") {
   Drill drill = whole();
   drill.after.persistent_sessions = 9;
   drill.after.lsn = 5'000;
-  CHECK(judge(drill).troubles.empty());
+  CHECK(evaluate_drill(drill).problems.empty());
 }
 
 TEST_CASE("after a failure it is said who leads and what to do") {
-  CHECK(has(after_failure("a", status("primary", true)), "a leads now, as before"));
-  const std::string other = after_failure("a", status("standby", true));
+  CHECK(has(drill_failure_advice("a", status("primary", true)), "a leads now, as before"));
+  const std::string other = drill_failure_advice("a", status("standby", true));
   CHECK(has(other, "b leads now and serves the clients; a is in sync."));
   CHECK(has(other, "tandemqctl switchover"));
-  CHECK(has(after_failure("a", std::nullopt), "does not answer"));
+  CHECK(has(drill_failure_advice("a", std::nullopt), "does not answer"));
   Json nobody = status("standby", false);
   nobody["peer"]["role"] = "standby";
-  CHECK(has(after_failure("a", nobody), "tandemqctl promote"));
+  CHECK(has(drill_failure_advice("a", nobody), "tandemqctl promote"));
 }
 
 TEST_CASE("clients connect where they are said to, to the virtual address, or to both nodes") {
@@ -208,14 +209,14 @@ TEST_CASE("a plain listener for other machines is asked first, and any free port
 
 TEST_CASE("the rows name their step, and have the figures as numbers") {
   const Drill drill = whole();
-  const std::vector<Json> moved = rows_of("switchover", drill.before, drill.there);
+  const std::vector<Json> moved = rows_of("switchover", drill.before, drill.switchover);
   CHECK(std::all_of(moved.begin(), moved.end(), [](const Json& row) {
     return row["step"] == "switchover" && row.contains("item") && row.contains("value");
   }));
   CHECK(std::count(moved.begin(), moved.end(),
                    drill_row("switchover", "time without service, ms", 80)) == 1);
   CHECK(rows_of("switched", drill.between).size() + 2 == rows_of("after", drill.after).size());
-  const std::vector<Json> result = rows_of(judge(drill));
+  const std::vector<Json> result = rows_of(evaluate_drill(drill));
   REQUIRE(result.size() == 3);
   CHECK(result[0] == drill_row("result", "RPO, records", 0));
   CHECK(result[1] == drill_row("result", "RTO, ms", 120));

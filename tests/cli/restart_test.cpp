@@ -25,7 +25,7 @@ TEST_CASE("a primary restarts after its standby has taken over") {
 }
 
 TEST_CASE("a primary whose standby is away is not restarted") {
-  CHECK(step("primary", false, false) == RestartStep::keep);
+  CHECK(step("primary", false, false) == RestartStep::blocked);
 }
 
 TEST_CASE("the verdict decides about a standby that is in sync") {
@@ -35,25 +35,26 @@ TEST_CASE("the verdict decides about a standby that is in sync") {
              {"may_switch", false},
              {"reason", "no cable"},
              {"remedy", "Plug it in"}};
-  CHECK(restart_step(status) == RestartStep::keep);
+  CHECK(restart_step(status) == RestartStep::blocked);
   CHECK(restart_refusal(status).find("take over: no cable. Plug it in. ") != std::string::npos);
   verdict["may_switch"] = true;
   CHECK(restart_step(status) == RestartStep::switchover);
 }
 
 TEST_CASE("a restart is complete when the node answers and is in sync again") {
-  const auto lack = [](bool connected, bool in_sync) {
+  const auto problem = [](bool connected, bool in_sync) {
     const Json status = {{"peer", {{"connected", connected}, {"in_sync", in_sync}}}};
-    return restart_lack(&status);
+    return restart_problem(&status);
   };
   const Json alone = {{"role", "primary"}};
-  CHECK(restart_lack(&alone) == RestartLack::nothing);
-  CHECK(lack(true, true) == RestartLack::nothing);
-  CHECK(lack(true, false) == RestartLack::sync);
-  CHECK(lack(false, false) == RestartLack::other_node);
-  CHECK(restart_lack(nullptr) == RestartLack::answer);
-  for (const RestartLack one : {RestartLack::sync, RestartLack::other_node, RestartLack::answer})
-    CHECK(sentence_of(one).starts_with("Restarted, but "));
+  CHECK(restart_problem(&alone) == RestartProblem::none);
+  CHECK(problem(true, true) == RestartProblem::none);
+  CHECK(problem(true, false) == RestartProblem::not_in_sync);
+  CHECK(problem(false, false) == RestartProblem::peer_disconnected);
+  CHECK(restart_problem(nullptr) == RestartProblem::no_response);
+  for (const RestartProblem one : {RestartProblem::not_in_sync, RestartProblem::peer_disconnected,
+                                   RestartProblem::no_response})
+    CHECK(restart_problem_text(one).starts_with("Restarted, but "));
 }
 
 }  // namespace tandemq

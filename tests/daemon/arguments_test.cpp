@@ -18,12 +18,12 @@ Result<Arguments> parse(const std::vector<const char*>& words) {
   return parse_arguments(static_cast<int>(argv.size()), argv.data());
 }
 
-Answer answer_to(const std::vector<const char*>& words) {
+ActionOutput output_of(const std::vector<const char*>& words) {
   const auto arguments = parse(words);
   REQUIRE(arguments.has_value());
-  const auto answered = answer(*arguments);
-  REQUIRE(answered.has_value());
-  return *answered;
+  const auto printed = run_action(*arguments);
+  REQUIRE(printed.has_value());
+  return *printed;
 }
 
 }  // namespace
@@ -35,7 +35,7 @@ TEST_CASE("without a switch tandemqd is a broker") {
   CHECK(arguments->config_path == "f");
   REQUIRE(arguments->command_line.settings.size() == 1);
   CHECK(arguments->command_line.settings[0].key == "node.id");
-  CHECK_FALSE(answer(*arguments).has_value());
+  CHECK_FALSE(run_action(*arguments).has_value());
 }
 
 TEST_CASE("no words at all are a command line too") {
@@ -55,7 +55,7 @@ TEST_CASE("each switch is its action") {
     const auto arguments = parse({row.first});
     REQUIRE(arguments.has_value());
     CHECK(arguments->action == row.second);
-    CHECK(answer_to({row.first}).exit_code == 0);
+    CHECK(output_of({row.first}).exit_code == 0);
   }
 }
 
@@ -64,8 +64,8 @@ TEST_CASE("everything wrong on the command line is said at once") {
   REQUIRE_FALSE(arguments.has_value());
   CHECK(arguments.error().text ==
         "error: command line: unknown key 'node.ids', did you mean 'node.id'?\n"
-        "error: command line: --config has to name one file\n"
-        "error: command line: --version comes after another switch, give only one\n"
+        "error: command line: --config must name exactly one file\n"
+        "error: command line: --version cannot be combined with another action\n"
         "Try: tandemqd --help\n");
 }
 
@@ -75,20 +75,20 @@ TEST_CASE("a file without a name is refused") {
 }
 
 TEST_CASE("the help names every switch and every key") {
-  const std::string help = answer_to({"--help"}).output;
+  const std::string help = output_of({"--help"}).output;
   for (const char* word : {"--config=FILE", "--help", "--version", "--check-config",
                            "--print-config-sample", "--print-config-man", "--limits.queue_full"})
     CHECK_MESSAGE(help.find(word) != std::string::npos, word);
 }
 
 TEST_CASE("the help fits 80 columns") {
-  const std::string help = answer_to({"--help"}).output;
+  const std::string help = output_of({"--help"}).output;
   for (std::size_t at = 0; at < help.size(); at = help.find('\n', at) + 1)
     CHECK_MESSAGE(help.find('\n', at) - at <= 80, help.substr(at, 80));
 }
 
 TEST_CASE("the version is the program's name and three numbers") {
-  CHECK(answer_to({"--version"}).output.starts_with("tandemqd "));
+  CHECK(output_of({"--version"}).output.starts_with("tandemqd "));
 }
 
 TEST_CASE("--verbose belongs to --version") {
@@ -100,22 +100,22 @@ TEST_CASE("--verbose belongs to --version") {
 }
 
 TEST_CASE("the sample and the manual page are printed as they are") {
-  CHECK(answer_to({"--print-config-sample"}).output == sample_config());
-  CHECK(answer_to({"--print-config-man"}).output == config_man_page());
+  CHECK(output_of({"--print-config-sample"}).output == sample_config());
+  CHECK(output_of({"--print-config-man"}).output == config_man_page());
 }
 
 TEST_CASE("a checked configuration answers with all findings and 0 or 1") {
-  const Answer good = answer_to({"--check-config", "--config=etc/tandemq.conf"});
+  const ActionOutput good = output_of({"--check-config", "--config=etc/tandemq.conf"});
   CHECK(good.exit_code == 0);
   CHECK(good.output == "The configuration is valid.\n");
   CHECK(good.errors.empty());
 
-  const Answer doubtful = answer_to({"--check-config", "--listener=mqtt://0.0.0.0"});
+  const ActionOutput doubtful = output_of({"--check-config", "--listener=mqtt://0.0.0.0"});
   CHECK(doubtful.exit_code == 0);
   CHECK(doubtful.errors.starts_with("warning: "));
 
-  const Answer bad =
-      answer_to({"--check-config", "--x=1", "--mqtt.max_qos=7", "--auth.acl_file=no/such/file"});
+  const ActionOutput bad =
+      output_of({"--check-config", "--x=1", "--mqtt.max_qos=7", "--auth.acl_file=no/such/file"});
   CHECK(bad.exit_code == 1);
   CHECK(bad.output.empty());
   CHECK(bad.errors ==
@@ -132,9 +132,9 @@ TEST_CASE("a configuration that the daemon would refuse is not valid") {
         std::pair("--auth.jwt_keys=/dev/null", "auth.jwt_keys = /dev/null: "),
         std::pair("--auth.acl_file=Makefile", "auth.acl_file = Makefile: "),
         std::pair("--auth.password_file=Makefile", "auth.password_file = Makefile: ")}) {
-    const Answer answer = answer_to({"--check-config", option});
-    CHECK(answer.exit_code == 1);
-    CHECK_MESSAGE(answer.errors.find(words) != std::string::npos, answer.errors);
+    const ActionOutput result = output_of({"--check-config", option});
+    CHECK(result.exit_code == 1);
+    CHECK_MESSAGE(result.errors.find(words) != std::string::npos, result.errors);
   }
 }
 

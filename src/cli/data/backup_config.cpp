@@ -74,8 +74,8 @@ Result<void> set_rights(const std::string& path, const TarEntry& entry) {
   const passwd* const user = ::getpwnam(entry.user.c_str());
   const group* const members = ::getgrnam(entry.group.c_str());
   if (user == nullptr || members == nullptr)
-    inform(fmt::format("This machine lacks the owner of /{}, {}:{}. Root takes its place.",
-                       entry.name, entry.user, entry.group));
+    print_note(fmt::format("This machine lacks the owner of /{}, {}:{}. Root takes its place.",
+                           entry.name, entry.user, entry.group));
   uid_t uid = user == nullptr ? 0 : user->pw_uid;
   gid_t gid = members == nullptr ? 0 : members->gr_gid;
   mode_t mode = entry.mode & 0755U;
@@ -155,11 +155,11 @@ Result<std::string> replace_config_directory(const SavedFiles& files, Instant no
   }
   done = sync_directory(parent_directory(kConfigDirectory));
   if (done) return beside;
-  const auto undone = put_config_back(beside);
+  const auto undone = restore_config_directory(beside);
   return failure(done.error().text + (undone ? "" : ". " + undone.error().text));
 }
 
-Result<void> put_config_back(const std::string& old_directory) {
+Result<void> restore_config_directory(const std::string& old_directory) {
   if (auto exchanged = exchange_config(old_directory); !exchanged) return exchanged;
   std::error_code error;
   fs::remove_all(old_directory, error);

@@ -26,6 +26,6 @@ std::vector<std::string> differing_files(const SavedFiles& one, const SavedFiles
 // may write. Returns the new path of the old directory.
 Result<std::string> replace_config_directory(const SavedFiles& files, Instant now);
 // Undoes replace_config_directory().
-Result<void> put_config_back(const std::string& old_directory);
+Result<void> restore_config_directory(const std::string& old_directory);
 
 }  // namespace tandemq

@@ -124,7 +124,7 @@ Result<Json> read_back(std::FILE* file, const std::string& path) {
 
 }  // namespace
 
-Result<void> check_backup_place(const std::string& path) {
+Result<void> check_backup_path(const std::string& path) {
   std::error_code ignored;  // Writing reports a path that cannot be resolved.
   const std::string real = fs::weakly_canonical(path, ignored).string() + "/";
   for (const std::string own :
@@ -144,7 +144,7 @@ Result<Json> create_backup_file(const AdminClient& client, const std::string& pa
                                    directory.with_original_path(error.text));
     return failure(text.ends_with('.') ? text : text + ".");
   };
-  const auto pinned = check_backup_place(path).and_then([&] { return directory.for_root(); });
+  const auto pinned = check_backup_path(path).and_then([&] { return directory.for_root(); });
   if (!pinned) return refused(pinned.error());
   const std::string target = fmt::format("{}/{}", *pinned, fs::path(path).filename().string());
   catch_interruptions();

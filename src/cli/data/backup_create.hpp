@@ -12,7 +12,7 @@
 namespace tandemq {
 
 // Fails if removing the package would delete this path, or a backup would contain it.
-Result<void> check_backup_place(const std::string& path);
+Result<void> check_backup_path(const std::string& path);
 
 // Returns the record of `backup create`. The file has mode 0600, and gets its name only when it is
 // synced and has been read back. `path` is absolute and must not exist.

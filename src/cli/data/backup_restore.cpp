@@ -78,11 +78,12 @@ Result<RestoreOrder> restore_order_of(const Json& arguments, const OpenedBackup&
   order.now = now;
   order.timeline = arguments.value("timeline", 0U);
   if (order.timeline != 0 && order.archive.empty())
-    return failure("--timeline needs --archive, the archive of the log.");
+    return failure("--timeline needs --archive, the directory of archived WAL segments.");
   if (arguments.contains("until")) {
     const auto until = parse_time(text_of(arguments, "until"));
     if (!until) return tl::unexpected(until.error());
-    if (order.archive.empty()) return failure("--until needs --archive, the archive of the log.");
+    if (order.archive.empty())
+      return failure("--until needs --archive, the directory of archived WAL segments.");
     order.until = *until;
   }
   return order;
@@ -216,14 +217,15 @@ class MachineRestore {
     if (done) done = check_own_address(config_);
     if (!done) return tl::unexpected(done.error());
     // A missing shared file is no error, because the store has its content.
-    if (const auto files = check_files(config_); !files.empty()) inform(report_of(files));
+    if (const auto files = check_files(config_); !files.empty()) print_note(report_of(files));
     order_.data_dir = config_.data_dir;
     return restore_backup(order_, progress_);
   }
 
   // Returns the end of the error message.
   [[nodiscard]] std::string undo(const Error& error, bool was_running) const {
-    Result<void> done = old_config_.empty() ? Result<void>() : put_config_back(old_config_);
+    Result<void> done =
+        old_config_.empty() ? Result<void>() : restore_config_directory(old_config_);
     if (done && error.cause == Error::Cause::damage)
       return "\nThe broker stays stopped. Check data.dir before you start it.";
     if (done && was_running) done = systemctl({"start", kBrokerUnit});
@@ -238,11 +240,11 @@ class MachineRestore {
     if (!keeps_old_ && !old_config_.empty()) fs::remove_all(old_config_, error);
     if (keeps_old_ || error) record["config_moved_to"] = old_config_;
     if (saved_.empty())
-      inform(
+      print_note(
           "The backup's users and rules are in force. A file that differs is rewritten, and saved "
           "as NAME.old. To use that content, copy it back and run 'tandemqctl config reload'.");
     if (!config_.replication.peer.empty())
-      inform(
+      print_note(
           "This node waits. 'tandemqctl promote --force' serves clients from the backup, and takes "
           "the other node back to it. If the other machine is lost, then run 'tandemqctl pair "
           "replace'.");

@@ -46,7 +46,7 @@ Result<Json> read_schedule() {
 }
 
 Result<void> mark_directory(const std::string& path) {
-  if (auto placed = check_backup_place(path); !placed) return placed;
+  if (auto placed = check_backup_path(path); !placed) return placed;
   std::error_code ignored;  // Writing the marker reports any other error.
   if (!fs::is_directory(path, ignored))
     return failure(path + " is not a directory: create or mount it first.");
@@ -101,9 +101,9 @@ Result<std::size_t> prune(const std::string& path, const std::string& node,
   const OwnedPath directory(path);
   const auto pinned = directory.for_root();
   if (!pinned) return tl::unexpected(pinned.error());
-  const auto failed = [&](const std::string& why) {
+  const auto failed = [&](const std::string& reason) {
     return failure("{} is complete, but old backups in {} cannot be deleted: {}", newest, path,
-                   why);
+                   reason);
   };
   const auto names = list_directory(*pinned);
   if (!names) return failed(directory.with_original_path(names.error().text));

@@ -9,13 +9,13 @@ Result<void> ImportSender::add(std::string_view line) {
   if (line.ends_with('\r')) line.remove_suffix(1);
   if (line.empty()) return {};
   const bool full =
-      numbers_.size() == kImportPageLines || page_.size() + line.size() > kImportPageBytes;
-  if (full && !numbers_.empty()) {
+      line_numbers_.size() == kImportPageLines || page_.size() + line.size() > kImportPageBytes;
+  if (full && !line_numbers_.empty()) {
     if (auto sent = send_page(false); !sent) return sent;
   }
-  if (!numbers_.empty()) page_ += '\n';
+  if (!line_numbers_.empty()) page_ += '\n';
   page_ += line;
-  numbers_.push_back(lines_);
+  line_numbers_.push_back(lines_);
   return {};
 }
 
@@ -25,29 +25,30 @@ Result<void> ImportSender::finish() {
 
 Result<void> ImportSender::send_page(bool last) {
   Json arguments{{"lines", std::move(page_)}};
-  if (!import_.is_null()) arguments["import"] = import_;
-  if (here_ == SessionHere::replace) arguments["replace"] = true;
-  if (here_ == SessionHere::merge) arguments["merge"] = true;
+  if (!import_id_.is_null()) arguments["import"] = import_id_;
+  if (on_conflict_ == SessionHere::replace) arguments["replace"] = true;
+  if (on_conflict_ == SessionHere::merge) arguments["merge"] = true;
   if (last) arguments["last"] = true;
-  const auto answer = send_(arguments);
-  if (!answer) return tl::unexpected(answer.error());
-  import_ = answer->value("import", Json());
-  for (const auto& [type, count] : answer->at("imported").items())
-    taken_[type] = taken_.value(type, std::uint64_t{0}) + count.get<std::uint64_t>();
-  kept_ += answer->value("kept", std::uint64_t{0});
-  expired_ += answer->value("expired", std::uint64_t{0});
-  for (const Json& refused : answer->at("refused")) {
+  const auto response = send_(arguments);
+  if (!response) return tl::unexpected(response.error());
+  import_id_ = response->value("import", Json());
+  for (const auto& [type, count] : response->at("imported").items())
+    imported_[type] = imported_.value(type, std::uint64_t{0}) + count.get<std::uint64_t>();
+  kept_ += response->value("kept", std::uint64_t{0});
+  expired_ += response->value("expired", std::uint64_t{0});
+  for (const Json& refused : response->at("refused")) {
     ++refused_count_;
     const std::uint64_t place = refused.value("line", std::uint64_t{1}) - 1;
-    if (place < numbers_.size()) refused_(numbers_[place], refused.value("reason", std::string()));
+    if (place < line_numbers_.size())
+      on_refused_(line_numbers_[place], refused.value("reason", std::string()));
   }
   page_.clear();
-  numbers_.clear();
+  line_numbers_.clear();
   return {};
 }
 
 Json ImportSender::totals() const {
-  return {{"imported", taken_},
+  return {{"imported", imported_},
           {"kept", kept_},
           {"expired", expired_},
           {"refused_count", refused_count_}};

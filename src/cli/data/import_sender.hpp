@@ -20,10 +20,10 @@ class ImportSender {
  public:
   // Whatever answers "import lines" with these arguments.
   using Send = std::function<Result<Json>(const Json& arguments)>;
-  using Refused = std::function<void(std::uint64_t line, const std::string& why)>;
+  using OnRefused = std::function<void(std::uint64_t line, const std::string& reason)>;
 
-  ImportSender(Send send, SessionHere here, Refused refused)
-      : send_(std::move(send)), here_(here), refused_(std::move(refused)) {}
+  ImportSender(Send send, SessionHere on_conflict, OnRefused refused)
+      : send_(std::move(send)), on_conflict_(on_conflict), on_refused_(std::move(refused)) {}
 
   // The next line of the file; empty ones are skipped.
   Result<void> add(std::string_view line);
@@ -38,13 +38,13 @@ class ImportSender {
   Result<void> send_page(bool last);
 
   Send send_;
-  SessionHere here_;
-  Refused refused_;
+  SessionHere on_conflict_;
+  OnRefused on_refused_;
   std::string page_;
-  std::vector<std::uint64_t> numbers_;  // Of the lines of the page, in the file.
+  std::vector<std::uint64_t> line_numbers_;  // Of the lines of the page, in the file.
   std::uint64_t lines_ = 0;
-  Json import_;  // As the broker names it; null before its first answer.
-  Json taken_ = Json::object();
+  Json import_id_;  // As the broker names it; null before its first answer.
+  Json imported_ = Json::object();
   std::uint64_t kept_ = 0;
   std::uint64_t expired_ = 0;
   std::uint64_t refused_count_ = 0;

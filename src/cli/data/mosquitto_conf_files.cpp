@@ -45,7 +45,7 @@ Result<std::string> read_certificates(const std::string& directory) {
 }
 
 // Of the broker that runs, otherwise of the configuration file; the defaults if there is neither.
-Config present_settings(const AdminClient& client) {
+Config current_settings(const AdminClient& client) {
   if (auto asked = ask_settings(client)) return std::move(asked->config);
   std::error_code ignored;
   return fs::exists(kConfigFile, ignored) ? load_config(kConfigFile, {}).config : Config();
@@ -69,7 +69,7 @@ MosquittoTarget mosquitto_target(const AdminClient& client, const std::string& o
   if (!out.empty()) target.files = fs::absolute(out).replace_extension().string();
   std::array<char, 256> host{};
   if (::gethostname(host.data(), host.size() - 1) == 0) target.host = host.data();
-  target.present = present_settings(client);
+  target.present = current_settings(client);
   return target;
 }
 
@@ -77,8 +77,7 @@ Result<void> write_mosquitto_conf(const MosquittoConf& conf, const std::string& 
                                   const std::string& text) {
   using Readers = ConfigFile::Readers;
   std::error_code ignored;
-  if (fs::exists(out, ignored))
-    return failure("'{}' is there already; it is not overwritten.", out);
+  if (fs::exists(out, ignored)) return failure("'{}' already exists, and is not overwritten.", out);
   const Readers broker = ::getpwnam(kBrokerUser) == nullptr ? Readers::owner : Readers::broker;
   std::vector<ConfigFile> files = {{out, text, Readers::all}};
   for (const MosquittoCopy& copy : conf.files)

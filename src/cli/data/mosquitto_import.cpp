@@ -37,9 +37,9 @@ class MappedFile {
   explicit MappedFile(const std::string& path) {
     const auto file = Descriptor::open(path, O_RDONLY);
     if (!file) return;
-    struct stat about {};
-    is_open_ = ::fstat(file.number(), &about) == 0 && S_ISREG(about.st_mode);
-    size_ = is_open_ ? static_cast<std::size_t>(about.st_size) : 0;
+    struct stat info {};
+    is_open_ = ::fstat(file.number(), &info) == 0 && S_ISREG(info.st_mode);
+    size_ = is_open_ ? static_cast<std::size_t>(info.st_size) : 0;
     if (size_ > 0) data_ = ::mmap(nullptr, size_, PROT_READ, MAP_PRIVATE, file.number(), 0);
     is_open_ = is_open_ && data_ != MAP_FAILED;
   }
@@ -66,15 +66,15 @@ class MappedFile {
 Instant written_at(const std::string& path, Instant now) {
   Instant latest{0};
   for (const std::string& one : {path, path + "-wal"}) {
-    struct stat about {};
-    if (::stat(one.c_str(), &about) != 0) continue;
-    const std::int64_t ms = about.st_mtim.tv_sec * 1'000 + about.st_mtim.tv_nsec / 1'000'000;
+    struct stat info {};
+    if (::stat(one.c_str(), &info) != 0) continue;
+    const std::int64_t ms = info.st_mtim.tv_sec * 1'000 + info.st_mtim.tv_nsec / 1'000'000;
     latest = std::max(latest, Instant{ms});
   }
   return std::min(latest, now);
 }
 
-Result<std::vector<std::string>> read_db(const std::string& path, const MosquittoFile& about,
+Result<std::vector<std::string>> read_db(const std::string& path, const MosquittoFile& info,
                                          const MosquittoSinks& sinks) {
   const MappedFile file(path);
   if (!file.is_open()) return failure("'{}' cannot be read: {}.", path, std::strerror(errno));
@@ -84,8 +84,8 @@ Result<std::vector<std::string>> read_db(const std::string& path, const Mosquitt
     if (lines++ % kReleaseEvery == 0) file.release();
     sinks.broker(std::move(line));
   };
-  auto report = is_sqlite ? read_mosquitto_sqlite(path, about, sinks)
-                          : read_mosquitto_db(file.bytes(), about,
+  auto report = is_sqlite ? read_mosquitto_sqlite(path, info, sinks)
+                          : read_mosquitto_db(file.bytes(), info,
                                               {take, sinks.bridges, [&] { file.release(); }});
   if (report) return report;
   return failure("'{}' cannot be imported: {}", path, report.error().text);
@@ -138,9 +138,9 @@ class ImportTarget {
 // Prints the first refusals in full, and counts the others.
 class Refusals {
  public:
-  void add(const std::string& why) {
+  void add(const std::string& reason) {
     constexpr std::uint64_t kShown = 20;
-    if (++count_ <= kShown) inform("refused: " + why);
+    if (++count_ <= kShown) print_note("refused: " + reason);
     if (count_ == kShown + 1) std::cerr << "More lines were refused; the summary counts them.\n";
   }
 
@@ -149,30 +149,30 @@ class Refusals {
 };
 
 void print_report(const std::vector<std::string>& report) {
-  for (const std::string& sentence : report) inform(sentence);
+  for (const std::string& note : report) print_note(note);
 }
 
-int check_db(const std::string& path, const MosquittoFile& about) {
+int check_db(const std::string& path, const MosquittoFile& info) {
   std::uint64_t count = 0;
-  const auto report = read_db(path, about, {[&](Line&&) { ++count; }, [](Line&&) {}});
-  if (!report) return complain(report.error());
+  const auto report = read_db(path, info, {[&](Line&&) { ++count; }, [](Line&&) {}});
+  if (!report) return print_error(report.error());
   print_report(*report);
   std::cerr << count << " lines would be imported.\n";
-  return kDone;
+  return kExitOk;
 }
 
 }  // namespace
 
 int import_mosquitto_db(const AdminClient& client, const Request& request, const std::string& path,
-                        MosquittoFile about) {
-  about.written_at = written_at(path, about.now);
-  if (request.arguments.value("dry_run", false)) return check_db(path, about);
+                        MosquittoFile info) {
+  info.written_at = written_at(path, info.now);
+  if (request.arguments.value("dry_run", false)) return check_db(path, info);
   auto target = ImportTarget::find(client, request.arguments.value("config", std::string()));
-  if (!target) return complain(target.error());
+  if (!target) return print_error(target.error());
   Refusals refusals;
   const bool replace = request.arguments.value("replace", false);
   ImportSender sender(target->send(), replace ? SessionHere::replace : SessionHere::merge,
-                      [&](std::uint64_t, const std::string& why) { refusals.add(why); });
+                      [&](std::uint64_t, const std::string& reason) { refusals.add(reason); });
   Progress progress("lines sent");
   Result<void> sent;
   const auto to_broker = [&](Line&& line) {
@@ -184,21 +184,21 @@ int import_mosquitto_db(const AdminClient& client, const Request& request, const
     if (!bridges.is_open() && bridges.good()) target->open_bridges(bridges);
     bridges << line_text(line) << "\n";
   };
-  const auto report = read_db(path, about, {to_broker, to_file});
-  if (!report) return complain(report.error());
+  const auto report = read_db(path, info, {to_broker, to_file});
+  if (!report) return print_error(report.error());
   if (sent) sent = sender.finish();
-  if (!sent) return complain(sent.error());
+  if (!sent) return print_error(sent.error());
   if (bridges.is_open() ? !bridges.flush() : bridges.fail())
-    return complain(kRefused, fmt::format("'{}' cannot be written.", target->bridges_path()));
-  if (const auto kept = target->keep(); !kept) return complain(kept.error());
+    return print_error(fmt::format("'{}' cannot be written.", target->bridges_path()));
+  if (const auto kept = target->keep(); !kept) return print_error(kept.error());
   print_report(*report);
   if (bridges.is_open())
     std::cerr << "The sessions of bridges are in " << target->bridges_path() << ".\n";
-  Printer printer(*request.command, request.json, false, screen_of_output());
-  std::cerr << printer.take(json_text(sender.totals()), about.now);
+  Printer printer(*request.command, request.json, false, stdout_screen());
+  std::cerr << printer.add_line(json_text(sender.totals()), info.now);
   if (target->is_offline())
     std::cerr << "The import is complete. Start the broker now: systemctl start tandemq\n";
-  return sender.refused_count() == 0 ? kDone : kRefused;
+  return sender.refused_count() == 0 ? kExitOk : kExitFailure;
 }
 
 }  // namespace tandemq

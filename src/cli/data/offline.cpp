@@ -22,22 +22,22 @@ Result<StoreReport> show_store(const std::string& directory) {
   options.may_rebuild = false;
   const auto store = RocksStore::open(std::move(options));
   if (!store) return tl::unexpected(store.error());
-  StoreReport answer{to_json((*store)->info(), tables_at_of(**store)), {}};
+  StoreReport report{to_json((*store)->info(), tables_at_of(**store)), {}};
   std::error_code error;
   const auto space = std::filesystem::space(directory, error);
-  if (!error) answer.record["disk_free_bytes"] = space.available;
-  return answer;
+  if (!error) report.record["disk_free_bytes"] = space.available;
+  return report;
 }
 
 Result<StoreReport> verify(const std::string& directory, const Say& progress) {
   const auto verified = verify_directory(directory, progress);
   if (!verified) return tl::unexpected(verified.error());
-  StoreReport answer{to_json(*verified), {}};
+  StoreReport report{to_json(*verified), {}};
   for (const Damage& damage : verified->damage)
-    answer.findings.push_back(fmt::format("damaged: {}: {}", damage.where, damage.what));
-  for (const std::string& sentence : verified->broken)
-    answer.findings.push_back("broken invariant: " + sentence);
-  return answer;
+    report.findings.push_back(fmt::format("damaged: {}: {}", damage.where, damage.what));
+  for (const std::string& invariant : verified->broken)
+    report.findings.push_back("broken invariant: " + invariant);
+  return report;
 }
 
 }  // namespace
@@ -47,11 +47,11 @@ Result<StoreReport> inspect_store(const std::string& data_dir, bool verifies, co
   const OwnedPath store(data_dir + "/store");
   const std::string directory = store.for_owner();
   become(store.owner());
-  auto answer = check_no_links(directory).and_then(
+  auto report = check_no_links(directory).and_then(
       [&] { return verifies ? verify(directory, progress) : show_store(directory); });
-  if (!answer) return failure(store.with_original_path(answer.error().text));
-  for (std::string& finding : answer->findings) finding = store.with_original_path(finding);
-  return answer;
+  if (!report) return failure(store.with_original_path(report.error().text));
+  for (std::string& finding : report->findings) finding = store.with_original_path(finding);
+  return report;
 }
 
 }  // namespace tandemq

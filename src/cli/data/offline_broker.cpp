@@ -64,7 +64,7 @@ Result<std::unique_ptr<OfflineBroker>> OfflineBroker::open(const Config& config)
   const auto node = lone_node_state(config.data_dir);
   if (!node) return tl::unexpected(node.error());
   std::unique_ptr<OfflineBroker> broker(new OfflineBroker(config));
-  broker->ahead_ = node->log_ahead;
+  broker->log_ahead_ = node->log_ahead;
   Result<void> done = broker->copy_store();
   if (done) done = broker->recover_copy(node->term_seen);
   if (!done) return tl::unexpected(std::move(done.error()));
@@ -93,9 +93,9 @@ Result<void> OfflineBroker::recover_copy(Term term_seen) {
   auto store = RocksStore::open(std::move(options));
   if (!store) return tl::unexpected(std::move(store.error()));
   store_ = std::move(*store);
-  RecoverOptions how;
-  how.message_cache_bytes = config_.memory.message_cache_bytes;
-  const Recovery recovery = recover(*store_, state_, how);
+  RecoverOptions recover_options;
+  recover_options.message_cache_bytes = config_.memory.message_cache_bytes;
+  const Recovery recovery = recover(*store_, state_, recover_options);
   if (!recovery.damage.empty() || !recovery.broken.empty())
     return failure("A part of the data cannot be read:\n" + report_of(recovery));
   const std::string node = config_.node_id.empty() ? node_id_of_host() : config_.node_id;
@@ -109,7 +109,7 @@ Result<void> OfflineBroker::recover_copy(Term term_seen) {
 }
 
 Instant OfflineBroker::now() const {
-  return to_instant(std::chrono::system_clock::now()) + ahead_;
+  return to_instant(std::chrono::system_clock::now()) + log_ahead_;
 }
 
 void OfflineBroker::commit() {
@@ -124,16 +124,16 @@ void OfflineBroker::commit() {
 
 Result<Json> OfflineBroker::import_lines(const Json& arguments) {
   const ActingAs acting(owner_);
-  const auto page = read_import_page(arguments, ahead_);
+  const auto page = read_import_page(arguments, log_ahead_);
   if (!page) return tl::unexpected(page.error());
   std::error_code error;
   const auto space = fs::space(config_.data_dir, error);
   primary_->broker().set_disk_low(!error && space.available < config_.store.low_bytes);
   Step step(primary_->broker().context(), now(), primary_->effects());
-  auto answer = desk_.take(step, *page);
+  auto response = desk_.take(step, *page);
   commit();
-  if (!answer) return tl::unexpected(std::move(answer.error()));
-  return to_json(*page, std::move(*answer));
+  if (!response) return tl::unexpected(std::move(response.error()));
+  return to_json(*page, std::move(*response));
 }
 
 // A node that starts finishes the last step if this process could not.

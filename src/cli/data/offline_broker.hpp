@@ -41,7 +41,7 @@ class OfflineBroker {
   const UnixUser owner_;
   const std::string store_directory_;
   const std::string copy_directory_;
-  Milliseconds ahead_{};  // The time of the log before the wall clock.
+  Milliseconds log_ahead_{};  // The time of the log before the wall clock.
   std::unique_ptr<RocksStore> store_;
   State state_;
   std::unique_ptr<Primary> primary_;

@@ -31,7 +31,7 @@ class ExportCount {
       if (line.starts_with(R"({"type":")" + std::string(line_type(i)) + "\"")) ++counts_[i];
   }
   [[nodiscard]] std::uint64_t lines() const { return lines_; }
-  [[nodiscard]] std::string sentence() const {
+  [[nodiscard]] std::string summary() const {
     std::string text = fmt::format("{} lines exported", lines_);
     for (std::size_t i = 1; i < counts_.size(); ++i)  // Without the header.
       text += fmt::format("{}{} {}", i == 1 ? ": " : ", ", line_type(i), counts_[i]);
@@ -44,15 +44,16 @@ class ExportCount {
 };
 
 // Consumes a line that is not part of the exported data. Returns true if it was such a line.
-bool take_remark(std::string_view line, std::string& error) {
+bool handle_control_line(std::string_view line, std::string& error) {
   const bool error_line = line.starts_with(R"({"error":)");
   if (!error_line && !line.starts_with(R"({"omitted":)")) return false;
-  const Result<Json> remark = parse_json(line);
+  const Result<Json> control = parse_json(line);
   if (error_line) {
-    error = remark ? remark->value("error", std::string("?")) : std::string(line);
-  } else if (remark) {
-    inform(fmt::format("{} deliveries left out: they were over before they could be read.",
-                       remark->value("omitted", std::uint64_t{0})));
+    error = control ? control->value("error", std::string("?")) : std::string(line);
+  } else if (control) {
+    print_note(
+        fmt::format("{} deliveries left out: they were completed or dropped during the export.",
+                    control->value("omitted", std::uint64_t{0})));
   }
   return true;
 }
@@ -60,27 +61,27 @@ bool take_remark(std::string_view line, std::string& error) {
 int check_lines(std::istream& input) {
   LineCheck check;
   std::uint64_t number = 0;
-  std::uint64_t wrong = 0;
+  std::uint64_t invalid = 0;
   for (std::string text; std::getline(input, text);) {
     ++number;
     if (text.empty() || text == "\r") continue;
     const auto line = parse_line(text);
     const auto fits = line ? check.take(*line) : tl::unexpected(line.error());
     if (fits) continue;
-    ++wrong;
-    inform(fmt::format("line {}: {}", number, fits.error().text));
+    ++invalid;
+    print_note(fmt::format("line {}: {}", number, fits.error().text));
   }
-  inform(fmt::format("{} lines read, {} are wrong.", number, wrong));
-  return wrong == 0 ? kDone : kRefused;
+  print_note(fmt::format("{} lines read, {} are invalid.", number, invalid));
+  return invalid == 0 ? kExitOk : kExitFailure;
 }
 
 }  // namespace
 
 void Progress::show(std::uint64_t count) {
   const auto now = std::chrono::steady_clock::now();
-  if (now - said_ < kProgressInterval) return;
-  said_ = now;
-  inform(fmt::format("{} {}", count, what_));
+  if (now - printed_at_ < kProgressInterval) return;
+  printed_at_ = now;
+  print_note(fmt::format("{} {}", count, label_));
 }
 
 Result<void> open_input(const std::string& path, std::ifstream& file) {
@@ -97,20 +98,19 @@ int run_export(const AdminClient& client, const Request& request) {
   const bool to_file = !request.file.empty() && request.file != "-";
   const OwnedPath directory(parent_directory(request.file));
   const auto safe = to_file ? directory.for_root() : std::string();
-  if (!safe) return complain(safe.error());
+  if (!safe) return print_error(safe.error());
   const std::string target =
       fmt::format("{}/{}", *safe, std::filesystem::path(request.file).filename().string());
-  const std::string half = target + ".part";
-  if (to_file) std::remove(half.c_str());  // It may be a link.
-  std::FILE* out = to_file ? std::fopen(half.c_str(), "wxe") : stdout;
-  if (out == nullptr)
-    return complain(kRefused, fmt::format("'{}.part' cannot be written.", request.file));
+  const std::string partial = target + ".part";
+  if (to_file) std::remove(partial.c_str());  // It may be a link.
+  std::FILE* out = to_file ? std::fopen(partial.c_str(), "wxe") : stdout;
+  if (out == nullptr) return print_error(fmt::format("'{}.part' cannot be written.", request.file));
   ExportCount count;
   Progress progress("lines exported");
   std::string error;
   const auto done =
       client.run(request.command->name, request.arguments, false, [&](std::string_view line) {
-        if (take_remark(line, error)) return error.empty();
+        if (handle_control_line(line, error)) return error.empty();
         count.add(line);
         progress.show(count.lines());
         return std::fwrite(line.data(), 1, line.size(), out) == line.size() &&
@@ -120,32 +120,34 @@ int run_export(const AdminClient& client, const Request& request) {
       std::fflush(out) == 0 && std::ferror(out) == 0 && (!to_file || ::fsync(::fileno(out)) == 0);
   const bool written = (!to_file || std::fclose(out) == 0) && flushed;
   const bool whole = done && error.empty() && written;
-  const bool is_stored = whole && (!to_file || rename_file(half, target));
-  if (to_file && !whole) std::remove(half.c_str());
-  if (!done) return complain(done.error());
-  if (!error.empty()) return complain(kRefused, error);
-  if (!is_stored) return complain(kRefused, "The export could not be written.");
-  inform(count.sentence());
-  return kDone;
+  const bool is_stored = whole && (!to_file || rename_file(partial, target));
+  if (to_file && !whole) std::remove(partial.c_str());
+  if (!done) return print_error(done.error());
+  if (!error.empty()) return print_error(error);
+  if (!is_stored) return print_error("The export could not be written.");
+  print_note(count.summary());
+  return kExitOk;
 }
 
 ImportSender::Send send_to(const AdminClient& client) {
   return [client](const Json& arguments) {
-    auto answer = client.ask("import lines", arguments);
-    return !answer || answer->is_object() ? answer : failure("The broker's answer is not JSON.");
+    auto response = client.ask("import lines", arguments);
+    return !response || response->is_object()
+               ? response
+               : failure("The broker's response is not a JSON object.");
   };
 }
 
 int run_import(const AdminClient& client, const Request& request) {
   const std::string path = request.arguments.value("file", std::string());
   std::ifstream file;
-  if (const auto opened = open_input(path, file); !opened) return complain(opened.error());
+  if (const auto opened = open_input(path, file); !opened) return print_error(opened.error());
   std::istream& input = path == "-" ? std::cin : file;
   if (request.arguments.value("dry_run", false)) return check_lines(input);
   const bool replace = request.arguments.value("replace", false);
   ImportSender sender(send_to(client), replace ? SessionHere::replace : SessionHere::keep,
-                      [](std::uint64_t line, const std::string& why) {
-                        inform(fmt::format("line {} refused: {}", line, why));
+                      [](std::uint64_t line, const std::string& reason) {
+                        print_note(fmt::format("line {} refused: {}", line, reason));
                       });
   Progress progress("lines sent");
   Result<void> sent;
@@ -153,12 +155,11 @@ int run_import(const AdminClient& client, const Request& request) {
     sent = sender.add(line);
     progress.show(sender.lines());
   }
-  if (sent && input.bad())
-    return complain(kRefused, fmt::format("'{}' cannot be read to its end.", path));
+  if (sent && input.bad()) return print_error(fmt::format("'{}' cannot be read to its end.", path));
   if (sent) sent = sender.finish();
   print_record(request, sender.totals());
-  if (!sent) return complain(sent.error());
-  return sender.refused_count() == 0 ? kDone : kRefused;
+  if (!sent) return print_error(sent.error());
+  return sender.refused_count() == 0 ? kExitOk : kExitFailure;
 }
 
 }  // namespace tandemq

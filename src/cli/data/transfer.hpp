@@ -25,12 +25,12 @@ int run_import_mosquitto(const AdminClient& client, const Request& request);
 // Says on the standard error how far it is, every other second.
 class Progress {
  public:
-  explicit Progress(std::string what) : what_(std::move(what)) {}
+  explicit Progress(std::string label) : label_(std::move(label)) {}
   void show(std::uint64_t count);
 
  private:
-  std::string what_;
-  std::chrono::steady_clock::time_point said_ = std::chrono::steady_clock::now();
+  std::string label_;
+  std::chrono::steady_clock::time_point printed_at_ = std::chrono::steady_clock::now();
 };
 
 ImportSender::Send send_to(const AdminClient& client);

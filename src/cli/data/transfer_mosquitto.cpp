@@ -60,12 +60,12 @@ std::string translated_text(const MosquittoConf& conf, const std::string& path) 
 }
 
 // Writes the translation to `out`, or prints it.
-Result<void> put_conf(const MosquittoConf& conf, const std::string& path, const std::string& out,
-                      bool is_dry) {
+Result<void> output_conf(const MosquittoConf& conf, const std::string& path, const std::string& out,
+                         bool is_dry) {
   std::cerr << sanitize_lines(report_of(conf));
   const std::string text = translated_text(conf, path);
   if (!out.empty() && !is_dry) return write_mosquitto_conf(conf, out, text);
-  const bool is_terminal = screen_of_output().columns > 0;  // A file needs the exact bytes.
+  const bool is_terminal = stdout_screen().columns > 0;  // A file needs the exact bytes.
   std::cout << (is_terminal ? sanitize_lines(text) : text) << std::flush;
   if (out.empty() && !conf.files.empty())
     std::cerr << "\nSome of these files are new. --out=FILE writes them.\n";
@@ -102,38 +102,37 @@ int run_import_mosquitto(const AdminClient& client, const Request& request) {
   std::string db_path = arguments.value("db", std::string());
   std::string out = arguments.value("out", std::string());
   const bool is_dry = arguments.value("dry_run", false);
-  const bool is_whole = conf_path.empty() && db_path.empty();
-  if (is_whole) conf_path = kMosquittoConf;
-  if (is_whole && out.empty()) out = kTranslatedConf;
-  MosquittoFile about;
-  about.now = request.now;
+  const bool uses_defaults = conf_path.empty() && db_path.empty();
+  if (uses_defaults) conf_path = kMosquittoConf;
+  if (uses_defaults && out.empty()) out = kTranslatedConf;
+  MosquittoFile info;
+  info.now = request.now;
   if (!conf_path.empty()) {
     const auto conf = read_conf(conf_path, mosquitto_target(client, out));
-    if (!conf) return complain(conf.error());
+    if (!conf) return print_error(conf.error());
     // A translation that is there has been read, and perhaps changed, by a person.
-    if (is_whole && !is_dry && std::filesystem::exists(out))
-      std::cerr << out << " is there already and stays as it is.\n";
-    else if (auto put = put_conf(*conf, conf_path, out, is_dry); !put)
-      return complain(put.error());
+    if (uses_defaults && !is_dry && std::filesystem::exists(out))
+      std::cerr << out << " already exists, and is left unchanged.\n";
+    else if (auto put = output_conf(*conf, conf_path, out, is_dry); !put)
+      return print_error(put.error());
     if (db_path.empty()) db_path = conf->database;
-    about.queue_max = queue_max_of(*conf);
-    about.bridges = conf->bridge_sessions;
+    info.queue_max = queue_max_of(*conf);
+    info.bridges = conf->bridge_sessions;
   }
-  if (arguments.value("no_db", false)) return kDone;
+  if (arguments.value("no_db", false)) return kExitOk;
   if (db_path.empty())
-    return complain(kRefused,
-                    "The configuration names no mosquitto.db: Mosquitto keeps nothing, or --db has "
-                    "to say where it is.");
+    return print_error(
+        "The configuration names no mosquitto.db: either persistence is off, or you need to name "
+        "the file with --db.");
   // A database that was named with --db may be a copy.
   const std::string process =
       is_dry || arguments.contains("db") ? std::string() : running_mosquitto(conf_path);
   if (!process.empty())
-    return complain(
-        kRefused,
+    return print_error(
         fmt::format("Mosquitto is running (process {}), so its database is not complete. Stop it "
                     "and run this command again: systemctl disable --now mosquitto",
                     process));
-  return import_mosquitto_db(client, request, db_path, about);
+  return import_mosquitto_db(client, request, db_path, info);
 }
 
 }  // namespace tandemq

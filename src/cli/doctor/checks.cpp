@@ -21,8 +21,8 @@ constexpr Milliseconds kClocksApart = 1s;
 constexpr Milliseconds kClocksFarApart = 60s;
 constexpr std::string_view kNoPrimaryPhase = "no primary";  // As status has it.
 
-bool runs(const Facts& facts) {
-  return facts.no_answer.empty();
+bool broker_responds(const Facts& facts) {
+  return facts.status_error.empty();
 }
 
 bool has_peer(const Facts& facts) {
@@ -30,11 +30,10 @@ bool has_peer(const Facts& facts) {
 }
 
 void check_daemon(const Facts& facts, Report& report) {
-  if (!runs(facts))
+  if (!broker_responds(facts))
     return report.error(
-        facts.no_answer +
-        " Start it with 'systemctl start tandemq'; 'journalctl -u tandemq' says why "
-        "it ended.");
+        facts.status_error +
+        " Start it with 'systemctl start tandemq'; 'journalctl -u tandemq' shows why it stopped.");
   if (facts.version != facts.own_version)
     return report.warning(
         fmt::format("tandemqd is {}, tandemqctl is {}: restart tandemqd after an upgrade",
@@ -63,37 +62,37 @@ void check_data(const Facts& facts, Report& report) {
         fmt::format("data.dir = {} does not exist or cannot be read: create it for the user of "
                     "tandemqd, or run doctor as root",
                     directory));
-  const std::string room = fmt::format("the disk of data.dir = {} has {} free", directory,
-                                       format_bytes(facts.disk_free_bytes));
+  const std::string space = fmt::format("the disk of data.dir = {} has {} free", directory,
+                                        format_bytes(facts.disk_free_bytes));
   if (facts.disk_free_bytes < store.min_free_bytes)
     return report.error(
         fmt::format("{}, store.min_free_bytes is {}: tandemqd does not start; free some space "
                     "(data.dir/quarantine, old backups)",
-                    room, format_bytes(store.min_free_bytes)));
+                    space, format_bytes(store.min_free_bytes)));
   if (facts.disk_free_bytes < store.low_bytes)
     return report.error(
         fmt::format("{}, store.low_bytes is {}: new messages are refused; free some space "
                     "(data.dir/quarantine, old backups)",
-                    room, format_bytes(store.low_bytes)));
+                    space, format_bytes(store.low_bytes)));
   if (facts.disk_free_bytes < 2 * store.low_bytes)
     return report.warning(
         fmt::format("{}, and below {} (store.low_bytes) new messages are refused: free some space",
-                    room, format_bytes(store.low_bytes)));
-  report.ok(room);
+                    space, format_bytes(store.low_bytes)));
+  report.ok(space);
 }
 
-void check_files_max(const Facts& facts, Report& report) {
-  if (!facts.config || facts.files_max == 0) return;
-  const std::uint32_t most = split_file_limit(facts.files_max).clients;
+void check_open_files(const Facts& facts, Report& report) {
+  if (!facts.config || facts.max_open_files == 0) return;
+  const std::uint32_t maximum = split_file_limit(facts.max_open_files).clients;
   const std::uint32_t wanted = facts.config->limits.max_connections;
-  const std::string may =
-      fmt::format("tandemqd may open {} files, enough for {} clients", facts.files_max, most);
-  if (most < wanted)
+  const std::string limit = fmt::format("tandemqd may open {} files, enough for {} clients",
+                                        facts.max_open_files, maximum);
+  if (maximum < wanted)
     return report.warning(
         fmt::format("{}, but limits.max_connections is {}: raise LimitNOFILE of the service, or "
                     "lower limits.max_connections",
-                    may, wanted));
-  report.ok(may);
+                    limit, wanted));
+  report.ok(limit);
 }
 
 // After a failover all clients connect within a second.
@@ -107,13 +106,13 @@ void check_kernel(const Facts& facts, Report& report) {
         fmt::format("only {} clients can wait to be accepted: when all of them reconnect at once, "
                     "some need seconds. Set net.core.somaxconn = 4096 in /etc/sysctl.d",
                     *kernel.accept_queue));
-  if (kernel.tracked && kernel.tracked_max && *kernel.tracked_max > 0 &&
-      *kernel.tracked * 100 >= *kernel.tracked_max * kFullPercent)
+  if (kernel.conntrack_count && kernel.conntrack_max && *kernel.conntrack_max > 0 &&
+      *kernel.conntrack_count * 100 >= *kernel.conntrack_max * kFullPercent)
     report.warning(
         fmt::format("the firewall tracks {} of at most {} connections, and then drops new ones: "
                     "raise net.netfilter.nf_conntrack_max",
-                    *kernel.tracked, *kernel.tracked_max));
-  if (kernel.tracks_others == 0U && facts.config && !facts.config->replication.peer.empty())
+                    *kernel.conntrack_count, *kernel.conntrack_max));
+  if (kernel.conntrack_tcp_loose == 0U && facts.config && !facts.config->replication.peer.empty())
     report.warning(
         "net.netfilter.nf_conntrack_tcp_loose is 0: if the firewall drops invalid packets, idle "
         "clients do not notice a failover before their next message. Set it to 1");
@@ -122,36 +121,35 @@ void check_kernel(const Facts& facts, Report& report) {
 
 void check_connections(const Facts& facts, Report& report) {
   if (facts.connections_max == 0) return;
-  const std::string are =
+  const std::string usage =
       fmt::format("{} of {} possible clients are connected (limits.max_connections)",
                   facts.connections, facts.connections_max);
-  constexpr const char* kMore =
+  constexpr const char* kAdvice =
       ": raise limits.max_connections, LimitNOFILE of the service or its memory, or find clients "
-      "that connect without need ('tandemqctl clients list')";
+      "that connect unnecessarily ('tandemqctl clients list')";
   const std::string refused =
       facts.connections_refused == 0
           ? ""
           : fmt::format(", and {} connections were refused", facts.connections_refused);
   if (facts.connections * 100 >= facts.connections_max * kFullPercent)
-    return report.warning(are + refused + kMore);
-  report.ok(are + refused);
+    return report.warning(usage + refused + kAdvice);
+  report.ok(usage + refused);
 }
 
 void check_memory(const Facts& facts, Report& report) {
   if (facts.memory_pressure.empty()) return;
-  const std::string most = format_bytes(facts.memory_max_bytes) + " (memory.max_bytes)";
-  constexpr const char* kMore =
+  const std::string maximum = format_bytes(facts.memory_max_bytes) + " (memory.max_bytes)";
+  constexpr const char* kAdvice =
       ": find the clients that publish most ('tandemqctl clients top'), give the process more "
-      "memory, or "
-      "lower limits.max_queued_bytes and limits.message_rate";
+      "memory, or lower limits.max_queued_bytes and limits.message_rate";
   if (facts.memory_pressure == "connections")
     return report.error(
-        fmt::format("memory use is near {}: new clients are refused{}", most, kMore));
+        fmt::format("memory use is near {}: new clients are refused{}", maximum, kAdvice));
   if (facts.memory_pressure == "publishers")
     return report.warning(fmt::format(
         "memory use is near {}: the broker does not read from the clients that publish most{}",
-        most, kMore));
-  report.ok("memory is well below " + most);
+        maximum, kAdvice));
+  report.ok("memory is well below " + maximum);
 }
 
 void check_secret_file(const char* key, const std::string& path, const FileFacts& file,
@@ -177,7 +175,7 @@ void check_secrets(const Facts& facts, Report& report) {
   check_secret_file("replication.tls.key", replication.tls_key, facts.key, report);
 }
 
-constexpr std::int64_t kSoonDays = 14;  // Before a certificate ends.
+constexpr std::int64_t kExpiryWarningDays = 14;  // Before a certificate ends.
 
 void check_certificate(const CertificateFacts& facts, Report& report) {
   constexpr const char* kRenew = ": renew it, then 'tandemqctl tls reload'";
@@ -185,12 +183,12 @@ void check_certificate(const CertificateFacts& facts, Report& report) {
   const std::int64_t days = facts.expires_in / Days(1);
   if (!facts.problem.empty())
     return report.error(facts.problem + "; tandemqd does not start with it");
-  if (facts.key_readable_by_all)
+  if (facts.key_world_readable)
     report.warning(facts.key + " can be read by every user of this machine: run 'chmod 640' on it");
   for (const std::string& note : facts.notes) report.warning(note);
   if (facts.expires_in <= 0s)
     return report.error(fmt::format("{} has expired, so clients refuse it{}", named, kRenew));
-  if (days < kSoonDays)
+  if (days < kExpiryWarningDays)
     return report.warning(fmt::format("{} expires in {} days{}", named, days, kRenew));
   report.ok(fmt::format("{} is valid for {} days", named, days));
 }
@@ -211,7 +209,7 @@ void check_bridge(const BridgeFacts& facts, Report& report) {
     return report.error(named +
                         ": our certificate has expired: renew it. The bridge reads it again "
                         "when it connects");
-  if (days < kSoonDays)
+  if (days < kExpiryWarningDays)
     return report.warning(fmt::format(
         "{}: our certificate expires in {} days: renew it, on both nodes", named, days));
   report.ok(fmt::format("{}: our certificate is valid for {} days", named, days));
@@ -219,8 +217,8 @@ void check_bridge(const BridgeFacts& facts, Report& report) {
 
 void check_bridges(const Facts& facts, Report& report) {
   for (const BridgeFacts& bridge : facts.bridges) check_bridge(bridge, report);
-  for (const std::string& sentence : facts.unreachable_sites)
-    report.warning(sentence +
+  for (const std::string& problem : facts.unreachable_sites)
+    report.warning(problem +
                    ". After a failover this bridge would not work: 'tandemqctl bridge "
                    "test NAME' shows all steps");
 }
@@ -235,7 +233,7 @@ void check_peer(const Facts& facts, Report& report) {
     return report.error(fmt::format(
         "replication.peer = {} is the address of this node: set the address of the other one",
         peer));
-  if (!runs(facts)) return;
+  if (!broker_responds(facts)) return;
   if (facts.peer_connected)
     return report.ok(fmt::format("the other node at {} is connected", peer));
   if (facts.phase == kNoPrimaryPhase)
@@ -250,8 +248,8 @@ void check_peer(const Facts& facts, Report& report) {
 }
 
 void check_pair(const Facts& facts, Report& report) {
-  if (!has_peer(facts) || !runs(facts)) return;
-  if (!facts.waits.empty()) return report.error(facts.waits);
+  if (!has_peer(facts) || !broker_responds(facts)) return;
+  if (!facts.waiting_for.empty()) return report.error(facts.waiting_for);
   if (facts.phase == kNoPrimaryPhase)
     return report.error(
         "neither node leads: compare 'tandemqctl status' on both, and run 'tandemqctl promote' on "
@@ -292,12 +290,12 @@ void check_clocks(const Facts& facts, Report& report) {
 }
 
 void check_witness(const Facts& facts, Report& report) {
-  if (!facts.witness_answers) return;
-  if (*facts.witness_answers && !facts.witness_trouble.empty())
-    return report.error(facts.witness_trouble);
-  if (*facts.witness_answers) return report.ok("the witness answers");
+  if (!facts.witness_available) return;
+  if (*facts.witness_available && !facts.witness_problem.empty())
+    return report.error(facts.witness_problem);
+  if (*facts.witness_available) return report.ok("the witness answers");
   report.error("the witness does not work, so after a failure neither node would serve clients: " +
-               (facts.witness_trouble.empty() ? "it has not answered yet" : facts.witness_trouble));
+               (facts.witness_problem.empty() ? "it has not answered yet" : facts.witness_problem));
 }
 
 // What two nodes alone cannot guarantee.
@@ -323,7 +321,7 @@ void check_policy(const Facts& facts, Report& report) {
   report.ok("failover.policy manual: the standby takes over only after 'tandemqctl promote'");
 }
 
-void check_wake(const Facts& facts, Report& report) {
+void check_tickle_acks(const Facts& facts, Report& report) {
   if (!has_peer(facts) || !facts.net_raw) return;
   if (*facts.net_raw) return report.ok("tandemqd has CAP_NET_RAW and can wake idle clients");
   report.warning(
@@ -332,7 +330,7 @@ void check_wake(const Facts& facts, Report& report) {
       "service");
 }
 
-void check_alike(const Facts& facts, Report& report) {
+void check_same_settings(const Facts& facts, Report& report) {
   if (!facts.peer_connected) return;
   const std::string keys = join(facts.different_settings);
   if (keys.empty())
@@ -344,29 +342,29 @@ void check_alike(const Facts& facts, Report& report) {
 }
 
 void check_queues(const Facts& facts, Report& report) {
-  if (!runs(facts) || !facts.leads) return;
+  if (!broker_responds(facts) || !facts.is_primary) return;
   for (const std::string& queue : facts.full_queues)
     report.warning(queue +
                    ": reconnect the client, or delete its session with 'tandemqctl sessions delete "
                    "CLIENT'. limits.max_session_expiry_s deletes forgotten sessions");
-  if (facts.full_queues.empty()) report.ok("no queue of a session is half full");
+  if (facts.full_queues.empty()) report.ok("no session queue is half full");
 }
 
 void check_sessions(const Facts& facts, Report& report) {
   constexpr std::uint64_t kMany = 1'000;
-  if (!runs(facts) || !facts.leads) return;
+  if (!broker_responds(facts) || !facts.is_primary) return;
   if (facts.idle_sessions == 0)
-    return report.ok(std::string("every session has been used within ") + kIdle);
+    return report.ok(std::string("every session has been used within ") + kIdleSessionAge);
   std::string text =
       fmt::format("{} sessions have not been used for {}, and {} messages wait in them",
-                  facts.idle_sessions, kIdle, facts.idle_messages);
+                  facts.idle_sessions, kIdleSessionAge, facts.idle_messages);
   if (facts.idle_messages > 0) text += fmt::format(", most for client '{}'", facts.idle_client);
   if (facts.idle_messages == 0 && facts.idle_sessions < kMany) return report.ok(text);
   report.warning(
       fmt::format("{}: 'tandemqctl sessions list --idle={}' lists them, 'tandemqctl sessions "
                   "delete CLIENT' deletes one. They expire after limits.session_expiry_v3_s, or "
                   "after the time that their client has asked for",
-                  text, kIdle));
+                  text, kIdleSessionAge));
 }
 
 void check_problems(const Facts& facts, Report& report) {
@@ -394,7 +392,7 @@ void check_logins(const Facts& facts, Report& report) {
   if (*facts.login_wait >= kLongWait)
     return report.warning(fmt::format(
         "logins wait {} ms for a password check: after a reboot of both nodes this is normal for a "
-        "while; otherwise look for wrong logins in the log, or add processors",
+        "while; otherwise look for failed logins in the log, or add processors",
         facts.login_wait->count()));
   report.ok("logins are checked without delay");
 }
@@ -405,11 +403,11 @@ void check_cold_start(const Facts& facts, Report& report) {
   if (cold.users == 0) return;
   const auto threads = static_cast<std::int64_t>(std::max<std::uint64_t>(cold.threads, 1));
   const Milliseconds time = cold.cpu_time / threads;
-  const std::string takes = fmt::format(
+  const std::string estimate = fmt::format(
       "after a power cut, checking the passwords of all users ({}) takes {}", cold.users,
       time < 1s ? "less than a second" : fmt::format("about {} s", time / 1s));
-  if (time < kLoginWaitMax) return report.ok(takes);
-  report.warning(takes +
+  if (time < kLoginWaitMax) return report.ok(estimate);
+  report.warning(estimate +
                  ", so some clients have to try again: give devices passwords that need no "
                  "slow hash, with 'tandemqctl passwd generate --replace'");
 }
@@ -433,14 +431,14 @@ void check_anonymous(const Facts& facts, Report& report) {
 
 struct Check {
   std::string_view name;
-  void (*judge)(const Facts& facts, Report& report);
+  void (*run)(const Facts& facts, Report& report);
 };
 
 constexpr Check kChecks[] = {
     {"daemon", check_daemon},
     {"configuration", check_configuration},
     {"data", check_data},
-    {"files", check_files_max},
+    {"files", check_open_files},
     {"kernel", check_kernel},
     {"secrets", check_secrets},
     {"certificates", check_certificates},
@@ -449,14 +447,14 @@ constexpr Check kChecks[] = {
     {"peer", check_peer},
     {"pair", check_pair},
     {"followers", check_followers},
-    {"settings", check_alike},
+    {"settings", check_same_settings},
     {"versions", check_versions},
     {"clocks", check_clocks},
     {"vip", check_vip},
     {"keepalived", check_keepalived},
     {"policy", check_policy},
     {"witness", check_witness},
-    {"tickle", check_wake},
+    {"tickle", check_tickle_acks},
     {"memory", check_memory},
     {"connections", check_connections},
     {"queues", check_queues},
@@ -470,7 +468,7 @@ constexpr Check kChecks[] = {
 
 void Report::add(Diagnosis::Level level, std::string text) {
   std::replace(text.begin(), text.end(), '\n', ' ');
-  verdicts_.push_back({check_, level, std::move(text)});
+  diagnoses_.push_back({check_, level, std::move(text)});
 }
 
 std::string_view name_of(Diagnosis::Level level) {
@@ -478,11 +476,11 @@ std::string_view name_of(Diagnosis::Level level) {
   return kNames[static_cast<std::size_t>(level)];
 }
 
-std::vector<Diagnosis> examine(const Facts& facts) {
+std::vector<Diagnosis> run_checks(const Facts& facts) {
   Report report;
   for (const Check& check : kChecks) {
     report.begin(check.name);
-    check.judge(facts, report);
+    check.run(facts, report);
   }
   return report.take();
 }

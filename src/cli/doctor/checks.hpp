@@ -21,7 +21,7 @@ struct Diagnosis {
 
 std::string_view name_of(Diagnosis::Level level);
 // In the order of the table; those that do not apply are left out.
-std::vector<Diagnosis> examine(const Facts& facts);
+std::vector<Diagnosis> run_checks(const Facts& facts);
 
 // What the checks of a part of the whole write to.
 class Report {
@@ -30,14 +30,14 @@ class Report {
   void ok(std::string text) { add(Diagnosis::Level::ok, std::move(text)); }
   void warning(std::string text) { add(Diagnosis::Level::warning, std::move(text)); }
   void error(std::string text) { add(Diagnosis::Level::error, std::move(text)); }
-  [[nodiscard]] std::size_t count() const { return verdicts_.size(); }
-  std::vector<Diagnosis> take() { return std::move(verdicts_); }
+  [[nodiscard]] std::size_t count() const { return diagnoses_.size(); }
+  std::vector<Diagnosis> take() { return std::move(diagnoses_); }
 
  private:
   void add(Diagnosis::Level level, std::string text);
 
   std::string_view check_;
-  std::vector<Diagnosis> verdicts_;
+  std::vector<Diagnosis> diagnoses_;
 };
 
 // Of the virtual address.

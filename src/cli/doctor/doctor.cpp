@@ -43,13 +43,13 @@ namespace fs = std::filesystem;
 constexpr std::int64_t kMsPerSecond = 1'000;
 
 template <class Stored, class Value = Stored>
-std::optional<Value> maybe(const Json& object, const char* name) {
+std::optional<Value> optional_member(const Json& object, const char* name) {
   const auto found = object.find(name);
   if (found == object.end()) return std::nullopt;
   return Value(found->template get<Stored>());
 }
 
-doctor::FileFacts look_at(const std::string& path) {
+doctor::FileFacts inspect_file(const std::string& path) {
   doctor::FileFacts facts;
   if (path.empty()) return facts;
   std::error_code error;
@@ -62,8 +62,8 @@ doctor::FileFacts look_at(const std::string& path) {
   return facts;
 }
 
-doctor::FileFacts look_at_directory_of(const std::string& path) {
-  return look_at(path.empty() ? path : fs::path(path).parent_path().string());
+doctor::FileFacts inspect_directory_of(const std::string& path) {
+  return inspect_file(path.empty() ? path : fs::path(path).parent_path().string());
 }
 
 // The addresses of a name; none if it has none.
@@ -100,7 +100,7 @@ bool is_self(const ReplicationConfig& config) {
 }
 
 // The first of `names` that a process of this machine has; empty: none.
-std::string running_one(std::initializer_list<std::string_view> names) {
+std::string first_running_program(std::initializer_list<std::string_view> names) {
   for (const std::string& pid : list_directory("/proc").value_or(FileNames())) {
     const auto text = read_file(fmt::format("/proc/{}/comm", pid));
     for (const std::string_view name : names)
@@ -140,12 +140,12 @@ doctor::ColdStartFacts estimate_cold_start(const Json& work) {
           work.value("threads", std::uint64_t{1})};
 }
 
-void take_status(const Json& status, doctor::Facts& facts) {
+void read_status(const Json& status, doctor::Facts& facts) {
   facts.version = text_of(status, "version");
-  facts.leads = text_of(status, "role") == "primary";
+  facts.is_primary = text_of(status, "role") == "primary";
   const Json peer = part_of(status, "peer");
   facts.failover_role = text_of(part_of(status, "failover"), "role");
-  facts.waits = text_of(part_of(status, "failover"), "waiting_for");
+  facts.waiting_for = text_of(part_of(status, "failover"), "waiting_for");
   facts.phase = text_of(part_of(status, "replication"), "phase");
   facts.in_sync = peer.value("in_sync", false);
   const Json takeover = part_of(part_of(status, "failover"), "verdict");
@@ -153,13 +153,13 @@ void take_status(const Json& status, doctor::Facts& facts) {
                     text_of(takeover, "remedy")};
   facts.peer_connected = peer.value("connected", false);
   facts.peer_problem = text_of(peer, "problem");
-  facts.vip_here = maybe<bool>(part_of(status, "vip"), "assigned");
+  facts.vip_assigned = optional_member<bool>(part_of(status, "vip"), "assigned");
   const Json witness = part_of(status, "witness");
-  facts.witness_answers = maybe<bool>(witness, "available");
-  facts.witness_trouble = text_of(witness, "problem");
+  facts.witness_available = optional_member<bool>(witness, "available");
+  facts.witness_problem = text_of(witness, "problem");
   const Json process = part_of(status, "process");
-  facts.files_max = process.value("max_open_files", std::uint64_t{0});
-  facts.net_raw = maybe<bool>(process, "net_raw");
+  facts.max_open_files = process.value("max_open_files", std::uint64_t{0});
+  facts.net_raw = optional_member<bool>(process, "net_raw");
   facts.connections = status.value("connections", std::uint64_t{0});
   facts.connections_max = status.value("connections_max", std::uint64_t{0});
   facts.connections_refused = part_of(status, "limits").value("max_connections", std::uint64_t{0});
@@ -169,7 +169,7 @@ void take_status(const Json& status, doctor::Facts& facts) {
   for (const Json& queue : part_of(status, "queues").value("fullest", Json::array()))
     facts.full_queues.push_back(text_of(queue, "finding"));
   const Json logins = part_of(status, "logins");
-  facts.login_wait = maybe<std::int64_t, Milliseconds>(logins, "wait_ms");
+  facts.login_wait = optional_member<std::int64_t, Milliseconds>(logins, "wait_ms");
   facts.cold_start = estimate_cold_start(part_of(logins, "cold_start"));
   const Json repeated = part_of(logins, "repeated_failure");
   facts.repeated_logins = repeated.value("count", std::uint64_t{0});
@@ -181,18 +181,18 @@ void take_status(const Json& status, doctor::Facts& facts) {
                                one.value("lag_records", std::uint64_t{0}),
                                Milliseconds(one.value("lag_ms", std::int64_t{0})),
                                one.contains("promoted_in_term")});
-  facts.other_site = text_of(part_of(status, "other_site"), "other_primary");
+  facts.other_primary = text_of(part_of(status, "other_site"), "other_primary");
   facts.unreachable_sites = status.value("unreachable_sites", std::vector<std::string>());
   if (!facts.peer_connected) return;  // What it said before may be true no more.
   facts.peer_version = text_of(peer, "version");
-  facts.clock_offset = maybe<std::int64_t, Milliseconds>(peer, "clock_offset_ms");
-  facts.peer_vip_here = maybe<bool>(peer, "vip_assigned");
+  facts.clock_offset = optional_member<std::int64_t, Milliseconds>(peer, "clock_offset_ms");
+  facts.peer_vip_assigned = optional_member<bool>(peer, "vip_assigned");
   facts.different_settings = peer.value("different_settings", std::vector<std::string>());
 }
 
 // The settings of the broker; or those of the file that is named, or of the usual one.
-void take_settings(const AdminClient& client, const std::string& file, doctor::Facts& facts) {
-  if (file.empty() && facts.no_answer.empty()) {
+void add_settings_facts(const AdminClient& client, const std::string& file, doctor::Facts& facts) {
+  if (file.empty() && facts.status_error.empty()) {
     auto asked = ask_settings(client);
     if (asked) facts.config = std::move(asked->config);
     add_unapplied_edits(client, facts.config_findings);
@@ -206,15 +206,15 @@ void take_settings(const AdminClient& client, const std::string& file, doctor::F
   if (!any_error(facts.config_findings)) facts.config = std::move(read.config);
 }
 
-bool may_all_read(const std::string& path) {
-  std::error_code unseen;
-  const fs::perms permissions = fs::status(path, unseen).permissions();
-  return !unseen && (permissions & fs::perms::others_read) != fs::perms::none;
+bool is_world_readable(const std::string& path) {
+  std::error_code error;
+  const fs::perms permissions = fs::status(path, error).permissions();
+  return !error && (permissions & fs::perms::others_read) != fs::perms::none;
 }
 
 // Those that the broker shows.
-void take_certificates(const AdminClient& client, const UnixUser& user, Instant now,
-                       doctor::Facts& facts) {
+void add_certificate_facts(const AdminClient& client, const UnixUser& user, Instant now,
+                           doctor::Facts& facts) {
   const auto rows = client.ask_rows("tls list");
   if (!rows) return;
   const ActingAs acting(user);
@@ -223,13 +223,13 @@ void take_certificates(const AdminClient& client, const UnixUser& user, Instant 
     one.listener = text_of(row, "listener");
     one.expires_in = Seconds((row.value("expires_at", std::int64_t{0}) - now.ms) / kMsPerSecond);
     one.key = text_of(row, "key");
-    one.key_readable_by_all = may_all_read(one.key);
+    one.key_world_readable = is_world_readable(one.key);
   }
 }
 
-void take_idle_sessions(const AdminClient& client, doctor::Facts& facts) {
+void add_idle_sessions(const AdminClient& client, doctor::Facts& facts) {
   std::uint64_t most = 0;
-  const auto take = [&](std::string_view line) {
+  const auto add_row = [&](std::string_view line) {
     const Result<Json> row = parse_json(line);
     if (!row || !row->is_object() || !row->contains("client")) return true;
     const std::uint64_t queued = row->value("queued", std::uint64_t{0});
@@ -239,7 +239,8 @@ void take_idle_sessions(const AdminClient& client, doctor::Facts& facts) {
     most = std::max(most, queued);
     return true;
   };
-  static_cast<void>(client.run("sessions list", Json{{"idle", doctor::kIdle}}, false, take));
+  static_cast<void>(
+      client.run("sessions list", Json{{"idle", doctor::kIdleSessionAge}}, false, add_row));
 }
 
 // The check of the queues reports the fullest ones.
@@ -252,7 +253,7 @@ bool is_among_fullest(const Json& problem, const Json& status) {
   });
 }
 
-void take_problems(const AdminClient& client, const Json& status, doctor::Facts& facts) {
+void add_problem_facts(const AdminClient& client, const Json& status, doctor::Facts& facts) {
   const auto rows = client.ask_rows("problems");
   if (!rows) return;
   std::vector<std::string> lines;
@@ -263,7 +264,7 @@ void take_problems(const AdminClient& client, const Json& status, doctor::Facts&
 }
 
 // Those that it would show.
-std::vector<doctor::CertificateFacts> look_at_certificates(const Config& config,
+std::vector<doctor::CertificateFacts> inspect_certificates(const Config& config,
                                                            const UnixUser& user, Instant now) {
   const ActingAs acting(user);
   std::vector<doctor::CertificateFacts> all;
@@ -271,7 +272,7 @@ std::vector<doctor::CertificateFacts> look_at_certificates(const Config& config,
     doctor::CertificateFacts& facts = all.emplace_back();
     facts.listener = listener.url.substr(0, listener.url.find('?'));
     facts.key = listener.tls->key;
-    facts.key_readable_by_all = may_all_read(facts.key);
+    facts.key_world_readable = is_world_readable(facts.key);
     const auto made = make_listener_context(listener);
     if (!made) facts.problem = made.error().text;
     if (made) facts.expires_in = Seconds(made->expires_at_s - now.ms / kMsPerSecond);
@@ -297,7 +298,7 @@ std::optional<std::string> ask_bridges(const AdminClient& client) {
 }
 
 // Of this node. Each node has its own certificates and passwords.
-std::vector<doctor::BridgeFacts> look_at_bridges(const std::optional<std::string>& in_force,
+std::vector<doctor::BridgeFacts> inspect_bridges(const std::optional<std::string>& in_force,
                                                  const Config& config, Instant now) {
   std::vector<doctor::BridgeFacts> all;
   const Result<std::string> text = in_force || config.bridge_file.empty()
@@ -321,28 +322,29 @@ std::vector<doctor::BridgeFacts> look_at_bridges(const std::optional<std::string
 }
 
 // Inspects the files and addresses that the settings name.
-void take_named_files(doctor::Facts& facts) {
+void add_file_facts(doctor::Facts& facts) {
   const Config& config = *facts.config;
   std::error_code error;
   facts.data_dir_exists = fs::is_directory(config.data_dir, error);
   const fs::space_info space = fs::space(config.data_dir, error);
   if (!error) facts.disk_free_bytes = space.available;
-  facts.secret = look_at(config.replication.secret_file);
-  facts.key = look_at(config.replication.tls_key);
-  facts.role_directory = look_at_directory_of(config.failover.vip_role_file);
-  facts.claim_directory = look_at_directory_of(config.failover.vip_claim_file);
+  facts.secret = inspect_file(config.replication.secret_file);
+  facts.key = inspect_file(config.replication.tls_key);
+  facts.role_directory = inspect_directory_of(config.failover.vip_role_file);
+  facts.claim_directory = inspect_directory_of(config.failover.vip_claim_file);
   if (!config.replication.peer.empty()) facts.peer_is_self = is_self(config.replication);
 }
 
-void take_machine(const std::string& keepalived_file, doctor::Facts& facts) {
+void add_machine_facts(const std::string& keepalived_file, doctor::Facts& facts) {
   const Config& config = *facts.config;
   std::error_code error;
   facts.kernel = {kernel_setting("core/somaxconn"), kernel_setting("netfilter/nf_conntrack_count"),
                   kernel_setting("netfilter/nf_conntrack_max"),
                   kernel_setting("netfilter/nf_conntrack_tcp_loose")};
-  facts.proxy = running_one({"haproxy", "nginx", "stunnel4", "stunnel", "envoy", "traefik"});
+  facts.proxy =
+      first_running_program({"haproxy", "nginx", "stunnel4", "stunnel", "envoy", "traefik"});
   if (config.failover.vip_role_file.empty()) return;
-  facts.keepalived_runs = !running_one({"keepalived"}).empty();
+  facts.keepalived_runs = !first_running_program({"keepalived"}).empty();
   facts.keepalived_path = keepalived_file;
   if (keepalived_file.empty())
     facts.keepalived_path = fs::exists(doctor::kOwnKeepalivedFile, error)
@@ -356,10 +358,10 @@ void take_machine(const std::string& keepalived_file, doctor::Facts& facts) {
   }
 }
 
-Json to_json(const doctor::Diagnosis& verdict) {
-  return {{"check", verdict.check},
-          {"state", doctor::name_of(verdict.level)},
-          {"finding", verdict.text}};
+Json to_json(const doctor::Diagnosis& diagnosis) {
+  return {{"check", diagnosis.check},
+          {"state", doctor::name_of(diagnosis.level)},
+          {"finding", diagnosis.text}};
 }
 
 }  // namespace
@@ -370,12 +372,12 @@ std::vector<doctor::Diagnosis> diagnose(const AdminClient& client, const Json& a
   facts.own_version = kVersion;
   const auto status = client.ask("status");
   if (status) {
-    take_status(*status, facts);
+    read_status(*status, facts);
   } else {
-    facts.no_answer = status.error().text;
+    facts.status_error = status.error().text;
   }
-  take_settings(client, text_of(arguments, "config"), facts);
-  if (facts.config) take_machine(text_of(arguments, "keepalived_conf"), facts);
+  add_settings_facts(client, text_of(arguments, "config"), facts);
+  if (facts.config) add_machine_facts(text_of(arguments, "keepalived_conf"), facts);
   const bool asks = status && text_of(arguments, "config").empty();
   // The broker may have named the files, so they are opened with its rights.
   const UnixUser user =
@@ -383,29 +385,29 @@ std::vector<doctor::Diagnosis> diagnose(const AdminClient& client, const Json& a
   if (facts.config) {
     const std::optional<std::string> in_force = asks ? ask_bridges(client) : std::nullopt;
     const ActingAs acting(user);
-    take_named_files(facts);
-    facts.bridges = look_at_bridges(in_force, *facts.config, now);
+    add_file_facts(facts);
+    facts.bridges = inspect_bridges(in_force, *facts.config, now);
   }
   if (asks) {
-    take_certificates(client, user, now, facts);
-    if (facts.leads) take_idle_sessions(client, facts);
-    take_problems(client, *status, facts);
+    add_certificate_facts(client, user, now, facts);
+    if (facts.is_primary) add_idle_sessions(client, facts);
+    add_problem_facts(client, *status, facts);
   } else if (facts.config) {
-    facts.certificates = look_at_certificates(*facts.config, user, now);
+    facts.certificates = inspect_certificates(*facts.config, user, now);
   }
-  return doctor::examine(facts);
+  return doctor::run_checks(facts);
 }
 
 int run_doctor(const AdminClient& client, const Request& request) {
   const bool shows_all =
-      request.json || screen_of_output().columns == 0 || request.arguments.value("all", false);
+      request.json || stdout_screen().columns == 0 || request.arguments.value("all", false);
   bool good = true;
   std::vector<Json> shown;
   Json all = Json::array();
-  for (const doctor::Diagnosis& verdict : diagnose(client, request.arguments, request.now)) {
-    all.push_back(to_json(verdict));
-    good = good && verdict.level != doctor::Diagnosis::Level::error;
-    if (shows_all || verdict.level != doctor::Diagnosis::Level::ok) shown.push_back(all.back());
+  for (const doctor::Diagnosis& diagnosis : diagnose(client, request.arguments, request.now)) {
+    all.push_back(to_json(diagnosis));
+    good = good && diagnosis.level != doctor::Diagnosis::Level::error;
+    if (shows_all || diagnosis.level != doctor::Diagnosis::Level::ok) shown.push_back(all.back());
   }
   // Only root's findings are stored, because other users see less.
   if (::geteuid() == 0 && !request.arguments.contains("config"))
@@ -416,7 +418,7 @@ int run_doctor(const AdminClient& client, const Request& request) {
                                : count + " more checks are in order. To list them, run";
   if (shown.size() < all.size()) shown.push_back({{"note", rest + ": tandemqctl doctor --all"}});
   print_rows(request, shown);
-  return good ? kDone : kRefused;
+  return good ? kExitOk : kExitFailure;
 }
 
 }  // namespace tandemq

@@ -15,7 +15,7 @@
 
 namespace tandemq::doctor {
 
-inline constexpr const char* kIdle = "7d";
+inline constexpr const char* kIdleSessionAge = "7d";
 
 struct FileFacts {
   bool exists = false;
@@ -29,7 +29,7 @@ struct CertificateFacts {
   std::string problem;   // Why tandemqd would not take it; empty: it would.
   Seconds expires_in{};
   std::string key;  // Its file.
-  bool key_readable_by_all = false;
+  bool key_world_readable = false;
   std::vector<std::string> notes{};  // Warnings of other things, such as a chain with a gap.
 };
 
@@ -44,11 +44,11 @@ struct BridgeFacts {
 // Settings of the kernel that decide how soon clients are back after a failover. None: it does not
 // say, or has no such part.
 struct KernelFacts {
-  std::optional<std::uint64_t> accept_queue;  // net.core.somaxconn
-  std::optional<std::uint64_t> tracked;       // Connections that the firewall knows,
-  std::optional<std::uint64_t> tracked_max;   // and their limit.
+  std::optional<std::uint64_t> accept_queue;     // net.core.somaxconn
+  std::optional<std::uint64_t> conntrack_count;  // Connections that the firewall knows,
+  std::optional<std::uint64_t> conntrack_max;    // and their limit.
   std::optional<std::uint64_t>
-      tracks_others;  // nf_conntrack_tcp_loose: also those begun elsewhere.
+      conntrack_tcp_loose;  // nf_conntrack_tcp_loose: also those begun elsewhere.
 };
 
 // failover::Verdict, as the status has it.
@@ -71,16 +71,16 @@ struct Facts {
   std::vector<Finding> config_findings;
 
   // The broker.
-  std::string no_answer;  // Why it does not answer; empty: it does.
-  std::string version;    // Of tandemqd.
+  std::string status_error;  // Why it does not answer; empty: it does.
+  std::string version;       // Of tandemqd.
   std::string own_version;
-  bool leads = false;
+  bool is_primary = false;
   std::string failover_role;  // "paired"; empty: there is no peer.
   std::string phase;          // A standby's replication.phase in the status.
-  std::string waits;          // What it lacks, and which command decides; empty: it does not wait.
+  std::string waiting_for;    // What it lacks, and which command decides; empty: it does not wait.
   bool in_sync = false;
   TakeoverFacts takeover;
-  std::uint64_t files_max = 0;  // Limit on open files; 0: not known.
+  std::uint64_t max_open_files = 0;  // Limit on open files; 0: not known.
   std::uint64_t connections = 0;
   std::uint64_t connections_max = 0;      // 0: not known.
   std::uint64_t connections_refused = 0;  // For lack of places, since it leads.
@@ -88,8 +88,8 @@ struct Facts {
   std::string memory_pressure;            // "publishers"; empty: not known.
   std::uint64_t memory_max_bytes = 0;
   std::vector<std::string> full_queues;  // The fullest ones; each with whose it is, and since when.
-  std::optional<bool> vip_here;          // On this machine.
-  std::uint64_t idle_sessions = 0;       // Without their client for kIdle;
+  std::optional<bool> vip_assigned;      // On this machine.
+  std::uint64_t idle_sessions = 0;       // Without their client for kIdleSessionAge;
   std::uint64_t idle_messages = 0;       // the messages queued in them,
   std::string idle_client;               // most of them for this one.
   std::optional<std::vector<std::string>>
@@ -102,8 +102,8 @@ struct Facts {
   ColdStartFacts cold_start;
 
   // The witness, if there is one.
-  std::optional<bool> witness_answers;
-  std::string witness_trouble;  // Why not, or what is wrong with its record.
+  std::optional<bool> witness_available;
+  std::string witness_problem;  // Why not, or what is wrong with its record.
 
   // The other node.
   bool peer_connected = false;
@@ -111,7 +111,7 @@ struct Facts {
   std::string peer_problem;   // Why there is no connection to it.
   std::string peer_version;
   std::optional<Milliseconds> clock_offset;  // So much is its clock ahead.
-  std::optional<bool> peer_vip_here;
+  std::optional<bool> peer_vip_assigned;
   std::vector<std::string> different_settings;  // Their keys.
 
   // Followers at other sites, of a node that leads.
@@ -120,10 +120,10 @@ struct Facts {
     bool connected = false;
     std::uint64_t lag_records = 0;
     Milliseconds lag_time{};
-    bool leads = false;  // An operator has promoted it.
+    bool is_primary = false;  // An operator has promoted it.
   };
   std::vector<Follower> followers;
-  std::string other_site;  // Of a follower that was promoted: this node leads there, too.
+  std::string other_primary;  // Of a follower that was promoted: this node leads there, too.
 
   // The other sites of bridges that the standby does not reach, a sentence each.
   std::vector<std::string> unreachable_sites;

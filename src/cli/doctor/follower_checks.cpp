@@ -10,13 +10,13 @@ constexpr Milliseconds kFollowerBehind = 60s;
 
 // Of a follower at another site.
 void check_followed(const Facts& facts, Report& report) {
-  if (!facts.other_site.empty())
+  if (!facts.other_primary.empty())
     return report.error(
-        fmt::format("the node {} leads, too, at the site that this node has followed: stop one of "
-                    "the two sites, see docs/guides/going-home.md",
-                    facts.other_site));
-  if (facts.leads)
-    return report.ok("this node was promoted, and the site that it has followed does not lead");
+        fmt::format("the node {} leads, too, at the site that this node used to follow: stop one "
+                    "of the two sites, see docs/guides/going-home.md",
+                    facts.other_primary));
+  if (facts.is_primary)
+    return report.ok("this node was promoted, and the site that it used to follow does not lead");
   if (!facts.peer_connected)
     return report.error(
         fmt::format("this node is not following a primary: {}; if the other site is lost, "
@@ -30,18 +30,18 @@ void check_followed(const Facts& facts, Report& report) {
 }  // namespace
 
 void check_followers(const Facts& facts, Report& report) {
-  if (!facts.config || !facts.no_answer.empty()) return;
+  if (!facts.config || !facts.status_error.empty()) return;
   if (!facts.config->follower.of.empty()) check_followed(facts, report);
-  if (facts.config->follower.listen.empty() || !facts.leads) return;
+  if (facts.config->follower.listen.empty() || !facts.is_primary) return;
   if (facts.followers.empty())
     return report.warning(
-        fmt::format("no follower at another site has come to follower.listen = {} since this node "
-                    "leads: is it running, and does the firewall let it through?",
+        fmt::format("no follower at another site has connected to follower.listen = {} since this "
+                    "node became the primary: is it running, and does the firewall let it through?",
                     facts.config->follower.listen));
   for (const Facts::Follower& one : facts.followers) {
     const std::string lacks =
         fmt::format("it lacks {} records, {} s", one.lag_records, one.lag_time / 1s);
-    if (one.leads) {
+    if (one.is_primary) {
       report.error(
           fmt::format("the follower {} was promoted and leads, too: stop one of the two sites, see "
                       "docs/guides/going-home.md",

@@ -18,29 +18,29 @@ void check_directory(const char* key, const std::string& path, const FileFacts& 
   if (path.empty() || directory.exists) return;
   report.error(fmt::format(
       "{} = {}: its directory does not exist, so tandemqd does not start and keepalived would take "
-      "the address unasked: make it, give it to the user of tandemqd, then {}",
+      "the address without permission: create it, give it to the user of tandemqd, then {}",
       key, path, kRestart));
 }
 
 // Where it is, as far as that is known.
-void check_place(const Facts& facts, Report& report) {
+void check_vip_location(const Facts& facts, Report& report) {
   const std::string vip = "vip.address = " + facts.config->failover.vip_address;
-  const bool here = *facts.vip_here;
-  const bool there = facts.peer_vip_here == true;
+  const bool here = *facts.vip_assigned;
+  const bool there = facts.peer_vip_assigned == true;
   if (here && there)
     return report.error(
         fmt::format("{} is on both nodes: {} on the one that does not lead, which removes it there",
                     vip, kRestart));
-  if (!here && facts.peer_vip_here == false)
+  if (!here && facts.peer_vip_assigned == false)
     return report.error(vip +
-                        " is on neither node, so no client reaches the pair: on the primary see "
-                        "that keepalived runs and reads vip.role_file");
-  if (facts.leads && !here)
+                        " is on neither node, so no client reaches the pair: on the primary, check "
+                        "that keepalived is running and reads vip.role_file");
+  if (facts.is_primary && !here)
     return report.error(fmt::format("{}{}{} on both nodes", vip,
                                     there ? " is on the other node, which does not lead: "
                                           : " is not here although this node leads: ",
                                     kRestart));
-  if (!facts.leads && here)
+  if (!facts.is_primary && here)
     return report.error(fmt::format(
         "{} is here, and this node does not lead: {} removes it at once", vip, kRestart));
   report.ok(vip + (here ? " is here, and this node leads" : " is not here, and this node follows"));
@@ -62,7 +62,7 @@ bool has_addresses(const KeepalivedFile::Instance& instance, const std::string& 
 }
 
 // As keepalived names its files in what follows.
-struct Judged {
+struct KeepalivedCheck {
   const std::string& path;
   const KeepalivedFile& file;
   Report& report;
@@ -78,63 +78,63 @@ struct Judged {
   }
 };
 
-void check_role_track(const Judged& judged, const KeepalivedFile::TrackFile& track,
+void check_role_track(const KeepalivedCheck& conf, const KeepalivedFile::TrackFile& track,
                       const KeepalivedFile::Instance& instance) {
   TrackWeight weight = track.weight;
   for (const KeepalivedFile::Tracked& one : instance.tracked)
     if (one.name == track.name && one.weight) weight = *one.weight;
   if (weight != TrackWeight{0, true})
-    judged.error(
+    conf.error(
         fmt::format("track_file {} needs 'weight 0 reverse': as it is, keepalived takes the "
                     "address on a node that may not hold it",
                     track.name));
   if (track.init_file)
-    judged.error(fmt::format(
-        "track_file {} must not have init_file: keepalived would write in tandemqd's place",
+    conf.error(fmt::format(
+        "track_file {} must not have init_file: keepalived would overwrite the file of tandemqd",
         track.name));
 }
 
-void check_instance(const FailoverConfig& config, const Judged& judged,
+void check_instance(const FailoverConfig& config, const KeepalivedCheck& conf,
                     const KeepalivedFile::Instance& instance) {
   const std::string named = "vrrp_instance " + instance.name;
-  const KeepalivedFile::TrackFile* role = judged.find(config.vip_role_file);
+  const KeepalivedFile::TrackFile* role = conf.find(config.vip_role_file);
   if (role == nullptr || !tracks(instance, role->name)) {
-    judged.error(fmt::format(
+    conf.error(fmt::format(
         "{} does not track vip.role_file = {}: it holds the address whatever tandemqd says", named,
         config.vip_role_file));
   } else {
-    check_role_track(judged, *role, instance);
+    check_role_track(conf, *role, instance);
   }
   if (instance.nopreempt)
-    judged.error(named + " must not have nopreempt: a new primary could not claim the address");
+    conf.error(named + " must not have nopreempt: a new primary could not claim the address");
   if (config.vip_claim_file.empty()) return;
-  const KeepalivedFile::TrackFile* claim = judged.find(config.vip_claim_file);
+  const KeepalivedFile::TrackFile* claim = conf.find(config.vip_claim_file);
   if (claim == nullptr || !tracks(instance, claim->name))
-    judged.report.warning(fmt::format(
+    conf.report.warning(fmt::format(
         "{}: {} does not track vip.claim_file = {}: a primary that hangs keeps the address; {}",
-        judged.path, named, config.vip_claim_file, kPrint));
+        conf.path, named, config.vip_claim_file, kPrint));
 }
 
 // Earlier examples made the directory of the role file so.
-void check_startup_script(const Judged& judged) {
-  if (judged.file.startup_script.starts_with("/bin/"))
-    judged.error(
-        "startup_script: write /usr/bin/mkdir for /bin/mkdir; keepalived 2.3 runs no program "
-        "behind a link, and takes the address at boot before tandemqd allows it");
+void check_startup_script(const KeepalivedCheck& conf) {
+  if (conf.file.startup_script.starts_with("/bin/"))
+    conf.error(
+        "startup_script: write /usr/bin/mkdir for /bin/mkdir; keepalived 2.3 does not run a "
+        "program through a symbolic link, and takes the address at boot before tandemqd allows it");
 }
 
-void check_file(const FailoverConfig& config, const Judged& judged) {
-  check_startup_script(judged);
-  const auto& all = judged.file.instances;
+void check_file(const FailoverConfig& config, const KeepalivedCheck& conf) {
+  check_startup_script(conf);
+  const auto& all = conf.file.instances;
   const auto ours = std::find_if(all.begin(), all.end(), [&](const auto& instance) {
     return has_addresses(instance, config.vip_address);
   });
-  if (ours != all.end()) return check_instance(config, judged, *ours);
-  if (judged.file.includes)
-    return judged.report.warning(judged.path +
-                                 " includes other files, which the doctor does not read: name the "
-                                 "one that has vip.address with --keepalived-conf");
-  judged.error("no vrrp_instance has vip.address = " + config.vip_address);
+  if (ours != all.end()) return check_instance(config, conf, *ours);
+  if (conf.file.includes)
+    return conf.report.warning(conf.path +
+                               " includes other files, which the doctor does not read: name the "
+                               "one that has vip.address with --keepalived-conf");
+  conf.error("no vrrp_instance has vip.address = " + config.vip_address);
 }
 
 }  // namespace
@@ -158,7 +158,7 @@ void check_vip(const Facts& facts, Report& report) {
   if (config.vip_address.empty())
     return report.warning(
         "vip.address is not set, so the broker cannot check where the address is: set it");
-  if (facts.vip_here && facts.no_answer.empty()) check_place(facts, report);
+  if (facts.vip_assigned && facts.status_error.empty()) check_vip_location(facts, report);
 }
 
 void check_keepalived(const Facts& facts, Report& report) {

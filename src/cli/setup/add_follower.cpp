@@ -26,8 +26,8 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr std::uint16_t kNextFollowerPort = 7403;  // The broker has follower.listen.
-constexpr Seconds kSayEvery = 10s;
-constexpr Milliseconds kFollowerLook = 200ms;
+constexpr Seconds kKeepAliveInterval = 10s;
+constexpr Milliseconds kFollowerPollInterval = 200ms;
 
 // FollowerPort: this node takes followers. Undone unless kept.
 class FollowerPort {
@@ -72,8 +72,8 @@ class FollowerPort {
 
 // The virtual one, which leads to the primary also after a failover.
 std::string shown_address(const Config& config) {
-  const std::vector<std::string> virtual_ones = vip_addresses(config.failover.vip_address);
-  if (!virtual_ones.empty()) return without_prefix(virtual_ones.front());
+  const std::vector<std::string> vips = vip_addresses(config.failover.vip_address);
+  if (!vips.empty()) return without_prefix(vips.front());
   for (const NetworkAddress& one : network_addresses().value_or(std::vector<NetworkAddress>()))
     if (!is_loopback(one.address)) return one.address;
   return config.node_id;
@@ -100,28 +100,28 @@ class AddFollower {
 
 int AddFollower::run() {
   if (config_.replication.peer.empty())
-    return complain(kRefused,
-                    "This machine is not a node of a pair: 'tandemqctl pair create' makes "
-                    "one.");
+    return print_error(
+        "This machine is not a node of a pair: 'tandemqctl pair create' makes "
+        "one.");
   if (!config_.replication.tls_cert.empty())
-    return complain(kRefused,
-                    "The pair has certificates of its own (replication.tls.*), and this command "
-                    "cannot make one for the follower. 'A follower at another site' in "
-                    "docs/REPLICATION.md says how to set it up by hand.");
+    return print_error(
+        "The pair has certificates of its own (replication.tls.*), and this command "
+        "cannot make one for the follower. 'A follower at another site' in "
+        "docs/REPLICATION.md says how to set it up by hand.");
   const auto status = client_.ask("status");
-  if (!status) return complain(status.error());
+  if (!status) return print_error(status.error());
   const Json peer = part_of(*status, "peer");
   other_node_ = text_of(peer, "node");
   if (text_of(*status, "role") != "primary")
-    return complain(kRefused, other_node_ + " leads: run this command there.");
+    return print_error(other_node_ + " leads: run this command there.");
   if (!peer.value("in_sync", false))
-    return complain(kRefused, "The nodes of the pair are not in sync: try again when they are.");
-  if (const auto fit = follower_settings("", {}, config_); !fit) return complain(fit.error());
+    return print_error("The nodes of the pair are not in sync: try again when they are.");
+  if (const auto fit = follower_settings("", {}, config_); !fit) return print_error(fit.error());
 
   MachineFacts first;
   const auto check = [&](const JoiningMachine& follower) {
-    first = look_at_machine(client_, config_.node_id, {});
-    return follower_objections(first, other_node_, follower.facts, follower.discard);
+    first = collect_machine_facts(client_, config_.node_id, {});
+    return follower_blockers(first, other_node_, follower.facts, follower.discard);
   };
   return invite(
       {shown_address(config_), config_.follower.listen.empty() ? kFollowerPort : kNextFollowerPort,
@@ -169,7 +169,7 @@ Result<void> AddFollower::send_files(PairWire& wire, const JoiningMachine& follo
 // All data go over the line first, which may take hours.
 Result<void> AddFollower::await_sync(PairWire& wire, const std::string& node, FollowerWait& wait) {
   const Clock::time_point began = Clock::now();
-  Clock::time_point said_at = Clock::now();
+  Clock::time_point sent_at = Clock::now();
   bool is_first = true;
   while (!is_interrupted()) {
     const auto status = client_.ask("status");
@@ -178,13 +178,14 @@ Result<void> AddFollower::await_sync(PairWire& wire, const std::string& node, Fo
     const auto in_sync = wait.poll(status.value_or(Json::object()), elapsed);
     if (!in_sync) return tl::unexpected(in_sync.error());
     if (*in_sync) return {};
-    if (Clock::now() - said_at > kSayEvery) {
-      said_at = Clock::now();
+    if (Clock::now() - sent_at > kKeepAliveInterval) {
+      sent_at = Clock::now();
       if (auto sent = wire.send({{"waits", true}}); !sent) return sent;
       if (std::exchange(is_first, false))
-        say(node + " fetches the data of the pair. 'tandemqctl status --all' shows how far it is.");
+        print_line(node +
+                   " is copying the pair's data. 'tandemqctl status --all' shows the progress.");
     }
-    std::this_thread::sleep_for(kFollowerLook);
+    std::this_thread::sleep_for(kFollowerPollInterval);
   }
   return failure("Interrupted.");
 }
@@ -193,7 +194,7 @@ Result<void> AddFollower::await_sync(PairWire& wire, const std::string& node, Fo
 
 int run_add_follower(const AdminClient& client, const Request&) {
   auto config = valid_config(read_settings(kConfigFile));
-  return config ? AddFollower(client, std::move(*config)).run() : complain(config.error());
+  return config ? AddFollower(client, std::move(*config)).run() : print_error(config.error());
 }
 
 }  // namespace tandemq

@@ -28,8 +28,8 @@ FollowerWait::FollowerWait(std::string node, const Json& status)
       earlier_syncs_(follower_count(follower_row(status, node_), "full_syncs")) {}
 
 Result<bool> FollowerWait::poll(const Json& status, Milliseconds elapsed) {
-  const auto give_up = [this](const std::string& why) {
-    return failure("{}{}: 'journalctl -u tandemq' on {} says why.", node_, why, node_);
+  const auto give_up = [this](const std::string& reason) {
+    return failure("{}{}: 'journalctl -u tandemq' on {} says why.", node_, reason, node_);
   };
   const Json follower = follower_row(status, node_);
   const std::uint64_t syncs = follower_count(follower, "full_syncs");

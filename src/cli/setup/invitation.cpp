@@ -17,7 +17,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr Minutes kJoinTimeout = 30min;
-constexpr std::size_t kStrangersShownMax = 10;
+constexpr std::size_t kWrongCodesShownMax = 10;
 
 Result<std::string> random_pair_code() {
   std::array<std::uint8_t, kPairCodeSize> random{};
@@ -30,7 +30,7 @@ Result<std::string> random_pair_code() {
 Result<JoiningMachine> receive_machine(PairWire& wire, const Invitation& invitation) {
   const auto hello = wire.receive(kStepTimeout);
   if (!hello) return tl::unexpected(hello.error());
-  auto facts = machine_facts_of(part_of(*hello, "facts"));
+  auto facts = parse_machine_facts(part_of(*hello, "facts"));
   if (!facts) return tl::unexpected(facts.error());
   JoiningMachine machine{std::move(*facts), text_of(*hello, "host"),
                          hello->value("discard", false)};
@@ -45,7 +45,7 @@ Result<JoiningMachine> receive_machine(PairWire& wire, const Invitation& invitat
 Result<void> send_offer(PairWire& wire, const std::string& node, const Result<Json>& offer) {
   if (!offer) return tl::unexpected(offer.error());
   if (auto sent = wire.send(*offer); !sent) return sent;
-  say(node + " has joined, and gets its configuration.");
+  print_line(node + " has joined, and gets its configuration.");
   const auto ready = wire.receive(kStepTimeout);
   if (!ready) return tl::unexpected(ready.error());
   if (!ready->value("ready", false)) return failure("{}: {}", node, text_of(*ready, "failed"));
@@ -59,10 +59,10 @@ int invite(const Invitation& invitation) {
   const std::string place = invitation.port == kPairPort
                                 ? invitation.host
                                 : format_host_port(invitation.host, invitation.port);
-  std::set<std::string> strangers;
+  std::set<std::string> reported;
   const auto on_wrong_code = [&](const std::string& address) {
-    if (strangers.size() < kStrangersShownMax && strangers.insert(address).second)
-      complain(kRefused, address + " tried to join: The code is wrong.");
+    if (reported.size() < kWrongCodesShownMax && reported.insert(address).second)
+      print_error(address + " tried to join: The code is wrong.");
   };
   std::string code;  // Empty: the last code is used up.
   const auto await_join = [&]() -> Result<PairWire> {
@@ -81,21 +81,21 @@ int invite(const Invitation& invitation) {
   };
   while (true) {
     auto wire = await_join();
-    if (!wire) return refuse({wire.error().text});
+    if (!wire) return print_refusal({wire.error().text});
     const auto machine = receive_machine(*wire, invitation);
     if (machine) code.clear();
     const Result<std::string> done =
         machine ? invitation.add(*wire, *machine) : tl::unexpected(machine.error());
     if (done) {
       invitation.print(*done);
-      return kDone;
+      return kExitOk;
     }
-    complain(done.error());
+    print_error(done.error());
     if (machine)
-      complain(kRefused, machine->facts.node +
-                             " may have received secrets of this machine. If you did not run 'pair "
-                             "join' there, change them: see docs/REPLICATION.md.");
-    if (is_interrupted()) return refuse({"Interrupted."});
+      print_error(machine->facts.node +
+                  " may have received secrets of this machine. If you did not run 'pair "
+                  "join' there, change them: see docs/REPLICATION.md.");
+    if (is_interrupted()) return print_refusal({"Interrupted."});
     invitation.print(
         fmt::format("Nothing was changed. When this is corrected, run 'tandemqctl pair join' "
                     "again{}. Ctrl-C ends this command.",

@@ -34,7 +34,7 @@ struct Invitation {
   // Adds the machine, and returns a message for the operator. It sends secrets, so it is called at
   // most once for each code.
   std::function<Result<std::string>(PairWire&, const JoiningMachine&)> add;
-  std::function<void(const std::string&)> print = say;  // Prints a line for the operator.
+  std::function<void(const std::string&)> print = print_line;  // Prints a line for the operator.
 };
 
 // Sends its configuration to the machine `node`, and waits until its broker has restarted.

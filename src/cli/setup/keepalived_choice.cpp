@@ -18,26 +18,26 @@ std::string configured_host(const std::string& address) {
 }
 
 // Where the clients are: beside the virtual IP; or else where the other node is.
-const NetworkAddress* find_own(const Config& config, const KeepalivedWords& words,
+const NetworkAddress* find_own(const Config& config, const KeepalivedOptions& options,
                                const std::vector<NetworkAddress>& here) {
-  const std::vector<std::string> virtual_ones = vip_addresses(config.failover.vip_address);
-  const std::string vip = without_prefix(virtual_ones.front());
+  const std::vector<std::string> vips = vip_addresses(config.failover.vip_address);
+  const std::string vip = without_prefix(vips.front());
   const std::string listen = configured_host(config.replication.listen);
-  const auto is_meant = [&](const NetworkAddress& one) {
-    return (words.interface.empty() || one.interface == words.interface) &&
-           (words.local_ip.empty() || same_address(one.address, words.local_ip)) &&
-           std::none_of(virtual_ones.begin(), virtual_ones.end(), [&one](const std::string& other) {
+  const auto matches = [&](const NetworkAddress& one) {
+    return (options.interface.empty() || one.interface == options.interface) &&
+           (options.local_ip.empty() || same_address(one.address, options.local_ip)) &&
+           std::none_of(vips.begin(), vips.end(), [&one](const std::string& other) {
              return same_address(one.address, without_prefix(other));
            });
   };
-  const auto is_beside = [&](const NetworkAddress& one) {
-    return is_meant(one) && same_network(one.address, vip, one.prefix);
+  const auto is_in_vip_network = [&](const NetworkAddress& one) {
+    return matches(one) && same_network(one.address, vip, one.prefix);
   };
-  auto found = std::find_if(here.begin(), here.end(), is_beside);
+  auto found = std::find_if(here.begin(), here.end(), is_in_vip_network);
   if (found == here.end())
     found = std::find_if(here.begin(), here.end(), [&](const NetworkAddress& one) {
-      const bool is_named = !words.local_ip.empty() || same_address(one.address, listen);
-      return is_meant(one) && is_named && same_network(one.address, vip, 0);
+      const bool is_named = !options.local_ip.empty() || same_address(one.address, listen);
+      return matches(one) && is_named && same_network(one.address, vip, 0);
     });
   return found == here.end() ? nullptr : &*found;
 }
@@ -74,8 +74,9 @@ std::uint32_t router_id_in(std::string_view keepalived_conf, const std::string& 
   return 0;
 }
 
-Result<KeepalivedConfig> keepalived_choice(const Config& config, const KeepalivedWords& words,
-                                           const std::vector<NetworkAddress>& here) {
+Result<KeepalivedConfig> choose_keepalived_config(const Config& config,
+                                                  const KeepalivedOptions& options,
+                                                  const std::vector<NetworkAddress>& here) {
   if (const auto checked = check_keys(config.failover); !checked)
     return tl::unexpected(checked.error());
   KeepalivedConfig choice;
@@ -83,28 +84,28 @@ Result<KeepalivedConfig> keepalived_choice(const Config& config, const Keepalive
   choice.vip = config.failover.vip_address;
   choice.role_file = config.failover.vip_role_file;
   choice.claim_file = config.failover.vip_claim_file;
-  choice.router_id = words.router_id != 0 ? words.router_id : default_router_id(choice.vip);
-  choice.interface = words.interface;
-  choice.own_address = words.local_ip;
-  const NetworkAddress* own = find_own(config, words, here);
+  choice.router_id = options.router_id != 0 ? options.router_id : default_router_id(choice.vip);
+  choice.interface = options.interface;
+  choice.own_address = options.local_ip;
+  const NetworkAddress* own = find_own(config, options, here);
   if (own != nullptr) {
     choice.interface = own->interface;
     choice.own_address = own->address;
   }
   if (choice.interface.empty() || choice.own_address.empty())
     return failure(
-        "no address of this machine is in the network of vip.address = {}: name where the clients "
-        "are with --interface and --local-ip",
+        "no address of this machine is in the network of vip.address = {}: name the clients' "
+        "network with --interface and --local-ip",
         choice.vip);
-  choice.peer_address = words.peer_ip;
+  choice.peer_address = options.peer_ip;
   const std::string peer = configured_host(config.replication.peer);
   const bool is_near = own == nullptr || same_network(peer, own->address, own->prefix);
   if (choice.peer_address.empty() && is_near && same_network(peer, choice.own_address, 0))
     choice.peer_address = peer;
   if (choice.peer_address.empty())
     return failure(
-        "the address of the other node beside {} is not known, for replication.peer = '{}' is not "
-        "one: name it with --peer-ip",
+        "the other node's address in the network of {} is unknown, because replication.peer = '{}' "
+        "is not such an address: name it with --peer-ip",
         choice.own_address, config.replication.peer);
   return choice;
 }

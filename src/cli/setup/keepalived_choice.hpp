@@ -1,6 +1,6 @@
-// keepalived_choice: what the keepalived.conf of a node says, from its settings, from what the
-// operator has added, and from the addresses of the machine: clients come in where the network of
-// the virtual IP is. Pure.
+// choose_keepalived_config: what the keepalived.conf of a node says, from its settings, from what
+// the operator has added, and from the addresses of the machine: clients come in where the network
+// of the virtual IP is. Pure.
 #pragma once
 
 #include "base/result.hpp"
@@ -17,7 +17,7 @@ namespace tandemq {
 struct Config;
 
 // What the operator has said; empty or 0: nothing.
-struct KeepalivedWords {
+struct KeepalivedOptions {
   std::string interface = {};
   std::string local_ip = {};
   std::string peer_ip = {};
@@ -28,7 +28,8 @@ struct KeepalivedWords {
 std::uint32_t router_id_in(std::string_view keepalived_conf, const std::string& role_file);
 
 // The error says which key or option is missing.
-Result<KeepalivedConfig> keepalived_choice(const Config& config, const KeepalivedWords& words,
-                                           const std::vector<NetworkAddress>& here);
+Result<KeepalivedConfig> choose_keepalived_config(const Config& config,
+                                                  const KeepalivedOptions& options,
+                                                  const std::vector<NetworkAddress>& here);
 
 }  // namespace tandemq

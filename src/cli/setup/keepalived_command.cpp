@@ -43,7 +43,7 @@ void warn_if_emptied(const std::string& config_file, std::uint32_t router_id) {
   const std::string path = keepalived_beside(config_file);
   std::error_code error;
   if (std::filesystem::file_size(path, error) != 0) return;
-  inform(
+  print_note(
       fmt::format("{} is empty, so virtual_router_id is the default, {}. If the other node has "
                   "another id, run this command again with --router-id.",
                   path, router_id));
@@ -67,22 +67,22 @@ Result<std::uint32_t> installed_router_id(const std::string& config_file, const 
 int run_keepalived_config(const AdminClient& client, const Request& request) {
   const Json& arguments = request.arguments;
   const auto config = settings_of(client, text_of(arguments, "config"));
-  if (!config) return complain(config.error());
+  if (!config) return print_error(config.error());
   const auto here = network_addresses();
-  if (!here) return complain(here.error());
+  if (!here) return print_error(here.error());
   const std::string file = arguments.value("config", std::string(kConfigFile));
   const auto named_id = arguments.value("router_id", std::uint32_t{0});
   const auto router_id = named_id != 0 ? named_id : installed_router_id(file, *config);
-  if (!router_id) return complain(kRefused, router_id.error().text + "; name it with --router-id");
-  const KeepalivedWords words{text_of(arguments, "interface"), text_of(arguments, "local_ip"),
-                              text_of(arguments, "peer_ip"), *router_id};
-  const auto choice = keepalived_choice(*config, words, *here);
-  if (!choice) return complain(choice.error());
+  if (!router_id) return print_error(router_id.error().text + "; name it with --router-id");
+  const KeepalivedOptions options{text_of(arguments, "interface"), text_of(arguments, "local_ip"),
+                                  text_of(arguments, "peer_ip"), *router_id};
+  const auto choice = choose_keepalived_config(*config, options, *here);
+  if (!choice) return print_error(choice.error());
   const auto text = keepalived_config(*choice);
-  if (!text) return complain(text.error());
+  if (!text) return print_error(text.error());
   if (*router_id == 0) warn_if_emptied(file, choice->router_id);
   print_text(request.json ? json_text(Json{{"config", *text}}) + "\n" : *text);
-  return kDone;
+  return kExitOk;
 }
 
 }  // namespace tandemq

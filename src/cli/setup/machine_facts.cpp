@@ -73,13 +73,13 @@ bool listens(const Config& config, std::uint16_t port) {
                      [&](const ListenerConfig& one) { return one.port == port; });
 }
 
-void look_at_broker(const AdminClient& client, const std::vector<std::uint16_t>& ports,
-                    MachineFacts& facts) {
+void add_broker_facts(const AdminClient& client, const std::vector<std::uint16_t>& ports,
+                      MachineFacts& facts) {
   const auto status = client.ask("status");
   const auto settings = ask_settings(client);
   if (!status || !settings) {
-    const Error& why = status ? settings.error() : status.error();
-    facts.blockers.push_back("tandemqd does not answer: " + why.text);
+    const Error& reason = status ? settings.error() : status.error();
+    facts.blockers.push_back("tandemqd does not answer: " + reason.text);
     return;
   }
   facts.sessions = status->value("sessions", std::uint64_t{0});
@@ -88,8 +88,8 @@ void look_at_broker(const AdminClient& client, const std::vector<std::uint16_t>&
   if (!settings->config.follower.of.empty()) facts.peer = settings->config.follower.of.front();
   for (const std::uint16_t port : ports)
     if (!listens(settings->config, port) && !is_port_free(port))
-      facts.blockers.push_back(
-          fmt::format("another program has port {}; 'ss -ltnp' names it. Stop it first.", port));
+      facts.blockers.push_back(fmt::format(
+          "another program is using port {}; 'ss -ltnp' names it. Stop it first.", port));
 }
 
 }  // namespace
@@ -105,7 +105,7 @@ Json to_json(const MachineFacts& facts) {
           {"obstacles", facts.blockers}, {"keepalived", facts.has_keepalived}};
 }
 
-Result<MachineFacts> machine_facts_of(const Json& object) {
+Result<MachineFacts> parse_machine_facts(const Json& object) {
   try {
     MachineFacts facts;
     object.at("node").get_to(facts.node);
@@ -126,23 +126,23 @@ Result<MachineFacts> machine_facts_of(const Json& object) {
   }
 }
 
-MachineFacts look_at_machine(const AdminClient& client, const std::string& node,
-                             const std::vector<std::uint16_t>& ports) {
+MachineFacts collect_machine_facts(const AdminClient& client, const std::string& node,
+                                   const std::vector<std::uint16_t>& ports) {
   MachineFacts facts;
   facts.node = node.empty() ? node_id_of_host() : node;
   facts.version = kVersion;
   facts.clock_ms = to_instant(std::chrono::system_clock::now()).ms;
   if (auto here = network_addresses()) facts.addresses = std::move(*here);
   facts.gateways = default_gateways();
-  std::erase_if(facts.gateways, [](const std::string& one) { return !answers_ping(one); });
+  std::erase_if(facts.gateways, [](const std::string& one) { return !responds_to_ping(one); });
   std::error_code error;
   facts.has_keepalived = fs::exists("/usr/sbin/keepalived", error);
-  look_at_broker(client, ports, facts);
+  add_broker_facts(client, ports, facts);
   return facts;
 }
 
 // The kernel asks the network for the machine that has an address before it sends there.
-bool answers_ping(const std::string& address) {
+bool responds_to_ping(const std::string& address) {
   asio::io_context io;
   constexpr Milliseconds kPingInterval = 100ms;
   const auto now = [] { return to_instant(Clock::now()); };

@@ -1,5 +1,5 @@
 // MachineFacts: what a machine says of itself before it becomes a node of a pair, as plain values.
-// The two machines exchange them; pair_plan judges them. Collected by look_at_machine().
+// The two machines exchange them; pair_plan judges them. Collected by collect_machine_facts().
 #pragma once
 
 #include "base/json.hpp"
@@ -28,13 +28,13 @@ struct MachineFacts {
 };
 
 Json to_json(const MachineFacts& facts);
-Result<MachineFacts> machine_facts_of(const Json& object);
+Result<MachineFacts> parse_machine_facts(const Json& object);
 
 // `node` empty: the name of the host. `ports` are those that the pair will use.
-MachineFacts look_at_machine(const AdminClient& client, const std::string& node,
-                             const std::vector<std::uint16_t>& ports);
+MachineFacts collect_machine_facts(const AdminClient& client, const std::string& node,
+                                   const std::vector<std::uint16_t>& ports);
 // Waits half a second. As failover.gateway, a router that does not answer would block a takeover.
-bool answers_ping(const std::string& address);
+bool responds_to_ping(const std::string& address);
 // Whether another machine of the network has this address already. IPv4 only; waits half a second.
 bool is_address_taken(const std::string& address);
 

@@ -16,7 +16,7 @@ namespace {
 
 constexpr Minutes kChangeTimeout = 5min;
 
-Result<NodeBefore> look_at_node(const AdminClient& client) {
+Result<NodeBefore> inspect_node(const AdminClient& client) {
   auto pair_conf = read_text_file(kPairConf);
   auto keepalived_conf = read_text_file(kKeepalivedConf);
   if (!pair_conf || !keepalived_conf)
@@ -66,7 +66,7 @@ Result<void> check_settings(const NodeFiles& next, const NodeChange& change) {
   const auto config = startable_config(make_config(list, {}));
   if (!config) return tl::unexpected(config.error());
   if (const std::string key = first_other_key(*config, change.settings); !key.empty())
-    return failure("Another file than {} sets {}. Move that line there, and try again.", kPairConf,
+    return failure("A file other than {} sets {}. Move that line there, and try again.", kPairConf,
                    key);
   return {};
 }
@@ -115,7 +115,7 @@ std::string outcome_of(const AdminClient& client, const NodeChange& change) {
   const std::optional<bool> is_complete =
       change.is_complete ? change.is_complete() : peer_has_settings(client, change.settings);
   if (!is_complete)
-    return change.result + ". Run the command on the other node too, if it has not had it.";
+    return change.result + ". Run the command on the other node too, unless you already have.";
   return change.result + (*is_complete ? ". Both nodes have the change."
                                        : ". Run the same command on the other node.");
 }
@@ -123,7 +123,7 @@ std::string outcome_of(const AdminClient& client, const NodeChange& change) {
 Result<std::string> change_node(const AdminClient& client, const Request& request,
                                 ChangePlanner plan) {
   const Json& arguments = request.arguments;
-  const auto before = look_at_node(client);
+  const auto before = inspect_node(client);
   if (!before) return tl::unexpected(before.error());
   const auto change = plan(client, request, *before);
   if (!change) return tl::unexpected(change.error());
@@ -147,7 +147,7 @@ Result<std::string> change_node(const AdminClient& client, const Request& reques
   if (arguments.value("dry_run", false))
     return std::string("Dry run: the change is possible, and nothing was changed.");
   if (is_alone)
-    inform(
+    print_note(
         "The other node keeps its old settings. If it comes back with them, both nodes may lead: "
         "change it before you connect it.");
   if (auto done = roll_out(client, *before, *change, is_alone); !done)

@@ -6,7 +6,7 @@ namespace {
 constexpr std::string_view kLetters = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 constexpr std::size_t kGroupSize = 5;
 
-char meant(char typed) {
+char normalize_letter(char typed) {
   if (typed >= 'a' && typed <= 'z') typed = static_cast<char>(typed - 'a' + 'A');
   if (typed == 'O') return '0';
   return typed == 'I' || typed == 'L' ? '1' : typed;
@@ -23,12 +23,12 @@ std::string make_pair_code(const std::array<std::uint8_t, kPairCodeSize>& random
   return code;
 }
 
-Result<std::string> read_pair_code(std::string_view typed) {
+Result<std::string> parse_pair_code(std::string_view typed) {
   std::array<std::uint8_t, kPairCodeSize> numbers{};
   std::size_t size = 0;
   for (const char one : typed) {
     if (one == '-' || one == ' ') continue;
-    const std::size_t number = kLetters.find(meant(one));
+    const std::size_t number = kLetters.find(normalize_letter(one));
     if (number == std::string_view::npos || size == numbers.size()) {
       size = 0;
       break;

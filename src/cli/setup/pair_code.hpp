@@ -15,6 +15,6 @@ inline constexpr std::size_t kPairCodeSize = 15;
 
 std::string make_pair_code(const std::array<std::uint8_t, kPairCodeSize>& random);
 // As it was made, whatever its case and dashes, with O for 0 and I or L for 1.
-Result<std::string> read_pair_code(std::string_view typed);
+Result<std::string> parse_pair_code(std::string_view typed);
 
 }  // namespace tandemq

@@ -32,14 +32,14 @@ constexpr Seconds kSyncTimeout = 60s;
 
 // ---------------------------------------------------------------- files
 
-std::vector<ConfigFile> with_own(std::vector<ConfigFile> files, const PairPlan::Node& node) {
+std::vector<ConfigFile> with_node_files(std::vector<ConfigFile> files, const PairPlan::Node& node) {
   files.push_back({kPairConf, node.settings});
   files.push_back({kKeepalivedConf, node.keepalived, Readers::all});
   return files;
 }
 
 // Those that are there already are not written again.
-std::vector<ConfigFile> changed_ones(std::vector<ConfigFile> files) {
+std::vector<ConfigFile> changed_files(std::vector<ConfigFile> files) {
   std::erase_if(files, [](const ConfigFile& one) {
     const auto there = read_text_file(one.path);
     return there && *there == one.content;
@@ -49,9 +49,9 @@ std::vector<ConfigFile> changed_ones(std::vector<ConfigFile> files) {
 
 // ---------------------------------------------------------------- create, replace
 
-class Create {
+class PairCreator {
  public:
-  Create(const AdminClient& client, std::string vip, std::string node, Config config)
+  PairCreator(const AdminClient& client, std::string vip, std::string node, Config config)
       : client_(client),
         vip_(std::move(vip)),
         node_(std::move(node)),
@@ -61,7 +61,9 @@ class Create {
   int run();
 
  private:
-  [[nodiscard]] MachineFacts look() const { return look_at_machine(client_, node_, pair_ports()); }
+  [[nodiscard]] MachineFacts own_facts() const {
+    return collect_machine_facts(client_, node_, pair_ports());
+  }
   Result<std::string> pair_up(PairWire& wire, const MachineFacts& first,
                               const MachineFacts& second);
   Result<std::string> form(PairWire& wire, PairNode& node, const MachineFacts& first,
@@ -74,26 +76,27 @@ class Create {
   const bool replaces_;  // The pair is there, and gets another second node.
 };
 
-int Create::run() {
-  MachineFacts first = look();
-  std::vector<std::string> objections = machine_objections(vip_, first);
+int PairCreator::run() {
+  MachineFacts first = own_facts();
+  std::vector<std::string> blockers = machine_blockers(vip_, first);
   const std::string address = without_prefix(vip_);
   if (!replaces_ && is_address_taken(address))
-    objections.push_back(fmt::format("Another machine has the address {} already.", address));
-  if (!objections.empty()) return refuse(objections);
+    blockers.push_back(fmt::format("Another machine already has the address {}.", address));
+  if (!blockers.empty()) return print_refusal(blockers);
 
   const auto check = [&](const JoiningMachine& second) {
-    first = look();  // Its clock, above all.
-    return pair_objections(vip_, first, second.facts, second.discard);
+    first = own_facts();  // Its clock, above all.
+    return pair_blockers(vip_, first, second.facts, second.discard);
   };
   const auto add = [&](PairWire& wire, const JoiningMachine& second) {
     return pair_up(wire, first, second.facts);
   };
-  return invite({address_beside(vip_, first), replaces_ ? kReplacePort : kPairPort, check, add});
+  return invite(
+      {address_in_vip_network(vip_, first), replaces_ ? kReplacePort : kPairPort, check, add});
 }
 
-Result<std::string> Create::pair_up(PairWire& wire, const MachineFacts& first,
-                                    const MachineFacts& second) {
+Result<std::string> PairCreator::pair_up(PairWire& wire, const MachineFacts& first,
+                                         const MachineFacts& second) {
   PairNode node(client_);
   auto formed = form(wire, node, first, second);
   // Tell the other side before this one is undone, which takes seconds.
@@ -102,8 +105,8 @@ Result<std::string> Create::pair_up(PairWire& wire, const MachineFacts& first,
 }
 
 // The second node comes first: as long as it fails, no client of this one notices anything.
-Result<std::string> Create::form(PairWire& wire, PairNode& node, const MachineFacts& first,
-                                 const MachineFacts& second) {
+Result<std::string> PairCreator::form(PairWire& wire, PairNode& node, const MachineFacts& first,
+                                      const MachineFacts& second) {
   const auto router_id = replaces_ ? installed_router_id(kConfigFile, config_) : 0U;
   if (!router_id) return tl::unexpected(router_id.error());
   const auto plan = pair_plan(vip_, first, second, config_, *router_id);
@@ -119,7 +122,7 @@ Result<std::string> Create::form(PairWire& wire, PairNode& node, const MachineFa
   if (const auto before = read_text_file(kPairConf))
     own.settings =
         replaces_ ? with_addresses_of(own.settings, *before) : with_rest_of(*before, own.settings);
-  const std::vector<ConfigFile> files = changed_ones(with_own(*common, own));
+  const std::vector<ConfigFile> files = changed_files(with_node_files(*common, own));
   Result<void> done = node.put(files);
   if (done && !files.empty()) done = node.restart(false);
   if (done) done = node.await_pair(kSyncTimeout, [&] { return wire.check_waiting(); });
@@ -147,8 +150,8 @@ Result<std::string> await_end(PairWire& wire, PairNode& node) {
   return std::string("The nodes are in sync.");
 }
 
-std::string farewell(bool follows, bool in_sync, const std::string& other) {
-  const std::string alone = "This machine is a broker of its own now, ";
+std::string leave_message(bool follows, bool in_sync, const std::string& other) {
+  const std::string alone = "This machine is now a standalone broker, ";
   if (follows)
     return alone + (in_sync
                         ? fmt::format("without data. It no longer follows the pair of {}.", other)
@@ -161,7 +164,7 @@ std::string farewell(bool follows, bool in_sync, const std::string& other) {
 }
 
 // NAME=ADDRESS/BITS, as if that machine had said so.
-Result<MachineFacts> described(const Json& arguments, const char* name) {
+Result<MachineFacts> parse_machine_argument(const Json& arguments, const char* name) {
   const std::string text = text_of(arguments, name);
   const std::size_t equals = text.find('=');
   const std::size_t slash = text.find('/');
@@ -182,114 +185,114 @@ Result<MachineFacts> described(const Json& arguments, const char* name) {
 
 int run_pair_create(const AdminClient& client, const Request& request) {
   auto read = valid_config(read_settings(kConfigFile));
-  if (!read) return complain(read.error());
+  if (!read) return print_error(read.error());
   Config& config = *read;
   const bool replaces = request.command->name == "pair replace";
   const bool has_pair = !config.replication.peer.empty();
   if (has_pair != replaces)
-    return complain(kRefused,
-                    has_pair ? fmt::format("This machine is a node of a pair already, with {}. "
-                                           "'tandemqctl pair replace' gives it another one.",
-                                           config.replication.peer)
-                             : "This machine is not a node of a pair: 'tandemqctl pair "
-                               "create' makes one.");
+    return print_error(has_pair ? fmt::format("This machine is a node of a pair already, with {}. "
+                                              "'tandemqctl pair replace' replaces the other node.",
+                                              config.replication.peer)
+                                : "This machine is not a node of a pair: 'tandemqctl pair "
+                                  "create' makes one.");
   std::string vip = replaces ? config.failover.vip_address : text_of(request.arguments, "vip");
   const std::string node = replaces ? config.node_id : text_of(request.arguments, "node");
-  return Create(client, std::move(vip), node, std::move(config)).run();
+  return PairCreator(client, std::move(vip), node, std::move(config)).run();
 }
 
 int run_pair_join(const AdminClient& client, const Request& request) {
-  const auto code = read_pair_code(text_of(request.arguments, "code"));
-  if (!code) return complain(kWrongUse, code.error().text);
+  const auto code = parse_pair_code(text_of(request.arguments, "code"));
+  if (!code) return print_usage_error(code.error().text);
   const std::string host = text_of(request.arguments, "host");
   const HostPort to = parse_host_port(host).value_or(HostPort{host, kPairPort});
   const Config config = read_settings(kConfigFile).config;
   const std::string peer =
       config.follower.of.empty() ? config.replication.peer : config.follower.of.front();
   if (!peer.empty())
-    return complain(kRefused, fmt::format("This machine is a node of a pair already, with {}. To "
-                                          "take it out, run 'tandemqctl pair leave'.",
-                                          peer));
+    return print_error(
+        fmt::format("This machine is a node of a pair already, with {}. To "
+                    "take it out, run 'tandemqctl pair leave'.",
+                    peer));
   for (const NetworkAddress& own : network_addresses().value_or(std::vector<NetworkAddress>()))
     if (same_address(own.address, to.host))
-      return complain(kRefused, host + " is this machine. Type the command on the other one.");
-  auto connected = connect_to_create(to.host, to.port);
-  if (!connected) return complain(connected.error());
+      return print_error(host + " is this machine. Type the command on the other one.");
+  auto connected = connect_to_inviter(to.host, to.port);
+  if (!connected) return print_error(connected.error());
   auto wire = PairWire::open(std::move(*connected), *code);
-  if (!wire) return refuse({wire.error().text});
+  if (!wire) return print_refusal({wire.error().text});
   const MachineFacts facts =
-      look_at_machine(client, text_of(request.arguments, "node"), pair_ports());
+      collect_machine_facts(client, text_of(request.arguments, "node"), pair_ports());
   if (auto sent = wire->send({{"facts", to_json(facts)},
                               {"host", to.host},
                               {"discard", request.arguments.value("discard", false)}});
       !sent)
-    return refuse({sent.error().text});
-  const auto answer = wire->receive(kStepTimeout);
-  if (!answer) return refuse({answer.error().text});
-  if (answer->contains("objections"))
-    return refuse(answer->at("objections").get<std::vector<std::string>>());
-  if (answer->contains("failed")) return refuse({text_of(*answer, "failed")});
+    return print_refusal({sent.error().text});
+  const auto response = wire->receive(kStepTimeout);
+  if (!response) return print_refusal({response.error().text});
+  if (response->contains("objections"))
+    return print_refusal(response->at("objections").get<std::vector<std::string>>());
+  if (response->contains("failed")) return print_refusal({text_of(*response, "failed")});
 
   PairNode node(client);
-  const auto files = parse_offer(*answer, facts);
+  const auto files = parse_offer(*response, facts);
   Result<void> done = files ? check_replaceable(*files, config) : tl::unexpected(files.error());
   if (done) done = node.put(*files);
   if (done) done = node.restart(true);
   if (done && is_interrupted()) done = failure("Interrupted.");
   if (!done) {
     static_cast<void>(wire->send({{"failed", done.error().text}}));
-    return refuse({done.error().text});
+    return print_refusal({done.error().text});
   }
   static_cast<void>(wire->send({{"ready", true}}));
   const auto end = await_end(*wire, node);
   if (!end) {
     static_cast<void>(wire->send({{"failed", end.error().text}}));  // Undoing this takes seconds.
-    return refuse({end.error().text});
+    return print_refusal({end.error().text});
   }
   static_cast<void>(wire->send({{"kept", true}}));
   node.keep();
   static_cast<void>(wire->receive(kStepTimeout));  // The other side closes when it has finished.
-  say(*end);
-  return kDone;
+  print_line(*end);
+  return kExitOk;
 }
 
 int run_pair_leave(const AdminClient& client, const Request&) {
   const auto status = client.ask("status");
-  if (!status) return complain(status.error());
+  if (!status) return print_error(status.error());
   const Json peer = part_of(*status, "peer");
-  if (peer.empty()) return complain(kRefused, "This machine is not a node of a pair.");
+  if (peer.empty()) return print_error("This machine is not a node of a pair.");
   const bool in_sync = peer.value("in_sync", false);
   if (peer.value("connected", false) && !in_sync)
-    return complain(kRefused, "The nodes are not in sync yet: try again when they are.");
+    return print_error("The nodes are not in sync yet: try again when they are.");
   if (in_sync && text_of(*status, "role") == "primary") {
-    if (const auto moved = client.ask("switchover"); !moved) return complain(moved.error());
+    if (const auto moved = client.ask("switchover"); !moved) return print_error(moved.error());
   }
   PairNode node(client);
   Result<void> done;
   for (const char* const path : {kKeepalivedConf, kPairSecret, kFollowerKey})
     if (done) done = node.remove(path);
   const auto before = read_text_file(kPairConf);
-  if (!before) return complain(before.error());
+  if (!before) return print_error(before.error());
   if (done) done = node.put({{kPairConf, without_pair(*before)}});
   if (done) done = node.restart(in_sync);
-  if (!done) return refuse({done.error().text});
+  if (!done) return print_refusal({done.error().text});
   node.keep();
-  say(farewell(part_of(*status, "other_site").contains("followed"), in_sync,
-               text_of(peer, "node")));
-  return kDone;
+  print_line(leave_message(part_of(*status, "other_site").contains("followed"), in_sync,
+                           text_of(peer, "node")));
+  return kExitOk;
 }
 
 int run_pair_plan(const AdminClient&, const Request& request) {
   const std::string vip = text_of(request.arguments, "vip");
-  const auto first = described(request.arguments, "self");
-  const auto second = described(request.arguments, "peer");
-  if (!first) return complain(kWrongUse, first.error().text);
-  if (!second) return complain(kWrongUse, second.error().text);
-  const std::vector<std::string> objections = pair_objections(vip, *first, *second, false);
-  for (const std::string& one : objections) complain(kRefused, one);
-  if (!objections.empty()) return kRefused;
+  const auto first = parse_machine_argument(request.arguments, "self");
+  const auto second = parse_machine_argument(request.arguments, "peer");
+  if (!first) return print_usage_error(first.error().text);
+  if (!second) return print_usage_error(second.error().text);
+  const std::vector<std::string> blockers = pair_blockers(vip, *first, *second, false);
+  for (const std::string& one : blockers) print_error(one);
+  if (!blockers.empty()) return kExitFailure;
   const auto plan = pair_plan(vip, *first, *second, Config{});
-  if (!plan) return complain(plan.error());
+  if (!plan) return print_error(plan.error());
   Json all = Json::object();
   const auto add = [&](const std::string& node, const PairPlan::Node& files) {
     all[node] = {{kPairConf, files.settings}, {kKeepalivedConf, files.keepalived}};
@@ -297,13 +300,13 @@ int run_pair_plan(const AdminClient&, const Request& request) {
   add(first->node, plan->first);
   add(second->node, plan->second);
   if (request.json) {
-    say(json_text(all));
-    return kDone;
+    print_line(json_text(all));
+    return kExitOk;
   }
   for (const auto& [node, files] : all.items())
     for (const auto& [path, text] : files.items())
-      say(fmt::format("#### {}: {}\n{}", node, path, text.get<std::string>()));
-  return kDone;
+      print_line(fmt::format("#### {}: {}\n{}", node, path, text.get<std::string>()));
+  return kExitOk;
 }
 
 int run_follower_key(const AdminClient&, const Request& request) {
@@ -311,12 +314,12 @@ int run_follower_key(const AdminClient&, const Request& request) {
   config.replication.secret_file = text_of(request.arguments, "secret_file");
   // Otherwise the error would advise the owner of a running pair to make a new secret.
   if (const auto file = read_text_file(config.replication.secret_file); !file)
-    return complain(kRefused, file.error().text + "; name the pair's replication.secret_file");
+    return print_error(file.error().text + "; name the pair's replication.secret_file");
   auto text = follower_key_text(config);
-  if (!text) return complain(text.error());
-  text->pop_back();  // say() ends the line.
-  say(request.json ? json_text(Json{{"key", *text}}) : *text);
-  return kDone;
+  if (!text) return print_error(text.error());
+  text->pop_back();  // print_line() ends the line.
+  print_line(request.json ? json_text(Json{{"key", *text}}) : *text);
+  return kExitOk;
 }
 
 }  // namespace tandemq

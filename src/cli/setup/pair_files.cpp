@@ -169,7 +169,7 @@ Result<void> check_replaceable(const std::vector<ConfigFile>& files, const Confi
     if (has_path(replaceable, one.path) || !std::filesystem::exists(one.path, error)) continue;
     if (const auto there = read_text_file(one.path); !there || *there != one.content)
       return failure(
-          "The pair has another '{}' than this machine: move that file away here, and join again.",
+          "The pair's '{}' differs from this machine's: move the local file away, and join again.",
           one.path);
   }
   return {};

@@ -21,7 +21,7 @@ namespace {
 namespace fs = std::filesystem;
 using Clock = std::chrono::steady_clock;
 
-constexpr Milliseconds kSyncEvery = 100ms;
+constexpr Milliseconds kSyncPollInterval = 100ms;
 // The files that belong to one node and cluster. A node without replication.secret_file, such as
 // a follower, keeps its own keys in the last two.
 constexpr std::array kData = {"store", "node.state", "config.bases", "console", "decoy.key"};
@@ -47,7 +47,7 @@ PairNode::~PairNode() {
 Result<void> PairNode::restart(bool empty) {
   const LoadedConfig read = read_settings(kConfigFile);
   if (any_error(read.findings))
-    return failure("The new configuration is wrong:\n" + report_of(read.findings));
+    return failure("The new configuration is invalid:\n" + report_of(read.findings));
   if (read.config.admin_http_token_file != kPairToken)
     return failure("{} is not read: add the line 'include conf.d/*.conf' to {}.", kPairConf,
                    kConfigFile);
@@ -99,7 +99,7 @@ Result<void> PairNode::await_pair(Milliseconds timeout,
       const std::string problem = text_of(part_of(*status, "peer"), "problem");
       return failure("The nodes are not in sync{}.", problem.empty() ? "" : ": " + problem);
     }
-    std::this_thread::sleep_for(kSyncEvery);
+    std::this_thread::sleep_for(kSyncPollInterval);
   }
   return failure("Interrupted.");
 }

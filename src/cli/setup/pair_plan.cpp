@@ -22,9 +22,9 @@
 namespace tandemq {
 namespace {
 
-constexpr std::uint16_t kClients = 1883;
-constexpr std::uint16_t kSecureClients = 8883;
-constexpr std::uint16_t kMetrics = 9883;  // And the web console.
+constexpr std::uint16_t kMqttPort = 1883;
+constexpr std::uint16_t kMqttTlsPort = 8883;
+constexpr std::uint16_t kAdminHttpPort = 9883;  // And the web console.
 constexpr Milliseconds kClocksApartMax = 1s;
 constexpr const char* kDirectory = "/etc/tandemq/";
 
@@ -35,7 +35,7 @@ unsigned prefix_of(const std::string& vip) {
 }
 
 // That of the machine in the network of the virtual one; null: it has none.
-const NetworkAddress* beside(const std::string& vip, const MachineFacts& machine) {
+const NetworkAddress* find_in_vip_network(const std::string& vip, const MachineFacts& machine) {
   const std::string address = without_prefix(vip);
   const auto found = std::find_if(
       machine.addresses.begin(), machine.addresses.end(), [&](const NetworkAddress& one) {
@@ -68,7 +68,7 @@ std::pair<std::string, std::string> second_path(const NetworkAddress& first_own,
   return {};
 }
 
-bool is_open(const Config& config, bool secure) {
+bool has_public_listener(const Config& config, bool secure) {
   return std::any_of(config.listeners.begin(), config.listeners.end(),
                      [&](const ListenerConfig& one) {
                        return !is_local(one) && !one.websocket && one.tls.has_value() == secure;
@@ -80,14 +80,14 @@ std::string line_of(std::string_view key, const std::string& value) {
 }
 
 // What the pair needs and the settings of the first node do not have.
-std::string additions(const Config& config) {
+std::string missing_settings(const Config& config) {
   std::string text;
-  if (!is_open(config, false))
-    text += line_of("listener", "mqtt://" + format_host_port("0.0.0.0", kClients));
-  if (!is_open(config, true))
+  if (!has_public_listener(config, false))
+    text += line_of("listener", "mqtt://" + format_host_port("0.0.0.0", kMqttPort));
+  if (!has_public_listener(config, true))
     text += line_of("listener",
                     fmt::format("mqtts://{}?cert={}&key={}",
-                                format_host_port("0.0.0.0", kSecureClients), kPairCert, kPairKey));
+                                format_host_port("0.0.0.0", kMqttTlsPort), kPairCert, kPairKey));
   const AuthConfig& auth = config.auth;
   if (auth.password_file.empty() && auth.jwt_keys.empty() && auth.http_url.empty())
     text += line_of("auth.password_file", kPairUsers);
@@ -146,8 +146,8 @@ constexpr const char* kHeader =
 // Of monitoring and the web console.
 std::string metrics_lines() {
   return line_of("admin.http",
-                 fmt::format("https://{}?cert={}&key={}", format_host_port("0.0.0.0", kMetrics),
-                             kPairCert, kPairKey)) +
+                 fmt::format("https://{}?cert={}&key={}",
+                             format_host_port("0.0.0.0", kAdminHttpPort), kPairCert, kPairKey)) +
          line_of("admin.http_token_file", kPairToken);
 }
 
@@ -179,8 +179,8 @@ Result<std::string> keepalived_of(const std::string& vip, const MachineFacts& ma
   config.failover.vip_address = vip;
   config.failover.vip_role_file = "/run/tandemq/role";
   config.failover.vip_claim_file = "/run/tandemq/claim";
-  const KeepalivedWords words{.local_ip = own_address, .router_id = router_id};
-  const auto choice = keepalived_choice(config, words, machine.addresses);
+  const KeepalivedOptions options{.local_ip = own_address, .router_id = router_id};
+  const auto choice = choose_keepalived_config(config, options, machine.addresses);
   if (!choice) return tl::unexpected(choice.error());
   return keepalived_config(*choice);
 }
@@ -195,7 +195,7 @@ Result<PairPlan::Node> node_of(const std::string& vip, const Side& own, const Si
 }
 
 // ConfigFiles uses the suffixes .new and .before-pair while it replaces a file.
-bool is_free_place(const std::string& path) {
+bool is_copyable_path(const std::string& path) {
   const auto has = [&](const char* part) { return path.find(part) != std::string::npos; };
   if (!path.starts_with(kDirectory) || has("//") || has("/./") || has("/../") ||
       std::any_of(path.begin(), path.end(), [](unsigned char c) { return c < ' '; }))
@@ -206,14 +206,14 @@ bool is_free_place(const std::string& path) {
          !name.ends_with(".new") && !name.ends_with(".before-pair");
 }
 
-Result<void> check_places(const Config& config) {
+Result<void> check_shared_paths(const Config& config) {
   for (const std::string& path : shared_files(config)) {
     if (!path.starts_with(kDirectory))
       return failure(
           "'{}' is not below {}: move it there and change the setting, so that all machines have "
           "it in the same place.",
           path, kDirectory);
-    if (!is_free_place(path))
+    if (!is_copyable_path(path))
       return failure(
           "'{}' cannot be copied to another machine: give it a plain path that tandemq does not "
           "use itself, and change the setting.",
@@ -240,8 +240,8 @@ bool may_be_offered(const Setting& setting) {
 }
 
 // What speaks against any machine that joins `first`.
-std::vector<std::string> joining_objections(const MachineFacts& first, const MachineFacts& second,
-                                            bool discard) {
+std::vector<std::string> joining_blockers(const MachineFacts& first, const MachineFacts& second,
+                                          bool discard) {
   std::vector<std::string> all;
   if (second.node.empty() || second.node.size() > kNodeIdSizeMax ||
       !is_alphanumeric_or("-_", second.node))
@@ -275,7 +275,7 @@ std::vector<std::string> joining_objections(const MachineFacts& first, const Mac
 
 // Those that the first node has at every address. Other addresses do not exist at another site, so
 // if there are no others, they are opened at every address, too.
-std::string listeners_elsewhere(const Config& config) {
+std::string follower_listeners(const Config& config) {
   std::string everywhere;
   std::string moved;
   std::vector<std::uint16_t> ports;
@@ -297,15 +297,15 @@ std::string listeners_elsewhere(const Config& config) {
 }  // namespace
 
 std::vector<std::uint16_t> pair_ports() {
-  return {kClients, kSecureClients, kMetrics, kPairPort};
+  return {kMqttPort, kMqttTlsPort, kAdminHttpPort, kPairPort};
 }
 
-std::string address_beside(const std::string& vip, const MachineFacts& machine) {
-  const NetworkAddress* const found = beside(vip, machine);
+std::string address_in_vip_network(const std::string& vip, const MachineFacts& machine) {
+  const NetworkAddress* const found = find_in_vip_network(vip, machine);
   return found == nullptr ? std::string() : found->address;
 }
 
-std::vector<std::string> machine_objections(const std::string& vip, const MachineFacts& machine) {
+std::vector<std::string> machine_blockers(const std::string& vip, const MachineFacts& machine) {
   std::vector<std::string> all;
   for (const std::string& blocker : machine.blockers)
     all.push_back(fmt::format("{}: {}", machine.node, blocker));
@@ -313,13 +313,13 @@ std::vector<std::string> machine_objections(const std::string& vip, const Machin
     all.push_back(machine.node +
                   ": keepalived is missing: install it, such as with 'apt install keepalived'.");
   const std::string address = without_prefix(vip);
-  const NetworkAddress* const own = beside(vip, machine);
+  const NetworkAddress* const own = find_in_vip_network(vip, machine);
   const auto has = [&](const NetworkAddress& one) { return same_address(one.address, address); };
   if (machine.peer.empty() &&
       std::any_of(machine.addresses.begin(), machine.addresses.end(), has)) {
-    all.push_back(fmt::format(
-        "{} is an address of {} itself. The virtual address has to be another one that is free.",
-        address, machine.node));
+    all.push_back(
+        fmt::format("{} is an address of {} itself. The virtual address must be an unused one.",
+                    address, machine.node));
   } else if (own == nullptr) {
     all.push_back(
         fmt::format("{} has no address of its own in the network of {}; its addresses: {}.",
@@ -333,17 +333,16 @@ std::vector<std::string> machine_objections(const std::string& vip, const Machin
   return all;
 }
 
-std::vector<std::string> pair_objections(const std::string& vip, const MachineFacts& first,
-                                         const MachineFacts& second, bool discard) {
-  std::vector<std::string> all = machine_objections(vip, first);
-  for (std::string& one : machine_objections(vip, second)) all.push_back(std::move(one));
-  for (std::string& one : joining_objections(first, second, discard)) all.push_back(std::move(one));
+std::vector<std::string> pair_blockers(const std::string& vip, const MachineFacts& first,
+                                       const MachineFacts& second, bool discard) {
+  std::vector<std::string> all = machine_blockers(vip, first);
+  for (std::string& one : machine_blockers(vip, second)) all.push_back(std::move(one));
+  for (std::string& one : joining_blockers(first, second, discard)) all.push_back(std::move(one));
   return all;
 }
 
-std::vector<std::string> follower_objections(const MachineFacts& first,
-                                             const std::string& other_node,
-                                             const MachineFacts& follower, bool discard) {
+std::vector<std::string> follower_blockers(const MachineFacts& first, const std::string& other_node,
+                                           const MachineFacts& follower, bool discard) {
   std::vector<std::string> all;
   for (const std::string& blocker : follower.blockers)
     all.push_back(fmt::format("{}: {}", follower.node, blocker));
@@ -352,17 +351,16 @@ std::vector<std::string> follower_objections(const MachineFacts& first,
         fmt::format("The other node of the pair is called {}, too: name this machine with 'pair "
                     "join --node=NAME'.",
                     other_node));
-  for (std::string& one : joining_objections(first, follower, discard))
-    all.push_back(std::move(one));
+  for (std::string& one : joining_blockers(first, follower, discard)) all.push_back(std::move(one));
   return all;
 }
 
 Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
                            const MachineFacts& second, const Config& first_config,
                            std::uint32_t router_id) {
-  if (auto fit = check_places(first_config); !fit) return tl::unexpected(fit.error());
-  const NetworkAddress* const own = beside(vip, first);
-  const NetworkAddress* const other = beside(vip, second);
+  if (auto fit = check_shared_paths(first_config); !fit) return tl::unexpected(fit.error());
+  const NetworkAddress* const own = find_in_vip_network(vip, first);
+  const NetworkAddress* const other = find_in_vip_network(vip, second);
   if (own == nullptr || other == nullptr)
     return failure("No address of both machines is in the network of {}.", vip);
   const std::string address = without_prefix(vip);
@@ -376,7 +374,7 @@ Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
   for (const std::string& one : first.gateways)
     if (std::find(second.gateways.begin(), second.gateways.end(), one) != second.gateways.end())
       gateway = one;
-  const std::string added = additions(first_config);
+  const std::string added = missing_settings(first_config);
   auto of_first = node_of(whole, a, b, gateway, added, router_id);
   if (!of_first) return tl::unexpected(of_first.error());
   auto of_second = node_of(whole, b, a, gateway, shared_lines(first_config) + added, router_id);
@@ -387,11 +385,11 @@ Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
 std::vector<std::string> followed_addresses(const std::string& host, std::uint16_t port,
                                             const MachineFacts& first, const Config& config) {
   std::vector<std::string> all = {format_host_port(host, port)};
-  const std::vector<std::string> virtual_ones = vip_addresses(config.failover.vip_address);
+  const std::vector<std::string> vips = vip_addresses(config.failover.vip_address);
   const auto is_host = [&](const std::string& one) {
     return same_address(without_prefix(one), host);
   };
-  const bool is_virtual = std::any_of(virtual_ones.begin(), virtual_ones.end(), is_host);
+  const bool is_virtual = std::any_of(vips.begin(), vips.end(), is_host);
   const bool is_own = std::any_of(first.addresses.begin(), first.addresses.end(),
                                   [&](const NetworkAddress& one) { return is_host(one.address); });
   const auto other = parse_host_port(config.replication.peer);
@@ -402,8 +400,8 @@ std::vector<std::string> followed_addresses(const std::string& host, std::uint16
 Result<std::string> follower_settings(const std::string& node,
                                       const std::vector<std::string>& followed,
                                       const Config& config) {
-  if (auto fit = check_places(config); !fit) return tl::unexpected(fit.error());
-  std::string text = kHeader + line_of("node.id", node) + listeners_elsewhere(config) +
+  if (auto fit = check_shared_paths(config); !fit) return tl::unexpected(fit.error());
+  std::string text = kHeader + line_of("node.id", node) + follower_listeners(config) +
                      option_lines(config,
                                   [](const ConfigOption& option) {
                                     return option.key == "cluster.id" ||
@@ -427,7 +425,7 @@ Result<OfferedSettings> parse_offered_settings(const std::string& text) {
       return tl::unexpected(set.error());
     offered.text += line_of(setting.key, setting.value);
   }
-  if (auto fit = check_places(offered.config); !fit) return tl::unexpected(fit.error());
+  if (auto fit = check_shared_paths(offered.config); !fit) return tl::unexpected(fit.error());
   offered.files = shared_files(offered.config);
   offered.files.insert(offered.files.end(),
                        {offered.config.follower.of.empty() ? kPairSecret : kFollowerKey, kPairToken,
@@ -439,7 +437,7 @@ Result<OfferedSettings> parse_offered_settings(const std::string& text) {
 Result<std::string> offered_keepalived(const Config& offered, const MachineFacts& own,
                                        std::uint32_t router_id) {
   const std::string& vip = offered.failover.vip_address;
-  const NetworkAddress* const here = beside(vip, own);
+  const NetworkAddress* const here = find_in_vip_network(vip, own);
   const auto peer = parse_host_port(offered.replication.peer);
   const auto is_address = [](const std::string& one) {
     const auto address = parse_ip_address(without_prefix(one));

@@ -42,14 +42,14 @@ struct PairPlan {
 };
 
 // The address of the machine in the network of the virtual one; empty: it has none there.
-std::string address_beside(const std::string& vip, const MachineFacts& machine);
+std::string address_in_vip_network(const std::string& vip, const MachineFacts& machine);
 // What speaks against a machine as a node of a pair, a sentence each.
-std::vector<std::string> machine_objections(const std::string& vip, const MachineFacts& machine);
+std::vector<std::string> machine_blockers(const std::string& vip, const MachineFacts& machine);
 // What speaks against the pair, a sentence each: all of it is said at once. `first_config` are the
 // settings in force on the first node: the second one gets what both need. `discard`: what the
 // second one holds may be deleted.
-std::vector<std::string> pair_objections(const std::string& vip, const MachineFacts& first,
-                                         const MachineFacts& second, bool discard);
+std::vector<std::string> pair_blockers(const std::string& vip, const MachineFacts& first,
+                                       const MachineFacts& second, bool discard);
 // For machines against which nothing speaks. The error says which setting does not fit a pair.
 // `router_id` is the VRRP router id of a running pair, or 0 for the default.
 Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
@@ -57,9 +57,8 @@ Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
                            std::uint32_t router_id = 0);
 
 // What speaks against a machine as a follower of the pair of `first` and `other_node`.
-std::vector<std::string> follower_objections(const MachineFacts& first,
-                                             const std::string& other_node,
-                                             const MachineFacts& follower, bool discard);
+std::vector<std::string> follower_blockers(const MachineFacts& first, const std::string& other_node,
+                                           const MachineFacts& follower, bool discard);
 // Where a follower finds the pair, HOST:PORT each. `host` is the address of the leading node
 // `first` that it has used. If only that node has it, the address of the other one is added.
 // `config`: the settings of `first`.

@@ -45,7 +45,7 @@ Result<std::vector<std::string>> words_at(const Json& arguments, const char* nam
       (given.is_array() ? given : Json::array({given})).get<std::vector<std::string>>();
   for (const std::string& word : words)
     if (word.empty() || word.find_first_of(" \t\r\n#") != std::string::npos)
-      return failure("'{}': expected a value without blanks and #.", word);
+      return failure("'{}': expected a value without spaces or '#'.", word);
   return words;
 }
 
@@ -56,7 +56,7 @@ Result<void> check_connects(const std::string& address, const std::string& node)
 }
 
 Result<void> check_pings(const std::string& address) {
-  if (answers_ping(address)) return {};
+  if (responds_to_ping(address)) return {};
   return failure(address + " does not answer a ping from this machine.");
 }
 

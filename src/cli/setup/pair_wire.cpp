@@ -29,7 +29,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr Milliseconds kHandshakeTimeout = 10s;
-constexpr Milliseconds kLastWords = 1s;
+constexpr Milliseconds kFinalMessageTimeout = 1s;
 constexpr std::size_t kMessageSizeMax = 64 * 1'024 * 1'024;  // Users, rules and certificates.
 constexpr std::size_t kHandshakesMax = 128;
 
@@ -40,11 +40,11 @@ std::string system_text() {
 }
 
 // False: the time is over, or a signal came.
-bool wait_for(int socket, short what, Milliseconds timeout, bool interruptible = true) {
+bool wait_for(int socket, short events, Milliseconds timeout, bool interruptible = true) {
   const Clock::time_point end = Clock::now() + timeout;
   while (!interruptible || !is_interrupted()) {
     const auto left = std::chrono::duration_cast<Milliseconds>(end - Clock::now());
-    pollfd one{socket, what, 0};
+    pollfd one{socket, events, 0};
     const int ready = ::poll(&one, 1, static_cast<int>(std::max(left, 0ms).count()));
     if (ready > 0) return true;
     if (ready == 0) return false;
@@ -56,20 +56,20 @@ bool wait_for(int socket, short what, Milliseconds timeout, bool interruptible =
 // Does `step` of TLS again until it is done; the socket does not block. 0: time is over or the
 // connection has ended.
 template <class Step>
-int repeat(SSL* tls, int socket, Milliseconds timeout, bool interruptible, Step step) {
+int retry_tls(SSL* tls, int socket, Milliseconds timeout, bool interruptible, Step step) {
   while (true) {
     ERR_clear_error();
     const int done = step();
     if (done > 0) return done;
-    const int why = SSL_get_error(tls, done);
-    const bool reads = why == SSL_ERROR_WANT_READ;
-    if (!reads && why != SSL_ERROR_WANT_WRITE) return 0;
+    const int reason = SSL_get_error(tls, done);
+    const bool reads = reason == SSL_ERROR_WANT_READ;
+    if (!reads && reason != SSL_ERROR_WANT_WRITE) return 0;
     if (!wait_for(socket, reads ? POLLIN : POLLOUT, timeout, interruptible)) return 0;
   }
 }
 
-Error no_answer() {
-  return {is_interrupted() ? "Interrupted." : "The other machine does not answer any more."};
+Error connection_error() {
+  return {is_interrupted() ? "Interrupted." : "The other machine has stopped responding."};
 }
 
 using TlsSettings = CPtr<SSL_CTX, SSL_CTX_free>;
@@ -97,10 +97,10 @@ struct JoinHandshake {
     ERR_clear_error();
     const int done = SSL_accept(tls.get());
     if (done == 1) return Progress::proven;
-    const int why = SSL_get_error(tls.get(), done);
-    events = why == SSL_ERROR_WANT_WRITE ? POLLOUT : POLLIN;
-    if (why == SSL_ERROR_WANT_READ || why == SSL_ERROR_WANT_WRITE) return Progress::waiting;
-    const bool refused = why == SSL_ERROR_SSL &&
+    const int reason = SSL_get_error(tls.get(), done);
+    events = reason == SSL_ERROR_WANT_WRITE ? POLLOUT : POLLIN;
+    if (reason == SSL_ERROR_WANT_READ || reason == SSL_ERROR_WANT_WRITE) return Progress::waiting;
+    const bool refused = reason == SSL_ERROR_SSL &&
                          ERR_GET_REASON(ERR_peek_error()) != SSL_R_UNEXPECTED_EOF_WHILE_READING;
     return refused ? Progress::refused : Progress::closed;
   }
@@ -155,11 +155,11 @@ bool is_interrupted() {
 
 Result<PairWire> PairWire::open(Descriptor socket, const std::string& code) {
   auto tls = begin_tls(make_tls_settings(), socket, code);
-  if (tls == nullptr) return failure("OpenSSL has no memory.");
-  const int done = repeat(tls.get(), socket.number(), kHandshakeTimeout, true,
-                          [&] { return SSL_connect(tls.get()); });
+  if (tls == nullptr) return failure("OpenSSL is out of memory.");
+  const int done = retry_tls(tls.get(), socket.number(), kHandshakeTimeout, true,
+                             [&] { return SSL_connect(tls.get()); });
   if (done == 1) return PairWire(std::move(socket), std::move(tls));
-  if (ERR_peek_error() == 0) return tl::unexpected(no_answer());
+  if (ERR_peek_error() == 0) return tl::unexpected(connection_error());
   return failure("The code is wrong. Use the last one that the other machine has shown.");
 }
 
@@ -168,7 +168,7 @@ Result<PairWire> PairWire::accept(const Descriptor& listener, const std::string&
                                   const std::function<void(const std::string&)>& on_wrong_code) {
   using Outcome = JoinHandshake::Progress;
   const TlsSettings context = make_tls_settings();
-  if (context == nullptr) return failure("OpenSSL has no memory.");
+  if (context == nullptr) return failure("OpenSSL is out of memory.");
   std::vector<JoinHandshake> handshakes;  // The oldest is first.
   while (!is_interrupted()) {
     const auto left = std::chrono::ceil<Milliseconds>(deadline - Clock::now());
@@ -197,10 +197,10 @@ Result<void> PairWire::send(const Json& message) {
   const std::string line = json_text(message) + "\n";
   std::size_t sent = 0;
   while (sent < line.size()) {
-    const int size = repeat(tls_.get(), socket_.number(), kHandshakeTimeout, interruptible_, [&] {
-      return SSL_write(tls_.get(), &line[sent], static_cast<int>(line.size() - sent));
-    });
-    if (size == 0) return tl::unexpected(no_answer());
+    const int size = retry_tls(
+        tls_.get(), socket_.number(), kHandshakeTimeout, interruptible_,
+        [&] { return SSL_write(tls_.get(), &line[sent], static_cast<int>(line.size() - sent)); });
+    if (size == 0) return tl::unexpected(connection_error());
     sent += static_cast<std::size_t>(size);
   }
   return {};
@@ -214,10 +214,10 @@ Result<Json> PairWire::receive(Milliseconds timeout) {
       return parse_json(line);
     }
     std::array<char, 16'384> bytes{};
-    const int size = repeat(tls_.get(), socket_.number(), timeout, interruptible_, [&] {
+    const int size = retry_tls(tls_.get(), socket_.number(), timeout, interruptible_, [&] {
       return SSL_read(tls_.get(), bytes.data(), static_cast<int>(bytes.size()));
     });
-    if (size == 0 || input_.size() > kMessageSizeMax) return tl::unexpected(no_answer());
+    if (size == 0 || input_.size() > kMessageSizeMax) return tl::unexpected(connection_error());
     input_.append(bytes.data(), static_cast<std::size_t>(size));
   }
 }
@@ -225,7 +225,7 @@ Result<Json> PairWire::receive(Milliseconds timeout) {
 Result<void> PairWire::check_waiting() {
   pollfd one{socket_.number(), POLLIN, 0};
   if (input_.empty() && SSL_pending(tls_.get()) == 0 && ::poll(&one, 1, 0) <= 0) return {};
-  const auto message = receive(kLastWords);
+  const auto message = receive(kFinalMessageTimeout);
   if (!message) return tl::unexpected(message.error());
   return failure(text_of(*message, "failed"));
 }
@@ -251,7 +251,7 @@ Result<Descriptor> listen_for_join(std::uint16_t port) {
   return failure("Port {} cannot be opened: {}.", port, system_text());
 }
 
-Result<Descriptor> connect_to_create(const std::string& host, std::uint16_t port) {
+Result<Descriptor> connect_to_inviter(const std::string& host, std::uint16_t port) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* list = nullptr;
@@ -260,11 +260,11 @@ Result<Descriptor> connect_to_create(const std::string& host, std::uint16_t port
       error != 0)
     return failure("'{}' has no address: {}.", host, ::gai_strerror(error));
   const CPtr<addrinfo, ::freeaddrinfo> owner(list);
-  std::string why = "no answer";
+  std::string reason = "no answer";
   for (const addrinfo* one = list; one != nullptr; one = one->ai_next) {
     Descriptor socket(::socket(one->ai_family, one->ai_socktype | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     if (::connect(socket.number(), one->ai_addr, one->ai_addrlen) != 0 && errno != EINPROGRESS) {
-      why = system_text();
+      reason = system_text();
       continue;
     }
     if (!wait_for(socket.number(), POLLOUT, kHandshakeTimeout)) continue;
@@ -272,12 +272,12 @@ Result<Descriptor> connect_to_create(const std::string& host, std::uint16_t port
     socklen_t size = sizeof error;
     ::getsockopt(socket.number(), SOL_SOCKET, SO_ERROR, &error, &size);
     if (error == 0) return socket;
-    why = std::strerror(error);
+    reason = std::strerror(error);
   }
   return failure(
       "No connection to {}: {}. Is the command that showed the code waiting there, and does a "
       "firewall let the port through?",
-      place, why);
+      place, reason);
 }
 
 }  // namespace tandemq

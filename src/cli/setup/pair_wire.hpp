@@ -55,6 +55,6 @@ class PairWire {
 
 // A listening socket for all addresses.
 Result<Descriptor> listen_for_join(std::uint16_t port);
-Result<Descriptor> connect_to_create(const std::string& host, std::uint16_t port);
+Result<Descriptor> connect_to_inviter(const std::string& host, std::uint16_t port);
 
 }  // namespace tandemq

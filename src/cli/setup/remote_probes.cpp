@@ -60,8 +60,8 @@ Result<WitnessOutcome> swap_record(const Config& config, std::uint64_t revision,
   if (!witness) return tl::unexpected(witness.error());
   WitnessOutcome outcome = WitnessUnknown{"it does not answer"};
   const WitnessRecord record = first_record({config.node_id, 0, {}}, term, config.replication.mode);
-  (*witness)->swap(revision, record, [&](const WitnessOutcome& answer) {
-    outcome = answer;
+  (*witness)->swap(revision, record, [&](const WitnessOutcome& response) {
+    outcome = response;
     io.stop();
   });
   io.run();

@@ -122,11 +122,11 @@ bool uses_keepalived(const Config& config) {
 }
 
 // Finds the faults that would appear only after the other site has stopped.
-Result<void> check_home(const Config& config, const Json& status) {
+Result<void> check_ready_to_lead(const Config& config, const Json& status) {
   if (uses_keepalived(config) && !systemctl({"is-active", "--quiet", kVipUnit}) &&
       !systemctl({"is-active", "--quiet", "keepalived.service"}))
     return failure(
-        "keepalived is not running, so {} would not come. Run 'systemctl enable --now "
+        "keepalived is not running, so {} would not be assigned. Run 'systemctl enable --now "
         "tandemq-vip'.",
         config.failover.vip_address);
   asio::io_context io;
@@ -145,18 +145,18 @@ Result<void> check_home(const Config& config, const Json& status) {
   return {};
 }
 
-Result<void> take_lead(const AdminClient& client) {
+Result<void> request_handover(const AdminClient& client) {
   const auto moved = client.ask("site handover");
   if (moved) return {};
   return failure(moved.error().text +
-                 "\nNo file was changed. Run this command again: it continues from where it is.");
+                 "\nNo file was changed. Run this command again: it resumes where it stopped.");
 }
 
 // No node has the virtual IP address between the handover and the restart.
 Result<void> return_to_pair(const AdminClient& client, SiteStep step) {
   const DeferredSignals deferred;
   ConfigFiles files;
-  auto done = step == SiteStep::take_over ? take_lead(client) : Result<void>();
+  auto done = step == SiteStep::take_over ? request_handover(client) : Result<void>();
   if (done) done = files.remove(kFollowConf);
   files.keep();
   return done ? systemctl({"restart", kBrokerUnit}) : done;
@@ -175,7 +175,7 @@ Result<void> await_serving(const AdminClient& client, const Config& config) {
       "doctor'.");
 }
 
-PeerPort look_at_peer(const Config& config, Term term) {
+PeerPort probe_peer_port(const Config& config, Term term) {
   const auto listens = probe_port(config.replication.peer);
   if (!listens) return PeerPort::unreachable;
   if (!*listens) return PeerPort::closed;
@@ -190,13 +190,15 @@ Result<std::string> switch_site(const AdminClient& client, const Json& arguments
   if (!status) return tl::unexpected(status.error());
   const Term term{status->value("term", std::uint64_t{0}), 0};
   const auto step =
-      next_site_step(*status, look_at_peer(*config, term), arguments.value("alone", false));
+      next_site_step(*status, probe_peer_port(*config, term), arguments.value("alone", false));
   if (!step) return tl::unexpected(step.error());
   if (*step == SiteStep::none && read_text_file(kFollowConf))
     return failure("'tandemqctl site follow' has not finished on this node: run it again.");
   if (*step == SiteStep::none)
     return std::string("Unchanged: this node is in its pair, and follows no other site.");
-  if (auto fit = *step == SiteStep::take_over ? check_home(*config, *status) : Result<void>(); !fit)
+  if (auto fit =
+          *step == SiteStep::take_over ? check_ready_to_lead(*config, *status) : Result<void>();
+      !fit)
     return tl::unexpected(fit.error());
   if (arguments.value("dry_run", false)) return std::string(kSiteDryRun);
   const bool joins = *step == SiteStep::join;
@@ -219,7 +221,7 @@ Result<std::string> hand_over_only(const AdminClient& client, const Json& argume
   if (*step == SiteStep::none)
     return failure("This node does not follow another site: follower.of is not set.");
   if (arguments.value("dry_run", false)) return std::string(kSiteDryRun);
-  if (auto done = *step == SiteStep::take_over ? take_lead(client) : Result<void>(); !done)
+  if (auto done = *step == SiteStep::take_over ? request_handover(client) : Result<void>(); !done)
     return tl::unexpected(done.error());
   return std::string(
       "This node leads. Restart it with the settings of its pair, then the other node.");
@@ -228,14 +230,14 @@ Result<std::string> hand_over_only(const AdminClient& client, const Json& argume
 }  // namespace
 
 int run_site_follow(const AdminClient& client, const Request& request) {
-  if (const auto root = check_root(); !root) return complain(root.error());
+  if (const auto root = check_root(); !root) return print_error(root.error());
   return print_message(request, follow_site(client, request.arguments));
 }
 
 int run_site_switchover(const AdminClient& client, const Request& request) {
   if (request.arguments.value("handover_only", false))
     return print_message(request, hand_over_only(client, request.arguments));
-  if (const auto root = check_root(); !root) return complain(root.error());
+  if (const auto root = check_root(); !root) return print_error(root.error());
   return print_message(request, switch_site(client, request.arguments));
 }
 

@@ -64,8 +64,8 @@ Result<SiteStep> next_site_step(const Json& status, PeerPort peer, bool alone) {
         "'tandemqctl promote --force' at the other site.");
   if (peer == PeerPort::open)
     return failure(
-        "The other node of the pair does not follow the other site, and could lead beside this "
-        "one. Run 'tandemqctl site follow HOST' there first.");
+        "The other node of the pair does not follow the other site, and could become a second "
+        "primary. Run 'tandemqctl site follow HOST' there first.");
   if (peer == PeerPort::unreachable && !alone)
     return failure(
         "The other node of the pair does not respond. Start it, and run 'tandemqctl site follow "

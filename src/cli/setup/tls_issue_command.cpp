@@ -62,7 +62,7 @@ Result<std::vector<Reissue>> plan_reissues(const Json& arguments) {
     if (!before) return tl::unexpected(before.error());
     auto names = issued_names(ca->certificate, *before);
     if (!names) {
-      inform(fmt::format("'{}' stays unchanged: {}.", path, names.error().text));
+      print_note(fmt::format("'{}' stays unchanged: {}.", path, names.error().text));
       continue;
     }
     if (arguments.value("only", false)) names->clear();
@@ -94,7 +94,7 @@ Result<void> apply_reissues(const AdminClient& client, const std::vector<Reissue
     const auto reloaded = client.ask_rows("config reload");
     if (reloaded) {
       // The reload also applies other edits that were waiting.
-      for (const Json& row : *reloaded) inform(text_of(row, "change"));
+      for (const Json& row : *reloaded) print_note(text_of(row, "change"));
       return {};
     }
     done = failure("The reload has failed: " + reloaded.error().text);
@@ -110,11 +110,12 @@ Result<void> apply_reissues(const AdminClient& client, const std::vector<Reissue
 
 int run_tls_issue(const AdminClient& client, const Request& request) {
   if (request.arguments.contains("only") && !request.arguments.contains("name"))
-    return complain(kWrongUse, "--only needs at least one --name.");
+    return print_usage_error("--only needs at least one --name.");
   pull_after_change(client);  // The other node may have changed the certificate.
   const auto all = plan_reissues(request.arguments);
-  if (!all) return complain(all.error());
-  if (const auto applied = apply_reissues(client, *all); !applied) return complain(applied.error());
+  if (!all) return print_error(all.error());
+  if (const auto applied = apply_reissues(client, *all); !applied)
+    return print_error(applied.error());
   std::vector<Json> rows;
   for (const Reissue& one : *all) rows.push_back({{"certificate", one.path}, {"names", one.names}});
   return print_rows(request, rows);

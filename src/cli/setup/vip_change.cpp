@@ -46,7 +46,7 @@ std::optional<TextRange> vip_line_in(const std::string& keepalived_conf,
 }
 
 // Another address of the same family, which keepalived has in the same block.
-std::string vip_beside(const std::string& vip_address, const std::string& address) {
+std::string other_vip_of_family(const std::string& vip_address, const std::string& address) {
   for (const std::string& one : vip_addresses(vip_address))
     if (!lists_vip(one, address) && same_network(without_prefix(one), without_prefix(address), 0))
       return one;
@@ -65,8 +65,8 @@ Result<std::string> with_own_prefix(const std::string& address, const std::strin
     if (own.interface != interface || !same_network(own.address, bare, own.prefix)) continue;
     const std::string whole = fmt::format("{}/{}", bare, own.prefix);
     if (address != bare && address != whole)
-      return failure("{} has another prefix than the network of {}: use {}.", address, interface,
-                     whole);
+      return failure("{} has a different prefix from the network of {}: use {}.", address,
+                     interface, whole);
     if (!is_host_address(bare, own.prefix))
       return failure(bare + " stands for the whole network: choose a free address in it.");
     return whole;
@@ -88,7 +88,7 @@ Result<NodeFiles> with_vip(const NodeFiles& files, const std::string& address,
   NodeFiles next = files;
   if (!lists_vip(before, address)) next.pair_conf.insert(value->begin + value->size, " " + *whole);
   if (vip_line_in(files.keepalived_conf, address)) return next;
-  const auto beside = vip_line_in(files.keepalived_conf, vip_beside(before, address));
+  const auto beside = vip_line_in(files.keepalived_conf, other_vip_of_family(before, address));
   if (!beside)
     return failure(std::string("keepalived.conf has no virtual address of this family.") +
                    kEditByHand);
@@ -105,7 +105,7 @@ Result<NodeFiles> without_vip(const NodeFiles& files, const std::string& address
   const auto value = vip_value_in(files.pair_conf);
   if (!value) return tl::unexpected(value.error());
   const std::string before = files.pair_conf.substr(value->begin, value->size);
-  if (lists_vip(before, address) && vip_beside(before, address).empty())
+  if (lists_vip(before, address) && other_vip_of_family(before, address).empty())
     return failure(
         without_prefix(address) +
         " is the last virtual address of its family. Add the new one first: 'tandemqctl vip add'.");

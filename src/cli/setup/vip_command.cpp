@@ -20,7 +20,7 @@ Result<void> check_free(const std::string& address, const std::vector<Json>& on_
     if (lists_vip(text_of(row, "address"), address)) return {};  // The other node came first.
   const auto is_it = [&](const NetworkAddress& own) { return same_address(own.address, address); };
   if (std::ranges::none_of(here, is_it) && !is_address_taken(address)) return {};
-  return failure("A machine has the address {} already.", address);
+  return failure("A machine already has the address {}.", address);
 }
 
 Result<void> check_unused(const std::string& address, const std::vector<Json>& on_primary,

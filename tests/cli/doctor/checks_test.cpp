@@ -17,29 +17,30 @@ using tests::sound_facts;
 namespace {
 
 bool all_ok(const Facts& facts) {
-  const auto verdicts = examine(facts);
-  return std::all_of(verdicts.begin(), verdicts.end(), [](const Diagnosis& verdict) {
-    return verdict.level == Diagnosis::Level::ok && !verdict.text.empty();
+  const auto diagnoses = run_checks(facts);
+  return std::all_of(diagnoses.begin(), diagnoses.end(), [](const Diagnosis& diagnosis) {
+    return diagnosis.level == Diagnosis::Level::ok && !diagnosis.text.empty();
   });
 }
 
 }  // namespace
 
 TEST_CASE("of a pair in order every check says so, in one line, and none is left out") {
-  const auto verdicts = examine(sound_facts());
+  const auto diagnoses = run_checks(sound_facts());
   CHECK(all_ok(sound_facts()));
   for (const char* check :
        {"daemon", "configuration", "data", "files", "secrets", "peer", "pair", "versions", "clocks",
         "vip", "keepalived", "policy", "tickle", "logins"})
-    CHECK_MESSAGE(std::any_of(verdicts.begin(), verdicts.end(),
-                              [&](const Diagnosis& verdict) { return verdict.check == check; }),
+    CHECK_MESSAGE(std::any_of(diagnoses.begin(), diagnoses.end(),
+                              [&](const Diagnosis& diagnosis) { return diagnosis.check == check; }),
                   check);
-  for (const Diagnosis& verdict : verdicts) CHECK(verdict.text.find('\n') == std::string::npos);
+  for (const Diagnosis& diagnosis : diagnoses)
+    CHECK(diagnosis.text.find('\n') == std::string::npos);
 }
 
 TEST_CASE("a broker that does not answer is an error that says how to start it") {
   Facts facts = sound_facts();
-  facts.no_answer = "Nobody answers.";
+  facts.status_error = "Nobody answers.";
   CHECK(found(facts, "daemon", Diagnosis::Level::error, "systemctl start tandemq"));
   CHECK_FALSE(found(facts, "pair", Diagnosis::Level::ok, ""));
 }
@@ -112,7 +113,7 @@ TEST_CASE("what is wrong with the settings is passed on, and without settings li
   Facts none = sound_facts();
   none.config.reset();
   CHECK(found(none, "configuration", Diagnosis::Level::error, "--config"));
-  CHECK(examine(none).size() <= 10);
+  CHECK(run_checks(none).size() <= 10);
 }
 
 TEST_CASE("a data.dir that is not there, and a disk that is nearly full, are told") {
@@ -131,9 +132,9 @@ TEST_CASE("a data.dir that is not there, and a disk that is nearly full, are tol
 TEST_CASE("too few files for the connections are a warning, and if unknown nothing is said") {
   Facts facts = sound_facts();
   facts.config->limits.max_connections = 1'000;
-  facts.files_max = 1'000;
+  facts.max_open_files = 1'000;
   CHECK(found(facts, "files", Diagnosis::Level::warning, "LimitNOFILE"));
-  facts.files_max = 0;
+  facts.max_open_files = 0;
   CHECK_FALSE(found(facts, "files", Diagnosis::Level::ok, ""));
 }
 
@@ -182,7 +183,7 @@ TEST_CASE("a certificate of a listener that is bad, or will soon be, is told wit
   CHECK(found(facts, "certificates", Diagnosis::Level::ok, "mqtts://h:1 is valid for 100 days"));
   one.notes = {"the certificate lacks its chain"};
   CHECK(found(facts, "certificates", Diagnosis::Level::warning, "lacks its chain"));
-  one.key_readable_by_all = true;
+  one.key_world_readable = true;
   CHECK(found(facts, "certificates", Diagnosis::Level::warning,
               "/etc/key can be read by every user"));
   one.expires_in = Days(14) - 1s;
@@ -196,7 +197,7 @@ TEST_CASE("a certificate of a listener that is bad, or will soon be, is told wit
 TEST_CASE("a peer that is this node itself is told before all else of it") {
   Facts facts = sound_facts();
   facts.peer_is_self = true;
-  facts.no_answer = "Nobody answers.";
+  facts.status_error = "Nobody answers.";
   CHECK(found(facts, "peer", Diagnosis::Level::error, "is the address of this node"));
 }
 
@@ -228,7 +229,7 @@ TEST_CASE("a pair without a leader, without a standby in sync or with held ackno
   CHECK(found(facts, "pair", Diagnosis::Level::error, "clients wait for their acknowledgements"));
   facts.phase = "no primary";
   CHECK(found(facts, "pair", Diagnosis::Level::error, "neither node leads"));
-  facts.waits = "This node has no data";
+  facts.waiting_for = "This node has no data";
   CHECK(found(facts, "pair", Diagnosis::Level::error, "has no data"));
 }
 
@@ -277,14 +278,14 @@ TEST_CASE("a broker that may not send what wakes idle clients is told") {
 TEST_CASE("a witness that does not answer, or has no record, is an error") {
   Facts facts = sound_facts();
   CHECK_FALSE(found(facts, "witness", Diagnosis::Level::ok, ""));
-  facts.witness_answers = true;
+  facts.witness_available = true;
   CHECK(found(facts, "witness", Diagnosis::Level::ok, "answers"));
-  facts.witness_trouble = "it takes no writes";
+  facts.witness_problem = "it takes no writes";
   CHECK(found(facts, "witness", Diagnosis::Level::error, "takes no writes"));
-  facts.witness_trouble.clear();
-  facts.witness_answers = false;
+  facts.witness_problem.clear();
+  facts.witness_available = false;
   CHECK(found(facts, "witness", Diagnosis::Level::error, "has not answered yet"));
-  facts.witness_trouble = "connection refused";
+  facts.witness_problem = "connection refused";
   CHECK(found(facts, "witness", Diagnosis::Level::error, "connection refused"));
 }
 

@@ -19,20 +19,20 @@ Facts sound_facts() {
   Facts facts;
   facts.config = config;
   facts.version = facts.own_version = facts.peer_version = "1.0";
-  facts.leads = true;
+  facts.is_primary = true;
   facts.failover_role = "paired";
   facts.phase = "streaming";
   facts.in_sync = true;
   facts.takeover.state = "ready";
-  facts.files_max = 1'048'576;
+  facts.max_open_files = 1'048'576;
   facts.memory_pressure = "none";
   facts.memory_max_bytes = 1'073'741'824;
   facts.net_raw = true;
   facts.login_wait = 0ms;
-  facts.vip_here = true;
+  facts.vip_assigned = true;
   facts.peer_connected = true;
   facts.clock_offset = 3ms;
-  facts.peer_vip_here = false;
+  facts.peer_vip_assigned = false;
   facts.data_dir_exists = true;
   facts.disk_free_bytes = 100ULL << 30U;
   facts.kernel = {4'096, 1'000, 262'144, 1};
@@ -47,10 +47,10 @@ Facts sound_facts() {
 
 bool found(const Facts& facts, std::string_view check, Diagnosis::Level level,
            std::string_view words) {
-  const auto verdicts = examine(facts);
-  return std::any_of(verdicts.begin(), verdicts.end(), [&](const Diagnosis& verdict) {
-    return verdict.check == check && verdict.level == level &&
-           verdict.text.find(words) != std::string::npos;
+  const auto diagnoses = run_checks(facts);
+  return std::any_of(diagnoses.begin(), diagnoses.end(), [&](const Diagnosis& diagnosis) {
+    return diagnosis.check == check && diagnosis.level == level &&
+           diagnosis.text.find(words) != std::string::npos;
   });
 }
 

@@ -16,11 +16,11 @@ constexpr auto kError = Diagnosis::Level::error;
 constexpr auto kWarning = Diagnosis::Level::warning;
 constexpr auto kOk = Diagnosis::Level::ok;
 
-Facts placed(bool leads, bool here, std::optional<bool> there) {
+Facts placed(bool is_primary, bool here, std::optional<bool> there) {
   Facts facts = sound_facts();
-  facts.leads = leads;
-  facts.vip_here = here;
-  facts.peer_vip_here = there;
+  facts.is_primary = is_primary;
+  facts.vip_assigned = here;
+  facts.peer_vip_assigned = there;
   return facts;
 }
 
@@ -41,7 +41,7 @@ TEST_CASE("the address is where the primary is, and anywhere else it is an error
 
 TEST_CASE("the directory of a role or claim file that is missing is told, without a broker too") {
   Facts facts = sound_facts();
-  facts.no_answer = "Nobody answers.";
+  facts.status_error = "Nobody answers.";
   facts.role_directory.exists = false;
   CHECK(found(facts, "vip", kError,
               "vip.role_file = /run/tandemq/role: its directory does not exist"));

@@ -25,14 +25,14 @@ const std::vector<NetworkAddress> kHere = {{"lo", "127.0.0.1", 8},
                                            {"eth0", "192.0.2.10", 24},
                                            {"eth0", "2001:db8::2", 64}};
 
-KeepalivedConfig chosen(const Config& config, const KeepalivedWords& words) {
-  const auto choice = keepalived_choice(config, words, kHere);
+KeepalivedConfig chosen(const Config& config, const KeepalivedOptions& words) {
+  const auto choice = choose_keepalived_config(config, words, kHere);
   REQUIRE_MESSAGE(choice.has_value(), choice.error().text);
   return *choice;
 }
 
-std::string problem(const Config& config, const KeepalivedWords& words) {
-  const auto choice = keepalived_choice(config, words, kHere);
+std::string problem(const Config& config, const KeepalivedOptions& words) {
+  const auto choice = choose_keepalived_config(config, words, kHere);
   return choice ? "" : choice.error().text;
 }
 

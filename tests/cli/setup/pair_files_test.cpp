@@ -137,7 +137,7 @@ TEST_CASE("the inviting machine takes only a plain name and plain addresses from
   const PairPlan plan = pair_plan("192.0.2.10/24", joining.a, joining.b, {}).value();
   CHECK(plan.first.settings.find("more") == std::string::npos);
   joining.b.node = "b,DNS:example.com";
-  CHECK(pair_objections("192.0.2.10/24", joining.a, joining.b, false).size() == 1);
+  CHECK(pair_blockers("192.0.2.10/24", joining.a, joining.b, false).size() == 1);
 }
 
 TEST_CASE("a follower is sent the follower key and never the secret of the pair") {

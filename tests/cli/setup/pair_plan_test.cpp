@@ -104,7 +104,7 @@ TEST_CASE("files of the first node that would lie elsewhere on the second are re
 }
 
 TEST_CASE("nothing speaks against two machines that fit") {
-  CHECK(pair_objections(kVip, machine("a", "1"), machine("b", "2"), false).empty());
+  CHECK(pair_blockers(kVip, machine("a", "1"), machine("b", "2"), false).empty());
 }
 
 TEST_CASE("all that speaks against a pair is said at once") {
@@ -116,9 +116,9 @@ TEST_CASE("all that speaks against a pair is said at once") {
   b.sessions = 3;
   b.blockers = {"keepalived is missing."};
   b.addresses = {{"eth0", "198.51.100.2", 24}};
-  const std::vector<std::string> all = pair_objections(kVip, a, b, false);
+  const std::vector<std::string> all = pair_blockers(kVip, a, b, false);
   CHECK(all.size() == 7);
-  CHECK(pair_objections(kVip, a, b, true).size() == 6);  // It may delete the sessions.
+  CHECK(pair_blockers(kVip, a, b, true).size() == 6);  // It may delete the sessions.
   CHECK(all.front() == "a: keepalived is missing.");
   CHECK(all[1] ==
         "a has no address of its own in the network of 192.0.2.10/24; its addresses: "
@@ -201,26 +201,26 @@ TEST_CASE("a follower needs no keepalived, but a name and a clock that fit the p
   MachineFacts far = machine("far", "3");
   far.has_keepalived = false;
   const MachineFacts a = machine("a", "1");
-  CHECK(follower_objections(a, "b", far, false).empty());
-  CHECK(pair_objections(kVip, a, far, false).size() == 1);
+  CHECK(follower_blockers(a, "b", far, false).empty());
+  CHECK(pair_blockers(kVip, a, far, false).size() == 1);
   far.node = "b";
   far.clock_ms = 5'000;
   far.sessions = 1;
-  CHECK(follower_objections(a, "b", far, false).size() == 3);
-  CHECK(follower_objections(a, "b", far, true).size() == 2);
+  CHECK(follower_blockers(a, "b", far, false).size() == 3);
+  CHECK(follower_blockers(a, "b", far, true).size() == 2);
 }
 
 TEST_CASE("a virtual address is one that no machine has, and not that of a network") {
   const MachineFacts a = machine("a", "1");
-  CHECK(machine_objections("192.0.2.10", a).empty());
+  CHECK(machine_blockers("192.0.2.10", a).empty());
   for (const char* vip : {"192.0.2.1/24", "192.0.2.0/24", "192.0.2.255", "198.51.100.1/24"}) {
     CAPTURE(vip);
-    CHECK(machine_objections(vip, a).size() == 1);
+    CHECK(machine_blockers(vip, a).size() == 1);
   }
   MachineFacts leading = a;
   leading.peer = "192.0.2.2:7400";
   leading.addresses.push_back({"eth0", "192.0.2.10", 32});
-  CHECK(machine_objections("192.0.2.10/24", leading).empty());
+  CHECK(machine_blockers("192.0.2.10/24", leading).empty());
 }
 
 }  // namespace tandemq

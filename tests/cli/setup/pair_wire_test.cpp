@@ -26,7 +26,7 @@ std::uint16_t port_of(const Descriptor& listener) {
 }
 
 Result<PairWire> join_at(std::uint16_t port, const std::string& code) {
-  auto socket = connect_to_create("127.0.0.1", port);
+  auto socket = connect_to_inviter("127.0.0.1", port);
   if (!socket) return tl::unexpected(socket.error());
   return PairWire::open(std::move(*socket), code);
 }
@@ -66,10 +66,10 @@ Result<void> poll_until_error(PairWire& wire) {
 
 TEST_CASE("empty connections, silent ones and wrong codes neither end nor block an invitation") {
   Inviter inviter;
-  for (int i = 0; i < 10; ++i) REQUIRE(connect_to_create("127.0.0.1", inviter.port));
+  for (int i = 0; i < 10; ++i) REQUIRE(connect_to_inviter("127.0.0.1", inviter.port));
   std::vector<Descriptor> silent;  // More than there is room for.
   for (int i = 0; i < 200; ++i)
-    silent.push_back(connect_to_create("127.0.0.1", inviter.port).value());
+    silent.push_back(connect_to_inviter("127.0.0.1", inviter.port).value());
   for (int i = 0; i < 5; ++i)
     CHECK(join_at(inviter.port, "00000-00000-00000").error().text.starts_with("The code is wrong"));
   const auto joined = join_at(inviter.port, kRightCode);
@@ -84,9 +84,9 @@ TEST_CASE("a code stays valid after a refusal, and is replaced once it has fetch
   // Joins as the machine `node`, and returns the first response.
   const auto ask = [port](const std::string& code, const std::string& node) -> Result<Json> {
     const auto deadline = std::chrono::steady_clock::now() + kWireTimeout;
-    auto socket = connect_to_create("127.0.0.1", port);
+    auto socket = connect_to_inviter("127.0.0.1", port);
     while (!socket && std::chrono::steady_clock::now() < deadline)  // The port is opened again.
-      socket = connect_to_create("127.0.0.1", port);
+      socket = connect_to_inviter("127.0.0.1", port);
     auto wire = PairWire::open(std::move(socket.value()), code);
     if (!wire) return tl::unexpected(wire.error());
     MachineFacts facts;
@@ -121,7 +121,7 @@ TEST_CASE("a code stays valid after a refusal, and is replaced once it has fetch
   const std::string next = second_code.get();
   REQUIRE_FALSE(ask(code, "b"));
   CHECK(ask(next, "b").value().contains("files"));
-  CHECK(status.get() == kDone);
+  CHECK(status.get() == kExitOk);
 }
 
 TEST_CASE("the joining side decides whether both sides keep their changes") {
@@ -152,7 +152,7 @@ TEST_CASE("'pair create' notices at once that 'pair join' was killed") {
   { const PairWire killed = std::move(join); }
   const auto gone = poll_until_error(create);
   REQUIRE_FALSE(gone);
-  CHECK(gone.error().text == "The other machine does not answer any more.");
+  CHECK(gone.error().text == "The other machine has stopped responding.");
 }
 
 }  // namespace tandemq

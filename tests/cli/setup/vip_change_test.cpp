@@ -34,7 +34,7 @@ TEST_CASE("an address is added and removed, also again and after half a change")
 
 TEST_CASE("an address that keepalived could not serve is refused") {
   for (const auto& [address, words] : {std::pair{"mqtt.example", "is not an IP address"},
-                                       {"192.0.2.20/24 }", "another prefix"},
+                                       {"192.0.2.20/24 }", "a different prefix"},
                                        {"192.0.2.255", "the whole network"},
                                        {"203.0.113.9", "in no network of eth0"},
                                        {"2001:db8::10", "no virtual address of this family"}})

@@ -75,7 +75,7 @@ def test_a_drill_is_refused_where_nobody_could_take_over(pair):
     one = pair()
     one.await_equal()
     code, rows, said = drill(one, one.standby)
-    assert code == 1 and not rows and "begins on the one that leads, a" in said
+    assert code == 1 and not rows and "run the drill on the primary, a" in said
     one.standby.kill()
     one.until(lambda: not one.primary.status()["peer"]["connected"], "the link to end")
     code, rows, said = drill(one, one.primary)

@@ -122,8 +122,8 @@ def test_wait_gives_up_in_time_and_says_what_it_has_seen(pair):
 
     def names_the_role():
         done = one.standby.ctl("wait", "--role=primary", "--timeout=100ms")
-        assert done.returncode == 1 and "waited 100ms for primary in vain. " in done.stderr
-        return "in vain. It is standby (" in done.stderr
+        assert done.returncode == 1 and "after 100ms waiting for primary. " in done.stderr
+        return "for primary. It is standby (" in done.stderr
 
     one.until(names_the_role, "a response within the timeout")  # A busy node may be too late.
     assert one.standby.ctl("wait", "--timeout=soon").returncode == 2
@@ -140,7 +140,7 @@ def test_wait_waits_for_a_broker_that_is_not_there_yet(daemon):
     assert json.loads(out)["failover"] == "solo"
     one.stop()
     done = Ctl(one.directory / "admin.sock").refused("wait", "--timeout=200ms")
-    assert "in vain" in done and "cannot connect to a broker" in done
+    assert "timed out" in done and "cannot connect to a broker" in done
     one.start()
 
 

@@ -144,7 +144,7 @@ def test_a_dry_run_reads_and_checks_and_asks_no_broker(pair, tmp_path):
     path = tmp_path / "export.jsonl"
     source.text("export", f"--file={path}")
     nobody = Ctl(tmp_path / "no.sock")
-    assert b"0 are wrong" in nobody.run("import", "--dry-run", str(path)).stderr
+    assert b"0 are invalid" in nobody.run("import", "--dry-run", str(path)).stderr
     lines = path.read_text().splitlines()
     done = nobody.run("import", "--dry-run", "-", input="\n".join(lines[2:]).encode())
     assert done.returncode == 1

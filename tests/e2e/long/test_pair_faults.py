@@ -35,7 +35,7 @@ def test_a_port_that_is_taken(bare):
     a, b = bare
     b.run("systemd-run", "--unit=other", "systemd-socket-activate", "--listen=8883", "cat")
     wait_until(lambda: b.call("ss", "-ltnH", "sport = :8883").stdout, "the other program")
-    assert "another program has port 8883" in refusal(a, b)
+    assert "another program is using port 8883" in refusal(a, b)
 
 
 def test_data_that_the_pair_would_replace(bare):

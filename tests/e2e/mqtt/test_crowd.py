@@ -26,7 +26,7 @@ def short_of_files():
 def test_out_of_files(short_of_files, version):
     one = short_of_files
     assert one.ask("status")["connections_max"] == CLIENTS
-    assert one.text().count("may open 256 files only") == 1
+    assert one.text().count("may open only 256 files") == 1
     with one.connected(version, "away", clean=False, props={"session_expiry": 1000}) as away:
         away.subscribe(("t", 1))
     await_no_connections(one)

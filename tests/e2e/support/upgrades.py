@@ -73,7 +73,7 @@ def upgrade_in_any_order(a, b, directory):
     program = one.unit("MainPID")
     with Clients(a.network) as clients:
         said = one.install(packages[2])
-    assert "the old program goes on" in " ".join(said.split()).lower(), said
+    assert "the broker keeps running" in " ".join(said.split()).lower(), said
     assert one.unit("MainPID") == program
     gaps["the primary, whose standby is away"] = round(clients.longest_s, 3)
     other.run("systemctl", "start", "tandemq")
