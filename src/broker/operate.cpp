@@ -9,29 +9,28 @@
 #include <utility>
 #include <vector>
 
-#include <fmt/core.h>
-
 namespace tandemq {
 namespace {
 
 using mqtt::ReasonCode;
 
-// Why the settings do not let the message in; empty if they do.
-std::string objection_to(const Step& step, const Message& message) {
+// Returns an error if the settings do not allow the message.
+Result<void> check_operator_message(const Step& step, const Message& message) {
   const Config& config = step.context.policy.config;
   const TopicLimits limits{config.limits.max_topic_levels, UINT16_MAX};
   if (!is_valid_name(message.topic, limits))
-    return fmt::format(
+    return failure(
         "'{}' is not a topic name: it must not be empty or hold '+' or '#', and has at most "
         "limits.max_topic_levels levels.",
         message.topic);
-  if (is_reserved(message.topic)) return std::string(kReservedTopicError) + ".";
+  if (is_reserved(message.topic)) return failure("{}.", kReservedTopicError);
   if (static_cast<std::uint8_t>(message.qos) > config.limits.max_qos)
-    return fmt::format("mqtt.max_qos is {}.", config.limits.max_qos);
-  if (message.retain && !config.mqtt.retain_available) return "mqtt.retain_available is off.";
+    return failure("mqtt.max_qos is {}.", config.limits.max_qos);
+  if (message.retain && !config.mqtt.retain_available)
+    return failure("mqtt.retain_available is off.");
   if (!message.retain || message.payload.empty()) return {};
-  const Limit limit = retain_blocker(step.context, message.topic, message.size());
-  if (limit != Limit::count) return std::string(full_text(limit)) + ".";
+  if (const auto limit = retain_blocker(step.context, message.topic, message.size()))
+    return failure("{}.", full_text(*limit));
   return {};
 }
 
@@ -114,8 +113,8 @@ std::size_t delete_retained(Step& step, std::string_view filter, TopicCursor& cu
 }
 
 Result<Routed> publish_message(Step& step, Message message) {
-  const std::string objection = objection_to(step, message);
-  if (!objection.empty()) return failure(objection);
+  if (auto allowed = check_operator_message(step, message); !allowed)
+    return tl::unexpected(allowed.error());
   message.published_at = step.now;
   Publication publication{std::make_shared<Message>(std::move(message)), SessionId::none, true};
   const Routed routed = route(step, publication);

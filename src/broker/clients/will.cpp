@@ -112,10 +112,10 @@ void drop_waiting(Step& step, const std::string& topic, bool retain, Fate fate) 
 // Subscribers get a will that may not be retained.
 void keep_to_limits(Step& step, const std::string& client_id, Message& will) {
   if (!will.retain || will.payload.empty()) return;
-  const Limit limit = retain_blocker(step.context, will.topic, will.size());
-  if (limit == Limit::count) return;
+  const auto limit = retain_blocker(step.context, will.topic, will.size());
+  if (!limit) return;
   will.retain = false;
-  step.context.telemetry.limit_hits.add(limit, client_id);
+  step.context.telemetry.limit_hits.add(*limit, client_id);
 }
 
 }  // namespace

@@ -10,7 +10,7 @@
 #include <algorithm>
 #include <chrono>
 #include <deque>
-#include <span>
+#include <optional>
 #include <utility>
 
 namespace tandemq {
@@ -76,16 +76,16 @@ Queued queued_of(const Session& session, const MessageRef& message, const Assign
   return queued;
 }
 
-// Why the delivery must not be sent to this connection; `count`: it may be sent.
-DropReason blocker(const Step& step, const Connection& connection, const Delivery& delivery,
-                   const Deliver& out) {
+// Returns why the delivery must not be sent to this connection, or nothing if it may be sent.
+std::optional<DropReason> check_delivery(const Step& step, const Connection& connection,
+                                         const Delivery& delivery, const Deliver& out) {
   if (!step.context.policy.access->may_receive(connection.identity(), delivery.message()->topic)) {
     audit_receive_denied(step, *step.state.session(connection.session), delivery.message()->topic);
     return DropReason::not_authorized;
   }
   if (!fits(connection, *delivery.message(), out.qos, out.subscription_ids))
     return DropReason::packet_too_large;
-  return DropReason::count;
+  return std::nullopt;
 }
 
 // The link of a bridge copies each message in flight, so its window is bounded in bytes, too. The
@@ -121,15 +121,15 @@ void resend(Step& step, Connection& connection, Page& page) {
     }
     const MessageRef message = delivery.message();
     Deliver out = delivery_of(delivery, step.now, true);
-    const DropReason reason = blocker(step, connection, delivery, out);
-    if (reason == DropReason::count) {
+    const auto reason = check_delivery(step, connection, delivery, out);
+    if (!reason) {
       step.deliver(connection, message, std::move(out));
       continue;
     }
     const bool passed_on = pass_on(step, connection.session, delivery);
     step.apply(Acknowledged{connection.session, delivery.packet_id});
     --connection.resent, --connection.outstanding;
-    if (!passed_on) step.drop(reason, connection.client_id, message);
+    if (!passed_on) step.drop(*reason, connection.client_id, message);
   }
 }
 
@@ -139,16 +139,16 @@ void send_next(Step& step, Connection& connection) {
   const Delivery delivery = outgoing[outgoing.inflight_count()];
   const MessageRef message = delivery.message();
   Deliver out;
-  DropReason reason = DropReason::expired;  // [MQTT-3.3.2-5]
+  std::optional<DropReason> reason = DropReason::expired;  // [MQTT-3.3.2-5]
   if (!delivery.expired_at(step.now)) {
     out = delivery_of(delivery, step.now, false);
-    reason = blocker(step, connection, delivery, out);
+    reason = check_delivery(step, connection, delivery, out);
   }
-  if (reason != DropReason::count) {
+  if (reason) {
     const bool can_pass_on = reason != DropReason::expired;
     const bool passed_on = can_pass_on && pass_on(step, connection.session, delivery);
     step.apply(Discarded{connection.session, delivery.sequence});
-    if (!passed_on) step.drop(reason, connection.client_id, message);
+    if (!passed_on) step.drop(*reason, connection.client_id, message);
     return;
   }
   if (out.qos != mqtt::QoS::at_most_once) {

@@ -14,6 +14,7 @@
 #include "topic/name.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include <fmt/core.h>
@@ -26,12 +27,12 @@ using mqtt::QoS;
 using mqtt::ReasonCode;
 
 // Why a PUBLISH is refused.
-struct Objection {
-  ReasonCode reason = ReasonCode::success;
+struct Rejection {
+  ReasonCode reason{};
   std::string_view why;
   DropReason drop = DropReason::refused;
-  bool ends_connection = false;  // Of 5.0.
-  Limit limit = Limit::count;    // The limit that was reached; `count`: none.
+  bool ends_connection = false;  // Whether it also disconnects an MQTT 5 client.
+  std::optional<Limit> limit{};  // The limit that was reached, if any.
 };
 
 // Replaces a Topic Alias by its topic [MQTT-3.3.2-8] to [MQTT-3.3.2-12]; success if the packet has
@@ -52,59 +53,62 @@ ReasonCode resolve_alias(Connection& connection, mqtt::Publish& packet) {
   return ReasonCode::success;
 }
 
-Objection protocol_objection(const Step& step, const Connection& connection,
-                             const mqtt::Publish& packet) {
+std::optional<Rejection> check_protocol(const Step& step, const Connection& connection,
+                                        const mqtt::Publish& packet) {
   const MqttConfig& mqtt = step.context.policy.config.mqtt;
   const bool has_properties = !packet.properties.empty();
   if (has_properties && packet.properties.number(PropertyId::subscription_identifier))
-    return {ReasonCode::protocol_error, "a client must not send a Subscription Identifier",
-            DropReason::refused, true};
+    return Rejection{ReasonCode::protocol_error, "a client must not send a Subscription Identifier",
+                     DropReason::refused, true};
   if (static_cast<std::uint8_t>(packet.qos) > connection.limits->max_qos)  // [MQTT-3.2.2-11]
-    return {ReasonCode::qos_not_supported, "mqtt.max_qos forbids this QoS", DropReason::refused,
-            true};
+    return Rejection{ReasonCode::qos_not_supported, "mqtt.max_qos forbids this QoS",
+                     DropReason::refused, true};
   if (packet.retain && !mqtt.retain_available)  // [MQTT-3.2.2-14]
-    return {ReasonCode::retain_not_supported, "mqtt.retain_available is off", DropReason::refused,
-            true};
+    return Rejection{ReasonCode::retain_not_supported, "mqtt.retain_available is off",
+                     DropReason::refused, true};
   if (packet.qos == QoS::exactly_once && connection.is_v5() &&
       connection.incoming >= receive_maximum(connection) &&  // [MQTT-3.3.4-7]
       !step.state.session(connection.session)->has_incoming(packet.packet_id))
-    return {ReasonCode::receive_maximum_exceeded, "more QoS 2 messages open than allowed",
-            DropReason::refused, true, Limit::receive_maximum};
-  return {};
+    return Rejection{ReasonCode::receive_maximum_exceeded, "more QoS 2 messages open than allowed",
+                     DropReason::refused, true, Limit::receive_maximum};
+  return std::nullopt;
 }
 
-Objection message_objection(const Step& step, const Connection& connection,
-                            const mqtt::Publish& packet) {
+std::optional<Rejection> check_message(const Step& step, const Connection& connection,
+                                       const mqtt::Publish& packet) {
   const Config& config = step.context.policy.config;
   if (packet.too_large)
-    return {ReasonCode::packet_too_large, packet.payload, DropReason::too_large, false,
-            Limit::max_packet_size};
+    return Rejection{ReasonCode::packet_too_large, packet.payload, DropReason::too_large, false,
+                     Limit::max_packet_size};
   const TopicLimits limits{config.limits.max_topic_levels, UINT16_MAX};
   if (!is_valid_name(packet.topic, limits))
-    return {ReasonCode::topic_name_invalid, "the topic name is not valid or has too many levels",
-            DropReason::refused, false,
-            is_valid_name(packet.topic, {UINT32_MAX, UINT16_MAX}) ? Limit::max_topic_levels
-                                                                  : Limit::count};
+    return Rejection{ReasonCode::topic_name_invalid,
+                     "the topic name is not valid or has too many levels", DropReason::refused,
+                     false,
+                     is_valid_name(packet.topic, {UINT32_MAX, UINT16_MAX})
+                         ? std::optional(Limit::max_topic_levels)
+                         : std::nullopt};
   if (!config.mqtt.allow_control_characters && has_control_character(packet.topic))
-    return {ReasonCode::topic_name_invalid,
-            "the topic has a control character (mqtt.allow_control_characters)"};
+    return Rejection{ReasonCode::topic_name_invalid,
+                     "the topic has a control character (mqtt.allow_control_characters)"};
   if (is_reserved(packet.topic))
-    return {ReasonCode::not_authorized, kReservedTopicError, DropReason::reserved_topic};
+    return Rejection{ReasonCode::not_authorized, kReservedTopicError, DropReason::reserved_topic};
   if (step.context.policy.access->has_rules() &&
       !may(step, connection, Action::publish, packet.topic))
-    return {ReasonCode::not_authorized, "no right to publish to this topic",
-            DropReason::not_authorized};
+    return Rejection{ReasonCode::not_authorized, "no right to publish to this topic",
+                     DropReason::not_authorized};
   const bool claims_text = !packet.properties.empty() &&
                            packet.properties.number(PropertyId::payload_format_indicator) == 1U;
   if (claims_text && config.mqtt.check_payload_format && !is_payload_utf8(packet.payload))
-    return {ReasonCode::payload_format_invalid, "the payload is not the UTF-8 it claims to be"};
-  if (!packet.retain || packet.payload.empty()) return {};
+    return Rejection{ReasonCode::payload_format_invalid,
+                     "the payload is not the UTF-8 it claims to be"};
+  if (!packet.retain || packet.payload.empty()) return std::nullopt;
   const std::size_t size =
       packet.topic.size() + packet.payload.size() + forwarded_without_via(packet.properties).size();
-  const Limit limit = retain_blocker(step.context, packet.topic, size);
-  if (limit != Limit::count)
-    return {ReasonCode::quota_exceeded, full_text(limit), DropReason::queue_full, false, limit};
-  return {};
+  if (const auto limit = retain_blocker(step.context, packet.topic, size))
+    return Rejection{ReasonCode::quota_exceeded, full_text(*limit), DropReason::queue_full, false,
+                     limit};
+  return std::nullopt;
 }
 
 // [MQTT-4.3.3-10]: a PUBLISH with a packet id that is in use repeats the earlier one. Some clients
@@ -151,33 +155,33 @@ void acknowledge_unrouted(Step& step, Connection& connection, const mqtt::Publis
 // [MQTT311-3.3.5-2]. After that the client sends it again, and nothing behind it gets through. So
 // what would be refused each time is acknowledged and dropped. A quota may have room later: there
 // an acknowledgement would lose a message.
-bool is_acknowledged(const Step& step, const Connection& connection, const Objection& objection) {
-  return !connection.is_v5() && objection.reason != ReasonCode::quota_exceeded &&
+bool is_acknowledged(const Step& step, const Connection& connection, const Rejection& rejection) {
+  return !connection.is_v5() && rejection.reason != ReasonCode::quota_exceeded &&
          step.context.policy.config.mqtt.refused_publish == "acknowledge";
 }
 
 void reject(Step& step, Connection& connection, const mqtt::Publish& packet,
-            const Objection& objection) {
+            const Rejection& rejection) {
   Message message;
   message.topic = packet.topic;
   message.payload = packet.payload;
-  if (objection.limit != Limit::count)
-    step.context.telemetry.limit_hits.add(objection.limit, connection.client_id);
-  step.drop(objection.drop, connection.client_id,
+  if (rejection.limit)
+    step.context.telemetry.limit_hits.add(*rejection.limit, connection.client_id);
+  step.drop(rejection.drop, connection.client_id,
             std::make_shared<const Message>(std::move(message)));
-  note_sparkplug_refusal(step, packet.topic, objection.why);
+  note_sparkplug_refusal(step, packet.topic, rejection.why);
   if (!connection.is_v5() && packet.qos == QoS::at_most_once) return;
-  if (is_acknowledged(step, connection, objection)) {
-    audit_refused(step, connection, packet.topic, objection.reason, objection.why);
+  if (is_acknowledged(step, connection, rejection)) {
+    audit_refused(step, connection, packet.topic, rejection.reason, rejection.why);
     step.record_event(HistoryKind::answered, connection.session, ReasonCode::success,
                       packet.packet_id, {});
     return acknowledge_unrouted(step, connection, packet, connection.ack);
   }
-  if (objection.reason == ReasonCode::quota_exceeded && packet.qos != QoS::at_most_once)
+  if (rejection.reason == ReasonCode::quota_exceeded && packet.qos != QoS::at_most_once)
     connection.is_put_off = connection.of_tandemq || connection.origin->bridge;
-  if (objection.ends_connection || !connection.is_v5())
-    return refuse(step, connection, objection.reason, objection.why);
-  answer(step, connection, packet, connection.ack, objection.reason, objection.why);
+  if (rejection.ends_connection || !connection.is_v5())
+    return refuse(step, connection, rejection.reason, rejection.why);
+  answer(step, connection, packet, connection.ack, rejection.reason, rejection.why);
 }
 
 // Moves topic and payload out of the packet, so that nothing is copied.
@@ -259,8 +263,8 @@ void publish(Step& step, Connection& connection, mqtt::Publish&& packet) {
   const ReasonCode alias = resolve_alias(connection, packet);
   if (alias != ReasonCode::success)
     return refuse(step, connection, alias, "a Topic Alias that is 0, too high or not yet known");
-  const Objection protocol = protocol_objection(step, connection, packet);
-  if (protocol.reason != ReasonCode::success) return reject(step, connection, packet, protocol);
+  if (const auto rejection = check_protocol(step, connection, packet))
+    return reject(step, connection, packet, *rejection);
 
   if (is_repeat(step, connection, packet)) {
     step.wait_for_log(connection);  // The record of the first one may not be committed yet.
@@ -271,8 +275,8 @@ void publish(Step& step, Connection& connection, mqtt::Publish&& packet) {
   if (connection.is_put_off && packet.qos != QoS::at_most_once)
     return answer(step, connection, packet, connection.ack, ReasonCode::quota_exceeded,
                   "an earlier message has found no room");
-  const Objection objection = message_objection(step, connection, packet);
-  if (objection.reason != ReasonCode::success) return reject(step, connection, packet, objection);
+  if (const auto rejection = check_message(step, connection, packet))
+    return reject(step, connection, packet, *rejection);
 
   const bool may_wait = packet.qos != QoS::at_most_once;
   const CommitLevel level = step.context.policy.ack.of_topic(packet.topic, connection.ack);
@@ -302,7 +306,7 @@ void publish(Step& step, Connection& connection, ReceivedOnRoute&& event) {
   const bool may_be_repeat = is_served && packet.qos == QoS::exactly_once &&
                              step.state.session(connection.session)->has_incoming(packet.packet_id);
   if (!is_served || may_be_repeat || connection.is_put_off || event.route->lease->revoked ||
-      protocol_objection(step, connection, packet).reason != ReasonCode::success) {
+      check_protocol(step, connection, packet)) {
     take_back(packet, message);
     return handle(step, connection, std::move(packet));
   }

@@ -57,19 +57,21 @@ std::size_t send_page(Step& step, Connection& connection, const std::string& fil
 
 }  // namespace
 
-Limit retain_blocker(const BrokerContext& context, std::string_view topic, std::size_t size) {
+std::optional<Limit> retain_blocker(const BrokerContext& context, std::string_view topic,
+                                    std::size_t size) {
   const LimitsConfig& limits = context.policy.config.limits;
   const State& state = context.state;
   const bool crowded = state.retained_topics().size() >= limits.max_retained_messages;
   const bool large = state.retained_bytes() + size > limits.max_retained_bytes;
-  if (!crowded && !large) return Limit::count;
+  if (!crowded && !large) return std::nullopt;
   // A message that replaces another one gets its room.
   const MessageRef before = state.find_retained(topic);
   if (crowded && !before) return Limit::max_retained_messages;
   const std::uint64_t rest = state.retained_bytes() - (before ? before->size() : 0);
   const bool shrinks = before && size <= before->size();
-  return large && !shrinks && rest + size > limits.max_retained_bytes ? Limit::max_retained_bytes
-                                                                      : Limit::count;
+  if (large && !shrinks && rest + size > limits.max_retained_bytes)
+    return Limit::max_retained_bytes;
+  return std::nullopt;
 }
 
 std::string_view full_text(Limit limit) {

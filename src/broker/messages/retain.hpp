@@ -6,10 +6,13 @@
 
 #include "broker/step.hpp"
 
+#include <optional>
+
 namespace tandemq {
 
 // Which limit a message of this size under this topic would break if it were retained; count: none.
-Limit retain_blocker(const BrokerContext& context, std::string_view topic, std::size_t size);
+std::optional<Limit> retain_blocker(const BrokerContext& context, std::string_view topic,
+                                    std::size_t size);
 std::string_view full_text(Limit limit);  // A Reason String for that.
 
 // Records that the subscription is owed all retained messages that match. Sends nothing.

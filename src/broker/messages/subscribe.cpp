@@ -13,6 +13,7 @@
 #include "topic/name.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -59,10 +60,9 @@ bool ends_connection(Step& step, Connection& connection, std::string_view filter
   return true;
 }
 
-// Why this server does not grant a filter that is well-formed, in words too; success if nothing
-// speaks against it.
-struct Blocker {
-  ReasonCode reason = ReasonCode::success;
+// The reason why the broker does not grant a well-formed filter.
+struct FilterRejection {
+  ReasonCode reason{};
   std::string_view why;
 };
 
@@ -82,8 +82,10 @@ std::string_view routing_limit(const Step& step, const Session& session, std::st
   return {};
 }
 
-Blocker blocker(const Step& step, const Connection& connection, const mqtt::SubscribeEntry& entry) {
-  if (connection.origin->bridge) return {};  // A refusal would end the connection to its site.
+std::optional<FilterRejection> check_filter(const Step& step, const Connection& connection,
+                                            const mqtt::SubscribeEntry& entry) {
+  // A refusal would end the connection to its site.
+  if (connection.origin->bridge) return std::nullopt;
   const MqttConfig& mqtt = step.context.policy.config.mqtt;
   const LimitsConfig& limits = *connection.limits;
   LimitHits& hits = step.context.telemetry.limit_hits;
@@ -91,24 +93,25 @@ Blocker blocker(const Step& step, const Connection& connection, const mqtt::Subs
   const std::string_view inner = inner_filter(entry.filter);
   if (!is_valid_filter(inner, {limits.max_topic_levels, UINT16_MAX})) {
     hits.add(Limit::max_topic_levels, connection.client_id);
-    return {ReasonCode::topic_filter_invalid, "more levels than limits.max_topic_levels"};
+    return FilterRejection{ReasonCode::topic_filter_invalid,
+                           "more levels than limits.max_topic_levels"};
   }
   if (!mqtt.allow_control_characters && has_control_character(entry.filter))
-    return {ReasonCode::topic_filter_invalid,
-            "the filter has a control character (mqtt.allow_control_characters)"};
+    return FilterRejection{ReasonCode::topic_filter_invalid,
+                           "the filter has a control character (mqtt.allow_control_characters)"};
   if (!may(step, connection, Action::subscribe, entry.filter))
-    return {ReasonCode::not_authorized, "no right to subscribe to this filter"};
+    return FilterRejection{ReasonCode::not_authorized, "no right to subscribe to this filter"};
   if (step.context.backpressure.disk_low && session.persistent &&
       !session.filters.contains(entry.filter))
-    return {ReasonCode::quota_exceeded, kDiskFull};
+    return FilterRejection{ReasonCode::quota_exceeded, kDiskFull};
   const std::size_t count =
       std::max(session.filters.size(), session.filter_bytes / kUsualFilterBytes);
   const std::string_view why = count >= limits.max_subscriptions
                                    ? std::string_view("limits.max_subscriptions is reached")
                                    : routing_limit(step, session, entry.filter);
-  if (why.empty() || session.filters.contains(entry.filter)) return {};
+  if (why.empty() || session.filters.contains(entry.filter)) return std::nullopt;
   hits.add(Limit::max_subscriptions, connection.client_id);
-  return {ReasonCode::quota_exceeded, why};
+  return FilterRejection{ReasonCode::quota_exceeded, why};
 }
 
 Subscription subscription_of(const Connection& connection, const mqtt::SubscribeEntry& entry,
@@ -138,12 +141,13 @@ bool wants_retained(const Subscription& subscription, std::string_view filter, b
 
 void subscribe_to(Step& step, Connection& connection, Subscribing& all,
                   const mqtt::SubscribeEntry& entry) {
-  const auto [reason, text] = blocker(step, connection, entry);
+  const auto rejection = check_filter(step, connection, entry);
+  const ReasonCode reason = rejection ? rejection->reason : ReasonCode::success;
   if (step.context.telemetry.trace.active())
     step.trace(connection, {}, fmt::format("SUBSCRIBE {}: {}", entry.filter, name(reason)));
   step.record_event(HistoryKind::subscribed, connection.session, reason, entry.filter);
-  if (reason != ReasonCode::success) {
-    if (all.why.empty()) all.why = text;
+  if (rejection) {
+    if (all.why.empty()) all.why = rejection->why;
     if (reason == ReasonCode::not_authorized)
       note_denied(step, connection.client_id, kSubscribeTo, entry.filter);
     return all.ack.reasons.push_back(reason);
@@ -170,8 +174,8 @@ void unsubscribe_from(Step& step, Connection& connection, Subscribing& all,
   const bool there = step.state.session(connection.session)->filters.contains(filter);
   if (there) {
     step.apply(Unsubscribed{connection.session, filter});
-    step.context.backpressure.room_made =
-        true;  // A publisher need not wait for this receiver any more.
+    // Publishers no longer need to wait for this receiver.
+    step.context.backpressure.room_made = true;
   }
   const ReasonCode reason = there ? ReasonCode::success : ReasonCode::no_subscription_existed;
   step.record_event(HistoryKind::unsubscribed, connection.session, reason, filter);

@@ -55,9 +55,8 @@ void keep_certificate(Step& step, const Connection* publisher, const Message& bi
   const std::string_view client_id =
       publisher != nullptr ? publisher->client_id : std::string_view();
   certificate.publisher = client_id;
-  const Limit limit = retain_blocker(step.context, certificate.topic, certificate.size());
-  if (limit != Limit::count) {
-    step.context.telemetry.limit_hits.add(limit, client_id);
+  if (const auto limit = retain_blocker(step.context, certificate.topic, certificate.size())) {
+    step.context.telemetry.limit_hits.add(*limit, client_id);
     step.note_drop(DropReason::refused, 1, client_id, certificate.topic);
   } else if (route(step, publication) == Routed::disk_full) {
     step.note_drop(DropReason::disk_full, 1, client_id, certificate.topic);
