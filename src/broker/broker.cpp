@@ -80,8 +80,7 @@ struct OnEvent {
     step.context.clients.connections.close(connection.id);
   }
   void operator()(OutboxDropped& event) {
-    step.note_drop({0, step.now, DropReason::outbox_full, event.count, connection.client_id,
-                    std::move(event.topic)});
+    step.note_drop(DropReason::outbox_full, event.count, connection.client_id, event.topic);
   }
   void operator()(OutboxOverflowed&) {
     refuse(step, connection, ReasonCode::quota_exceeded, "it reads too slowly");

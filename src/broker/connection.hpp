@@ -20,7 +20,6 @@
 #include <array>
 #include <deque>
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -37,11 +36,6 @@ enum class ConnectionPhase : std::uint8_t {
   closing,         // Close was sent; further packets are ignored.
 };
 
-// An exchange of AUTH packets (4.12), for a CONNECT or a re-authentication.
-struct Authentication {
-  ScramServer scram;
-};
-
 // Messages that a client has published and receives itself, in the current second.
 struct Echo {
   static constexpr std::uint64_t kLoopRate = 50;  // A second, with a payload that came before.
@@ -55,10 +49,10 @@ struct Echo {
 // What only some logins have.
 struct LoginDetails {
   std::vector<std::string> roles;
-  std::string auth_method;                                   // Of the CONNECT; empty: none.
-  Instant ends_at = Instant::never();                        // When its token expires.
-  std::unique_ptr<Authentication> authentication = nullptr;  // During an exchange.
-  std::uint32_t authentications = 0;  // Exchanges begun; makes each nonce differ.
+  std::string auth_method;                       // Of the CONNECT; empty: none.
+  Instant ends_at = Instant::never();            // When its token expires.
+  std::unique_ptr<ScramServer> scram = nullptr;  // During an exchange.
+  std::uint32_t authentications = 0;             // Exchanges begun; makes each nonce differ.
 };
 inline const LoginDetails kNoLoginDetails;
 

@@ -37,9 +37,7 @@ Result<void> check_operator_message(const Step& step, const Message& message) {
 }  // namespace
 
 bool kick(Step& step, std::string_view client_id) {
-  const Session* session = step.state.find_session(client_id);
-  Connection* connection =
-      session == nullptr ? nullptr : step.context.clients.connections.of(session->id);
+  Connection* connection = step.connection_of(client_id);
   if (connection == nullptr) return false;
   refuse(step, *connection, ReasonCode::administrative_action, "an operator ended the connection");
   return true;

@@ -56,6 +56,11 @@ inline void fill(HistoryEvent& event, Instant at, MessageId message, HistoryText
 
 }  // namespace
 
+Connection* Step::connection_of(std::string_view client_id) const {
+  const Session* session = state.find_session(client_id);
+  return session == nullptr ? nullptr : context.clients.connections.of(session->id);
+}
+
 void Step::apply(const Mutation& mutation) {
   if (is_durable(state, mutation)) {
     effects.record.add(mutation);

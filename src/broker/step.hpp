@@ -39,6 +39,9 @@ class Step {
     context.ongoing.deferred.emplace_back(std::move(work));
   }
 
+  // Returns the connection that serves the session of this client, or null if it is offline.
+  [[nodiscard]] Connection* connection_of(std::string_view client_id) const;
+
   // Changes the State, and records the change if it is durable.
   void apply(const Mutation& mutation);
 
@@ -73,8 +76,9 @@ class Step {
   // Counts and remembers, no more.
   void note_drop(DropReason reason, std::uint32_t count, std::string_view client_id,
                  std::string_view topic);
-  void note_drop(const Drop& drop) {
-    note_drop(drop.reason, drop.count, drop.client_id, drop.topic);
+  // Records one occurrence of a problem at the time of this step.
+  void record_problem(const Sighting& seen) const {
+    context.telemetry.notes.problems.see(seen, now);
   }
   void trace(const Connection& connection, std::string_view topic, std::string_view text) const;
 

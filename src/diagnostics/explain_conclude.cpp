@@ -105,7 +105,7 @@ std::string listed(const SharedWith& shared) {
   constexpr std::size_t kNamed = 3;
   std::string text;
   for (std::size_t i = 0; i < std::min(shared.clients.size(), kNamed); ++i)
-    text += fmt::format("{}{}'", i == 0 ? "'" : ", '", shared.clients[i]);
+    append_item(text, quote(shared.clients[i]));
   return shared.count > kNamed ? fmt::format("{} and {} more", text, shared.count - kNamed) : text;
 }
 
@@ -131,11 +131,11 @@ std::string why_it_waits(const Present& present, ShowTime show) {
     return "the client has been offline since " + show(present.session->suspended_at.ms);
   const std::uint32_t window = std::min(present.receive_maximum, present.inflight_max);
   if (present.outstanding >= window) {
-    const std::string limit = present.receive_maximum <= present.inflight_max
-                                  ? "its Receive Maximum is "
-                                  : "limits.max_inflight is ";
-    return fmt::format("{}{} in flight and {}{}", plural(present.outstanding, "message"),
-                       are(present.outstanding), limit, window);
+    return fmt::format("{}{} in flight and {} is {}", plural(present.outstanding, "message"),
+                       are(present.outstanding),
+                       present.receive_maximum <= present.inflight_max ? "its Receive Maximum"
+                                                                       : "limits.max_inflight",
+                       window);
   }
   if (present.oldest_fills_outbox)
     return plural(present.outstanding, "message") +
@@ -242,10 +242,10 @@ std::vector<std::string> conclude(const Present& present, const std::vector<Hist
   std::vector<std::string> sentences{presence(present, rows, show)};
   for (const Problem& problem : present.problems) {
     if (problem.kind == ProblemKind::publisher_blocked && !problem.over) continue;  // See held_by.
-    sentences.push_back(fmt::format(
-        "{}{}, {}: {}{}", problem.over ? "Problem until " : "Problem since ",
-        show(problem.over ? problem.last.ms : problem.since.ms), plural(problem.count, "time"),
-        finding_of(problem), problem.over ? "" : " " + remedy_of(problem)));
+    sentences.push_back(fmt::format("Problem {} {}, {}: {}{}", problem.over ? "until" : "since",
+                                    show(problem.over ? problem.last.ms : problem.since.ms),
+                                    plural(problem.count, "time"), finding_of(problem),
+                                    problem.over ? "" : " " + remedy_of(problem)));
   }
   if (!present.held_by.empty())
     sentences.push_back(
@@ -294,9 +294,9 @@ std::vector<std::string> conclude_topic(const Present& present, const std::strin
   if (matching.empty()) {
     const std::size_t count = present.session->subscriptions;
     std::vector<std::string> none{
-        fmt::format("{}{}', so it does not get this topic.",
-                    count == 1 ? "Its only subscription does not match '"
-                               : fmt::format("None of its {} subscriptions matches '", count),
+        fmt::format("{} '{}', so it does not get this topic.",
+                    count == 1 ? "Its only subscription does not match"
+                               : fmt::format("None of its {} subscriptions matches", count),
                     topic)};
     if (!near.empty())
       none.push_back(fmt::format("The closest one: '{}' {}.", near.front().filter,

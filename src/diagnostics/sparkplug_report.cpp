@@ -141,11 +141,7 @@ std::string takeover_summary(const SparkplugView& view) {
                                  view.lost_count);
   if (const std::string hosts = online_hosts(view); !hosts.empty())
     text += " and known to " + hosts;
-  auto name = view.missing.begin();
-  for (std::size_t i = 0; i < std::min(view.missing.size(), kMissingNamed); ++i)
-    text.append(i == 0 ? "; missing: " : ", ").append(*name++);
-  if (view.missing.size() > kMissingNamed)
-    text += fmt::format(" and {} more", view.missing.size() - kMissingNamed);
+  if (!view.missing.empty()) text += "; missing: " + join(view.missing, ", ", kMissingNamed);
   return text + ".";
 }
 

@@ -17,8 +17,8 @@ namespace tandemq {
 struct Seeding {
   std::set<std::string> there;   // The topics that the other site has, by their names here.
   std::set<std::string> both{};  // The result: those that this one has, too.
-  std::optional<std::unordered_set<MessageId>>
-      queued{};  // Retained ones; none before the first page.
+  // The retained messages in the queue of the bridge. Unset before the first page.
+  std::optional<std::unordered_set<MessageId>> queued{};
 };
 
 // Queues those that the other site lacks, a page at a time; the cursor says when all were looked

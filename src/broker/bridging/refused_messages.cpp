@@ -32,8 +32,7 @@ void keep_refused(Step& step, const Session& bridge, const Delivery& delivery,
                   std::string_view why) {
   if (delivery.message_id() == MessageId::none) return;  // PUBREC has given it away.
   const std::string topic = delivery.message() ? delivery.message()->topic : "";
-  step.context.telemetry.notes.problems.see(
-      {ProblemKind::not_bridged, bridge.client_id, {}, why, topic}, step.now);
+  step.record_problem({ProblemKind::not_bridged, bridge.client_id, {}, why, topic});
   const std::string client_id = refused_session_of(bridge.client_id);
   if (step.state.find_session(client_id) == nullptr) prepare_session(step, client_id, {});
   const Session& kept = *step.state.find_session(client_id);
@@ -50,9 +49,8 @@ void keep_refused(Step& step, const Session& bridge, const Delivery& delivery,
 
 void note_not_carried(Step& step, const std::string& bridge, const std::string& topic,
                       std::string_view why, std::uint32_t count) {
-  step.note_drop({0, step.now, DropReason::not_bridged, count, bridge, topic});
-  step.context.telemetry.notes.problems.see(
-      {ProblemKind::not_bridged, bridge, {}, why, topic, count}, step.now);
+  step.note_drop(DropReason::not_bridged, count, bridge, topic);
+  step.record_problem({ProblemKind::not_bridged, bridge, {}, why, topic, count});
 }
 
 void report_refused(BrokerContext& context, const std::string& bridge, Instant now) {

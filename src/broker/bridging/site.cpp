@@ -173,8 +173,7 @@ void note_departure(Step& step, const Message& message, SessionId publisher) {
     const bool is_away = target.connection == nullptr && client_id.starts_with(kBridgePrefix);
     const bool waits = is_away && (target.qos > 0 || step.context.policy.config.mqtt.queue_qos0);
     if (is_away && !waits && message.retain)
-      step.context.telemetry.notes.problems.see(
-          {ProblemKind::not_bridged, client_id, {}, kNoWait, message.topic}, step.now);
+      step.record_problem({ProblemKind::not_bridged, client_id, {}, kNoWait, message.topic});
     const bool leaves = target.connection != nullptr ? target.connection->bridge : waits;
     if (!leaves) continue;
     if (!content) content = content_of(message.topic, message.payload);
@@ -203,7 +202,7 @@ Arrival arrive(Step& step, Connection& connection, const mqtt::Publish& packet) 
     if (!arrival.repeated) return arrival;
     note_ring(step, connection, packet.topic);
     note_repeated(step, connection, packet.topic, HistoryKind::returned);
-    step.note_drop({0, step.now, DropReason::bridge_loop, 1, connection.client_id, packet.topic});
+    step.note_drop(DropReason::bridge_loop, 1, connection.client_id, packet.topic);
     return arrival;
   }
   Arrival arrival{std::make_shared<const std::string>(found->value),
@@ -211,10 +210,8 @@ Arrival arrive(Step& step, Connection& connection, const mqtt::Publish& packet) 
   const bool returned = mqtt::has_visited(*via, step.context.sites.own);
   // A tandemq has added the last name itself. Other brokers pass the property on as it is.
   if (connection.of_tandemq && via->sites.ends_with(step.context.sites.own))
-    step.context.telemetry.notes.problems.see(
-        {ProblemKind::duplicate_site_name, connection.client_id, connection.origin->address,
-         packet.topic},
-        step.now);
+    step.record_problem({ProblemKind::duplicate_site_name, connection.client_id,
+                         connection.origin->address, packet.topic});
   const Sites& sites = step.context.sites;
   arrival.repeated = returned || step.state.site_messages().contains(*arrival.digest) ||
                      sites.unstored.contains(*arrival.digest) ||
@@ -224,7 +221,7 @@ Arrival arrive(Step& step, Connection& connection, const mqtt::Publish& packet) 
                   returned ? HistoryKind::returned : HistoryKind::repeated);
   } else if (packet.qos == mqtt::QoS::at_most_once && !packet.retain &&
              sites.order.is_late(found->value, packet.topic, connection.session, step.now)) {
-    step.note_drop({0, step.now, DropReason::out_of_order, 1, connection.client_id, packet.topic});
+    step.note_drop(DropReason::out_of_order, 1, connection.client_id, packet.topic);
     arrival.repeated = true;
   }
   if (arrival.repeated || connection.trusted_bridge) return arrival;

@@ -58,8 +58,8 @@ struct Sites {
   };
   // By bridge and topic; see broker/bridging/bridge_retained.hpp.
   std::map<std::pair<SessionId, std::string>, Waiting> waiting_retained;
-  std::function<void(const std::string& filter)>
-      demanded;  // Optional, see broker/bridging/demand.hpp.
+  // An optional callback for new subscriptions, see broker/bridging/demand.hpp.
+  std::function<void(const std::string& filter)> demanded;
 };
 
 // The client says with MQTT 5 that it is a bridge.

@@ -5,7 +5,6 @@
 #include "broker/clients/leave.hpp"
 
 #include <algorithm>
-#include <cstring>
 #include <string>
 #include <utility>
 
@@ -127,16 +126,9 @@ void Admission::leave(const std::string& user, std::uint16_t listener) {
 
 namespace {
 
-// The client's earlier connection, which this one replaces. Null: none.
-const Connection* earlier_of(const Step& step, const Connection& connection) {
-  const Session* session = step.state.find_session(connection.client_id);
-  return session == nullptr ? nullptr
-                            : std::as_const(step.context.clients.connections).of(session->id);
-}
-
 // Whether limits.max_connections of the node and of the listener leave room.
 bool has_place(const Step& step, const Connection& connection) {
-  const Connection* earlier = earlier_of(step, connection);
+  const Connection* earlier = step.connection_of(connection.client_id);
   const auto has_place_at = [&](std::uint16_t listener) {
     const std::uint32_t most = step.context.policy.limits.of(listener).max_connections;
     const bool is_left =
@@ -154,7 +146,7 @@ void refuse_for_lack_of_places(Step& step, Connection& connection) {
 
 // The address has too many connections. The client may still replace its earlier one.
 void replace_at_address(Step& step, Connection& connection) {
-  const Connection* earlier = earlier_of(step, connection);
+  const Connection* earlier = step.connection_of(connection.client_id);
   const std::string& address = connection.origin->address;
   if (connection.welcome != Admittance::too_many || earlier == nullptr) return;
   if (earlier->welcome != Admittance::welcome ||
@@ -190,7 +182,7 @@ bool may_connect(Step& step, Connection& connection) {
   } else if (!has_place(step, connection)) {
     refuse_for_lack_of_places(step, connection);
   } else if (step.context.backpressure.memory.refuses_connections() && !connection.origin->admin &&
-             earlier_of(step, connection) == nullptr) {
+             step.connection_of(connection.client_id) == nullptr) {
     step.context.telemetry.limit_hits.add(Limit::memory_connections, connection.origin->address);
     refuse(step, connection, ReasonCode::quota_exceeded,
            "the memory of the broker is nearly used up", Refusal::temporary);
@@ -209,7 +201,7 @@ bool may_enter(Step& step, Connection& connection) {
   const std::string& user = connection.user_name;
   const std::uint32_t most = connection.limits->connections_per_user;
   if (most == 0 || user.empty()) return true;
-  const Connection* earlier = earlier_of(step, connection);
+  const Connection* earlier = step.connection_of(connection.client_id);
   const bool replaces_own = earlier != nullptr && earlier->user_name == user;
   const std::uint32_t others = context.clients.admission.of_user(user) - (replaces_own ? 1 : 0);
   if (others < most) return true;

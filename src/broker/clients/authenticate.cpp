@@ -26,8 +26,7 @@ std::string nonce_of(Connection& connection) {
 }
 
 void begin_exchange(Connection& connection) {
-  connection.login->authentication =
-      std::make_unique<Authentication>(Authentication{ScramServer(nonce_of(connection))});
+  connection.login->scram = std::make_unique<ScramServer>(nonce_of(connection));
 }
 
 // Continues the exchange with the data of the client.
@@ -40,7 +39,7 @@ void continue_exchange(Step& step, Connection& connection, const mqtt::Propertie
   const std::string* data = properties.text(PropertyId::authentication_data);
   const bool connecting = connection.phase == ConnectionPhase::authenticating;
   // Only a proof counts as a guess. Concurrent exchanges are admitted one by one here.
-  ScramServer& scram = connection.login->authentication->scram;
+  ScramServer& scram = *connection.login->scram;
   std::optional<LoginThrottle::Attempt> pass;
   if (const std::string user(scram.user()); !user.empty()) {
     pass = admit_guess(step, connection, user);
@@ -50,7 +49,7 @@ void continue_exchange(Step& step, Connection& connection, const mqtt::Propertie
   if (reply.kind == ScramServer::Reply::Kind::failure) return scram_failed(step, connection, pass);
   if (reply.kind == ScramServer::Reply::Kind::success) {
     scram_succeeded(step, *pass, reply.user);
-    connection.login->authentication.reset();
+    connection.login->scram.reset();
     // [MQTT-4.12.1-1]: re-authentication cannot change the user of the session.
     if (!connecting && reply.user != connection.user_name)
       return refuse(step, connection, ReasonCode::not_authorized, "another user's credentials");
@@ -93,7 +92,7 @@ void authenticate(Step& step, Connection& connection, const mqtt::Auth& packet) 
                   "AUTH needs the Authentication Method of the CONNECT");
   const bool begins = packet.reason == ReasonCode::reauthenticate;
   const bool goes_on = packet.reason == ReasonCode::continue_authentication;
-  const bool exchange = connection.login->authentication != nullptr;
+  const bool exchange = connection.login->scram != nullptr;
   if (begins == exchange || begins == goes_on)
     return refuse(step, connection, ReasonCode::protocol_error, "AUTH out of turn");
   if (begins) begin_exchange(connection);

@@ -88,12 +88,6 @@ void apply_settings(const BrokerContext& context, Connection& connection,
     connection.keep_alive_s = limits.max_keepalive_s;
 }
 
-// Null: the client has none.
-Connection* connection_of(Step& step, const std::string& client_id) {
-  const Session* session = step.state.find_session(client_id);
-  return session == nullptr ? nullptr : step.context.clients.connections.of(session->id);
-}
-
 // Whether the session or the will of this client id belongs to another user.
 bool is_of_other_user(const Step& step, const Connection& connection) {
   if (!step.context.policy.config.auth.sessions_by_user || connection.origin->admin) return false;
@@ -108,7 +102,7 @@ bool is_of_other_user(const Step& step, const Connection& connection) {
 
 // The session's earlier connection, if it has one, ends [MQTT-3.1.4-3].
 void end_earlier_connection(Step& step, const Connection& connection) {
-  Connection* earlier = connection_of(step, connection.client_id);
+  Connection* earlier = step.connection_of(connection.client_id);
   if (earlier == nullptr) return;
   ++step.context.telemetry.counters.takeovers;
   const bool is_back = note_takeover(step, *earlier, connection);
@@ -177,8 +171,8 @@ bool check_will(Step& step, Connection& connection, mqtt::Connect& packet) {
       step, connection, topic, denied ? ReasonCode::not_authorized : problem,
       denied ? "no right to publish to this topic" : "its topic, QoS or RETAIN flag is not allowed",
       true);
-  step.note_drop({0, step.now, denied ? DropReason::not_authorized : DropReason::refused, 1,
-                  connection.client_id, topic});
+  step.note_drop(denied ? DropReason::not_authorized : DropReason::refused, 1, connection.client_id,
+                 topic);
   packet.will.reset();
   return true;
 }
@@ -280,7 +274,7 @@ void accept(Step& step, Connection& connection, std::string_view data) {
                   "'tandemqctl sessions delete' ends it");
   if (!may_enter(step, connection) || !may_keep(step, connection, *packet)) return;
   const bool has_gone = has_given_up(connection);
-  if (has_gone && connection_of(step, connection.client_id) != nullptr)
+  if (has_gone && step.connection_of(connection.client_id) != nullptr)
     return close(step, connection, "its client had disconnected, and has connected again");
 
   resume_client(step, connection.client_id);

@@ -12,6 +12,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 
 using mqtt::PropertyId;
@@ -47,7 +49,7 @@ void disconnect(Step& step, Connection& connection, const mqtt::Disconnect& pack
         std::min(*expiry_s, step.context.policy.config.limits.max_session_expiry_s);
   }
   const bool goodbye = !connection.is_v5() || packet.reason == ReasonCode::success;
-  close(step, connection, "disconnected by the client: " + std::string(name(packet.reason)),
+  close(step, connection, fmt::format("disconnected by the client: {}", name(packet.reason)),
         goodbye ? WillFate::discard : WillFate::publish, packet.reason);
 }
 
@@ -111,7 +113,7 @@ void close(Step& step, Connection& connection, std::string why, WillFate will_fa
 
 void detach(Step& step, Connection& connection, WillFate will_fate) {
   connection.connect.reset();
-  if (connection.login) connection.login->authentication.reset();
+  if (connection.login) connection.login->scram.reset();
   forget_parked(step, connection);
   if (connection.session == SessionId::none) return;
   step.context.clients.connections.bind(connection.session, nullptr);

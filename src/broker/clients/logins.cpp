@@ -15,15 +15,12 @@
 namespace tandemq {
 
 LoginCheck* LoginDesk::find(const LoginDigest& digest) {
-  const auto found = std::find_if(checks.begin(), checks.end(),
-                                  [&](const LoginCheck& one) { return one.digest == digest; });
+  const auto found = std::ranges::find(checks, digest, &LoginCheck::digest);
   return found == checks.end() ? nullptr : &*found;
 }
 
 std::optional<LoginCheck> LoginDesk::take(ConnectionId connection) {
-  const auto found = std::find_if(checks.begin(), checks.end(), [&](const LoginCheck& one) {
-    return one.connection == connection;
-  });
+  const auto found = std::ranges::find(checks, connection, &LoginCheck::connection);
   if (found == checks.end()) return std::nullopt;
   LoginCheck check = std::move(*found);
   checks.erase(found);
@@ -31,17 +28,14 @@ std::optional<LoginCheck> LoginDesk::take(ConnectionId connection) {
 }
 
 std::uint64_t RepeatedLogins::add(RepeatedLogin&& login) {
-  const auto same = std::find_if(logins_.begin(), logins_.end(), [&](const RepeatedLogin& one) {
-    return one.digest == login.digest;
-  });
+  const auto same = std::ranges::find(logins_, login.digest, &RepeatedLogin::digest);
   login.count = same == logins_.end() ? 1 : same->count + 1;
   if (same != logins_.end()) {
     *same = std::move(login);
     return same->count;
   }
   if (logins_.size() >= kKept)
-    logins_.erase(std::min_element(logins_.begin(), logins_.end(),
-                                   [](const auto& a, const auto& b) { return a.last < b.last; }));
+    logins_.erase(std::ranges::min_element(logins_, {}, &RepeatedLogin::last));
   logins_.push_back(std::move(login));
   return 1;
 }

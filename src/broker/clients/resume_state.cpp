@@ -15,16 +15,8 @@ namespace {
 
 constexpr std::size_t kPage = 2'048;
 
-// Whether the client has connected again already.
-bool is_served(const Step& step, std::string_view client_id) {
-  const Session* session = step.state.find_session(client_id);
-  return session != nullptr &&
-         std::as_const(step.context.clients.connections).of(session->id) != nullptr;
-}
-
 void note_invalid_data(Step& step, std::string_view subject, std::string_view detail) {
-  step.context.telemetry.notes.problems.see({ProblemKind::invalid_data, subject, {}, detail},
-                                            step.now);
+  step.record_problem({ProblemKind::invalid_data, subject, {}, detail});
 }
 
 void remove_overlong_filters(Step& step, const Session& session) {
@@ -39,13 +31,13 @@ void remove_overlong_filters(Step& step, const Session& session) {
 
 void remove_reserved(Step& step, const Message& retained) {
   note_invalid_data(step, retained.topic, "a retained message with this reserved topic");
-  step.note_drop({0, step.now, DropReason::reserved_topic, 1, retained.publisher, retained.topic});
+  step.note_drop(DropReason::reserved_topic, 1, retained.publisher, retained.topic);
   step.apply(RetainedCleared{retained.topic});
 }
 
 void resume_session(Step& step, SessionId id) {
   const Session* session = step.state.session(id);
-  if (session == nullptr || is_served(step, session->client_id)) return;
+  if (session == nullptr || step.connection_of(session->client_id) != nullptr) return;
   remove_overlong_filters(step, *session);
   if (session->connected()) {
     step.record_event(HistoryKind::suspended, id, {}, "the broker stopped");
@@ -57,7 +49,7 @@ void resume_session(Step& step, SessionId id) {
 
 void resume_will(Step& step, const std::string& client_id) {
   const auto found = step.state.wills().find(client_id);
-  if (found == step.state.wills().end() || is_served(step, client_id)) return;
+  if (found == step.state.wills().end() || step.connection_of(client_id) != nullptr) return;
   const StoredWill& stored = found->second;
   // A session that was not durable has ended with the process, and the delay with it.
   const bool goes_on = step.state.find_session(client_id) != nullptr;

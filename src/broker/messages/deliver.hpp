@@ -16,6 +16,12 @@ struct Assignment {
   std::uint64_t share = 0;
   SubscriptionIds subscription_ids;
 };
+// Returns the Subscription Identifier of the subscription as a list, which is empty if it has none.
+inline SubscriptionIds subscription_ids_of(const Subscription& subscription) {
+  return subscription.identifier == 0 ? SubscriptionIds()
+                                      : SubscriptionIds{subscription.identifier};
+}
+
 // Something else must refer to the message in the log already, because one that is too large for
 // its client is dropped here.
 void assign(Step& step, const Session& session, const MessageRef& message, Assignment&& assignment);

@@ -45,8 +45,7 @@ bool back_off(Step& step, const Connection& connection, const std::set<MessageId
   }
   retry.connections.push_back(connection.id);
   const std::string waiting = std::to_string(outgoing.size() - connection.resent);
-  step.context.telemetry.notes.problems.see(
-      {ProblemKind::unreadable_message, connection.client_id, {}, waiting}, step.now);
+  step.record_problem({ProblemKind::unreadable_message, connection.client_id, {}, waiting});
   return true;
 }
 

@@ -48,9 +48,8 @@ std::size_t send_page(Step& step, Connection& connection, const std::string& fil
       step.drop(DropReason::queue_full, connection.client_id, message);  // It never fits.
       continue;
     }
-    SubscriptionIds ids;
-    if (subscription.identifier != 0) ids.push_back(subscription.identifier);
-    assign(step, session, message, {static_cast<mqtt::QoS>(qos), true, 0, std::move(ids)});
+    assign(step, session, message,
+           {static_cast<mqtt::QoS>(qos), true, 0, subscription_ids_of(subscription)});
   }
   return found.size();
 }

@@ -18,11 +18,11 @@ struct Publication {
   bool is_repeated_death = false;  // An earlier NDEATH, which says nothing new about its node.
   std::uint16_t packet_id = 0;     // As the publisher sent it.
   bool dup = false;                // The same.
-  std::optional<SiteDigest>
-      site_digest{};                     // Of one from another site, see broker/bridging/site.hpp.
-  Connection* busy_publisher = nullptr;  // Optional. It may get a FastRoute for the topic.
-  const FastRoute* route = nullptr;      // Optional. It is in force, and has the receivers.
-  const Connection* sender = nullptr;    // Of a PUBLISH.
+  // The digest of a message from another site, see broker/bridging/site.hpp.
+  std::optional<SiteDigest> site_digest{};
+  Connection* busy_publisher = nullptr;    // Optional. It may get a FastRoute for the topic.
+  const FastRoute* route = nullptr;        // Optional. It is in force, and has the receivers.
+  const Connection* sender = nullptr;      // Of a PUBLISH.
   const Connection* ring_entry = nullptr;  // The bridge that has brought it without tandemq-via.
 };
 

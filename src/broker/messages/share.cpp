@@ -36,12 +36,6 @@ bool is_denied(Step& step, std::uint64_t share, const Subscription& member) {
                                                  state.subscriptions().shared_filter(share));
 }
 
-SubscriptionIds ids_of(const Subscription& subscription) {
-  SubscriptionIds ids;
-  if (subscription.identifier != 0) ids.push_back(subscription.identifier);
-  return ids;
-}
-
 mqtt::QoS qos_for(const Subscription& member, mqtt::QoS of_message) {  // [MQTT-4.8.2-3]
   return static_cast<mqtt::QoS>(
       std::min<std::uint8_t>(member.options.qos, static_cast<std::uint8_t>(of_message)));
@@ -71,7 +65,8 @@ Taking taking_of(const Step& step, const Subscription& member, const Connection*
     if (context.policy.access->has_rules() &&
         !is_granted(context, session, connection, Action::receive, offer.message->topic))
       return Taking::denied;
-    if (connection != nullptr && !fits(*connection, *offer.message, qos, ids_of(member)))
+    if (connection != nullptr &&
+        !fits(*connection, *offer.message, qos, subscription_ids_of(member)))
       return Taking::too_large;
   }
   if (sends_at_once(session, connection, qos)) return Taking::at_once;
@@ -133,7 +128,7 @@ void give(Step& step, const SharedChoice& heir, const Move& move) {
   const mqtt::QoS qos = qos_for(*heir.member, move.qos);
   const bool waits = qos != mqtt::QoS::at_most_once || heir.taking != Taking::at_once;
   const bool logged = session.persistent && waits;
-  SubscriptionIds ids = ids_of(*heir.member);
+  SubscriptionIds ids = subscription_ids_of(*heir.member);
   const MessageRef message = logged && move.message ? store(step, move.message) : move.message;
   if (message) {
     assign(step, session, message, {qos, false, move.share, std::move(ids)});

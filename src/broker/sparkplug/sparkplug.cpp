@@ -18,7 +18,7 @@ using MessageType = SparkplugTopic::Type;
 
 void see_node_problem(Step& step, ProblemKind kind, const SparkplugTopic& topic,
                       std::string_view detail, std::string_view other = {}) {
-  step.context.telemetry.notes.problems.see({kind, node_name(topic), {}, detail, other}, step.now);
+  step.record_problem({kind, node_name(topic), {}, detail, other});
 }
 
 void set_phase(SparkplugNode& node, NodePhase phase, Instant now) {

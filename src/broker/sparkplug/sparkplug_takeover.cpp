@@ -96,19 +96,16 @@ const Subscription* subscription_to(Step& step, const Connection& host, const st
 
 void send_deaths(Step& step, const Connection& host, const Subscription& subscription,
                  const SparkplugNoted& note) {
-  SubscriptionIds ids;
-  if (subscription.identifier != 0) ids.push_back(subscription.identifier);
   for (const std::string& payload : note.deaths)
     if (!payload.empty())
       assign(step, *step.state.session(host.session), message_now(step, note.topic, payload),
-             {mqtt::QoS::at_most_once, false, 0, ids});
+             {mqtt::QoS::at_most_once, false, 0, subscription_ids_of(subscription)});
 }
 
 void request_rebirth(Step& step, const Connection& host, const SparkplugTopic& node) {
   std::string command = node.node_topic("NCMD");
   if (!step.context.policy.access->may_publish(host.identity(), command)) {
-    step.context.telemetry.notes.problems.see(
-        {ProblemKind::denied, host.client_id, {}, command, "publish to"}, step.now);
+    step.record_problem({ProblemKind::denied, host.client_id, {}, command, "publish to"});
     return;
   }
   Publication publication{message_now(step, std::move(command), rebirth_request(step.now))};

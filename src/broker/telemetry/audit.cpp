@@ -146,10 +146,10 @@ void audit_refused(Step& step, const Connection& connection, std::string_view to
   event.topic = excerpt(topic);
   event.reason = reason;
   event.count = count;
-  event.why = fmt::format(
-      "client '{}' from {}{}{}': {}{} (mqtt.refused_publish)", event.client_id, event.address,
-      is_will ? " left a will for '" : " published to '", event.topic, why,
-      is_will ? ". The will was dropped" : ". The message was acknowledged and dropped");
+  event.why =
+      fmt::format("client '{}' from {} {} '{}': {}. The {} dropped (mqtt.refused_publish)",
+                  event.client_id, event.address, is_will ? "left a will for" : "published to",
+                  event.topic, why, is_will ? "will was" : "message was acknowledged and");
   if (count > 1) event.why += fmt::format(", {} messages since the last such line", count);
   step.context.telemetry.audit.report(std::move(event));
 }

@@ -1,44 +1,19 @@
 #include "broker/telemetry/drops.hpp"
 
+#include <iterator>
 #include <numeric>
 #include <utility>
 
 namespace tandemq {
 
 std::string_view name(DropReason reason) {
-  switch (reason) {
-    case DropReason::queue_full:
-      return "queue_full";
-    case DropReason::expired:
-      return "expired";
-    case DropReason::packet_too_large:
-      return "packet_too_large";
-    case DropReason::outbox_full:
-      return "outbox_full";
-    case DropReason::not_authorized:
-      return "not_authorized";
-    case DropReason::refused:
-      return "refused";
-    case DropReason::session_ended:
-      return "session_ended";
-    case DropReason::purged:
-      return "purged";
-    case DropReason::disk_full:
-      return "disk_full";
-    case DropReason::reserved_topic:
-      return "reserved_topic";
-    case DropReason::too_large:
-      return "too_large";
-    case DropReason::bridge_loop:
-      return "bridge_loop";
-    case DropReason::not_bridged:
-      return "not_bridged";
-    case DropReason::out_of_order:
-      return "out_of_order";
-    case DropReason::count:
-      break;
-  }
-  return "unknown";
+  // In the order of DropReason.
+  constexpr std::string_view kNames[] = {
+      "queue_full", "expired",       "packet_too_large", "outbox_full", "not_authorized",
+      "refused",    "session_ended", "purged",           "disk_full",   "reserved_topic",
+      "too_large",  "bridge_loop",   "not_bridged",      "out_of_order"};
+  static_assert(std::size(kNames) == static_cast<std::size_t>(DropReason::count));
+  return reason < DropReason::count ? kNames[static_cast<std::size_t>(reason)] : "unknown";
 }
 
 void Drops::add(Drop drop) {

@@ -103,14 +103,14 @@ void note_refusal(Step& step, const Connection& connection, ReasonCode reason,
   if (connection.phase != ConnectionPhase::ready)
     return note_refused_connect(step, connection, reason, why);
   if (breaks_rule(reason))
-    step.context.telemetry.notes.problems.see(
-        {ProblemKind::bad_packet, connection.client_id, connection.origin->address, why}, step.now);
+    step.record_problem(
+        {ProblemKind::bad_packet, connection.client_id, connection.origin->address, why});
 }
 
 void note_loss(Step& step, const Connection& connection, std::string_view why) {
   if (connection.origin->admin) return;
-  step.context.telemetry.notes.problems.see(
-      {ProblemKind::reconnects, connection.client_id, connection.origin->address, why}, step.now);
+  step.record_problem(
+      {ProblemKind::reconnects, connection.client_id, connection.origin->address, why});
 }
 
 bool note_takeover(Step& step, const Connection& earlier, const Connection& next) {
@@ -136,25 +136,22 @@ void note_silence(Step& step, const Connection& connection, Milliseconds silence
   const std::string silent =
       fmt::format("{} s{}", silence / 1s,
                   connection.will_set ? "" : "; it has no will, so no other client was notified");
-  step.context.telemetry.notes.problems.see({ProblemKind::keep_alive_timeout, connection.client_id,
-                                             connection.origin->address, promised, silent},
-                                            step.now);
+  step.record_problem({ProblemKind::keep_alive_timeout, connection.client_id,
+                       connection.origin->address, promised, silent});
 }
 
 void note_denied(Step& step, std::string_view client_id, std::string_view action,
                  std::string_view topic) {
-  step.context.telemetry.notes.problems.see({ProblemKind::denied, client_id, {}, topic, action},
-                                            step.now);
+  step.record_problem({ProblemKind::denied, client_id, {}, topic, action});
 }
 
 void note_language(Step& step, const Connection& connection, Speaks speaks) {
   const Origin& origin = *connection.origin;
   const bool tls = speaks == Speaks::tls;
   const std::string right = port_for(step.context, tls, !tls);
-  step.context.telemetry.notes.problems.see(
-      {tls ? ProblemKind::tls_on_plain_port : ProblemKind::http_on_mqtt_port,
-       host_of(origin.address), origin.address, port_of(origin.listener.text()), right},
-      step.now);
+  step.record_problem({tls ? ProblemKind::tls_on_plain_port : ProblemKind::http_on_mqtt_port,
+                       host_of(origin.address), origin.address, port_of(origin.listener.text()),
+                       right});
 }
 
 void note_turned_away(Step& step, const TurnedAway& event) {
@@ -170,13 +167,12 @@ void note_turned_away(Step& step, const TurnedAway& event) {
   if (event.why == Why::distrusted) seen.kind = ProblemKind::server_certificate;
   if (event.why == Why::client_certificate) seen.kind = ProblemKind::client_certificate;
   if (event.why == Why::tls_mismatch) seen.kind = ProblemKind::tls_mismatch;
-  step.context.telemetry.notes.problems.see(seen, step.now);
+  step.record_problem(seen);
 }
 
 void note_ring(Step& step, const Connection& connection, std::string_view topic) {
-  step.context.telemetry.notes.problems.see(
-      {ProblemKind::bridge_loop, connection.client_id, connection.origin->address, topic},
-      step.now);
+  step.record_problem(
+      {ProblemKind::bridge_loop, connection.client_id, connection.origin->address, topic});
 }
 
 void note_echo(Step& step, Connection& connection, const Message& message) {
@@ -192,10 +188,8 @@ void note_echo(Step& step, Connection& connection, const Message& message) {
   const std::uint64_t rate = echo.count * 1'000 / static_cast<std::uint64_t>(elapsed.count());
   if (rate >= Echo::kLoopRate) {
     const std::string text = std::to_string(rate);
-    step.context.telemetry.notes.problems.see(
-        {ProblemKind::loop, connection.client_id, connection.origin->address, message.topic, text,
-         echo.count},
-        step.now);
+    step.record_problem({ProblemKind::loop, connection.client_id, connection.origin->address,
+                         message.topic, text, echo.count});
   }
   echo.since = step.now;
   echo.count = 0;

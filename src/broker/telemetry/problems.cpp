@@ -120,7 +120,7 @@ void Problems::see(const Sighting& seen, Instant now) {
   }
   Row& row = found->second;
   Problem& problem = row.problem;
-  if (!problem.begun || problem.over) {
+  if (!problem.is_open()) {
     if (now - row.window > rule.within) {
       row.window = now;
       row.window_count = 0;
@@ -132,7 +132,7 @@ void Problems::see(const Sighting& seen, Instant now) {
   problem.other = cut(seen.other);
   problem.last = now;
   row.solved = false;
-  const bool begins = (!problem.begun || problem.over) && row.window_count >= rule.times;
+  const bool begins = !problem.is_open() && row.window_count >= rule.times;
   if (begins) {
     if (!problem.begun) make_room(rows, true);
     problem.begun = true;
@@ -150,13 +150,13 @@ void Problems::see(const Sighting& seen, Instant now) {
 bool Problems::goes_on(ProblemKind kind, std::string_view subject) const {
   const Rows& rows = rows_[static_cast<std::size_t>(kind)];
   const auto found = rows.find(cut(subject));
-  return found != rows.end() && found->second.problem.begun && !found->second.problem.over;
+  return found != rows.end() && found->second.problem.is_open();
 }
 
 void Problems::end(ProblemKind kind, std::string_view subject) {
   Rows& rows = rows_[static_cast<std::size_t>(kind)];
   const auto found = rows.find(cut(subject));
-  if (found == rows.end() || !found->second.problem.begun || found->second.problem.over) return;
+  if (found == rows.end() || !found->second.problem.is_open()) return;
   found->second.problem.over = true;
   touch(found->second);
 }
@@ -169,7 +169,7 @@ void Problems::solve(ProblemKind kind, std::string_view subject) {
 std::vector<Problem> Problems::open(ProblemKind kind) const {
   std::vector<Problem> all;
   for (const auto& [subject, row] : rows_[static_cast<std::size_t>(kind)])
-    if (row.problem.begun && !row.problem.over) all.push_back(row.problem);
+    if (row.problem.is_open()) all.push_back(row.problem);
   return all;
 }
 
@@ -198,7 +198,7 @@ std::vector<Problems::News> Problems::look(Instant now) {
   for (Rows& rows : rows_) {
     for (auto& [subject, row] : rows) {
       Problem& problem = row.problem;
-      if (!problem.begun || problem.over) continue;
+      if (!problem.is_open()) continue;
       const bool hides = rule_of(problem.kind).hides_connections;
       if (row.solved || now - problem.last >= rule_of(problem.kind).over_after) {
         problem.over = true;
@@ -226,7 +226,7 @@ bool Problems::hides_connections(std::string_view client_id) const {
     const auto found = rows.find(cut(client_id));
     if (found == rows.end()) return false;
     const Problem& problem = found->second.problem;
-    return problem.begun && !problem.over && problem.count >= kShownLines;
+    return problem.is_open() && problem.count >= kShownLines;
   });
 }
 
@@ -255,9 +255,9 @@ const Problem* Problems::worst_at(ProblemKind kind, std::string_view host) const
 Problems::Counts Problems::open_counts() const {
   Counts counts{};
   for (std::size_t kind = 0; kind < kProblemKinds; ++kind)
-    counts[kind] = static_cast<std::uint64_t>(std::count_if(
-        rows_[kind].begin(), rows_[kind].end(),
-        [](const auto& one) { return one.second.problem.begun && !one.second.problem.over; }));
+    counts[kind] = static_cast<std::uint64_t>(
+        std::count_if(rows_[kind].begin(), rows_[kind].end(),
+                      [](const auto& one) { return one.second.problem.is_open(); }));
   return counts;
 }
 

@@ -41,6 +41,8 @@ struct Problem {
   bool begun = false;  // It was seen as often as its rule asks.
   bool over = false;
   std::uint64_t others = 0;  // See first_of_each_kind().
+
+  [[nodiscard]] bool is_open() const { return begun && !over; }
 };
 
 std::string finding_of(const Problem& problem);

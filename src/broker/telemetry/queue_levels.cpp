@@ -167,14 +167,13 @@ std::string sentence_of(const QueueReport& report, std::string (*show)(std::int6
   if (report.full_in > 0ms)
     text += " and is full in about " +
             format_duration_roughly(std::max<Milliseconds>(report.full_in, 1s), 2);
-  if (report.bridge) return text.append("; ").append(what_follows(report.policy));
+  text += fmt::format("; {}", what_follows(report.topic_policy));
+  if (report.bridge) return text;
   if (report.topic_policy != report.policy)
-    return fmt::format("{} (queue_full = {} for '{}')",
-                       text.append("; ").append(what_follows(report.topic_policy)),
-                       name(report.topic_policy), report.topic);
+    return fmt::format("{} (queue_full = {} for '{}')", text, name(report.topic_policy),
+                       report.topic);
   return fmt::format(
-      "{} (limits.queue_full = {}){}", text.append("; ").append(what_follows(report.policy)),
-      name(report.policy),
+      "{} (limits.queue_full = {}){}", text, name(report.policy),
       report.has_rules ? ", except for topics with a rule of their own (queue_full)" : "");
 }
 

@@ -117,18 +117,12 @@ constexpr SysTopic kSysTopics[] = {
     {"load/publish/dropped", "`publish/messages/dropped`", "", Form::per_minute, publishes_dropped},
 };
 
-std::string two_decimals(double value) {
-  const auto hundredths = static_cast<std::uint64_t>(std::llround(value * 100));
-  const std::uint64_t rest = hundredths % 100;
-  return std::to_string(hundredths / 100) + (rest < 10 ? ".0" : ".") + std::to_string(rest);
-}
-
 std::vector<std::pair<std::string, std::string>> values(const Step& step) {
   const BrokerContext& context = step.context;
   std::vector<std::pair<std::string, std::string>> values;
   for (std::size_t i = 0; i < std::size(kSysTopics); ++i) {
     const SysTopic& topic = kSysTopics[i];
-    const std::string name = "$SYS/broker/" + std::string(topic.name);
+    const std::string name = fmt::format("$SYS/broker/{}", topic.name);
     if (topic.form == Form::number) {
       values.emplace_back(name, std::to_string(topic.count(context)));
     } else if (topic.form == Form::per_minute) {
@@ -137,9 +131,9 @@ std::vector<std::pair<std::string, std::string>> values(const Step& step) {
                                       : SysState::Load{};
       for (std::size_t k = 0; k < SysState::kMinutes.size(); ++k)
         values.emplace_back(fmt::format("{}/{}min", name, SysState::kMinutes[k]),
-                            two_decimals(load.per_minute[k]));
+                            fmt::format("{:.2f}", load.per_minute[k]));
     } else if (topic.name == "version") {
-      values.emplace_back(name, "tandemq " + std::string(kVersion));
+      values.emplace_back(name, fmt::format("tandemq {}", kVersion));
     } else {
       const Milliseconds uptime = step.now - context.telemetry.started_at;
       values.emplace_back(name, fmt::format("{} seconds", uptime / 1s));
@@ -212,11 +206,9 @@ void send_sys(Step& step, Connection& connection, std::string_view filter,
     if (!matches(filter, value.first) ||
         !step.context.policy.access->may_receive(connection.identity(), value.first))
       continue;
-    SubscriptionIds ids;
-    if (subscription.identifier != 0) ids.push_back(subscription.identifier);
     assign(step, *step.state.session(connection.session),
            std::make_shared<const Message>(message_of(step, value)),
-           {mqtt::QoS::at_most_once, true, 0, std::move(ids)});
+           {mqtt::QoS::at_most_once, true, 0, subscription_ids_of(subscription)});
   }
 }
 
