@@ -24,7 +24,7 @@ constexpr Seconds kScanInterval{60 / BridgeDemand::kScansKept};
 
 using OnCompared = std::function<void(std::set<std::string>)>;
 
-struct Comparison {
+struct CompareJob {
   std::string client_id;
   std::vector<std::string> filters;
   TopicCursor cursor;  // In the last filter.
@@ -33,7 +33,7 @@ struct Comparison {
 };
 
 // In pages, because clients come at the same time.
-void compare_page(Runner& runner, const std::shared_ptr<Comparison>& work) {
+void compare_page(Runner& runner, const std::shared_ptr<CompareJob>& work) {
   runner.post([&runner, work](Primary& primary, Instant now) {
     if (work->filters.empty()) return work->reply(std::move(work->seeding.both));
     Step step(primary.broker().context(), now, primary.effects());
@@ -77,7 +77,7 @@ Bridges::Bridges(Runner& runner, const Clock& clock, std::shared_ptr<spdlog::log
   };
   callbacks_.compare = [&runner](const BridgeSettings& settings, BridgeComparison request,
                                  OnCompared reply) {
-    compare_page(runner, std::make_shared<Comparison>(Comparison{client_of(settings),
+    compare_page(runner, std::make_shared<CompareJob>(CompareJob{client_of(settings),
                                                                  std::move(request.filters),
                                                                  {},
                                                                  {std::move(request.remote_topics)},
