@@ -210,8 +210,8 @@ struct Readiness {
 };
 
 // What the primary has seen of its clients, so that it is known after a failover too: rows of
-// broker/telemetry/problems.hpp and broker/telemetry/visits.hpp, which have changed. In no log
-// either.
+// broker/telemetry/problems.hpp and broker/telemetry/connection_history.hpp, which have changed. In
+// no log either.
 struct Observed {
   std::string problems;
   std::string visits;

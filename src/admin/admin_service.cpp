@@ -138,7 +138,7 @@ void AdminService::start_http(const CommandHandlers& handlers, const CallReport&
 void AdminService::report_problem(ProblemKind kind, const std::string& network,
                                   std::uint64_t count) {
   post_to_notes(parts_, [kind, network, count](ClientNotes& notes, Instant now) {
-    notes.problems.see({kind, network, {}, {}, {}, count}, now);
+    notes.problems.record({kind, network, {}, {}, {}, count}, now);
   });
 }
 

@@ -61,8 +61,8 @@ struct OnEvent {
     if (event.error.reason == ReasonCode::packet_too_large)
       step.context.telemetry.limit_hits.add(Limit::max_packet_size, connection.client_id);
     if (connection.phase == ConnectionPhase::closing) return;
-    if (event.speaks != Speaks::mqtt) {
-      note_language(step, connection, event.speaks);
+    if (event.protocol != WireProtocol::mqtt) {
+      note_wrong_protocol(step, connection, event.protocol);
       return close(step, connection, event.error.why);
     }
     if (connection.phase == ConnectionPhase::opened) {
@@ -75,7 +75,7 @@ struct OnEvent {
   }
   void operator()(Closed& event) {
     // [MQTT-3.1.2-8]: closed without DISCONNECT, so the will is published.
-    close(step, connection, std::move(event.why));
+    close(step, connection, std::move(event.cause));
     forget(step, connection);
     step.context.clients.connections.close(connection.id);
   }
@@ -91,7 +91,7 @@ struct OnEvent {
   }
   void operator()(PasswordChecked&) {}
   void operator()(Throttled& event) {
-    Pauses& pauses = connection.change_habits().pauses;
+    Pauses& pauses = connection.mutable_extras().pauses;
     ++pauses.count;
     pauses.total += event.pause;
     pauses.until = step.now + event.pause;
@@ -102,7 +102,7 @@ struct OnEvent {
   void operator()(Forwarded& event) { count_forwarded(step, connection, event); }
   void operator()(HungUp&) { hang_up(step, connection); }
   void operator()(Opened&) {}
-  void operator()(TurnedAway&) {}
+  void operator()(HandshakeFailed&) {}
 };
 
 // A dropped message may be kept for inspection under a topic that names the reason.
@@ -174,17 +174,17 @@ void Broker::step(Event&& event, Instant now, Effects& effects) {
   }
   if (auto* checked = std::get_if<PasswordChecked>(&event))
     return login_checked(step, std::move(*checked));
-  const auto take = [&](auto& e) {
+  const auto dispatch = [&](auto& e) {
     Connection* connection = context_.clients.connections.find(e.connection);
     if (connection != nullptr) OnEvent{step, *connection}(e);
   };
   // Nearly all events are of this type, and this is cheaper than std::visit.
   if (auto* received = std::get_if<Received>(&event))
-    take(*received);
-  else if (const auto* turned_away = std::get_if<TurnedAway>(&event))
-    note_turned_away(step, *turned_away);
+    dispatch(*received);
+  else if (const auto* failed = std::get_if<HandshakeFailed>(&event))
+    note_handshake_failure(step, *failed);
   else
-    std::visit(take, event);
+    std::visit(dispatch, event);
   if (!context_.routing.dead_letters.empty()) publish_dead_letters(step);
 }
 
@@ -208,10 +208,10 @@ bool Broker::check_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes,
 }
 
 Instant Broker::next_due() const {
-  const bool goes_on = !context_.ongoing.sending.empty() || !context_.ongoing.leaving.empty() ||
-                       !context_.ongoing.subscribing.empty() || has_deferred();
-  return goes_on ? Instant{}
-                 : std::min(context_.deadlines.timers.next(), next_fetch_retry(context_));
+  const bool has_work = !context_.ongoing.sending.empty() || !context_.ongoing.leaving.empty() ||
+                        !context_.ongoing.subscribing.empty() || has_deferred();
+  return has_work ? Instant{}
+                  : std::min(context_.deadlines.timers.next(), next_fetch_retry(context_));
 }
 
 void Broker::tick(Instant now, Effects& effects) {

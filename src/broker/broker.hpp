@@ -40,7 +40,7 @@ class Broker {
   // Tries blocked publishers again. To be called after each batch.
   void retry_blocked(Instant now, Effects& effects);
 
-  // The answer to Effects::wanted of this number, see broker/messages/fetch.hpp.
+  // The answer to Effects::body_requests of this number, see broker/messages/fetch.hpp.
   void bodies_read(std::uint64_t request, const std::vector<MessageRef>& bodies,
                    const std::vector<MessageId>& failed, Instant now, Effects& effects);
 

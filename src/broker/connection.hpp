@@ -64,14 +64,14 @@ struct Pauses {
 };
 
 // What only some clients do.
-struct Habits {
+struct ConnectionExtras {
   Echo echo;
   Pauses pauses;
   mqtt::InboundAliases aliases;
   std::uint64_t received_qos2 = 0;  // PUBLISH packets.
   RingEvidence ring_in;             // From the messages that an untrusted bridge sends.
 };
-inline const Habits kNoHabits;
+inline const ConnectionExtras kNoExtras;
 
 // Most connections are idle: what few of them need is behind a pointer.
 struct Connection {
@@ -80,7 +80,7 @@ struct Connection {
   mqtt::Version version = mqtt::Version::v311;
   bool bridge : 1 = false;               // It claims to be one, and gets that protocol behaviour.
   bool trusted_bridge : 1 = false;       // It also has the right, see broker/clients/trust.hpp.
-  bool of_tandemq : 1 = false;           // A bridge that another tandemq has dialled.
+  bool is_tandemq_bridge : 1 = false;    // A bridge that another tandemq has dialled.
   bool sink : 1 = false;                 // To a database: its client id says so.
   bool identified : 1 = false;           // It gets the identity of its messages.
   bool problem_information : 1 = false;  // It gets Reason Strings [MQTT-3.1.2-29].
@@ -88,15 +88,15 @@ struct Connection {
   bool sending : 1 = false;              // It is in OngoingWork::sending,
   bool subscribing : 1 = false;          // and in OngoingWork::subscribing.
   bool block_timer : 1 = false;          // A timer is set that looks at waits_since.
-  bool took_back_will : 1 = false;       // One connection cancels one waiting will.
-  bool is_awaited_host : 1 = false;      // See takes_place_of_host().
+  bool cancelled_will : 1 = false;       // One connection cancels one waiting will.
+  bool is_awaited_host : 1 = false;      // See claim_host_priority().
   // A bridge of a tandemq was refused for lack of room. It sends that message again on its next
   // connection, so later ones must not overtake it.
-  bool is_put_off : 1 = false;
-  std::uint8_t close_follows : 2 = 0;  // Packets in a row that have followed an answer closely.
+  bool is_backed_off : 1 = false;
+  std::uint8_t quick_follow_ups : 2 = 0;  // Packets in a row that have followed an answer closely.
   bool is_gathered : 1 = false;  // Its last output that waited for a record, see Step::gathers.
   bool blocked : 1 = false;      // Its publisher waits for room in a queue,
-  bool unread : 1 = false;       // and nothing is read from it: too much is parked.
+  bool read_paused : 1 = false;  // and nothing is read from it: too much is parked.
   bool will_set : 1 = false;     // State holds a will of this connection.
   bool page_sent : 1 = true;     // The last page of retained messages is with the kernel.
   bool held : 1 = false;         // Not read from for lack of memory.
@@ -106,10 +106,10 @@ struct Connection {
   mqtt::QoS plain_qos : 2 = mqtt::QoS::at_most_once;  // See plain_count.
   CommitLevel held_level{};                           // Of held_until.
   CommitLevel ack{};               // Of its PUBACKs and PUBRECs, unless its topic has a rule.
-  Admittance welcome{};            // See Admission.
+  AdmissionResult admission{};     // See Admission.
   std::uint8_t plain_count = 0;    // Plain messages of one QoS in a row, see FastRoutes,
   std::uint8_t plain_second = 0;   // and the low bits of their second.
-  std::uint8_t answer_lsn = 0;     // The low bits of the record of its last PUBACK or PUBREC.
+  std::uint8_t last_ack_lsn = 0;   // The low bits of the record of its last PUBACK or PUBREC.
   std::uint16_t keep_alive_s = 0;  // In force: that of the broker if it has set one.
   std::uint16_t receive_maximum = 65'535;      // Of the client.
   std::uint32_t packet_size_max = UINT32_MAX;  // Maximum Packet Size of the client, bytes.
@@ -134,19 +134,21 @@ struct Connection {
   std::unique_ptr<Origin> origin;
   std::string client_id;
   std::string user_name;
-  std::unique_ptr<mqtt::Connect> connect;            // While verifying or authenticating.
-  std::unique_ptr<std::deque<mqtt::Packet>> parked;  // Null if nothing is.
-  std::unique_ptr<LoginDetails> login;               // Null: see login_details().
-  std::unique_ptr<Habits> noted_habits;              // Null: see habits().
+  std::unique_ptr<mqtt::Connect> connect;              // While verifying or authenticating.
+  std::unique_ptr<std::deque<mqtt::Packet>> parked;    // Null if nothing is.
+  std::unique_ptr<LoginDetails> login;                 // Null: see login_details().
+  std::unique_ptr<ConnectionExtras> allocated_extras;  // Null: see extras().
 
   [[nodiscard]] bool is_v5() const { return version == mqtt::Version::v5; }
   [[nodiscard]] const LoginDetails& login_details() const {
     return login ? *login : kNoLoginDetails;
   }
-  [[nodiscard]] const Habits& habits() const { return noted_habits ? *noted_habits : kNoHabits; }
-  Habits& change_habits() {
-    if (!noted_habits) noted_habits = std::make_unique<Habits>();
-    return *noted_habits;
+  [[nodiscard]] const ConnectionExtras& extras() const {
+    return allocated_extras ? *allocated_extras : kNoExtras;
+  }
+  ConnectionExtras& mutable_extras() {
+    if (!allocated_extras) allocated_extras = std::make_unique<ConnectionExtras>();
+    return *allocated_extras;
   }
   [[nodiscard]] PrincipalView identity() const {
     return {client_id, user_name, login_details().roles, origin->admin, origin->listener_number};

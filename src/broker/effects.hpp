@@ -25,7 +25,7 @@ struct Effects {
   std::array<Outputs, kCommitLevels> outputs;
   // The outputs that wait for the record, and may wait for the commit window too.
   std::size_t gathered_count = 0;
-  std::vector<MessageId> wanted;  // Bodies to be read back, see broker/messages/fetch.hpp.
+  std::vector<MessageId> body_requests;  // Bodies to be read back, see broker/messages/fetch.hpp.
   std::vector<LoginToCheck> checks;
   Lsn next_lsn = 1;    // The record of this batch, if it gets one.
   Committed released;  // Everything up to here has left the gate.

@@ -63,27 +63,27 @@ struct Receiving {
 };
 
 // What the first bytes of a connection look like.
-enum class Speaks : std::uint8_t { mqtt, tls, http };
+enum class WireProtocol : std::uint8_t { mqtt, tls, http };
 
 // Bytes that are not a valid packet. The connection is not read from any more.
 struct Malformed {
   ConnectionId connection{};
   mqtt::DecodeError error;
-  Speaks speaks = Speaks::mqtt;
+  WireProtocol protocol = WireProtocol::mqtt;
 };
 
 // A connection ended in TLS or WebSocket, before MQTT. It was never Opened. For the operator.
-struct TurnedAway {
-  enum class Why : std::uint8_t {
+struct HandshakeFailed {
+  enum class Kind : std::uint8_t {
     no_tls,              // It speaks without TLS on a port that takes only TLS.
     no_websocket,        // It speaks plain MQTT on a port for WebSocket.
-    distrusted,          // It does not accept our certificate.
+    server_certificate,  // It does not accept our certificate.
     client_certificate,  // Its own certificate is missing or not valid.
     tls_mismatch,        // No common version or cipher.
     other,
   };
   ConnectionId connection{};
-  Why why{};
+  Kind kind{};
   std::string address;
   std::string listener;  // Its URL.
   std::string text;      // A clause.
@@ -93,7 +93,7 @@ struct TurnedAway {
 // the last event of its id.
 struct Closed {
   ConnectionId connection{};
-  std::string why;
+  std::string cause;
 };
 
 // The client has closed its side before its CONNECT was answered; all its packets were received. If
@@ -149,7 +149,7 @@ struct ReceivedOnRoute {
 };
 
 using Event = std::variant<Received, Opened, Malformed, Closed, OutboxDropped, OutboxOverflowed,
-                           SentAll, PasswordChecked, Throttled, HungUp, Receiving, TurnedAway,
+                           SentAll, PasswordChecked, Throttled, HungUp, Receiving, HandshakeFailed,
                            Forwarded, ReceivedOnRoute>;
 
 }  // namespace tandemq

@@ -29,8 +29,8 @@ Result<void> check_operator_message(const Step& step, const Message& message) {
   if (message.retain && !config.mqtt.retain_available)
     return failure("mqtt.retain_available is off.");
   if (!message.retain || message.payload.empty()) return {};
-  if (const auto limit = retain_blocker(step.context, message.topic, message.size()))
-    return failure("{}.", full_text(*limit));
+  if (const auto limit = exceeded_retained_limit(step.context, message.topic, message.size()))
+    return failure("{}.", retained_limit_text(*limit));
   return {};
 }
 

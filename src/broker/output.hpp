@@ -56,7 +56,7 @@ struct NotifyWhenSent {};
 
 // Send what was put out before, then close.
 struct Close {
-  std::string why;  // For the log.
+  std::string cause;  // For the log.
 };
 
 // A RouteRef lets the hub forward further messages of the connection itself.
@@ -67,9 +67,9 @@ struct Output {
   Output() = default;
   // Makes the action in its place: moving a variant costs more than making one.
   template <class Action>
-  Output(ConnectionId to, Action&& what)
+  Output(ConnectionId to, Action&& value)
       : connection(to),
-        action(std::in_place_type<std::decay_t<Action>>, std::forward<Action>(what)) {}
+        action(std::in_place_type<std::decay_t<Action>>, std::forward<Action>(value)) {}
 
   ConnectionId connection{};
   OutputAction action;

@@ -40,7 +40,7 @@ bool waits_for_commit(const Message& message, mqtt::QoS delivery_qos) {
 
 // Field by field: a temporary would be written and read back in pieces that do not fit.
 inline void fill(HistoryEvent& event, Instant at, MessageId message, HistoryText text,
-                 std::uint32_t lsn, SessionId session, std::uint32_t number, HistoryKind what,
+                 std::uint32_t lsn, SessionId session, std::uint32_t number, HistoryKind kind,
                  std::uint8_t detail, mqtt::QoS qos) {
   event.at = at;
   event.message = message;
@@ -48,7 +48,7 @@ inline void fill(HistoryEvent& event, Instant at, MessageId message, HistoryText
   event.lsn = lsn;
   event.session = session;
   event.number = number;
-  event.what = what;
+  event.kind = kind;
   event.detail = detail;
   event.qos = qos;
   event.is_sum = false;
@@ -127,14 +127,14 @@ void Step::deliver(Connection& connection, const MessageRef& message, Deliver&& 
   outputs.list.emplace_back(connection.id, std::move(delivery));
 }
 
-mqtt::Properties Step::reason_string(const Connection& connection, std::string_view why,
+mqtt::Properties Step::reason_string(const Connection& connection, std::string_view cause,
                                      std::size_t payload) const {
   mqtt::Properties properties;
   constexpr std::size_t kRoomForTheRest = 64;  // Header, reason and other properties.
-  const bool fits = why.size() <= UINT16_MAX &&
-                    why.size() + payload + kRoomForTheRest <= connection.packet_size_max;
-  if (connection.is_v5() && connection.problem_information && fits && !why.empty())
-    properties.add(mqtt::PropertyId::reason_string, why);
+  const bool fits = cause.size() <= UINT16_MAX &&
+                    cause.size() + payload + kRoomForTheRest <= connection.packet_size_max;
+  if (connection.is_v5() && connection.problem_information && fits && !cause.empty())
+    properties.add(mqtt::PropertyId::reason_string, cause);
   return properties;
 }
 
@@ -164,35 +164,35 @@ HistoryText Step::topic_of(const Message& message) const {
   return &message == routed_ ? topic_ : context.telemetry.history.put_text(message.topic);
 }
 
-void Step::record_event(HistoryKind what, SessionId session, mqtt::ReasonCode reason,
+void Step::record_event(HistoryKind kind, SessionId session, mqtt::ReasonCode reason,
                         std::string_view text) {
   const HistoryText kept = context.telemetry.history.put_text(text);
   const auto detail = static_cast<std::uint8_t>(reason);
-  fill(context.telemetry.history.append(), now, {}, kept, lsn(), session, 0, what, detail, {});
-  if (what > HistoryKind::ended || session == SessionId::none) return;
-  const bool is_text = what != HistoryKind::ended;  // Else it names the client.
-  context.telemetry.notes.visits.add(state.session(session)->client_id, now, what, detail,
-                                     is_text ? text : std::string_view());
+  fill(context.telemetry.history.append(), now, {}, kept, lsn(), session, 0, kind, detail, {});
+  if (kind > HistoryKind::ended || session == SessionId::none) return;
+  const bool is_text = kind != HistoryKind::ended;  // Else it names the client.
+  context.telemetry.notes.connections.add(state.session(session)->client_id, now, kind, detail,
+                                          is_text ? text : std::string_view());
 }
 
-void Step::record_event(HistoryKind what, SessionId session, mqtt::ReasonCode reason,
+void Step::record_event(HistoryKind kind, SessionId session, mqtt::ReasonCode reason,
                         std::uint16_t packet_id, MessageId message) {
   const auto detail = static_cast<std::uint8_t>(reason);
-  fill(context.telemetry.history.append(), now, message, {}, lsn(), session, packet_id, what,
+  fill(context.telemetry.history.append(), now, message, {}, lsn(), session, packet_id, kind,
        detail, {});
 }
 
-void Step::record_event(HistoryKind what, SessionId session, Wait wait, mqtt::QoS qos,
+void Step::record_event(HistoryKind kind, SessionId session, Wait wait, mqtt::QoS qos,
                         const Message& message) {
   const HistoryText topic = topic_of(message);
   const auto detail = static_cast<std::uint8_t>(wait);
-  fill(context.telemetry.history.append(), now, message.id, topic, lsn(), session, 0, what, detail,
+  fill(context.telemetry.history.append(), now, message.id, topic, lsn(), session, 0, kind, detail,
        qos);
 }
 
-void Step::record_sum(HistoryKind what, SessionId session, HistoryText topic, std::uint32_t count) {
+void Step::record_sum(HistoryKind kind, SessionId session, HistoryText topic, std::uint32_t count) {
   HistoryEvent& event = context.telemetry.history.append();
-  fill(event, now, {}, topic, lsn(), session, count - 1, what, 0, {});
+  fill(event, now, {}, topic, lsn(), session, count - 1, kind, 0, {});
   event.is_sum = true;
 }
 
@@ -211,7 +211,7 @@ void Step::note_drop(DropReason reason, std::uint32_t count, std::string_view cl
   const Session* session = state.find_session(client_id);
   const auto detail = static_cast<std::uint8_t>(reason);
   HistoryEvent& last = context.telemetry.history.last();
-  if (session != nullptr && last.what == HistoryKind::dropped && last.session == session->id &&
+  if (session != nullptr && last.kind == HistoryKind::dropped && last.session == session->id &&
       last.at == now && last.detail == detail) {
     // Of many in a row, as when a queue is purged, one event: they would drive out all others.
     last.number += count;

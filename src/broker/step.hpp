@@ -23,7 +23,7 @@ class Step {
   const Instant now;
   Effects& effects;
   const State& state;
-  std::size_t members_asked = 0;  // By pass_on(), see broker/messages/share.cpp.
+  std::size_t members_checked = 0;  // By pass_on(), see broker/messages/share.cpp.
   bool gathers = false;  // Its next outputs may wait for the commit window, see gathering.hpp.
   Milliseconds pause{};  // Since the previous packet of the client whose packet it handles.
 
@@ -63,7 +63,7 @@ class Step {
   void deliver(Connection& connection, const MessageRef& message, Deliver&& delivery);
 
   // A Reason String, if the client wants them and it fits beside `payload` bytes [MQTT-3.2.2-19].
-  [[nodiscard]] mqtt::Properties reason_string(const Connection& connection, std::string_view why,
+  [[nodiscard]] mqtt::Properties reason_string(const Connection& connection, std::string_view cause,
                                                std::size_t payload = 0) const;
 
   // Sets a timer for a deadline that moves often, unless an earlier one is set, whose handler then
@@ -77,21 +77,21 @@ class Step {
   void note_drop(DropReason reason, std::uint32_t count, std::string_view client_id,
                  std::string_view topic);
   // Records one occurrence of a problem at the time of this step.
-  void record_problem(const Sighting& seen) const {
-    context.telemetry.notes.problems.see(seen, now);
+  void record_problem(const ProblemObservation& observed) const {
+    context.telemetry.notes.problems.record(observed, now);
   }
   void trace(const Connection& connection, std::string_view topic, std::string_view text) const;
 
   // Adds to the history of a session, for `tandemqctl explain`. That a client connects or
   // disconnects is also kept apart from messages, which cannot push it out.
-  void record_event(HistoryKind what, SessionId session, mqtt::ReasonCode reason,
+  void record_event(HistoryKind kind, SessionId session, mqtt::ReasonCode reason,
                     std::string_view text);
-  void record_event(HistoryKind what, SessionId session, mqtt::ReasonCode reason,
+  void record_event(HistoryKind kind, SessionId session, mqtt::ReasonCode reason,
                     std::uint16_t packet_id, MessageId message);
-  void record_event(HistoryKind what, SessionId session, Wait wait, mqtt::QoS qos,
+  void record_event(HistoryKind kind, SessionId session, Wait wait, mqtt::QoS qos,
                     const Message& message);
   // One event for `count` messages of QoS 0.
-  void record_sum(HistoryKind what, SessionId session, HistoryText topic, std::uint32_t count);
+  void record_sum(HistoryKind kind, SessionId session, HistoryText topic, std::uint32_t count);
   // Until end_routing(), all events about this message share one copy of its topic.
   void begin_routing(const Message& message, SessionId publisher, std::uint16_t packet_id,
                      bool dup);

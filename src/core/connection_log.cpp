@@ -43,8 +43,8 @@ void ConnectionLog::warn(const AuditEvent& event, Instant now) {
   }
   warned_at_ = now;
   const std::uint32_t others = std::exchange(suppressed_warnings_, 0);
-  if (others == 0) return log_->warn("{}", event.why);
-  log_->warn("{}; {} more such lines were not logged", event.why, others);
+  if (others == 0) return log_->warn("{}", event.cause);
+  log_->warn("{}; {} more such lines were not logged", event.cause, others);
 }
 
 bool ConnectionLog::may_write(Instant now) {

@@ -179,8 +179,9 @@ std::vector<LoginToCheck> Primary::take_login_checks() {
 }
 
 std::optional<BodyRequest> Primary::take_body_request() {
-  if (effects_.wanted.empty()) return std::nullopt;
-  return BodyRequest{broker_.context().ongoing.next_fetch++, std::exchange(effects_.wanted, {})};
+  if (effects_.body_requests.empty()) return std::nullopt;
+  return BodyRequest{broker_.context().ongoing.next_fetch++,
+                     std::exchange(effects_.body_requests, {})};
 }
 
 void Primary::bodies_read(std::uint64_t request, const std::vector<MessageRef>& bodies,

@@ -226,7 +226,7 @@ void Runner::step(Event& event, Instant now) {
     const Connection* connection = find_connection(closed->connection);
     if (connection != nullptr && connection->phase != ConnectionPhase::opened &&
         !is_hidden(*connection))
-      log_.closed(*connection, closed->why, now);
+      log_.closed(*connection, closed->cause, now);
   }
   role_->primary.step(std::move(event), now);
   if (!role_->primary.broker().context().clients.accepted.empty()) log_accepted(now);

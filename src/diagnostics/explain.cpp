@@ -20,47 +20,47 @@ constexpr std::size_t kInflightShown = 10;
 using Key = std::tuple<Lsn, HistoryKind, std::uint32_t>;
 
 Key key_of(const HistoryRow& row) {
-  switch (row.what) {
+  switch (row.kind) {
     case HistoryKind::puback_in:
     case HistoryKind::pubcomp_in:
       return {row.lsn, HistoryKind::acknowledged, row.number};
     case HistoryKind::pubrec_in: {
       const bool over = mqtt::is_error(static_cast<mqtt::ReasonCode>(row.detail));
-      return {row.lsn, over ? HistoryKind::acknowledged : row.what, row.number};
+      return {row.lsn, over ? HistoryKind::acknowledged : row.kind, row.number};
     }
     case HistoryKind::dropped:
       return {row.lsn, HistoryKind::discarded, 0};
     default:
-      return {row.lsn, row.what, row.number};
+      return {row.lsn, row.kind, row.number};
   }
 }
 
 // Gives the row what its twin in the log knows, and takes the twin out.
-void join_twins(HistoryRow& row, std::multimap<Key, HistoryRow>& log) {
+void merge_duplicates(HistoryRow& row, std::multimap<Key, HistoryRow>& log) {
   const Key key = key_of(row);
-  const std::uint64_t count = row.what == HistoryKind::dropped ? std::uint64_t{row.number} + 1 : 1;
+  const std::uint64_t count = row.kind == HistoryKind::dropped ? std::uint64_t{row.number} + 1 : 1;
   row.lsn = 0;
   for (std::uint64_t i = 0; i < count; ++i) {
-    const auto twin = log.find(key);
-    if (twin == log.end()) return;
-    row.lsn = twin->second.lsn;
-    if (row.text.empty()) row.text = std::move(twin->second.text);
-    if (row.message == MessageId::none) row.message = twin->second.message;
-    log.erase(twin);
+    const auto duplicate = log.find(key);
+    if (duplicate == log.end()) return;
+    row.lsn = duplicate->second.lsn;
+    if (row.text.empty()) row.text = std::move(duplicate->second.text);
+    if (row.message == MessageId::none) row.message = duplicate->second.message;
+    log.erase(duplicate);
   }
 }
 
-bool is_answer(HistoryKind what) {
-  return what == HistoryKind::puback_in || what == HistoryKind::pubrec_in ||
-         what == HistoryKind::pubcomp_in || what == HistoryKind::pubrel_out ||
-         what == HistoryKind::acknowledged;
+bool is_acknowledgement(HistoryKind kind) {
+  return kind == HistoryKind::puback_in || kind == HistoryKind::pubrec_in ||
+         kind == HistoryKind::pubcomp_in || kind == HistoryKind::pubrel_out ||
+         kind == HistoryKind::acknowledged;
 }
 
-void name_answers(std::vector<HistoryRow>& rows) {
+void fill_acknowledgement_topics(std::vector<HistoryRow>& rows) {
   std::map<std::uint32_t, const HistoryRow*> sent;  // By packet id.
   for (HistoryRow& row : rows) {
-    if (row.what == HistoryKind::publish_out && row.number != 0) sent[row.number] = &row;
-    if (!is_answer(row.what)) continue;
+    if (row.kind == HistoryKind::publish_out && row.number != 0) sent[row.number] = &row;
+    if (!is_acknowledgement(row.kind)) continue;
     const auto found = sent.find(row.number);
     if (found == sent.end()) continue;
     const HistoryRow& publish = *found->second;
@@ -72,7 +72,7 @@ void name_answers(std::vector<HistoryRow>& rows) {
   }
 }
 
-std::string_view sentence_of(Wait wait) {
+std::string_view describe_wait(Wait wait) {
   switch (wait) {
     case Wait::away:
       return "the client was not connected";
@@ -80,7 +80,7 @@ std::string_view sentence_of(Wait wait) {
       return "others waited before it";
     case Wait::window:
       return "as many were in flight as the client takes";
-    case Wait::unsaid:
+    case Wait::unknown:
       break;
   }
   return "";
@@ -88,8 +88,8 @@ std::string_view sentence_of(Wait wait) {
 
 }  // namespace
 
-bool is_about_message(HistoryKind what) {
-  switch (what) {
+bool is_about_message(HistoryKind kind) {
+  switch (kind) {
     case HistoryKind::opened:
     case HistoryKind::resumed:
     case HistoryKind::refused:
@@ -104,9 +104,9 @@ bool is_about_message(HistoryKind what) {
 }
 
 bool concerns(const HistoryRow& row, std::string_view topic) {
-  return !is_about_message(row.what) || row.text == topic.substr(0, History::kTextMax) ||
-         (row.text.empty() && row.what != HistoryKind::pubrel_in &&
-          row.what != HistoryKind::answered);
+  return !is_about_message(row.kind) || row.text == topic.substr(0, History::kTextMax) ||
+         (row.text.empty() && row.kind != HistoryKind::pubrel_in &&
+          row.kind != HistoryKind::publish_refused);
 }
 
 namespace {
@@ -129,7 +129,7 @@ std::vector<SharedWith> shared_with(const State& state, const Session& session) 
 }
 
 // Without a topic it looks at the first filters, and at topics whose publishers were held up.
-std::vector<StoppedTopic> stopped_topics(const BrokerContext& context, const Session& session,
+std::vector<BlockedTopic> blocked_topics(const BrokerContext& context, const Session& session,
                                          const std::string& topic) {
   constexpr std::size_t kFilters = 20;
   constexpr std::size_t kShown = 5;
@@ -142,7 +142,7 @@ std::vector<StoppedTopic> stopped_topics(const BrokerContext& context, const Ses
     for (const Problem& one : context.telemetry.notes.problems.open(ProblemKind::publisher_blocked))
       topics.insert(one.detail);
   }
-  std::vector<StoppedTopic> all;
+  std::vector<BlockedTopic> all;
   SearchBudget budget;
   for (const std::string& one : topics) {
     if (all.size() == kShown || budget.is_spent()) break;
@@ -155,55 +155,55 @@ std::vector<StoppedTopic> stopped_topics(const BrokerContext& context, const Ses
 
 }  // namespace
 
-Present present_of(const BrokerContext& context, const std::string& client_id,
-                   const std::string& topic, Instant now) {
-  Present present;
-  present.client_id = client_id;
-  present.now = now;
-  present.inflight_max = context.policy.config.limits.max_inflight;
-  present.queue_qos0 = context.policy.config.mqtt.queue_qos0;
-  present.disk_low = context.backpressure.disk_low;
+ClientSnapshot snapshot_client(const BrokerContext& context, const std::string& client_id,
+                               const std::string& topic, Instant now) {
+  ClientSnapshot snapshot;
+  snapshot.client_id = client_id;
+  snapshot.now = now;
+  snapshot.inflight_max = context.policy.config.limits.max_inflight;
+  snapshot.queue_qos0 = context.policy.config.mqtt.queue_qos0;
+  snapshot.disk_low = context.backpressure.disk_low;
   const Session* session = context.state.find_session(client_id);
-  present.session_id = session == nullptr ? SessionId::none : session->id;
-  present.cursor = context.telemetry.history.walk(client_id, present.session_id);
-  present.visits = context.telemetry.notes.visits.of(client_id);
+  snapshot.session_id = session == nullptr ? SessionId::none : session->id;
+  snapshot.cursor = context.telemetry.history.walk(client_id, snapshot.session_id);
+  snapshot.connection_events = context.telemetry.notes.connections.of(client_id);
   for (const Problem& problem : context.telemetry.notes.problems.list())
-    if (problem.subject == Problems::cut(client_id)) present.problems.push_back(problem);
-  if (session == nullptr) return present;
+    if (problem.subject == Problems::cut(client_id)) snapshot.problems.push_back(problem);
+  if (session == nullptr) return snapshot;
 
   const Connection* const connection = context.clients.connections.of(session->id);
-  if (connection != nullptr) present.inflight_max = inflight_max(*connection);
-  present.shared = shared_with(context.state, *session);
-  present.stopped = stopped_topics(context, *session, topic);
-  present.session = inspect_session(context, client_id);
-  present.client = inspect_client(context, client_id);
+  if (connection != nullptr) snapshot.inflight_max = inflight_max(*connection);
+  snapshot.shared = shared_with(context.state, *session);
+  snapshot.stopped = blocked_topics(context, *session, topic);
+  snapshot.session = inspect_session(context, client_id);
+  snapshot.client = inspect_client(context, client_id);
   const std::size_t inflight = session->outgoing.inflight_count();
-  present.inflight = peek_queue(*session, 0, std::min(inflight, kInflightShown));
+  snapshot.inflight = peek_queue(*session, 0, std::min(inflight, kInflightShown));
   if (session->outgoing.queued_count() > 0) {
-    present.oldest = peek_queue(*session, inflight, 1).front();
-    present.oldest_on_disk = session->outgoing[inflight].on_disk();
-    present.oldest_fills_outbox =
+    snapshot.oldest = peek_queue(*session, inflight, 1).front();
+    snapshot.oldest_on_disk = session->outgoing[inflight].on_disk();
+    snapshot.oldest_fills_outbox =
         connection != nullptr &&
         would_fill_outbox(context, *connection, session->outgoing[inflight]);
   }
   QueueReport queue = inspect_queue(context, *session, now);
-  if (queue.percent >= QueueLevels::kPercent.front()) present.queue = std::move(queue);
+  if (queue.percent >= QueueLevels::kPercent.front()) snapshot.queue = std::move(queue);
   if (!topic.empty())
-    present.may_receive = is_granted(context, *session, connection, Action::receive, topic);
+    snapshot.may_receive = is_granted(context, *session, connection, Action::receive, topic);
   if (connection != nullptr) {
-    present.blocked_topic = blocked_topic(*connection);
-    present.held_by = full_receivers(context, present.blocked_topic);
-    present.receive_maximum = connection->receive_maximum;
-    present.outstanding = connection->outstanding;
+    snapshot.blocked_topic = blocked_topic(*connection);
+    snapshot.held_by = full_receivers(context, snapshot.blocked_topic);
+    snapshot.receive_maximum = connection->receive_maximum;
+    snapshot.outstanding = connection->outstanding;
   }
-  return present;
+  return snapshot;
 }
 
 std::vector<HistoryRow> merge(std::vector<HistoryRow> ring, const std::deque<HistoryRow>& log) {
   std::multimap<Key, HistoryRow> others;
   for (const HistoryRow& row : log) others.emplace(key_of(row), row);
   std::reverse(ring.begin(), ring.end());
-  for (HistoryRow& row : ring) join_twins(row, others);
+  for (HistoryRow& row : ring) merge_duplicates(row, others);
   std::vector<HistoryRow> rows;
   rows.reserve(others.size() + ring.size());
   for (const HistoryRow& row : log) {
@@ -215,20 +215,21 @@ std::vector<HistoryRow> merge(std::vector<HistoryRow> ring, const std::deque<His
   std::move(ring.begin(), ring.end(), std::back_inserter(rows));
   std::stable_sort(rows.begin(), rows.end(),
                    [](const HistoryRow& a, const HistoryRow& b) { return a.at < b.at; });
-  name_answers(rows);
+  fill_acknowledgement_topics(rows);
   return rows;
 }
 
-std::vector<HistoryRow> add_visits(std::vector<HistoryRow> rows, std::vector<HistoryRow> visits) {
+std::vector<HistoryRow> merge_connection_events(std::vector<HistoryRow> rows,
+                                                std::vector<HistoryRow> events) {
   const auto middle = static_cast<std::ptrdiff_t>(rows.size());
-  for (HistoryRow& visit : visits) {
-    const auto twin = std::find_if(rows.begin(), rows.begin() + middle, [&](const HistoryRow& row) {
-      return row.at == visit.at && row.what == visit.what;
-    });
-    if (twin == rows.begin() + middle) {
-      rows.push_back(std::move(visit));
-    } else if (twin->text.empty()) {
-      twin->text = std::move(visit.text);
+  for (HistoryRow& event : events) {
+    const auto duplicate = std::find_if(
+        rows.begin(), rows.begin() + middle,
+        [&](const HistoryRow& row) { return row.at == event.at && row.kind == event.kind; });
+    if (duplicate == rows.begin() + middle) {
+      rows.push_back(std::move(event));
+    } else if (duplicate->text.empty()) {
+      duplicate->text = std::move(event.text);
     }
   }
   std::inplace_merge(rows.begin(), rows.begin() + middle, rows.end(),
@@ -238,7 +239,7 @@ std::vector<HistoryRow> add_visits(std::vector<HistoryRow> rows, std::vector<His
 
 std::string detail_of(const HistoryRow& row) {
   const auto reason = static_cast<mqtt::ReasonCode>(row.detail);
-  switch (row.what) {
+  switch (row.kind) {
     case HistoryKind::opened:
     case HistoryKind::resumed:
       return row.text.empty() ? "" : "from " + row.text;
@@ -255,8 +256,8 @@ std::string detail_of(const HistoryRow& row) {
       if (row.more > 0) return fmt::format("and {} more", row.more);
       return row.detail != 0 ? "again, with DUP" : "";
     case HistoryKind::queued:
-      return std::string(sentence_of(static_cast<Wait>(row.detail)));
-    case HistoryKind::passed_over:
+      return std::string(describe_wait(static_cast<Wait>(row.detail)));
+    case HistoryKind::not_queued:
       return "QoS 0, and the client was not connected; mqtt.queue_qos0 is off";
     case HistoryKind::dropped:
       return std::string(name(static_cast<DropReason>(row.detail))) +
@@ -267,7 +268,7 @@ std::string detail_of(const HistoryRow& row) {
       return "not taken again: it had come by another path";
     case HistoryKind::returned:
       return "not taken: it was here before, and came back over a ring of bridges";
-    case HistoryKind::answered:
+    case HistoryKind::publish_refused:
       return reason == mqtt::ReasonCode::success
                  ? "acknowledged although it was dropped: MQTT 3 has no other answer"
                  : std::string(name(reason));

@@ -21,9 +21,9 @@ std::string are(std::uint64_t count) {
   return count == 1 ? " is" : " are";
 }
 
-const HistoryRow* last_of(const std::vector<HistoryRow>& rows, HistoryKind what) {
+const HistoryRow* last_of(const std::vector<HistoryRow>& rows, HistoryKind kind) {
   const auto found = std::find_if(rows.rbegin(), rows.rend(),
-                                  [&](const HistoryRow& row) { return row.what == what; });
+                                  [&](const HistoryRow& row) { return row.kind == kind; });
   return found == rows.rend() ? nullptr : &*found;
 }
 
@@ -32,8 +32,8 @@ std::string topic_of(const DeliveryReport& delivery, const std::vector<HistoryRo
   if (delivery.message) return delivery.message->topic;
   for (auto row = rows.rbegin(); row != rows.rend(); ++row) {
     const bool same = delivery.id != MessageId::none
-                          ? row->message == delivery.id && is_about_message(row->what)
-                          : row->what == HistoryKind::publish_out && delivery.packet_id != 0 &&
+                          ? row->message == delivery.id && is_about_message(row->kind)
+                          : row->kind == HistoryKind::publish_out && delivery.packet_id != 0 &&
                                 row->number == delivery.packet_id;
     if (same && !row->text.empty()) return row->text;
   }
@@ -45,20 +45,22 @@ std::string quoted_topic(const DeliveryReport& delivery, const std::vector<Histo
   return topic.empty() ? "" : fmt::format(", topic '{}'", topic);
 }
 
-std::string presence(const Present& present, const std::vector<HistoryRow>& rows, ShowTime show) {
-  const std::string client = fmt::format("The client '{}' ", present.client_id);
-  if (!present.session && rows.empty() && !present.problems.empty())  // An address, for example.
+std::string describe_presence(const ClientSnapshot& snapshot, const std::vector<HistoryRow>& rows,
+                              ShowTime show) {
+  const std::string client = fmt::format("The client '{}' ", snapshot.client_id);
+  if (!snapshot.session && rows.empty() && !snapshot.problems.empty())  // An address, for example.
     return fmt::format("'{}' has no session, but it is in the list of problems.",
-                       present.client_id);
-  if (!present.session && rows.empty())
+                       snapshot.client_id);
+  if (!snapshot.session && rows.empty())
     return fmt::format(
         "{}has no session, and neither the log nor the events have it: it has never connected, or "
         "it was long ago.{}{}",
-        client, present.similar.empty() ? "" : fmt::format(" Did you mean '{}'?", present.similar),
-        present.client_id.find('/') == std::string::npos
+        client,
+        snapshot.similar.empty() ? "" : fmt::format(" Did you mean '{}'?", snapshot.similar),
+        snapshot.client_id.find('/') == std::string::npos
             ? ""
-            : " For a topic: tandemqctl explain --topic=" + shell_word(present.client_id));
-  if (!present.session) {
+            : " For a topic: tandemqctl explain --topic=" + shell_word(snapshot.client_id));
+  if (!snapshot.session) {
     const HistoryRow* ended = last_of(rows, HistoryKind::ended);
     const HistoryRow* refused = last_of(rows, HistoryKind::refused);
     if (refused != nullptr && (ended == nullptr || refused->at > ended->at))
@@ -76,32 +78,33 @@ std::string presence(const Present& present, const std::vector<HistoryRow>& rows
         "{}has no session: it ended at {}; what is published now is not kept for it.", client,
         show(ended->at.ms));
   }
-  if (present.client)
+  if (snapshot.client)
     return fmt::format("{}has been connected since {} from {} (MQTT {}).", client,
-                       show(present.client->connected_at.ms), present.client->address,
-                       present.client->protocol);
-  const Instant expires = present.session->expires_at;
+                       show(snapshot.client->connected_at.ms), snapshot.client->address,
+                       snapshot.client->protocol);
+  const Instant expires = snapshot.session->expires_at;
   return fmt::format("{}has been offline since {}; its session waits for it{}", client,
-                     show(present.session->suspended_at.ms),
+                     show(snapshot.session->suspended_at.ms),
                      expires.is_never() ? "." : fmt::format(" until {}.", show(expires.ms)));
 }
 
 // Of a client that is back: why it has missed messages.
-std::optional<std::string> not_kept(const Present& present, const std::vector<HistoryRow>& rows,
-                                    ShowTime show) {
-  if (!present.client || present.client->session_expiry_s > 0) return std::nullopt;
+std::optional<std::string> explain_missed_messages(const ClientSnapshot& snapshot,
+                                                   const std::vector<HistoryRow>& rows,
+                                                   ShowTime show) {
+  if (!snapshot.client || snapshot.client->session_expiry_s > 0) return std::nullopt;
   const HistoryRow* const ended = last_of(rows, HistoryKind::ended);
-  if (ended == nullptr || present.session->subscriptions == 0) return std::nullopt;
-  if (ended->at >= present.client->connected_at) return std::nullopt;  // It was not away.
+  if (ended == nullptr || snapshot.session->subscriptions == 0) return std::nullopt;
+  if (ended->at >= snapshot.client->connected_at) return std::nullopt;  // It was not away.
   return fmt::format(
       "It was away from {} to {}. Messages published meanwhile were not kept, because it asks for "
       "a new session each time (Clean Session, or Session Expiry 0). Switch that off in the device "
       "if it needs them. {}",
-      show(ended->at.ms), show(present.client->connected_at.ms), kKeepSession);
+      show(ended->at.ms), show(snapshot.client->connected_at.ms), kKeepSession);
 }
 
 // "a, b and 3 more"
-std::string listed(const SharedWith& shared) {
+std::string list_members(const SharedWith& shared) {
   constexpr std::size_t kNamed = 3;
   std::string text;
   for (std::size_t i = 0; i < std::min(shared.clients.size(), kNamed); ++i)
@@ -109,12 +112,12 @@ std::string listed(const SharedWith& shared) {
   return shared.count > kNamed ? fmt::format("{} and {} more", text, shared.count - kNamed) : text;
 }
 
-std::string inflight_sentence(const DeliveryReport& delivery, const std::vector<HistoryRow>& rows,
+std::string describe_inflight(const DeliveryReport& delivery, const std::vector<HistoryRow>& rows,
                               bool away, ShowTime show) {
   const bool released = delivery.phase == DeliveryPhase::released;
   const HistoryKind since = released ? HistoryKind::pubrec_in : HistoryKind::publish_out;
   const auto sent = std::find_if(rows.rbegin(), rows.rend(), [&](const HistoryRow& row) {
-    return row.what == since && row.number == delivery.packet_id;
+    return row.kind == since && row.number == delivery.packet_id;
   });
   std::string text = fmt::format("Packet id {} (QoS {}{}) ", delivery.packet_id,
                                  static_cast<int>(delivery.qos), quoted_topic(delivery, rows));
@@ -126,30 +129,30 @@ std::string inflight_sentence(const DeliveryReport& delivery, const std::vector<
   return text + (away ? "; it is sent again when the client is back." : ".");
 }
 
-std::string why_it_waits(const Present& present, ShowTime show) {
-  if (!present.client)
-    return "the client has been offline since " + show(present.session->suspended_at.ms);
-  const std::uint32_t window = std::min(present.receive_maximum, present.inflight_max);
-  if (present.outstanding >= window) {
-    return fmt::format("{}{} in flight and {} is {}", plural(present.outstanding, "message"),
-                       are(present.outstanding),
-                       present.receive_maximum <= present.inflight_max ? "its Receive Maximum"
-                                                                       : "limits.max_inflight",
+std::string backlog_cause(const ClientSnapshot& snapshot, ShowTime show) {
+  if (!snapshot.client)
+    return "the client has been offline since " + show(snapshot.session->suspended_at.ms);
+  const std::uint32_t window = std::min(snapshot.receive_maximum, snapshot.inflight_max);
+  if (snapshot.outstanding >= window) {
+    return fmt::format("{}{} in flight and {} is {}", plural(snapshot.outstanding, "message"),
+                       are(snapshot.outstanding),
+                       snapshot.receive_maximum <= snapshot.inflight_max ? "its Receive Maximum"
+                                                                         : "limits.max_inflight",
                        window);
   }
-  if (present.oldest_fills_outbox)
-    return plural(present.outstanding, "message") +
+  if (snapshot.oldest_fills_outbox)
+    return plural(snapshot.outstanding, "message") +
            " are in flight, and more would exceed limits.outbox_bytes";
-  if (present.oldest_on_disk) return "it is on disk, being read";
+  if (snapshot.oldest_on_disk) return "it is on disk, being read";
   return "it is about to be sent";
 }
 
-std::string queue_sentence(const Present& present, const std::vector<HistoryRow>& rows,
-                           ShowTime show) {
-  const DeliveryReport& oldest = *present.oldest;
-  const std::size_t count = present.session->queued_count;
+std::string describe_backlog(const ClientSnapshot& snapshot, const std::vector<HistoryRow>& rows,
+                             ShowTime show) {
+  const DeliveryReport& oldest = *snapshot.oldest;
+  const std::size_t count = snapshot.session->queued_count;
   const auto queued = std::find_if(rows.rbegin(), rows.rend(), [&](const HistoryRow& row) {
-    return row.what == HistoryKind::queued && row.message == oldest.id &&
+    return row.kind == HistoryKind::queued && row.message == oldest.id &&
            row.message != MessageId::none;
   });
   std::string text = plural(count, "message") + (count == 1 ? " waits" : " wait");
@@ -159,10 +162,10 @@ std::string queue_sentence(const Present& present, const std::vector<HistoryRow>
     text += ", the oldest since " + show(queued->at.ms);
   }
   text += quoted_topic(oldest, rows);
-  return fmt::format("{}: {}.", text, why_it_waits(present, show));
+  return fmt::format("{}: {}.", text, backlog_cause(snapshot, show));
 }
 
-std::string_view meaning(DropReason reason) {
+std::string_view describe_drop(DropReason reason) {
   switch (reason) {
     case DropReason::queue_full:
       return "its queue was full (limits.max_queued_messages, limits.max_queued_bytes)";
@@ -200,13 +203,13 @@ std::string_view meaning(DropReason reason) {
 }
 
 void add_losses(const std::vector<HistoryRow>& rows, ShowTime show,
-                std::vector<std::string>& sentences) {
+                std::vector<std::string>& notes) {
   std::array<std::uint64_t, static_cast<std::size_t>(DropReason::count)> drops{};
   std::array<Instant, drops.size()> last{};
-  std::uint64_t passed_over = 0;
+  std::uint64_t not_queued = 0;
   for (const HistoryRow& row : rows) {
-    if (row.what == HistoryKind::passed_over) passed_over += 1 + std::uint64_t{row.more};
-    if (row.what != HistoryKind::dropped || row.detail >= drops.size()) continue;
+    if (row.kind == HistoryKind::not_queued) not_queued += 1 + std::uint64_t{row.more};
+    if (row.kind != HistoryKind::dropped || row.detail >= drops.size()) continue;
     drops[row.detail] += 1 + static_cast<std::uint64_t>(row.number);
     last[row.detail] = row.at;
   }
@@ -214,20 +217,20 @@ void add_losses(const std::vector<HistoryRow>& rows, ShowTime show,
     if (drops[i] == 0) continue;
     const auto reason = static_cast<DropReason>(i);
     // Only the last events are remembered.
-    sentences.push_back(fmt::format("At least {}{} dropped ({}), the last at {}: {}.",
-                                    plural(drops[i], "message"), drops[i] == 1 ? " was" : " were",
-                                    name(reason), show(last[i].ms), meaning(reason)));
+    notes.push_back(fmt::format("At least {}{} dropped ({}), the last at {}: {}.",
+                                plural(drops[i], "message"), drops[i] == 1 ? " was" : " were",
+                                name(reason), show(last[i].ms), describe_drop(reason)));
   }
-  if (passed_over > 0)
-    sentences.push_back(
+  if (not_queued > 0)
+    notes.push_back(
         fmt::format("{} of QoS 0 came while it was not connected and {} not kept: mqtt.queue_qos0 "
                     "is off, or the session does not outlive its connection.",
-                    plural(passed_over, "message"), passed_over == 1 ? "was" : "were"));
+                    plural(not_queued, "message"), not_queued == 1 ? "was" : "were"));
 }
 
 }  // namespace
 
-std::string sentence_of(const StoppedTopic& stopped) {
+std::string describe_blocked_topic(const BlockedTopic& stopped) {
   const std::size_t others = stopped.clients.size() - 1;
   return fmt::format(
       "Publishers of '{}' are blocked, because the queue of '{}' is full{}. Until it has room, no "
@@ -237,62 +240,65 @@ std::string sentence_of(const StoppedTopic& stopped) {
       shell_argument(stopped.clients.front()));
 }
 
-std::vector<std::string> conclude(const Present& present, const std::vector<HistoryRow>& rows,
-                                  ShowTime show) {
-  std::vector<std::string> sentences{presence(present, rows, show)};
-  for (const Problem& problem : present.problems) {
-    if (problem.kind == ProblemKind::publisher_blocked && !problem.over) continue;  // See held_by.
-    sentences.push_back(fmt::format("Problem {} {}, {}: {}{}", problem.over ? "until" : "since",
-                                    show(problem.over ? problem.last.ms : problem.since.ms),
-                                    plural(problem.count, "time"), finding_of(problem),
-                                    problem.over ? "" : " " + remedy_of(problem)));
+std::vector<std::string> explain_client(const ClientSnapshot& snapshot,
+                                        const std::vector<HistoryRow>& rows, ShowTime show) {
+  std::vector<std::string> notes{describe_presence(snapshot, rows, show)};
+  for (const Problem& problem : snapshot.problems) {
+    if (problem.kind == ProblemKind::publisher_blocked && !problem.resolved)
+      continue;  // See held_by.
+    notes.push_back(fmt::format("Problem {} {}, {}: {}{}", problem.resolved ? "until" : "since",
+                                show(problem.resolved ? problem.last.ms : problem.since.ms),
+                                plural(problem.count, "time"), finding_of(problem),
+                                problem.resolved ? "" : " " + remedy_of(problem)));
   }
-  if (!present.held_by.empty())
-    sentences.push_back(
+  if (!snapshot.held_by.empty())
+    notes.push_back(
         fmt::format("Its message to '{}' has to wait, because the queue of '{}'{}",
-                    present.blocked_topic, present.held_by.front(),
-                    present.held_by.size() == 1
+                    snapshot.blocked_topic, snapshot.held_by.front(),
+                    snapshot.held_by.size() == 1
                         ? " is full."
-                        : fmt::format(" and of {} more is full.", present.held_by.size() - 1)));
-  for (const StoppedTopic& stopped : present.stopped)
-    if (stopped.clients.front() != present.client_id) sentences.push_back(sentence_of(stopped));
-  add_losses(rows, show, sentences);
-  if (!present.session) return sentences;
-  const SessionReport& session = *present.session;
+                        : fmt::format(" and of {} more is full.", snapshot.held_by.size() - 1)));
+  for (const BlockedTopic& stopped : snapshot.stopped)
+    if (stopped.clients.front() != snapshot.client_id)
+      notes.push_back(describe_blocked_topic(stopped));
+  add_losses(rows, show, notes);
+  if (!snapshot.session) return notes;
+  const SessionReport& session = *snapshot.session;
   if (session.subscriptions == 0)
-    sentences.push_back("It has no subscriptions: nothing is sent to it.");
-  if (auto lost = not_kept(present, rows, show)) sentences.push_back(std::move(*lost));
-  for (const SharedWith& shared : present.shared)
-    sentences.push_back(fmt::format(
+    notes.push_back("It has no subscriptions: nothing is sent to it.");
+  if (auto lost = explain_missed_messages(snapshot, rows, show)) notes.push_back(std::move(*lost));
+  for (const SharedWith& shared : snapshot.shared)
+    notes.push_back(fmt::format(
         "It gets only a part of '{}': it shares this subscription ('{}') with {}, and each message "
         "goes to one of them. If it should get all, give it a subscription of its own.",
         shared.filter.substr(shared.filter.find('/', std::string_view("$share/").size()) + 1),
-        shared.filter, listed(shared)));
+        shared.filter, list_members(shared)));
   if (session.inflight_count > 0) {
-    sentences.push_back(fmt::format("{}{} in flight.", plural(session.inflight_count, "message"),
-                                    are(session.inflight_count)));
-    for (const DeliveryReport& delivery : present.inflight)
-      sentences.push_back(inflight_sentence(delivery, rows, !present.client, show));
+    notes.push_back(fmt::format("{}{} in flight.", plural(session.inflight_count, "message"),
+                                are(session.inflight_count)));
+    for (const DeliveryReport& delivery : snapshot.inflight)
+      notes.push_back(describe_inflight(delivery, rows, !snapshot.client, show));
   }
-  if (present.oldest) sentences.push_back(queue_sentence(present, rows, show));
-  if (present.queue) {
-    std::string text = sentence_of(*present.queue, show) + ".";
+  if (snapshot.oldest) notes.push_back(describe_backlog(snapshot, rows, show));
+  if (snapshot.queue) {
+    std::string text = describe_queue(*snapshot.queue, show) + ".";
     text.front() = 'T';
-    sentences.push_back(std::move(text));
+    notes.push_back(std::move(text));
   }
-  if (present.disk_low)
-    sentences.push_back("The disk of the broker is nearly full: nothing new is stored.");
-  if (session.inflight_count == 0 && !present.oldest)
-    sentences.push_back("No message is in flight to it, and none waits for it.");
-  return sentences;
+  if (snapshot.disk_low)
+    notes.push_back("The disk of the broker is nearly full: nothing new is stored.");
+  if (session.inflight_count == 0 && !snapshot.oldest)
+    notes.push_back("No message is in flight to it, and none waits for it.");
+  return notes;
 }
 
-std::vector<std::string> conclude_topic(const Present& present, const std::string& topic,
-                                        const std::vector<SubscriptionReport>& matching,
-                                        const std::vector<NearFilter>& near) {
-  if (!present.session || present.session->subscriptions == 0) return {};
+std::vector<std::string> explain_subscriptions(const ClientSnapshot& snapshot,
+                                               const std::string& topic,
+                                               const std::vector<SubscriptionReport>& matching,
+                                               const std::vector<NearFilter>& near) {
+  if (!snapshot.session || snapshot.session->subscriptions == 0) return {};
   if (matching.empty()) {
-    const std::size_t count = present.session->subscriptions;
+    const std::size_t count = snapshot.session->subscriptions;
     std::vector<std::string> none{
         fmt::format("{} '{}', so it does not get this topic.",
                     count == 1 ? "Its only subscription does not match"
@@ -303,7 +309,7 @@ std::vector<std::string> conclude_topic(const Present& present, const std::strin
                                  describe_near_miss(near.front().miss)));
     return none;
   }
-  std::vector<std::string> sentences;
+  std::vector<std::string> notes;
   std::uint8_t qos = 0;
   for (const SubscriptionReport& one : matching) {
     if (one.granted) qos = std::max(qos, one.options.qos);
@@ -311,28 +317,25 @@ std::vector<std::string> conclude_topic(const Present& present, const std::strin
         fmt::format("'{}' (QoS {}) matches '{}'", one.filter, one.options.qos, topic);
     if (one.options.no_local) text += "; No Local: not what the client itself publishes";
     if (!one.granted) text += "; the ACL does not grant it any more: it gives nothing";
-    sentences.push_back(text + ".");
+    notes.push_back(text + ".");
   }
-  if (present.may_receive == false)
-    sentences.push_back(
-        fmt::format("But the ACL denies '{}' to the client: it is dropped.", topic));
-  if (!present.client && qos == 0 && !present.queue_qos0)
-    sentences.push_back("The client is away, and QoS 0 is not kept: mqtt.queue_qos0 is off.");
-  return sentences;
+  if (snapshot.may_receive == false)
+    notes.push_back(fmt::format("But the ACL denies '{}' to the client: it is dropped.", topic));
+  if (!snapshot.client && qos == 0 && !snapshot.queue_qos0)
+    notes.push_back("The client is away, and QoS 0 is not kept: mqtt.queue_qos0 is off.");
+  return notes;
 }
 
-std::optional<std::string> came_too_early(const Present& present,
-                                          const std::vector<HistoryRow>& rows,
-                                          const std::string& topic,
-                                          const std::vector<SubscriptionReport>& matching,
-                                          Instant published_at, ShowTime show) {
+std::optional<std::string> explain_late_subscription(
+    const ClientSnapshot& snapshot, const std::vector<HistoryRow>& rows, const std::string& topic,
+    const std::vector<SubscriptionReport>& matching, Instant published_at, ShowTime show) {
   if (published_at.ms == 0 || matching.empty()) return std::nullopt;
-  for (const StoppedTopic& stopped : present.stopped)
+  for (const BlockedTopic& stopped : snapshot.stopped)
     if (stopped.topic == topic) return std::nullopt;
   Instant first = Instant::never();  // Subscription; its row names the filter.
   for (const SubscriptionReport& one : matching) {
     const auto row = std::find_if(rows.begin(), rows.end(), [&](const HistoryRow& candidate) {
-      return candidate.what == HistoryKind::subscribed && candidate.text == one.filter;
+      return candidate.kind == HistoryKind::subscribed && candidate.text == one.filter;
     });
     if (row == rows.end()) return std::nullopt;  // It is older than what is remembered.
     first = std::min(first, row->at);

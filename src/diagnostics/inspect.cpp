@@ -33,8 +33,8 @@ ClientReport report_client(const BrokerContext& context, const Session& session,
   report.received_count = connection.received_count;
   report.sent_count = connection.sent_count;
   report.held = connection.held;
-  report.throttled_count = connection.habits().pauses.count;
-  report.throttled_for = connection.habits().pauses.total;
+  report.throttled_count = connection.extras().pauses.count;
+  report.throttled_for = connection.extras().pauses.total;
   const auto will = context.state.wills().find(session.client_id);
   if (connection.will_set && will != context.state.wills().end())
     report.will_topic = will->second.will.message->topic;

@@ -58,8 +58,8 @@ struct LogTrail::OnMutation {
   }
   void operator()(const Queued& m) const {
     if (!is_ours(m.session)) return;
-    Underway underway{m.message, topic_before(record, i, m.message), m.qos, true, false,
-                      m.sequence};
+    PendingMessage pending{m.message, topic_before(record, i, m.message), m.qos, true, false,
+                           m.sequence};
     const bool nothing_before = m.sequence == 0;  // Sequences start again with an empty queue.
     if (nothing_before) trail.inflight_.clear();
     if (nothing_before || m.packet_id != 0) {
@@ -67,38 +67,38 @@ struct LogTrail::OnMutation {
       trail.whole_ = true;
     }
     if (m.packet_id != 0) {
-      trail.add(record, HistoryKind::publish_out, m.packet_id, underway);
-      trail.inflight_[m.packet_id] = std::move(underway);
+      trail.add(record, HistoryKind::publish_out, m.packet_id, pending);
+      trail.inflight_[m.packet_id] = std::move(pending);
     } else {
-      trail.add(record, HistoryKind::queued, 0, underway);
-      trail.rows_.back().detail = static_cast<std::uint8_t>(Wait::unsaid);
-      trail.queue_[m.sequence] = std::move(underway);
+      trail.add(record, HistoryKind::queued, 0, pending);
+      trail.rows_.back().detail = static_cast<std::uint8_t>(Wait::unknown);
+      trail.queue_[m.sequence] = std::move(pending);
     }
   }
   void operator()(const Sent& m) const {
     if (!is_ours(m.session)) return;
-    Underway underway;
+    PendingMessage pending;
     if (trail.whole_ && !trail.queue_.empty())
-      underway = std::move(trail.queue_.extract(trail.queue_.begin()).mapped());
-    trail.add(record, HistoryKind::publish_out, m.packet_id, underway);
-    if (m.packet_id != 0) trail.inflight_[m.packet_id] = std::move(underway);
+      pending = std::move(trail.queue_.extract(trail.queue_.begin()).mapped());
+    trail.add(record, HistoryKind::publish_out, m.packet_id, pending);
+    if (m.packet_id != 0) trail.inflight_[m.packet_id] = std::move(pending);
   }
   void operator()(const Released& m) const {
     if (!is_ours(m.session)) return;
-    Underway& underway = trail.inflight_[m.packet_id];
-    underway.released = true;
-    underway.qos = mqtt::QoS::exactly_once;
-    trail.add(record, HistoryKind::pubrec_in, m.packet_id, underway);
+    PendingMessage& pending = trail.inflight_[m.packet_id];
+    pending.released = true;
+    pending.qos = mqtt::QoS::exactly_once;
+    trail.add(record, HistoryKind::pubrec_in, m.packet_id, pending);
   }
   void operator()(const Acknowledged& m) const {
     if (!is_ours(m.session)) return;
     auto found = trail.inflight_.extract(m.packet_id);
-    const Underway underway = found.empty() ? Underway{} : std::move(found.mapped());
-    const bool qos1 = underway.known && underway.qos == mqtt::QoS::at_least_once;
-    const HistoryKind what = underway.released ? HistoryKind::pubcomp_in
-                             : qos1            ? HistoryKind::puback_in
-                                               : HistoryKind::acknowledged;
-    trail.add(record, what, m.packet_id, underway);
+    const PendingMessage pending = found.empty() ? PendingMessage{} : std::move(found.mapped());
+    const bool qos1 = pending.known && pending.qos == mqtt::QoS::at_least_once;
+    const HistoryKind kind = pending.released ? HistoryKind::pubcomp_in
+                             : qos1           ? HistoryKind::puback_in
+                                              : HistoryKind::acknowledged;
+    trail.add(record, kind, m.packet_id, pending);
   }
   void operator()(const Discarded& m) const {
     if (is_ours(m.session))
@@ -121,27 +121,27 @@ struct LogTrail::OnMutation {
   }
 };
 
-void LogTrail::take(const OpenedRecord& record) {
+void LogTrail::add_record(const OpenedRecord& record) {
   for (std::size_t i = 0; i < record.mutations.size(); ++i)
     std::visit(OnMutation{*this, record, i}, record.mutations[i]);
 }
 
-HistoryRow& LogTrail::add(const OpenedRecord& record, HistoryKind what) {
+HistoryRow& LogTrail::add(const OpenedRecord& record, HistoryKind kind) {
   if (rows_.size() >= rows_max_) rows_.pop_front();
   HistoryRow& row = rows_.emplace_back();
   row.at = record.at;
   row.lsn = record.position.lsn;
-  row.what = what;
+  row.kind = kind;
   return row;
 }
 
-void LogTrail::add(const OpenedRecord& record, HistoryKind what, std::uint16_t packet_id,
-                   const Underway& underway) {
-  HistoryRow& row = add(record, what);
+void LogTrail::add(const OpenedRecord& record, HistoryKind kind, std::uint16_t packet_id,
+                   const PendingMessage& pending) {
+  HistoryRow& row = add(record, kind);
   row.number = packet_id;
-  row.message = underway.message;
-  row.text = underway.topic;
-  row.qos = underway.qos;
+  row.message = pending.message;
+  row.text = pending.topic;
+  row.qos = pending.qos;
 }
 
 // What was taken for the client's, because it has the same session id, was of an earlier session.
@@ -154,8 +154,8 @@ void LogTrail::begin(SessionId session) {
   inflight_.clear();
 }
 
-LogTrail::Underway LogTrail::take_sequence(std::uint64_t sequence) {
-  Underway taken;
+LogTrail::PendingMessage LogTrail::take_sequence(std::uint64_t sequence) {
+  PendingMessage taken;
   if (const auto queued = queue_.find(sequence); queued != queue_.end()) {
     taken = std::move(queued->second);
     queue_.erase(queued);

@@ -20,13 +20,13 @@ class LogTrail {
   LogTrail(std::string client_id, SessionId session, std::size_t rows_max)
       : client_id_(std::move(client_id)), session_(session), rows_max_(rows_max) {}
 
-  void take(const OpenedRecord& record);
+  void add_record(const OpenedRecord& record);
   [[nodiscard]] const std::deque<HistoryRow>& rows() const { return rows_; }  // Oldest first.
 
  private:
   struct OnMutation;
   // A message on its way to the client.
-  struct Underway {
+  struct PendingMessage {
     MessageId message{};
     std::string topic;  // Empty: not known.
     mqtt::QoS qos{};
@@ -35,20 +35,20 @@ class LogTrail {
     std::uint64_t sequence = 0;
   };
 
-  HistoryRow& add(const OpenedRecord& record, HistoryKind what);
-  void add(const OpenedRecord& record, HistoryKind what, std::uint16_t packet_id,
-           const Underway& underway);
+  HistoryRow& add(const OpenedRecord& record, HistoryKind kind);
+  void add(const OpenedRecord& record, HistoryKind kind, std::uint16_t packet_id,
+           const PendingMessage& pending);
   void begin(SessionId session);
-  Underway take_sequence(std::uint64_t sequence);
+  PendingMessage take_sequence(std::uint64_t sequence);
 
   std::string client_id_;
   SessionId session_;
   bool assumed_ = true;  // The log has not said yet that the session is the client's.
   std::size_t rows_max_;
   std::deque<HistoryRow> rows_;
-  bool whole_ = false;                          // All that is queued is in queue_.
-  std::map<std::uint64_t, Underway> queue_;     // By sequence.
-  std::map<std::uint16_t, Underway> inflight_;  // By packet id.
+  bool whole_ = false;                                // All that is queued is in queue_.
+  std::map<std::uint64_t, PendingMessage> queue_;     // By sequence.
+  std::map<std::uint16_t, PendingMessage> inflight_;  // By packet id.
 };
 
 }  // namespace tandemq

@@ -22,8 +22,8 @@ namespace {
 constexpr std::size_t kQueuesMax = 100;  // Full ones, of a look.
 constexpr std::size_t kBlockedMax = 50;  // Publishers, of a look.
 constexpr std::size_t kSessionsMax = 1'000;
-constexpr std::size_t kFrontsMax = 1'000;
-constexpr std::size_t kSightingCost = 20 * SearchBudget::kItem;  // One Problems::see().
+constexpr std::size_t kWatchedSessionsMax = 1'000;
+constexpr std::size_t kObservationCost = 20 * SearchBudget::kItem;  // One Problems::record().
 
 std::string_view loss_of(const QueueReport& report) {
   if (report.has_rules && !report.bridge && report.topic.empty()) return "";
@@ -41,7 +41,7 @@ std::string_view loss_of(const QueueReport& report) {
 }
 
 // "; plc-b and 2 more cannot publish"
-std::string sentence_of(const std::set<std::string_view>& publishers) {
+std::string describe_publishers(const std::set<std::string_view>& publishers) {
   if (publishers.empty()) return {};
   const std::size_t others = publishers.size() - 1;
   return fmt::format("; {}{} cannot publish", *publishers.begin(),
@@ -56,7 +56,7 @@ std::string limit_text(const BrokerContext& context, Limit limit) {
                       : fmt::format("{} = {}", text, value);  // 0: the listener has one of its own.
 }
 
-void look_at_limits(BrokerContext& context, Instant now) {
+void check_limit_hits(BrokerContext& context, Instant now) {
   for (const LimitHits::Hit& hit : context.telemetry.limit_hits.take_recent()) {
     switch (hit.limit) {
       case Limit::max_connections:  // note_refusal() knows more.
@@ -76,36 +76,36 @@ void look_at_limits(BrokerContext& context, Instant now) {
     const bool slows = hit.limit == Limit::message_rate || hit.limit == Limit::byte_rate ||
                        hit.limit == Limit::memory_publishers;
     const std::string text = limit_text(context, hit.limit);
-    context.telemetry.notes.problems.see({slows ? ProblemKind::rate_limited : ProblemKind::limit,
-                                          hit.subject,
-                                          {},
-                                          text,
-                                          {},
-                                          hit.count},
-                                         now);
+    context.telemetry.notes.problems.record({slows ? ProblemKind::rate_limited : ProblemKind::limit,
+                                             hit.subject,
+                                             {},
+                                             text,
+                                             {},
+                                             hit.count},
+                                            now);
   }
 }
 
 // Before the limit is reached.
-void look_at_connections(BrokerContext& context, Instant now) {
+void check_connection_count(BrokerContext& context, Instant now) {
   constexpr std::uint64_t kManyPercent = 85;  // As in the doctor and the alerts.
   const std::uint64_t used = context.clients.admission.clients();
   const std::uint64_t most = context.policy.limits.of(0).max_connections;
   if (most == 0 || used * 100 < most * kManyPercent) return;
   const std::string connected = std::to_string(used);
   const std::string possible = std::to_string(most);
-  context.telemetry.notes.problems.see({ProblemKind::connections_near_limit,
-                                        context.policy.config.node_id,
-                                        {},
-                                        connected,
-                                        possible,
-                                        0},
-                                       now);
+  context.telemetry.notes.problems.record({ProblemKind::connections_near_limit,
+                                           context.policy.config.node_id,
+                                           {},
+                                           connected,
+                                           possible,
+                                           0},
+                                          now);
 }
 
 // Problems with a queue are over when its session has ended, or when it has had room for a while.
-void look_at_solved(BrokerContext& context, Instant now) {
-  constexpr Milliseconds kCalm = 10s;  // A queue that fills in bursts is one problem.
+void resolve_queue_problems(BrokerContext& context, Instant now) {
+  constexpr Milliseconds kQuietPeriod = 10s;  // A queue that fills in bursts is one problem.
   Problems& problems = context.telemetry.notes.problems;
   for (const ProblemKind kind : {ProblemKind::queue_full, ProblemKind::queue_near_limit,
                                  ProblemKind::publisher_blocked, ProblemKind::unacknowledged}) {
@@ -116,7 +116,8 @@ void look_at_solved(BrokerContext& context, Instant now) {
       const bool ended = session == nullptr && client_id.size() < Problems::kTextMax;
       const bool has_room = session != nullptr && kind != ProblemKind::unacknowledged &&
                             !context.telemetry.queue_levels.sessions().contains(session->id);
-      if (ended || (has_room && now - one.last >= kCalm)) problems.solve(kind, one.subject);
+      if (ended || (has_room && now - one.last >= kQuietPeriod))
+        problems.resolve(kind, one.subject);
     }
   }
 }
@@ -137,7 +138,7 @@ void note_sparkplug_drop(BrokerContext& context, const Drop& drop, Instant now) 
   const auto node = context.sparkplug.nodes.find(node_name(topic));
   // A full queue may also refuse the publisher.
   if (node == context.sparkplug.nodes.end() || node->second.client_id == drop.client_id) return;
-  context.telemetry.notes.problems.see(
+  context.telemetry.notes.problems.record(
       {ProblemKind::sparkplug_dropped,
        node->first,
        {},
@@ -186,10 +187,10 @@ std::size_t note_near_misses(Problems& problems, const Session& session,
   }
   for (std::size_t i = 0; i < topics.size(); ++i) {
     if (found[i].matched || found[i].miss == NearMiss::none) continue;
-    budget.spend(kSightingCost);
+    budget.spend(kObservationCost);
     const std::string text =
         fmt::format("{}' {}", excerpt(found[i].filter), describe_near_miss(found[i].miss));
-    problems.see({ProblemKind::filter_mismatch, session.client_id, {}, topics[i], text}, now);
+    problems.record({ProblemKind::filter_mismatch, session.client_id, {}, topics[i], text}, now);
   }
   return budget.spent();
 }
@@ -229,21 +230,22 @@ std::vector<std::string> full_receivers(const BrokerContext& context, std::strin
   return clients;
 }
 
-std::size_t ProblemWatch::look(BrokerContext& context, Instant now) {
-  look_at_limits(context, now);
-  look_at_connections(context, now);
-  HeldUp held_up;
-  std::size_t work = look_at_drops(context, held_up, now);
-  work += look_at_queues(context, held_up, now);
-  look_at_sessions(context, now);
-  work += look_at_topics(context, now);
-  sparkplug_.look(context, now);
-  look_at_solved(context, now);
+std::size_t ProblemWatch::poll(BrokerContext& context, Instant now) {
+  check_limit_hits(context, now);
+  check_connection_count(context, now);
+  BlockedPublishers blocked;
+  std::size_t work = check_drops(context, blocked, now);
+  work += check_queues(context, blocked, now);
+  check_unacknowledged(context, now);
+  work += check_near_misses(context, now);
+  sparkplug_.poll(context, now);
+  resolve_queue_problems(context, now);
   return work;
 }
 
-void ProblemWatch::hold_up(BrokerContext& context, HeldUp& held_up, std::string_view publisher,
-                           std::string_view topic, SearchBudget& budget, Instant now) {
+void ProblemWatch::record_blocked_publisher(BrokerContext& context, BlockedPublishers& blocked,
+                                            std::string_view publisher, std::string_view topic,
+                                            SearchBudget& budget, Instant now) {
   if (budget.is_spent()) return;
   publisher = Problems::cut(publisher);
   const Session* named = nullptr;
@@ -252,20 +254,22 @@ void ProblemWatch::hold_up(BrokerContext& context, HeldUp& held_up, std::string_
     if (Problems::cut(receiver->client_id) == publisher) continue;
     if (++count > kQueuesMax) break;
     budget.spend(SearchBudget::kItem);
-    held_up[receiver->id].insert(publisher);
+    blocked[receiver->id].insert(publisher);
     named = receiver;
   }
   if (named != nullptr)
-    context.telemetry.notes.problems.see(
+    context.telemetry.notes.problems.record(
         {ProblemKind::publisher_blocked, publisher, {}, topic, named->client_id}, now);
 }
 
-std::size_t ProblemWatch::look_at_queues(BrokerContext& context, HeldUp& held_up, Instant now) {
+std::size_t ProblemWatch::check_queues(BrokerContext& context, BlockedPublishers& blocked,
+                                       Instant now) {
   SearchBudget budget;
   for (std::size_t i = 0; i < std::min(context.backpressure.blocked.size(), kBlockedMax); ++i) {
     const Connection* publisher = context.clients.connections.find(context.backpressure.blocked[i]);
     if (publisher == nullptr) continue;
-    hold_up(context, held_up, publisher->client_id, blocked_topic(*publisher), budget, now);
+    record_blocked_publisher(context, blocked, publisher->client_id, blocked_topic(*publisher),
+                             budget, now);
   }
   std::size_t count = 0;
   for (const SessionId id : context.telemetry.queue_levels.filling()) {
@@ -276,21 +280,22 @@ std::size_t ProblemWatch::look_at_queues(BrokerContext& context, HeldUp& held_up
                            : "away for " + format_duration_roughly(now - report.away_since);
     text += fmt::format(", {} messages wait", report.messages);
     if (report.percent < QueueReport::kFullPercent) text += fmt::format(" ({} %)", report.percent);
-    const std::string harm = sentence_of(held_up[id]);
+    const std::string harm = describe_publishers(blocked[id]);
     const bool full = report.percent >= QueueReport::kFullPercent;
     if (full) text += harm.empty() ? std::string(loss_of(report)) : harm;
     Problems& problems = context.telemetry.notes.problems;
     if (full) problems.end(ProblemKind::queue_near_limit, report.client_id);
     // A queue at its limit may have room for a moment.
-    if (!full && problems.goes_on(ProblemKind::queue_full, report.client_id)) continue;
+    if (!full && problems.is_open(ProblemKind::queue_full, report.client_id)) continue;
     const ProblemKind kind = full ? ProblemKind::queue_full : ProblemKind::queue_near_limit;
-    problems.see({kind, report.client_id, {}, text, {}, 0}, now);
+    problems.record({kind, report.client_id, {}, text, {}, 0}, now);
   }
   return budget.spent();
 }
 
 // Drops has the single messages. Here the problem is reported for the client that can solve it.
-std::size_t ProblemWatch::look_at_drops(BrokerContext& context, HeldUp& held_up, Instant now) {
+std::size_t ProblemWatch::check_drops(BrokerContext& context, BlockedPublishers& blocked,
+                                      Instant now) {
   const std::deque<Drop>& drops = context.telemetry.drops.latest();
   const auto first = std::lower_bound(
       drops.begin(), drops.end(), next_drop_,
@@ -301,37 +306,37 @@ std::size_t ProblemWatch::look_at_drops(BrokerContext& context, HeldUp& held_up,
   for (auto drop = first; drop != drops.end(); ++drop) {
     next_drop_ = drop->sequence + 1;
     if (drop->reason == DropReason::outbox_full)
-      problems.see({ProblemKind::slow_reader, drop->client_id, {}, drop->topic, {}, drop->count},
-                   now);
+      problems.record({ProblemKind::slow_reader, drop->client_id, {}, drop->topic, {}, drop->count},
+                      now);
     if (drop->reason == DropReason::packet_too_large)
-      problems.see({ProblemKind::too_large, drop->client_id, {}, drop->topic, {}, drop->count},
-                   now);
+      problems.record({ProblemKind::too_large, drop->client_id, {}, drop->topic, {}, drop->count},
+                      now);
     note_sparkplug_drop(context, *drop, now);
     if (drop->invalid_topic)
-      problems.see({ProblemKind::bad_topic, drop->client_id, {}, drop->topic, {}, drop->count},
-                   now);
+      problems.record({ProblemKind::bad_topic, drop->client_id, {}, drop->topic, {}, drop->count},
+                      now);
     const Session* session = session_of_drop(context.state, *drop);
     // Of a publisher that was refused; a receiver that is full has no other one.
     if (drop->reason == DropReason::queue_full && asked++ < kBlockedMax)
       if (session == nullptr || !is_full(context, *session, 1))
-        hold_up(context, held_up, drop->client_id, drop->topic, budget, now);
+        record_blocked_publisher(context, blocked, drop->client_id, drop->topic, budget, now);
     if (drop->reason != DropReason::not_authorized) continue;
     const bool sent = session != nullptr &&
                       !is_granted(context, *session, context.clients.connections.of(session->id),
                                   Action::publish, drop->topic);
-    problems.see({ProblemKind::denied,
-                  drop->client_id,
-                  {},
-                  drop->topic,
-                  sent || session == nullptr ? "publish to" : "receive",
-                  drop->count},
-                 now);
+    problems.record({ProblemKind::denied,
+                     drop->client_id,
+                     {},
+                     drop->topic,
+                     sent || session == nullptr ? "publish to" : "receive",
+                     drop->count},
+                    now);
   }
   return budget.spent();
 }
 
 // A client that is connected and has not confirmed its oldest message for a while.
-void ProblemWatch::look_at_sessions(BrokerContext& context, Instant now) {
+void ProblemWatch::check_unacknowledged(BrokerContext& context, Instant now) {
   const std::size_t end = context.state.session_slots();
   if (next_session_ >= end) next_session_ = 0;
   for (std::size_t visits = 0; visits < kSessionsMax && next_session_ < end; ++visits) {
@@ -341,21 +346,22 @@ void ProblemWatch::look_at_sessions(BrokerContext& context, Instant now) {
                        session->outgoing.inflight_count() > 0 &&
                        session->outgoing.queued_count() > 0;
     if (!waits) {
-      if (!fronts_.empty()) fronts_.erase(id);
+      if (!oldest_inflight_.empty()) oldest_inflight_.erase(id);
       continue;
     }
     const std::uint64_t sequence = session->outgoing[0].sequence;
-    if (fronts_.size() >= kFrontsMax && !fronts_.contains(id)) continue;
-    Front& front = fronts_.try_emplace(id, Front{sequence, now}).first->second;
+    if (oldest_inflight_.size() >= kWatchedSessionsMax && !oldest_inflight_.contains(id)) continue;
+    OldestInflight& front =
+        oldest_inflight_.try_emplace(id, OldestInflight{sequence, now}).first->second;
     if (front.sequence != sequence) front = {sequence, now};
     const Milliseconds age = now - front.since;
-    if (age < kUnconfirmedMax) continue;
+    if (age < kUnacknowledgedMax) continue;
     // A stalled sink waits on purpose, and a restart would not help.
-    if (context.telemetry.notes.problems.goes_on(ProblemKind::sink_stalled, session->client_id))
+    if (context.telemetry.notes.problems.is_open(ProblemKind::sink_stalled, session->client_id))
       continue;
     const std::string since = format_duration_roughly(age);
     const std::string count = std::to_string(session->outgoing.size());
-    context.telemetry.notes.problems.see(
+    context.telemetry.notes.problems.record(
         {ProblemKind::unacknowledged, session->client_id, {}, since, count, 0}, now);
   }
 }
@@ -368,7 +374,7 @@ bool subscribes_to(const Session& session, std::string_view topic) {
   });
 }
 
-std::size_t ProblemWatch::look_at_topics(BrokerContext& context, Instant now) {
+std::size_t ProblemWatch::check_near_misses(BrokerContext& context, Instant now) {
   if (topics_.empty()) {
     topics_ = context.telemetry.unmatched.take(now);
     topic_session_ = 0;

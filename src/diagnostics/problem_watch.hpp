@@ -37,29 +37,30 @@ class SearchBudget {
 
 class ProblemWatch {
  public:
-  static constexpr Seconds kUnconfirmedMax = 60s;
+  static constexpr Seconds kUnacknowledgedMax = 60s;
 
   // Returns the work of its searches, in the unit of SearchBudget.
-  std::size_t look(BrokerContext& context, Instant now);
+  std::size_t poll(BrokerContext& context, Instant now);
 
  private:
-  // Publishers, by full receiver. The names are valid during one look().
-  using HeldUp = std::map<SessionId, std::set<std::string_view>>;
+  // Publishers, by full receiver. The names are valid during one poll().
+  using BlockedPublishers = std::map<SessionId, std::set<std::string_view>>;
   // The publisher cannot publish to the topic now, because of full receivers.
-  static void hold_up(BrokerContext& context, HeldUp& held_up, std::string_view publisher,
-                      std::string_view topic, SearchBudget& budget, Instant now);
+  static void record_blocked_publisher(BrokerContext& context, BlockedPublishers& blocked,
+                                       std::string_view publisher, std::string_view topic,
+                                       SearchBudget& budget, Instant now);
   // Those with a result return their work.
-  std::size_t look_at_queues(BrokerContext& context, HeldUp& held_up, Instant now);
-  std::size_t look_at_drops(BrokerContext& context, HeldUp& held_up, Instant now);
-  void look_at_sessions(BrokerContext& context, Instant now);
-  std::size_t look_at_topics(BrokerContext& context, Instant now);
+  std::size_t check_queues(BrokerContext& context, BlockedPublishers& blocked, Instant now);
+  std::size_t check_drops(BrokerContext& context, BlockedPublishers& blocked, Instant now);
+  void check_unacknowledged(BrokerContext& context, Instant now);
+  std::size_t check_near_misses(BrokerContext& context, Instant now);
 
   std::uint64_t next_drop_ = 1;  // Its sequence.
-  struct Front {
+  struct OldestInflight {
     std::uint64_t sequence = 0;  // Of the oldest delivery in flight,
     Instant since;               // when it was seen first.
   };
-  std::map<SessionId, Front> fronts_;
+  std::map<SessionId, OldestInflight> oldest_inflight_;
   std::size_t next_session_ = 0;
   std::vector<std::string> topics_;  // That are compared with all subscriptions,
   std::size_t topic_session_ = 0;    // from this session on.

@@ -66,42 +66,44 @@ std::string_view awaited_state(const BrokerContext& context, const Connection& c
 }
 
 // The rule of each kind says how many sightings make a problem.
-void note_while(BrokerContext& context, bool lasts, const Sighting& seen, Instant now) {
+void record_or_resolve(BrokerContext& context, bool is_present, const ProblemObservation& observed,
+                       Instant now) {
   Problems& problems = context.telemetry.notes.problems;
-  if (lasts) {
-    problems.see(seen, now);
-  } else if (problems.goes_on(seen.kind, seen.subject)) {
-    problems.solve(seen.kind, seen.subject);
+  if (is_present) {
+    problems.record(observed, now);
+  } else if (problems.is_open(observed.kind, observed.subject)) {
+    problems.resolve(observed.kind, observed.subject);
   }
 }
 
-void look_at_host(BrokerContext& context, const std::string& topic, const SparkplugHost& host,
-                  Instant now) {
+void check_host(BrokerContext& context, const std::string& topic, const SparkplugHost& host,
+                Instant now) {
   const Connection* const connection = connection_of(context, host);
   const bool listens =
       connection != nullptr && subscribes_to_nodes(*context.state.session(connection->session));
-  note_while(context, host.says_online && !listens,
-             {ProblemKind::sparkplug_host_absent,
-              parse_sparkplug(topic).node,
-              {},
-              connection == nullptr ? "no connection" : "no subscription to its nodes",
-              topic},
-             now);
+  record_or_resolve(context, host.says_online && !listens,
+                    {ProblemKind::sparkplug_host_absent,
+                     parse_sparkplug(topic).node,
+                     {},
+                     connection == nullptr ? "no connection" : "no subscription to its nodes",
+                     topic},
+                    now);
 }
 
-void look_at_node(BrokerContext& context, const std::string& name, const SparkplugNode& node,
-                  const std::string& hosts, Instant now) {
+void check_node(BrokerContext& context, const std::string& name, const SparkplugNode& node,
+                const std::string& hosts, Instant now) {
   const Connection* const connection = ready_connection(context, node.connection);
   const bool is_born = connection != nullptr && node.phase == SparkplugNode::Phase::online;
   const bool is_unborn = connection != nullptr && node.phase == SparkplugNode::Phase::connected;
-  note_while(context, is_born && node.birth_at >= node.since && node.birth_seen_by.empty(),
-             {ProblemKind::sparkplug_birth_unseen, name}, now);
-  note_while(context, is_unborn && node.data_at >= node.since,
-             {ProblemKind::sparkplug_no_birth, name}, now);
+  record_or_resolve(context, is_born && node.birth_at >= node.since && node.birth_seen_by.empty(),
+                    {ProblemKind::sparkplug_birth_unseen, name}, now);
+  record_or_resolve(context, is_unborn && node.data_at >= node.since,
+                    {ProblemKind::sparkplug_no_birth, name}, now);
   // Such a node may reconnect every few seconds, so only its birth ends the problem at once.
   const std::string_view awaited = is_unborn ? awaited_state(context, *connection) : "";
   if (is_born || !awaited.empty())
-    note_while(context, !is_born, {ProblemKind::sparkplug_waiting, name, {}, awaited, hosts}, now);
+    record_or_resolve(context, !is_born, {ProblemKind::sparkplug_waiting, name, {}, awaited, hosts},
+                      now);
 }
 
 }  // namespace
@@ -145,17 +147,17 @@ std::string takeover_summary(const SparkplugView& view) {
   return text + ".";
 }
 
-void SparkplugWatch::look(BrokerContext& context, Instant now) {
+void SparkplugWatch::poll(BrokerContext& context, Instant now) {
   SparkplugView& view = context.sparkplug;
   // Without nodes, a topic such as STATE/lamp is probably not a host's.
   if (view.nodes.empty()) return;
-  for (const auto& [topic, host] : view.hosts) look_at_host(context, topic, host, now);
+  for (const auto& [topic, host] : view.hosts) check_host(context, topic, host, now);
   std::string hosts = online_hosts(view);
   if (hosts.empty()) hosts = "none";
   auto next = view.nodes.lower_bound(next_node_);
   for (std::size_t count = 0; next != view.nodes.end() && count < kEntriesOfPage; ++count) {
     const auto& [name, node] = *next;
-    look_at_node(context, name, node, hosts, now);
+    check_node(context, name, node, hosts, now);
     const bool is_gone = node.phase == SparkplugNode::Phase::offline ||
                          (node.phase != SparkplugNode::Phase::awaited &&
                           ready_connection(context, node.connection) == nullptr);

@@ -44,7 +44,7 @@ class SparkplugWatch {
  public:
   // To be called about twice a second. Checks all hosts and the next 1,000 nodes. If the view is
   // full, it removes those of the nodes that are gone.
-  void look(BrokerContext& context, Instant now);
+  void poll(BrokerContext& context, Instant now);
 
  private:
   std::string next_node_;

@@ -18,7 +18,7 @@ std::vector<TrafficReport> list_traffic(const BrokerContext& context, SessionCur
     reports.push_back({connection->client_id, connection->origin->address,
                        connection->origin->opened_at, connection->received_count,
                        connection->sent_count, connection->received_bytes + connection->sent_bytes,
-                       connection->habits().received_qos2});
+                       connection->extras().received_qos2});
   }
   cursor.done = cursor.next >= end;
   return reports;

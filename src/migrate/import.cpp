@@ -65,8 +65,8 @@ std::string objection_to(const Step& step, const Message& message) {
   if (has_newer(step, message))
     return fmt::format("The retained message that {} has here is newer; it stays.",
                        tandemq::in_quotes(message.topic));
-  if (const auto limit = retain_blocker(step.context, message.topic, message.size()))
-    return std::string(full_text(*limit)) + ".";
+  if (const auto limit = exceeded_retained_limit(step.context, message.topic, message.size()))
+    return std::string(retained_limit_text(*limit)) + ".";
   return {};
 }
 

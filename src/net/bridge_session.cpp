@@ -109,7 +109,7 @@ void note_invalid_bridges(BrokerContext& context, Instant now) {
     const auto parsed = parse_bridges(bridge.settings, name, context.policy.config.cluster_id);
     if (parsed) continue;
     const std::string client_id = std::string(kBridgePrefix) + name;
-    context.telemetry.notes.problems.see(
+    context.telemetry.notes.problems.record(
         {ProblemKind::invalid_bridge, client_id, {}, parsed.error().text}, now);
   }
 }

@@ -35,7 +35,7 @@ struct CompareJob {
 // In pages, because clients come at the same time.
 void compare_page(Runner& runner, const std::shared_ptr<CompareJob>& work) {
   runner.post([&runner, work](Primary& primary, Instant now) {
-    if (work->filters.empty()) return work->reply(std::move(work->seeding.both));
+    if (work->filters.empty()) return work->reply(std::move(work->seeding.common_topics));
     Step step(primary.broker().context(), now, primary.effects());
     seed_bridge(step, work->client_id, work->filters.back(), work->cursor, work->seeding);
     if (work->cursor.done) {
@@ -216,17 +216,19 @@ void Bridges::watch() {
       report_refused(context, client_id, now);
       Problems& problems = context.telemetry.notes.problems;
       if (!status.reason.empty())
-        problems.see({ProblemKind::bridge_down, client_id, {}, status.reason, status.address}, now);
+        problems.record({ProblemKind::bridge_down, client_id, {}, status.reason, status.address},
+                        now);
       if (has_lost_session)
-        problems.see({ProblemKind::bridge_session_lost, client_id, {}, status.address, {}, 0}, now);
+        problems.record({ProblemKind::bridge_session_lost, client_id, {}, status.address, {}, 0},
+                        now);
       if (!status.denied.empty())
-        problems.see({ProblemKind::not_bridged,
-                      client_id,
-                      {},
-                      "the other site denies this subscription",
-                      *status.denied.begin(),
-                      0},
-                     now);
+        problems.record({ProblemKind::not_bridged,
+                         client_id,
+                         {},
+                         "the other site denies this subscription",
+                         *status.denied.begin(),
+                         0},
+                        now);
     });
   }
   watch_timer_.expires_after(kWatchInterval);

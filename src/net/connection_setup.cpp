@@ -213,10 +213,10 @@ void ConnectionSetup::refuse_handshake(ClientSocket& socket, const std::string& 
   TlsStream& tls = *socket.tls;
   Newcomer& client = newcomer_of(socket);
   callbacks_.count(NetEvent::tls_failed);
-  if (!tls.was_silent() || tls.failed_because() != TurnedAway::Why::other) {
+  if (!tls.was_silent() || tls.failed_because() != HandshakeFailed::Kind::other) {
     log_refusal("no TLS with ", *client.origin, reason);
-    callbacks_.report(TurnedAway{socket.id, tls.failed_because(), client.origin->address,
-                                 client.origin->listener.text(), reason});
+    callbacks_.report(HandshakeFailed{socket.id, tls.failed_because(), client.origin->address,
+                                      client.origin->listener.text(), reason});
   }
   release_slot(client);
   client.queued = false;
@@ -295,8 +295,9 @@ void ConnectionSetup::refuse_upgrade(ClientSocket& socket, UpgradeResponse respo
   callbacks_.count(NetEvent::websocket_refused);
   log_refusal("no WebSocket with ", *client.origin, response.reason);
   if (client.bytes.starts_with(kConnect))
-    callbacks_.report(TurnedAway{socket.id, TurnedAway::Why::no_websocket, client.origin->address,
-                                 client.origin->listener.text(), response.reason});
+    callbacks_.report(HandshakeFailed{socket.id, HandshakeFailed::Kind::no_websocket,
+                                      client.origin->address, client.origin->listener.text(),
+                                      response.reason});
   std::string().swap(client.bytes);
   begin_close(socket, Phase::flushing, response.reason);
   socket.websocket->output.put(std::move(response.bytes));

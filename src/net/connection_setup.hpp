@@ -55,8 +55,8 @@ class ConnectionSetup {
     std::function<void(ClientSocket&)> send;   // There is something in its output.
     std::function<void()> schedule_turn;
     std::function<void(NetEvent)> count;
-    std::function<void(TurnedAway&&)> report;     // To the core.
-    std::function<void(const std::string&)> log;  // Optional. A refusal, once a second at most.
+    std::function<void(HandshakeFailed&&)> report;  // To the core.
+    std::function<void(const std::string&)> log;    // Optional. A refusal, once a second at most.
   };
 
   // `limits` are those of the node.

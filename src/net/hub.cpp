@@ -54,7 +54,7 @@ ConnectionSetup::Callbacks Hub::setup_callbacks() {
   };
   callbacks.schedule_turn = [this] { schedule_turn(); };
   callbacks.count = [this](NetEvent event) { add_to(counters_.events[index(event)], 1); };
-  callbacks.report = [this](TurnedAway&& refused) { add_event(std::move(refused)); };
+  callbacks.report = [this](HandshakeFailed&& refused) { add_event(std::move(refused)); };
   callbacks.log = callbacks_.handshake_failed;
   return callbacks;
 }

@@ -52,7 +52,7 @@ void Hub::execute(ClientSocket& socket, Output& output, const Outputs& outputs) 
     socket.notify = true;
     mark_dirty(socket);
   } else if (auto* close = std::get_if<Close>(&output.action)) {
-    begin_close(socket, std::move(close->why));
+    begin_close(socket, std::move(close->cause));
   } else if (auto* route = std::get_if<RouteRef>(&output.action)) {
     fast_path_.add(socket, std::move(*route), limits_by_listener_.of(socket.listener).mount_point);
   }

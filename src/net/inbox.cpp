@@ -28,11 +28,11 @@ std::size_t publish_head_size(ByteView packet, std::size_t header_size) {
 }
 
 // TLS begins with a record of type 22 and version 3.x, HTTP with a method in capital letters.
-Speaks protocol_of(ByteView first) {
-  if (first.starts_with("\x16\x03")) return Speaks::tls;
+WireProtocol protocol_of(ByteView first) {
+  if (first.starts_with("\x16\x03")) return WireProtocol::tls;
   for (const ByteView method : {"GET ", "POST", "HEAD", "OPTI"})
-    if (first.starts_with(method)) return Speaks::http;
-  return Speaks::mqtt;
+    if (first.starts_with(method)) return WireProtocol::http;
+  return WireProtocol::mqtt;
 }
 
 }  // namespace
@@ -72,12 +72,13 @@ std::size_t Inbox::cut(ByteView bytes, ConnectionId from, std::uint32_t packet_s
   while (used < bytes.size() && !broken_) {
     const ByteView rest = bytes.substr(used);
     if (!has_connect() && used == 0) {
-      const Speaks speaks = protocol_of(rest);
-      if (speaks != Speaks::mqtt) {
-        const char* what = speaks == Speaks::tls ? "the client speaks TLS, and this port does not"
-                                                 : "the client speaks HTTP, and this port does not";
+      const WireProtocol speaks = protocol_of(rest);
+      if (speaks != WireProtocol::mqtt) {
+        const char* what = speaks == WireProtocol::tls
+                               ? "the client speaks TLS, and this port does not"
+                               : "the client speaks HTTP, and this port does not";
         fail(from, {mqtt::ReasonCode::malformed_packet, what, {}}, events);
-        std::get<Malformed>(events.back()).speaks = speaks;
+        std::get<Malformed>(events.back()).protocol = speaks;
         return used;
       }
     }

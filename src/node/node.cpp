@@ -207,7 +207,7 @@ void Node::check_as_primary(Primary& primary, std::uint64_t resident_bytes, Inst
   Problems& problems = context.telemetry.notes.problems;
   problems.end(ProblemKind::no_primary, config_.node_id);
   if (const std::string missing = std::exchange(data_.missing, {}); !missing.empty())
-    problems.see({ProblemKind::repaired, config_.node_id, {}, missing, {}, 0}, now);
+    problems.record({ProblemKind::repaired, config_.node_id, {}, missing, {}, 0}, now);
   if (disk_guard_.is_low()) note_disk(problems, config_, now);
   note_storage(problems, now);
   note_certificates(problems, certificates_.stats(clock_.wall()), now);
@@ -281,7 +281,7 @@ void Node::take_sample(BrokerContext& context, std::uint64_t resident_bytes, Ins
   stats.memory_bytes = resident_bytes;
   stats.disk_free_bytes = disk_guard_.free_bytes();
   if (pair_) stats.lag_records = pair_->status().replication.lag_records;
-  context.telemetry.notes.samples.take(std::move(stats), now);
+  context.telemetry.notes.samples.record(std::move(stats), now);
 }
 
 // If no client comes, the gap ends with the listeners being open.

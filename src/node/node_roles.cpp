@@ -171,7 +171,7 @@ void Node::set_up_broker(BrokerContext& context) {
   AuditLog& audit = admin_->audit();
   context.telemetry.audit.listen(
       [this, &audit](AuditEvent&& event) {
-        if (is_warning(event.what)) connection_log_.warn(event, event.at);
+        if (is_warning(event.kind)) connection_log_.warn(event, event.at);
         audit.put(std::move(event));
       },
       audit.active());

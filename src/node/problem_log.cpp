@@ -28,7 +28,7 @@ void note_standby(Problems& problems, const PeerStatus& peer, Instant now) {
   for (const std::string& named : {prefix, peer.address + ": "})
     if (const std::size_t at = reason.rfind(named); at != reason.npos)
       reason.erase(0, at + named.size());
-  problems.see({ProblemKind::no_standby, peer.address, {}, reason}, now);
+  problems.record({ProblemKind::no_standby, peer.address, {}, reason}, now);
 }
 
 void note_followers(Problems& problems, const PairStatus& pair, Instant now) {
@@ -36,26 +36,26 @@ void note_followers(Problems& problems, const PairStatus& pair, Instant now) {
   for (const FollowerStatus& one : pair.followers) {
     connected = connected || one.connected;
     if (one.newer_term != 0) {
-      problems.see({ProblemKind::two_primary_sites, one.node, {}, one.address}, now);
+      problems.record({ProblemKind::two_primary_sites, one.node, {}, one.address}, now);
     } else if (one.lag_time >= kFollowerBehind) {
       const std::string lacks =
           fmt::format("{} records of the last {}", one.lag_records, format_duration(one.lag_time));
-      problems.see({ProblemKind::follower_lagging, one.node, {}, lacks}, now);
+      problems.record({ProblemKind::follower_lagging, one.node, {}, lacks}, now);
     }
   }
   if (pair.followers_at.empty() || connected) return;
   if (pair.followers.empty())
-    return problems.see({ProblemKind::follower_disconnected,
-                         pair.followers_at,
-                         {},
-                         "none has come since this node leads"},
-                        now);
+    return problems.record({ProblemKind::follower_disconnected,
+                            pair.followers_at,
+                            {},
+                            "none has come since this node leads"},
+                           now);
   const FollowerStatus& last = pair.followers.front();
-  problems.see({ProblemKind::follower_disconnected,
-                last.node,
-                {},
-                fmt::format("it was here {} ago", format_duration(last.heard_ago))},
-               now);
+  problems.record({ProblemKind::follower_disconnected,
+                   last.node,
+                   {},
+                   fmt::format("it was here {} ago", format_duration(last.heard_ago))},
+                  now);
 }
 
 }  // namespace
@@ -65,7 +65,7 @@ std::string line_of(const Problem& problem) {
 }
 
 void note_disk(Problems& problems, const Config& config, Instant now) {
-  problems.see({ProblemKind::disk_full, config.node_id, {}, config.data_dir, {}, 0}, now);
+  problems.record({ProblemKind::disk_full, config.node_id, {}, config.data_dir, {}, 0}, now);
 }
 
 void note_damage(Problems& problems, const Config& config, const std::string& damage, Instant now) {
@@ -75,7 +75,7 @@ void note_damage(Problems& problems, const Config& config, const std::string& da
           ? "The node repairs itself from the other node, which must be running"
           : "If the error persists, restore a backup, or restart once with 'tandemqd --repair', "
             "which drops only the damaged data";
-  problems.see({ProblemKind::store_damaged, config.node_id, {}, damage, remedy, 0}, now);
+  problems.record({ProblemKind::store_damaged, config.node_id, {}, damage, remedy, 0}, now);
 }
 
 void note_waiting(Problems& problems, const std::string& node, const std::string& waits,
@@ -86,46 +86,47 @@ void note_waiting(Problems& problems, const std::string& node, const std::string
     return problems.end(ProblemKind::no_primary, node);
   const std::string reason = waits.substr(0, end);
   const std::string remedy = waits.substr(end + 2, waits.size() - end - 3);
-  problems.see({ProblemKind::no_primary, node, {}, reason, remedy, 0}, now);
+  problems.record({ProblemKind::no_primary, node, {}, reason, remedy, 0}, now);
 }
 
 void note_condition(Problems& problems, ProblemKind kind, const std::string& node,
                     const std::string& detail, Instant now) {
   if (detail.empty()) return problems.end(kind, node);
-  problems.see({kind, node, {}, detail, {}, 0}, now);
+  problems.record({kind, node, {}, detail, {}, 0}, now);
 }
 
 void note_certificates(Problems& problems, const std::vector<CertificateStats>& certificates,
                        Instant now) {
   for (const CertificateStats& one : certificates) {
     if (one.expires_in <= 0s) {
-      problems.see({ProblemKind::certificate_expired, one.listener, {}, {}, {}, 0}, now);
+      problems.record({ProblemKind::certificate_expired, one.listener, {}, {}, {}, 0}, now);
     } else if (one.expires_in < std::min(kRenewalWindow, one.validity / kRenewalDivisor)) {
       const std::string left = format_duration(one.expires_in);
-      problems.see({ProblemKind::certificate_expiring, one.listener, {}, left, {}, 0}, now);
+      problems.record({ProblemKind::certificate_expiring, one.listener, {}, left, {}, 0}, now);
     }
   }
 }
 
 void note_bridge_file(Problems& problems, const Config& config, bool differs, Instant now) {
   if (!differs) return problems.end(ProblemKind::bridge_file, config.node_id);
-  problems.see({ProblemKind::bridge_file, config.node_id, {}, config.bridge_file, {}, 0}, now);
+  problems.record({ProblemKind::bridge_file, config.node_id, {}, config.bridge_file, {}, 0}, now);
 }
 
 void note_nodes(Problems& problems, const std::string& node, const PairStatus& pair, Instant now) {
   const failover::Verdict& verdict = pair.failover.verdict;
   note_condition(problems, ProblemKind::unreachable, node, verdict.unreachable, now);
   if (verdict.state == failover::Verdict::State::blocked) {
-    problems.see(
+    problems.record(
         {ProblemKind::standby_not_ready, pair.peer.node, {}, verdict.reason, verdict.remedy, 0},
         now);
   } else {
     problems.end(ProblemKind::standby_not_ready, pair.peer.node);
   }
   for (const Problem& one : problems.open(ProblemKind::two_primary_sites))
-    problems.solve(ProblemKind::two_primary_sites, one.subject);  // Unless it is seen again below.
+    problems.resolve(ProblemKind::two_primary_sites,
+                     one.subject);  // Unless it is seen again below.
   if (pair.is_follower && !pair.other_site.empty())
-    problems.see({ProblemKind::two_primary_sites, pair.other_site, {}, pair.peer.address}, now);
+    problems.record({ProblemKind::two_primary_sites, pair.other_site, {}, pair.peer.address}, now);
   note_followers(problems, pair, now);
   if (!pair.is_follower) note_standby(problems, pair.peer, now);
 }
@@ -139,10 +140,10 @@ void expire_http_problems(Problems& problems, Instant now) {
 void ProblemLog::poll(BrokerContext& context, const CommitTimings& timings, Instant now) {
   limits_.poll(context.telemetry.limit_hits, now);
   log_queues(context, now, warn_);
-  watch_.look(context, now);
+  watch_.poll(context, now);
   check_commit_times(context, timings, now);
   log_sparkplug(context, now);
-  report(context.telemetry.notes.problems.look(now));
+  report(context.telemetry.notes.problems.poll(now));
 }
 
 // Once a term: when all nodes are back, or soon after the wills of the others were published.
@@ -175,15 +176,15 @@ void ProblemLog::check_commit_times(BrokerContext& context, const CommitTimings&
       disk ? fmt::format("the disk of this node needs {} ms of them", fsync_time.count())
            : fmt::format("the standby confirms late; the disk of this node needs {} ms of them",
                          fsync_time.count());
-  context.telemetry.notes.problems.see({ProblemKind::slow_commit,
-                                        disk ? context.policy.config.node_id : "standby",
-                                        {},
-                                        took,
-                                        reason},
-                                       now);
+  context.telemetry.notes.problems.record({ProblemKind::slow_commit,
+                                           disk ? context.policy.config.node_id : "standby",
+                                           {},
+                                           took,
+                                           reason},
+                                          now);
 }
 
-void ProblemLog::report(const std::vector<Problems::News>& news) {
+void ProblemLog::report(const std::vector<Problems::Update>& news) {
   for (std::size_t i = 0; i < std::min(news.size(), kProblemLinesMax); ++i) {
     const Problem& problem = news[i].problem;
     const std::string count = plural(problem.count, "time");
@@ -191,7 +192,7 @@ void ProblemLog::report(const std::vector<Problems::News>& news) {
       case Problems::Change::began:
         warn_("problem: " + line_of(problem));
         break;
-      case Problems::Change::goes_on:
+      case Problems::Change::continues:
         warn_(fmt::format("problem goes on, {} so far: {}", count, line_of(problem)));
         break;
       case Problems::Change::ended:

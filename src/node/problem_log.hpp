@@ -34,7 +34,7 @@ class ProblemLog {
  private:
   void check_commit_times(BrokerContext& context, const CommitTimings& timings, Instant now);
   void log_sparkplug(const BrokerContext& context, Instant now);
-  void report(const std::vector<Problems::News>& news);
+  void report(const std::vector<Problems::Update>& news);
 
   const Write warn_;
   const Write inform_;

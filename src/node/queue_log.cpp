@@ -17,9 +17,10 @@ constexpr std::size_t kNamedMax = 10;  // For one look: a thousand sessions may 
 
 void log_queues(BrokerContext& context, Instant now,
                 const std::function<void(const std::string&)>& warn) {
-  const std::vector<SessionId> risen = context.telemetry.queue_levels.look(context);
+  const std::vector<SessionId> risen = context.telemetry.queue_levels.poll(context);
   for (std::size_t i = 0; i < std::min(risen.size(), kNamedMax); ++i)
-    warn(sentence_of(inspect_queue(context, *context.state.session(risen[i]), now), show_log_time));
+    warn(describe_queue(inspect_queue(context, *context.state.session(risen[i]), now),
+                        show_log_time));
   const bool may_be_more = context.telemetry.queue_levels.counts()[0] > risen.size() &&
                            risen.size() >= QueueLevels::kRisenMax / QueueLevels::kPercent.size();
   if (risen.size() > kNamedMax)

@@ -83,7 +83,7 @@ void LogReceiver::take(PeerConnector::Link link, Hello&& hello) {
   handlers.frame = [this](Frame&& frame) {
     standby_.note_traffic(clock_.now());
     if (const auto* news = std::get_if<ConsoleNews>(&frame))
-      data_.notes.samples.learn(news->samples);
+      data_.notes.samples.apply_shared(news->samples);
     if (pair_.about().take(frame, peer_, clock_.now()) || pair_.reach().take(frame) ||
         pair_.forwarder().take(frame, link_))
       return;
@@ -96,8 +96,8 @@ void LogReceiver::take(PeerConnector::Link link, Hello&& hello) {
       return node_.logins.learn(logins->digests);
     }
     if (const auto* observed = std::get_if<Observed>(&frame)) {
-      data_.notes.problems.learn(observed->problems);
-      return data_.notes.visits.learn(observed->visits);
+      data_.notes.problems.apply_shared(observed->problems);
+      return data_.notes.connections.apply_shared(observed->visits);
     }
     if (data_.store->damage().found()) standby_.store_damaged();
     standby_.on_frame(std::move(frame), clock_.now());

@@ -46,7 +46,7 @@ void LogSender::take(PeerConnector::Link link, Hello&& hello) {
   logins_.begin_sharing();
   logins_begin_ = true;
   notes_.problems.share_all();
-  notes_.visits.share_all();
+  notes_.connections.share_all();
   notes_.samples.share_all();
   peer_ = link_->peer();
   peer_end_ = hello.end;
@@ -159,7 +159,7 @@ void LogSender::share_notes(Instant now) {
   if (now - notes_at_ < kNotesEvery || link_->unsent_bytes() > kUnsentBytesMax) return;
   notes_at_ = now;
   Observed observed{notes_.problems.take_unshared(kNotesOfFrame),
-                    notes_.visits.take_unshared(kNotesOfFrame)};
+                    notes_.connections.take_unshared(kNotesOfFrame)};
   if (!observed.problems.empty() || !observed.visits.empty()) link_->send(std::move(observed));
   if (std::string samples = notes_.samples.take_unshared(kNotesOfFrame); !samples.empty())
     link_->send(ConsoleNews{std::move(samples), 0, {}});

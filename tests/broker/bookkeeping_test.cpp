@@ -38,12 +38,12 @@ TEST_CASE("the search for near misses has a budget, and goes on behind a session
   for (int i = 0; i < 15; ++i)
     device.publish("own/" + std::string(240, 'x') + std::to_string(i), "x");
   const Problems& problems = lab.context().telemetry.notes.problems;
-  const std::size_t work = watch.look(lab.context(), lab.now);
+  const std::size_t work = watch.poll(lab.context(), lab.now);
   CHECK(work >= SearchBudget::kFull);
   CHECK(work < 2 * SearchBudget::kFull);
-  CHECK_FALSE(problems.goes_on(ProblemKind::filter_mismatch, "hmi"));
-  watch.look(lab.context(), lab.now);
-  CHECK(problems.goes_on(ProblemKind::filter_mismatch, "hmi"));
+  CHECK_FALSE(problems.is_open(ProblemKind::filter_mismatch, "hmi"));
+  watch.poll(lab.context(), lab.now);
+  CHECK(problems.is_open(ProblemKind::filter_mismatch, "hmi"));
 }
 
 TEST_CASE("a near miss is no problem if a later filter of the session matches") {
@@ -52,7 +52,7 @@ TEST_CASE("a near miss is no problem if a later filter of the session matches") 
   hmi.subscribe("Hall/temp");
   hmi.subscribe("hall/#");
   lab.join(v5("p")).publish("hall/temp", "21");
-  ProblemWatch().look(lab.context(), lab.now);
+  ProblemWatch().poll(lab.context(), lab.now);
   CHECK(lab.context().telemetry.notes.problems.list().empty());
 }
 
@@ -68,7 +68,7 @@ TEST_CASE("the search for full receivers stops when its budget is spent") {
   for (int i = 0; i < 20; ++i)
     lab.join(v5("p" + std::to_string(i))).send(message(long_name("t"), "x", 1, 1));
   REQUIRE(lab.context().backpressure.blocked.size() == 20);
-  CHECK(ProblemWatch().look(lab.context(), lab.now) < 2 * SearchBudget::kFull);
+  CHECK(ProblemWatch().poll(lab.context(), lab.now) < 2 * SearchBudget::kFull);
   const auto held_up = lab.context().telemetry.notes.problems.open(ProblemKind::publisher_blocked);
   CHECK(held_up.size() > 1);
   CHECK(held_up.size() < 20);
@@ -98,8 +98,8 @@ TEST_CASE("tables of diagnostics keep excerpts of long names, and still name the
   kept.push_back(drop.client_id);
   kept.push_back(drop.topic);
   for (const std::string& text : kept) CHECK(text.size() == kExcerptMax);
-  ProblemWatch().look(lab.context(), lab.now);
-  CHECK(telemetry.notes.problems.goes_on(ProblemKind::bad_topic, id));
+  ProblemWatch().poll(lab.context(), lab.now);
+  CHECK(telemetry.notes.problems.is_open(ProblemKind::bad_topic, id));
   CHECK(mqtt::OutboundAliases(10).choose(long_name("a")).alias == 0);
 }
 

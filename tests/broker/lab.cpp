@@ -65,7 +65,7 @@ void Client::take_output(Output& output, const Outputs& outputs) {
   if (const auto* route = std::get_if<RouteRef>(&output.action)) routes.push_back(*route);
   if (auto* close = std::get_if<Close>(&output.action)) {
     closed_ = true;
-    why_ = std::move(close->why);
+    why_ = std::move(close->cause);
   }
 }
 

@@ -27,10 +27,10 @@ TEST_CASE("outputs leave in order when their record is committed, not before") {
   std::vector<Outputs> out;
   gate.release(2, out);
   REQUIRE(out.size() == 1);
-  CHECK(std::get<Close>(out[0].list[0].action).why == "1");
+  CHECK(std::get<Close>(out[0].list[0].action).cause == "1");
   gate.release(3, out);
   REQUIRE(out.size() == 3);
-  CHECK(std::get<Close>(out[2].list[0].action).why == "3");
+  CHECK(std::get<Close>(out[2].list[0].action).cause == "3");
   CHECK(gate.held_count() == 0);
 }
 
@@ -72,10 +72,10 @@ TEST_CASE("each level waits for itself, and the lesser one leaves first") {
   committed.set(CommitLevel::written, 2);
   gate.release(committed, out);
   REQUIRE(out.size() == 1);
-  CHECK(std::get<Close>(out[0].list[0].action).why == "local");
+  CHECK(std::get<Close>(out[0].list[0].action).cause == "local");
   gate.release(3, out);
   REQUIRE(out.size() == 3);
-  CHECK(std::get<Close>(out[1].list[0].action).why == "written");
-  CHECK(std::get<Close>(out[2].list[0].action).why == "flushed");
+  CHECK(std::get<Close>(out[1].list[0].action).cause == "written");
+  CHECK(std::get<Close>(out[2].list[0].action).cause == "flushed");
   CHECK(gate.awaited(CommitLevel::flushed) == UINT64_MAX);
 }

@@ -38,7 +38,7 @@ TEST_CASE("each sink gets its outputs in their order, with the bodies that they 
   add(outputs, connection(2, 9), 1);
   outputs.list.emplace_back();
   outputs.list.back().connection = connection(0, 1);
-  outputs.list.back().action.emplace<Close>().why = "end";
+  outputs.list.back().action.emplace<Close>().cause = "end";
   CHECK_FALSE(have_one_sink(outputs));
   std::vector<Outputs> by_sink;
   split_outputs(std::move(outputs), by_sink);
@@ -48,7 +48,7 @@ TEST_CASE("each sink gets its outputs in their order, with the bodies that they 
   CHECK(by_sink[0].list[0].connection == connection(0, 1));
   CHECK(topic_of(by_sink[0], 0) == "a");
   CHECK(topic_of(by_sink[0], 1) == "a");
-  CHECK(std::get<Close>(by_sink[0].list[2].action).why == "end");
+  CHECK(std::get<Close>(by_sink[0].list[2].action).cause == "end");
   CHECK(by_sink[0].bodies.size() == 1);  // One reference for both receivers.
   REQUIRE(by_sink[2].list.size() == 2);
   CHECK(topic_of(by_sink[2], 0) == "a");

@@ -29,33 +29,34 @@ struct Explained {
 
 // A row as a line: the event, #packet id, topic, detail; "log" if the log has it.
 std::string line_of(const HistoryRow& row) {
-  std::string line(name(row.what));
-  if (row.number != 0 && row.what != HistoryKind::dropped)
+  std::string line(name(row.kind));
+  if (row.number != 0 && row.kind != HistoryKind::dropped)
     line += " #" + std::to_string(row.number);
-  if (is_about_message(row.what) && !row.text.empty()) line += " " + row.text;
+  if (is_about_message(row.kind) && !row.text.empty()) line += " " + row.text;
   if (const std::string detail = detail_of(row); !detail.empty()) line += " (" + detail + ")";
   return line + (row.lsn != 0 ? " log" : "");
 }
 
 Explained explain(Lab& lab, const std::string& client_id, const std::string& topic = {}) {
   const BrokerContext& context = lab.context();
-  Present present = present_of(context, client_id, topic, lab.now);
+  ClientSnapshot snapshot = snapshot_client(context, client_id, topic, lab.now);
   std::vector<HistoryRow> ring;
-  while (!present.cursor.done)
+  while (!snapshot.cursor.done)
     for (HistoryRow& row :
-         context.telemetry.history.page(present.cursor, 3, lab.primary().effects().next_lsn))
+         context.telemetry.history.page(snapshot.cursor, 3, lab.primary().effects().next_lsn))
       ring.push_back(std::move(row));
-  LogTrail trail(client_id, present.session_id, 1'000);
-  for (const Record& record : lab.records()) trail.take(*open_record(record.bytes));
-  const auto rows = add_visits(merge(std::move(ring), trail.rows()), present.visits);
+  LogTrail trail(client_id, snapshot.session_id, 1'000);
+  for (const Record& record : lab.records()) trail.add_record(*open_record(record.bytes));
+  const auto rows =
+      merge_connection_events(merge(std::move(ring), trail.rows()), snapshot.connection_events);
   Explained explained;
   for (const HistoryRow& row : rows) explained.rows.push_back(line_of(row));
-  explained.sentences = conclude(present, rows, show);
+  explained.sentences = explain_client(snapshot, rows, show);
   if (topic.empty()) return explained;
   SubscriptionCursor cursor;
   std::vector<SubscriptionReport> matching = list_subscriptions_of(context, client_id, cursor);
   std::erase_if(matching, [&](const auto& one) { return !matches(one.filter, topic); });
-  for (std::string& one : conclude_topic(present, topic, matching))
+  for (std::string& one : explain_subscriptions(snapshot, topic, matching))
     explained.sentences.push_back(std::move(one));
   return explained;
 }
@@ -197,8 +198,8 @@ TEST_CASE("of a client that is away it is not said to be denied what its next lo
   policy.uses_http = true;  // The answer may have roles.
   Lab lab(quiet(), std::move(policy));
   lab.join(v5("c", 100)).disconnect();
-  CHECK(present_of(lab.context(), "c", "a", lab.now).may_receive == true);
-  CHECK(present_of(lab.context(), "c", "secret", lab.now).may_receive == false);
+  CHECK(snapshot_client(lab.context(), "c", "a", lab.now).may_receive == true);
+  CHECK(snapshot_client(lab.context(), "c", "secret", lab.now).may_receive == false);
 }
 
 TEST_CASE("expired and purged messages are told with their reason, many as one row") {

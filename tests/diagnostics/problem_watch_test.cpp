@@ -6,7 +6,7 @@ namespace tandemq {
 namespace {
 
 std::vector<std::string> findings(Lab& lab, ProblemWatch& watch) {
-  watch.look(lab.context(), lab.now);
+  watch.poll(lab.context(), lab.now);
   std::vector<std::string> all;
   for (const Problem& one : lab.context().telemetry.notes.problems.list())
     all.push_back(one.subject + ": " + finding_of(one));
@@ -158,11 +158,11 @@ TEST_CASE("the problem of a full queue is over when its session ends, and the lo
   ProblemWatch watch;
   Problems& problems = lab.context().telemetry.notes.problems;
   fill_laptop(lab, "packing/1");
-  watch.look(lab.context(), lab.now);
-  REQUIRE(problems.look(lab.now).at(0).change == Problems::Change::began);
+  watch.poll(lab.context(), lab.now);
+  REQUIRE(problems.poll(lab.now).at(0).change == Problems::Change::began);
   lab.join(v5("laptop", 0, true)).lose();
-  watch.look(lab.context(), lab.now);
-  CHECK(problems.look(lab.now).at(0).change == Problems::Change::ended);
+  watch.poll(lab.context(), lab.now);
+  CHECK(problems.poll(lab.now).at(0).change == Problems::Change::ended);
   CHECK(problems.open(ProblemKind::queue_full).empty());
 }
 

@@ -21,13 +21,13 @@ Lines problems_of(Lab& lab) {
   ProblemWatch watch;
   Problems& problems = lab.context().telemetry.notes.problems;
   for (int i = 0; i < 12; ++i) {
-    watch.look(lab.context(), lab.now);
-    problems.look(lab.now);
+    watch.poll(lab.context(), lab.now);
+    problems.poll(lab.now);
     lab.advance(500ms);
   }
   Lines lines;
   for (const Problem& one : problems.list())
-    if (!one.over) lines.push_back(std::string(rule_of(one.kind).name) + " " + one.subject);
+    if (!one.resolved) lines.push_back(std::string(rule_of(one.kind).name) + " " + one.subject);
   return lines;
 }
 

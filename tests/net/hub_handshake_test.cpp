@@ -159,7 +159,7 @@ TEST_CASE("an end that was asked for says goodbye, behind the last packet") {
   CHECK(peer->said_goodbye());
   peer->close();
   REQUIRE(loop.run_until([&] { return loop.count<Closed>() == 1; }));
-  CHECK(loop.last<Closed>().why == "enough");
+  CHECK(loop.last<Closed>().cause == "enough");
 }
 
 TEST_CASE("the core hears nothing of a handshake that does not end") {

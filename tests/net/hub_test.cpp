@@ -195,7 +195,7 @@ TEST_CASE("an outbox far beyond its bound is told once") {
   peer->close();
   REQUIRE(loop.run_until([&] { return loop.count<Closed>() == 1; }));
   CHECK(loop.count<OutboxOverflowed>() == 1);
-  CHECK(loop.last<Closed>().why == "too slow");
+  CHECK(loop.last<Closed>().cause == "too slow");
 }
 
 TEST_CASE("large payloads that wait for a slow client are not copied into its outbox") {
@@ -300,7 +300,7 @@ TEST_CASE("the last packet reaches a client that still sends when it is closed")
   CHECK(loop.count<Closed>() == 0);  // It waits for the peer.
   peer->close();
   REQUIRE(loop.run_until([&] { return loop.count<Closed>() == 1; }));
-  CHECK(loop.last<Closed>().why == "malformed");
+  CHECK(loop.last<Closed>().cause == "malformed");
   CHECK(loop.count<Received>() == 0);
 }
 

@@ -82,7 +82,7 @@ void expect_close(Loopback& loop, Peer& peer, std::uint16_t code, const std::str
   CHECK(frames.back().payload == close_body(code));
   peer.close();
   REQUIRE(loop.run_until([&] { return loop.count<Closed>() == 1; }));
-  CHECK(loop.last<Closed>().why == why);
+  CHECK(loop.last<Closed>().cause == why);
   CHECK(loop.hub.counters().connections == 0);
 }
 

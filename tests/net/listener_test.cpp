@@ -79,7 +79,7 @@ TEST_CASE("beyond the limit are places for newcomers, and those who say nothing 
   REQUIRE(listen_socket.loop.run_until(
       [&] { return listen_socket.loop.count<Opened>() == 2 + kNewcomers; }));
   CHECK(listen_socket.loop.count<Closed>() > 0);
-  CHECK(listen_socket.loop.last<Closed>().why.find("other clients are waiting") !=
+  CHECK(listen_socket.loop.last<Closed>().cause.find("other clients are waiting") !=
         std::string::npos);
 }
 

@@ -90,7 +90,7 @@ TEST_CASE("a publisher that is closed while it is slowed down is gone at once") 
   REQUIRE(loop.run_until([&] { return !fast->read(); }));
   fast->close();
   REQUIRE(loop.run_until([&] { return loop.count<Closed>() == 1; }));
-  CHECK(loop.last<Closed>().why == "an operator");
+  CHECK(loop.last<Closed>().cause == "an operator");
   CHECK(loop.hub.counters().connections == 0);
   CHECK(loop.hub.counters().by_listener[0] == 0);
 }

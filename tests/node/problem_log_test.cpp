@@ -43,8 +43,8 @@ TEST_CASE("a standby that stays away is a problem, one that comes back is none")
         "The other node of the pair is not connected (it does not answer).");
   pair.peer.connected = true;
   note_nodes(problems, "a", pair, start + 20'000ms);
-  static_cast<void>(problems.look(start + 20'000ms));
-  CHECK(problems.list()[0].over);
+  static_cast<void>(problems.poll(start + 20'000ms));
+  CHECK(problems.list()[0].resolved);
 }
 
 TEST_CASE("a node that serves no clients says so, with what to do, until there is a primary") {
@@ -61,9 +61,9 @@ TEST_CASE("a node that serves no clients says so, with what to do, until there i
   CHECK(line_of(problems.list()[0]) ==
         "b: Serves no clients. This node sees no primary. If the other node is off: run "
         "'tandemqctl promote' here.");
-  CHECK_FALSE(problems.list()[0].over);
+  CHECK_FALSE(problems.list()[0].resolved);
   wait("", 20);
-  CHECK(problems.list()[0].over);
+  CHECK(problems.list()[0].resolved);
 }
 
 TEST_CASE("a disk that is nearly full is a problem of its node") {

@@ -80,7 +80,7 @@ void SimBridge::compare(Instant now) {
     for (TopicCursor cursor; !cursor.done;)
       seed_bridge(step, client_of(settings_), filter, cursor, seeding);
   here_.finish(now, false);
-  protocol_->on_comparison_result(seeding.both);
+  protocol_->on_comparison_result(seeding.common_topics);
 }
 
 void SimBridge::tamper(mqtt::Packet& packet) {

@@ -128,7 +128,7 @@ void AdminStreams::execute(ConnectionId id, StreamBuffer& buffer, const Output& 
     });
   }
   if (const auto* closing = std::get_if<Close>(&output.action)) {
-    buffer.put(StreamEnd{closing->why});
+    buffer.put(StreamEnd{closing->cause});
     close(id);
   }
 }

@@ -20,8 +20,8 @@ bool is_at(std::string_view address, const ClientFilter& filter) {
 // Empty: it is not remembered.
 std::string last_address(const BrokerContext& context, const std::string& client_id) {
   std::string address;
-  for (HistoryRow& row : context.telemetry.notes.visits.of(client_id))
-    if (row.what == HistoryKind::opened || row.what == HistoryKind::resumed)
+  for (HistoryRow& row : context.telemetry.notes.connections.of(client_id))
+    if (row.kind == HistoryKind::opened || row.kind == HistoryKind::resumed)
       address = std::move(row.text);
   return address;
 }

@@ -21,7 +21,7 @@ std::string similar_client(Runner& runner, const std::string& client_id) {
   for (std::size_t pages = 0; pages < kSearchedPagesMax && !cursor.done; ++pages) {
     auto page = ask_page(runner, cursor, [](const BrokerContext& context, SessionCursor& next) {
       std::vector<std::string> ids;
-      if (next.next == 0) ids = context.telemetry.notes.visits.client_ids();
+      if (next.next == 0) ids = context.telemetry.notes.connections.client_ids();
       for (SessionReport& one : list_sessions(context, next))
         ids.push_back(std::move(one.client_id));
       return ids;

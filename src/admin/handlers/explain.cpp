@@ -136,7 +136,7 @@ void add_record(const std::string& bytes, LogTrail& trail, SearchRange& range) {
     range.first_record = record->position.lsn;
     range.records_since = record->at;
   }
-  trail.take(*record);
+  trail.add_record(*record);
 }
 
 LogTrail read_log(const Store& store, const ExplainQuery& query, SessionId session,
@@ -262,7 +262,7 @@ Result<std::vector<TopicEvent>> topic_events(Runner& runner, const std::string& 
 Instant last_published(const std::vector<TopicEvent>& events) {
   Instant last;
   for (const TopicEvent& one : events)
-    if (one.row.what == HistoryKind::publish_in) last = one.row.at;
+    if (one.row.kind == HistoryKind::publish_in) last = one.row.at;
   return last;
 }
 
@@ -317,7 +317,7 @@ Result<std::vector<Json>> explain_for_topic(const AdminContext& admin, const Exp
   std::vector<Json> lines;
   const TopicEvent* last = nullptr;
   for (const TopicEvent& one : *events) {
-    if (one.row.what == HistoryKind::publish_in) last = &one;
+    if (one.row.kind == HistoryKind::publish_in) last = &one;
     Json json = row_json(one.row);
     const std::string detail = json.value("detail", std::string());
     json["client"] = one.client;
@@ -348,7 +348,7 @@ Result<std::vector<Json>> explain_for_topic(const AdminContext& admin, const Exp
     return full_receivers(std::as_const(primary.broker()).context(), topic);
   });
   if (!full) return tl::unexpected(full.error());
-  if (!full->empty()) add_note(sentence_of(StoppedTopic{query.topic, *full}));
+  if (!full->empty()) add_note(describe_blocked_topic(BlockedTopic{query.topic, *full}));
   const auto denied = ask(admin.runner, [topic = query.topic](Primary& primary, Instant) {
     std::vector<std::string> clients;
     for (const Problem& one :
@@ -371,11 +371,11 @@ Result<std::vector<Json>> explain_for_topic(const AdminContext& admin, const Exp
 // ---------------------------------------------------------------- the answer
 
 Json row_json(const HistoryRow& row) {
-  Json json{{"at", row.at.ms}, {"event", name(row.what)}};
+  Json json{{"at", row.at.ms}, {"event", name(row.kind)}};
   if (row.lsn != 0) json["lsn"] = row.lsn;
-  const bool about_message = is_about_message(row.what);
-  if (row.number != 0 && row.what != HistoryKind::dropped) json["packet_id"] = row.number;
-  if (about_message && row.what != HistoryKind::dropped) json["qos"] = static_cast<int>(row.qos);
+  const bool about_message = is_about_message(row.kind);
+  if (row.number != 0 && row.kind != HistoryKind::dropped) json["packet_id"] = row.number;
+  if (about_message && row.kind != HistoryKind::dropped) json["qos"] = static_cast<int>(row.qos);
   if (row.message != MessageId::none) json["message"] = number(row.message);
   if (about_message && !row.text.empty()) json["topic"] = row.text;
   if (const std::string detail = detail_of(row); !detail.empty()) json["detail"] = detail;
@@ -392,22 +392,22 @@ std::string search_range_note(const SearchRange& range) {
 }
 
 Result<std::vector<std::string>> topic_notes(Runner& runner, const ExplainQuery& query,
-                                             const Present& present,
+                                             const ClientSnapshot& snapshot,
                                              const std::vector<HistoryRow>& rows) {
   const auto filters = subscriptions_for(runner, query);
   if (!filters) return tl::unexpected(filters.error());
-  auto notes = conclude_topic(present, query.topic, filters->matching, filters->near);
+  auto notes = explain_subscriptions(snapshot, query.topic, filters->matching, filters->near);
   const auto past = topic_events(runner, query.topic, query.rows_max);
   if (!past) return tl::unexpected(past.error());
-  const auto late = came_too_early(present, rows, query.topic, filters->matching,
-                                   last_published(*past), show_log_time);
+  const auto late = explain_late_subscription(snapshot, rows, query.topic, filters->matching,
+                                              last_published(*past), show_log_time);
   if (late) notes.push_back(*late);
   return notes;
 }
 
 // Of a client with few subscriptions: topics whose last message came before it subscribed.
 Result<std::vector<std::string>> missed_topics(Runner& runner, const ExplainQuery& query,
-                                               const Present& present,
+                                               const ClientSnapshot& snapshot,
                                                const std::vector<HistoryRow>& rows) {
   constexpr std::size_t kSubscriptionsMax = 5;
   SubscriptionCursor cursor;
@@ -419,8 +419,8 @@ Result<std::vector<std::string>> missed_topics(Runner& runner, const ExplainQuer
     if (!is_valid_name(one.filter)) continue;  // It has a wildcard.
     const auto past = topic_events(runner, one.filter, query.rows_max);
     if (!past) return tl::unexpected(past.error());
-    const auto late =
-        came_too_early(present, rows, one.filter, {one}, last_published(*past), show_log_time);
+    const auto late = explain_late_subscription(snapshot, rows, one.filter, {one},
+                                                last_published(*past), show_log_time);
     if (late) notes.push_back(*late);
   }
   return notes;
@@ -437,25 +437,26 @@ std::string address_note(Runner& runner, const std::string& address) {
 }
 
 Result<std::vector<Json>> explain_for_client(const AdminContext& admin, const ExplainQuery& query) {
-  auto present = ask(admin.runner, [query](Primary& primary, Instant now) {
-    return present_of(std::as_const(primary.broker()).context(), query.client_id, query.topic, now);
+  auto snapshot = ask(admin.runner, [query](Primary& primary, Instant now) {
+    return snapshot_client(std::as_const(primary.broker()).context(), query.client_id, query.topic,
+                           now);
   });
-  if (!present) return tl::unexpected(present.error());
+  if (!snapshot) return tl::unexpected(snapshot.error());
   SearchRange range;
-  auto events = read_events(admin.runner, query, present->cursor, range);
+  auto events = read_events(admin.runner, query, snapshot->cursor, range);
   if (!events) return tl::unexpected(events.error());
-  const LogTrail trail = read_log(*admin.data.store, query, present->session_id, range);
+  const LogTrail trail = read_log(*admin.data.store, query, snapshot->session_id, range);
   std::vector<HistoryRow> rows =
-      add_visits(merge(std::move(*events), trail.rows()), present->visits);
+      merge_connection_events(merge(std::move(*events), trail.rows()), snapshot->connection_events);
   if (const auto found = find_topics(admin, rows); !found) return tl::unexpected(found.error());
   std::erase_if(rows, [&](const HistoryRow& row) { return row.at < query.since; });
-  if (!present->session && rows.empty())
-    present->similar = similar_client(admin.runner, query.client_id);
-  std::vector<std::string> notes = conclude(*present, rows, show_log_time);
-  if (!present->session && rows.empty() && parse_ip_address(query.client_id))
+  if (!snapshot->session && rows.empty())
+    snapshot->similar = similar_client(admin.runner, query.client_id);
+  std::vector<std::string> notes = explain_client(*snapshot, rows, show_log_time);
+  if (!snapshot->session && rows.empty() && parse_ip_address(query.client_id))
     notes.front() = address_note(admin.runner, query.client_id);
-  auto more = query.topic.empty() ? missed_topics(admin.runner, query, *present, rows)
-                                  : topic_notes(admin.runner, query, *present, rows);
+  auto more = query.topic.empty() ? missed_topics(admin.runner, query, *snapshot, rows)
+                                  : topic_notes(admin.runner, query, *snapshot, rows);
   if (!more) return tl::unexpected(more.error());
   std::move(more->begin(), more->end(), std::back_inserter(notes));
   const auto wills = will_notes(admin.runner, query);

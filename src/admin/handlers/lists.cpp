@@ -273,7 +273,7 @@ Result<RowSource> find_names(const AdminContext& admin, const Json& arguments) {
   // Clients that were refused, or whose session has ended.
   const auto past = find_noted(
       admin.runner, text, "client",
-      [](const Telemetry& telemetry) { return telemetry.notes.visits.client_ids(); },
+      [](const Telemetry& telemetry) { return telemetry.notes.connections.client_ids(); },
       [](const State& state, const std::string& id) { return state.find_session(id) != nullptr; });
   if (!past) return tl::unexpected(past.error());
   std::vector<RowSource> sources = {

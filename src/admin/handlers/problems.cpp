@@ -30,18 +30,18 @@ Json to_json(const Problem& problem) {
             {"count", problem.count},
             {"since_at", problem.since.ms},
             {"last_at", problem.last.ms},
-            {"resolved", problem.over},
+            {"resolved", problem.resolved},
             {"finding", finding_of(problem)},
             {"remedy", remedy_of(problem)}};
   if (!problem.address.empty()) json["address"] = problem.address;
-  std::string text = (problem.over ? "Resolved: " : "") + finding_of(problem);
+  std::string text = (problem.resolved ? "Resolved: " : "") + finding_of(problem);
   if (problem.others > 0) {
     json["others"] = problem.others;
     text += fmt::format(
         " Others with this kind of problem: {}. 'tandemqctl problems --all' lists them.",
         problem.others);
   }
-  if (!problem.over) text += " " + remedy_of(problem);  // It may end with a command.
+  if (!problem.resolved) text += " " + remedy_of(problem);  // It may end with a command.
   json["text"] = std::move(text);
   return json;
 }
@@ -89,7 +89,7 @@ Result<RowSource> list_problems(const AdminContext& admin, const Json& arguments
     if (!all) return end_with_error(rows, all.error());
     for (const Problem& one : each ? *all : first_of_each_kind(*all)) {
       if (!filter(one) || left == 0) continue;
-      const std::pair state(one.since, one.over);
+      const std::pair state(one.since, one.resolved);
       const auto known = shown.find({one.kind, one.subject});
       if (known != shown.end() && known->second == state) continue;
       shown[{one.kind, one.subject}] = state;

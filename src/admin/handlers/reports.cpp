@@ -93,7 +93,7 @@ Json to_json(const StatusReport& report) {
   for (const QueueReport& queue : report.fullest_queues)
     queues["fullest"].push_back({{"client", queue.client_id},
                                  {"percent", queue.percent},
-                                 {"finding", sentence_of(queue, show_log_time)}});
+                                 {"finding", describe_queue(queue, show_log_time)}});
   return {{"node", report.node_id},
           {"uptime_ms", report.uptime.count()},
           {"connections", report.connections},

@@ -53,7 +53,7 @@ bool is_refusal(std::string_view event) {
 }  // namespace
 
 Json audit_fields(const AuditEvent& event, std::string_view node_id) {
-  Json fields = begin_fields(name(event.what), event.at, node_id);
+  Json fields = begin_fields(name(event.kind), event.at, node_id);
   fields["client"] = event.client_id;
   put_text(fields, "user", event.user_name);
   put_text(fields, "address", event.address);
@@ -64,7 +64,7 @@ Json audit_fields(const AuditEvent& event, std::string_view node_id) {
   if (event.rule > 0) fields["rule"] = event.rule;
   if (event.count > 0) fields["count"] = event.count;
   if (event.reason) fields["reason_code"] = static_cast<unsigned>(*event.reason);
-  put_text(fields, "reason", event.why);
+  put_text(fields, "reason", event.cause);
   return fields;
 }
 

@@ -19,8 +19,8 @@ void seed_bridge(Step& step, std::string_view client_id, const std::string& filt
   }
   for (const TopicTree::Found& one : found) {
     const std::string topic(one.topic);
-    if (seeding.there.contains(topic)) {
-      seeding.both.insert(topic);
+    if (seeding.remote_topics.contains(topic)) {
+      seeding.common_topics.insert(topic);
       continue;
     }
     const MessageRef message = step.state.find_retained(topic);

@@ -15,8 +15,8 @@
 namespace tandemq {
 
 struct Seeding {
-  std::set<std::string> there;   // The topics that the other site has, by their names here.
-  std::set<std::string> both{};  // The result: those that this one has, too.
+  std::set<std::string> remote_topics;  // The topics that the other site has, by their names here.
+  std::set<std::string> common_topics{};  // The result: those that this one has, too.
   // The retained messages in the queue of the bridge. Unset before the first page.
   std::optional<std::unordered_set<MessageId>> queued{};
 };

@@ -29,10 +29,10 @@ std::string refused_session_of(std::string_view bridge) {
 }
 
 void keep_refused(Step& step, const Session& bridge, const Delivery& delivery,
-                  std::string_view why) {
+                  std::string_view cause) {
   if (delivery.message_id() == MessageId::none) return;  // PUBREC has given it away.
   const std::string topic = delivery.message() ? delivery.message()->topic : "";
-  step.record_problem({ProblemKind::not_bridged, bridge.client_id, {}, why, topic});
+  step.record_problem({ProblemKind::not_bridged, bridge.client_id, {}, cause, topic});
   const std::string client_id = refused_session_of(bridge.client_id);
   if (step.state.find_session(client_id) == nullptr) prepare_session(step, client_id, {});
   const Session& kept = *step.state.find_session(client_id);
@@ -48,22 +48,22 @@ void keep_refused(Step& step, const Session& bridge, const Delivery& delivery,
 }
 
 void note_not_carried(Step& step, const std::string& bridge, const std::string& topic,
-                      std::string_view why, std::uint32_t count) {
+                      std::string_view cause, std::uint32_t count) {
   step.note_drop(DropReason::not_bridged, count, bridge, topic);
-  step.record_problem({ProblemKind::not_bridged, bridge, {}, why, topic, count});
+  step.record_problem({ProblemKind::not_bridged, bridge, {}, cause, topic, count});
 }
 
 void report_refused(BrokerContext& context, const std::string& bridge, Instant now) {
   const Session* const kept = context.state.find_session(refused_session_of(bridge));
   if (kept == nullptr || kept->outgoing.size() == 0)
-    return context.telemetry.notes.problems.solve(ProblemKind::not_bridged,
-                                                  refused_session_of(bridge));
+    return context.telemetry.notes.problems.resolve(ProblemKind::not_bridged,
+                                                    refused_session_of(bridge));
   const MessageRef newest = kept->outgoing[kept->outgoing.size() - 1].message();
   const std::string topic = newest ? newest->topic : "(a topic on the disk)";
-  const std::string why =
+  const std::string cause =
       fmt::format("{} are kept until you send them again or delete them", kept->outgoing.size());
-  context.telemetry.notes.problems.see({ProblemKind::not_bridged, kept->client_id, {}, why, topic},
-                                       now);
+  context.telemetry.notes.problems.record(
+      {ProblemKind::not_bridged, kept->client_id, {}, cause, topic}, now);
 }
 
 std::size_t count_refused(const State& state, const std::string& bridge) {

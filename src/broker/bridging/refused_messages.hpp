@@ -14,12 +14,12 @@ namespace tandemq {
 
 std::string refused_session_of(std::string_view bridge);  // Client ids.
 
-// `delivery` is in flight to `bridge`, and stays so. `why`: a clause.
+// `delivery` is in flight to `bridge`, and stays so. `cause`: a clause.
 void keep_refused(Step& step, const Session& bridge, const Delivery& delivery,
-                  std::string_view why);
-// Reports messages that the link of a bridge has dropped. `why`: a clause.
+                  std::string_view cause);
+// Reports messages that the link of a bridge has dropped. `cause`: a clause.
 void note_not_carried(Step& step, const std::string& bridge, const std::string& topic,
-                      std::string_view why, std::uint32_t count);
+                      std::string_view cause, std::uint32_t count);
 // Reports a problem if the bridge keeps refused messages: only an operator sends them again.
 void report_refused(BrokerContext& context, const std::string& bridge, Instant now);
 [[nodiscard]] std::size_t count_refused(const State& state, const std::string& bridge);

@@ -75,8 +75,8 @@ std::uint64_t next_unlogged_number(Sites& sites) {
 }
 
 void note_repeated(Step& step, const Connection& connection, const std::string& topic,
-                   HistoryKind what) {
-  step.record_event(what, connection.session, mqtt::ReasonCode::success, topic);
+                   HistoryKind kind) {
+  step.record_event(kind, connection.session, mqtt::ReasonCode::success, topic);
   ++step.context.telemetry.counters.messages_repeated;
   if (connection.origin->bridge) ++step.context.sites.repeated[connection.client_id];
 }
@@ -155,8 +155,8 @@ std::vector<const Session*> withhold_from_rings(Step& step, const Message& messa
     if (!is_untrusted_bridge(target)) return false;
     if (!content) content = content_of(message.topic, message.payload);
     SiteLoops& loops = step.context.sites.untrusted_loops;
-    if (!loops.comes_back(content_for(target, *content), publisher.session, step.now,
-                          loops.between(publisher.id, target.connection->id)))
+    if (!loops.should_drop(content_for(target, *content), publisher.session, step.now,
+                           loops.between(publisher.id, target.connection->id)))
       return false;
     withheld.push_back(target.session);
     return true;
@@ -178,13 +178,13 @@ void note_departure(Step& step, const Message& message, SessionId publisher) {
     if (!leaves) continue;
     if (!content) content = content_of(message.topic, message.payload);
     if (is_untrusted_bridge(target)) {
-      step.context.sites.untrusted_loops.leaves(content_for(target, *content), publisher,
-                                                target.session_id, step.now);
+      step.context.sites.untrusted_loops.record_departure(content_for(target, *content), publisher,
+                                                          target.session_id, step.now);
     } else {
       to = to ? SessionId::none : target.session_id;
     }
   }
-  if (to) step.context.sites.loops.leaves(*content, publisher, *to, step.now);
+  if (to) step.context.sites.loops.record_departure(*content, publisher, *to, step.now);
 }
 
 Arrival arrive(Step& step, Connection& connection, const mqtt::Publish& packet) {
@@ -196,9 +196,9 @@ Arrival arrive(Step& step, Connection& connection, const mqtt::Publish& packet) 
     Arrival arrival;
     if (packet.retried) return arrival;  // Each attempt would look like another round of a ring.
     RingEvidence& evidence =
-        connection.trusted_bridge ? step.context.sites.ring : connection.change_habits().ring_in;
-    arrival.repeated = step.context.sites.loops.comes_back(content_of(packet.topic, packet.payload),
-                                                           connection.session, step.now, evidence);
+        connection.trusted_bridge ? step.context.sites.ring : connection.mutable_extras().ring_in;
+    arrival.repeated = step.context.sites.loops.should_drop(
+        content_of(packet.topic, packet.payload), connection.session, step.now, evidence);
     if (!arrival.repeated) return arrival;
     note_ring(step, connection, packet.topic);
     note_repeated(step, connection, packet.topic, HistoryKind::returned);
@@ -209,7 +209,7 @@ Arrival arrive(Step& step, Connection& connection, const mqtt::Publish& packet) 
                   digest_of(via->identity, packet)};
   const bool returned = mqtt::has_visited(*via, step.context.sites.own);
   // A tandemq has added the last name itself. Other brokers pass the property on as it is.
-  if (connection.of_tandemq && via->sites.ends_with(step.context.sites.own))
+  if (connection.is_tandemq_bridge && via->sites.ends_with(step.context.sites.own))
     step.record_problem({ProblemKind::duplicate_site_name, connection.client_id,
                          connection.origin->address, packet.topic});
   const Sites& sites = step.context.sites;
@@ -240,12 +240,12 @@ std::string forwarded_without_via(const mqtt::Properties& properties) {
   return forwarded_properties(others);
 }
 
-void take_site_message(Step& step, const SiteDigest& digest, const Message& message,
-                       SessionId publisher) {
+void remember_site_message(Step& step, const SiteDigest& digest, const Message& message,
+                           SessionId publisher) {
   Sites& sites = step.context.sites;
   const bool logged = message.id != MessageId::none;
   if (!logged && message.qos == mqtt::QoS::at_most_once) {
-    sites.order.take(*message.via, message.topic, publisher, step.now);
+    sites.order.record(*message.via, message.topic, publisher, step.now);
     sites.passing.forget(sites.passing.surplus_blocks(kPassingMax, step.now - kPassingAgeMax));
     return sites.passing.add(digest, step.now);
   }

@@ -87,8 +87,8 @@ Arrival arrive(Step& step, Connection& connection, const mqtt::Publish& packet);
 std::string forwarded_without_via(const mqtt::Properties& properties);
 
 // The message was taken. The digest is in the log if the message is.
-void take_site_message(Step& step, const SiteDigest& digest, const Message& message,
-                       SessionId publisher);
+void remember_site_message(Step& step, const SiteDigest& digest, const Message& message,
+                           SessionId publisher);
 
 // For a message that a bridge has brought without a tandemq-via: removes the untrusted bridges from
 // Routing::targets through which it goes round a ring, and returns their sessions.

@@ -3,20 +3,20 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kPlaces = 8'192;
+constexpr std::size_t kDepartureSlots = 8'192;
 constexpr Milliseconds kRingRoundMax = 10s;  // Of a ring of slow links.
 constexpr Milliseconds kUsualRound = 1s;
-constexpr std::uint32_t kJudged = 200;      // Arrivals.
+constexpr std::uint32_t kArrivalsPerWindow = 200;  // Arrivals.
 constexpr std::uint32_t kChanceRounds = 2;  // Two devices with one value do not keep in step.
 constexpr Milliseconds kRingRemembered = 10min;
 
-void judge_arrival(RingEvidence& evidence, std::uint64_t content, bool goes_round, Instant now) {
+void count_arrival(RingEvidence& evidence, std::uint64_t content, bool goes_round, Instant now) {
   if (goes_round) {
     ++evidence.returns;
-    evidence.witness = content;
+    evidence.looping_content = content;
   }
-  if (++evidence.arrivals < kJudged) return;
-  if (evidence.returns >= kJudged / 4) evidence.drops_until = now + kRingRemembered;
+  if (++evidence.arrivals < kArrivalsPerWindow) return;
+  if (evidence.returns >= kArrivalsPerWindow / 4) evidence.drops_until = now + kRingRemembered;
   evidence.arrivals = evidence.returns = 0;
 }
 
@@ -24,17 +24,17 @@ void judge_arrival(RingEvidence& evidence, std::uint64_t content, bool goes_roun
 
 SiteLoops::Departure* SiteLoops::find(std::uint64_t content, Instant now) {
   if (departures_.empty()) return nullptr;
-  Departure& left = departures_[content % kPlaces];
+  Departure& left = departures_[content % kDepartureSlots];
   return left.content == content && now - left.at <= kRingRoundMax ? &left : nullptr;
 }
 
-void SiteLoops::leaves(std::uint64_t content, SessionId from, SessionId to, Instant now) {
-  departures_.resize(kPlaces);
+void SiteLoops::record_departure(std::uint64_t content, SessionId from, SessionId to, Instant now) {
+  departures_.resize(kDepartureSlots);
   Departure* const left = find(content, now);
   if (left != nullptr && left->from != from) {
     left->at = now;
   } else {
-    departures_[content % kPlaces] = {content, now, from, to};
+    departures_[content % kDepartureSlots] = {content, now, from, to};
   }
 }
 
@@ -45,17 +45,17 @@ RingEvidence& SiteLoops::between(ConnectionId from, ConnectionId to) {
   return between_[{from, to}];
 }
 
-bool SiteLoops::comes_back(std::uint64_t content, SessionId from, Instant now,
-                           RingEvidence& evidence) {
+bool SiteLoops::should_drop(std::uint64_t content, SessionId from, Instant now,
+                            RingEvidence& evidence) {
   Departure* const left = find(content, now);
-  if (left == nullptr && content == evidence.witness) {  // A device has published it.
+  if (left == nullptr && content == evidence.looping_content) {  // A device has published it.
     evidence.drops_until = {};
     evidence.returns = 0;
   }
   const bool may_be_ours = left != nullptr && left->to != from;
   const bool returns = may_be_ours && left->from != from;
   if (returns && left->back == SessionId::none) left->back = from;
-  judge_arrival(evidence, content, returns && left->back == from && ++left->rounds > kChanceRounds,
+  count_arrival(evidence, content, returns && left->back == from && ++left->rounds > kChanceRounds,
                 now);
   // Once there is a ring, what was published at the other side goes round, too.
   const bool again = returns || (may_be_ours && now - left->at <= kUsualRound);

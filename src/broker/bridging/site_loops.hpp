@@ -22,7 +22,7 @@ namespace tandemq {
 // The evidence for a ring. Trusted bridges share one. An untrusted bridge has its own, so that it
 // cannot cause messages between others to be dropped.
 struct RingEvidence {
-  std::uint64_t witness = 0;  // The last content that went round.
+  std::uint64_t looping_content = 0;  // The last content that went round.
   std::uint32_t arrivals = 0;
   std::uint32_t returns = 0;
   Instant drops_until{};
@@ -32,9 +32,9 @@ class SiteLoops {
  public:
   // A message leaves over a bridge. `content`: a checksum of topic and payload. `from`: the session
   // that has published it. `to`: that of the bridge; none: several.
-  void leaves(std::uint64_t content, SessionId from, SessionId to, Instant now);
+  void record_departure(std::uint64_t content, SessionId from, SessionId to, Instant now);
   // A message without the property arrives from a bridge. True: drop it.
-  bool comes_back(std::uint64_t content, SessionId from, Instant now, RingEvidence& evidence);
+  bool should_drop(std::uint64_t content, SessionId from, Instant now, RingEvidence& evidence);
   // Returns the evidence from the messages that one connection publishes and another receives.
   // The reference is valid until the next call.
   RingEvidence& between(ConnectionId from, ConnectionId to);

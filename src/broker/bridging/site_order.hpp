@@ -16,7 +16,7 @@ namespace tandemq {
 class SiteOrder {
  public:
   // `via`: its tandemq-via. `path`: the session of the bridge that has brought it.
-  void take(std::string_view via, std::string_view topic, SessionId path, Instant now);
+  void record(std::string_view via, std::string_view topic, SessionId path, Instant now);
   [[nodiscard]] bool is_late(std::string_view via, std::string_view topic, SessionId path,
                              Instant now) const;
 

@@ -39,10 +39,10 @@ void Admission::set_limits(const ListenerLimits& limits) {
 
 Admission::Opened Admission::open(std::string_view address, const LimitsConfig& limits,
                                   Instant now) {
-  if (!counts_addresses_) return {Admittance::uncounted};
+  if (!counts_addresses_) return {AdmissionResult::uncounted};
   forget(now);
   const auto key = client_network(address);
-  if (!key) return {Admittance::uncounted};
+  if (!key) return {AdmissionResult::uncounted};
   Address& entry = addresses_.try_emplace(*key, rate_).first->second;
   entry.budget.fill(now);
   const std::uint32_t most = limits.connections_per_address;
@@ -51,30 +51,32 @@ Admission::Opened Admission::open(std::string_view address, const LimitsConfig& 
   if (!too_often && !too_many) {
     entry.budget.take(1);
     ++entry.connections;
-    return {Admittance::welcome};
+    return {AdmissionResult::admitted};
   }
-  const bool turned_away = entry.refused >= kRefusalsMax;
-  if (!turned_away) ++entry.refused;
-  return {too_often ? Admittance::too_often : Admittance::too_many, turned_away};
+  const bool closed_at_once = entry.refused >= kRefusalsMax;
+  if (!closed_at_once) ++entry.refused;
+  return {too_often ? AdmissionResult::too_often : AdmissionResult::too_many, closed_at_once};
 }
 
-void Admission::close(std::string_view address, Admittance was, Instant now) {
-  if (was == Admittance::uncounted || was == Admittance::turned_away || !counts_addresses_) return;
+void Admission::close(std::string_view address, AdmissionResult was, Instant now) {
+  if (was == AdmissionResult::uncounted || was == AdmissionResult::closed_at_once ||
+      !counts_addresses_)
+    return;
   const auto key = client_network(address);
   const auto found = addresses_.find(*key);
   ENSURE(found != addresses_.end(), "an address is kept as long as it has connections");
   Address& entry = found->second;
-  --(was == Admittance::welcome ? entry.connections : entry.refused);
+  --(was == AdmissionResult::admitted ? entry.connections : entry.refused);
   if (entry.is_idle() && !std::exchange(entry.queued, true)) idle_.emplace_back(*key, now);
 }
 
-Admittance Admission::count(std::string_view address, Admittance was) {
-  if (was == Admittance::turned_away) return was;
+AdmissionResult Admission::count(std::string_view address, AdmissionResult was) {
+  if (was == AdmissionResult::closed_at_once) return was;
   const auto key = client_network(address);
-  if (!counts_addresses_ || !key) return Admittance::uncounted;
-  if (was == Admittance::uncounted) was = Admittance::welcome;
+  if (!counts_addresses_ || !key) return AdmissionResult::uncounted;
+  if (was == AdmissionResult::uncounted) was = AdmissionResult::admitted;
   Address& entry = addresses_.try_emplace(*key, rate_).first->second;
-  ++(was == Admittance::welcome ? entry.connections : entry.refused);
+  ++(was == AdmissionResult::admitted ? entry.connections : entry.refused);
   return was;
 }
 
@@ -127,19 +129,19 @@ void Admission::leave(const std::string& user, std::uint16_t listener) {
 namespace {
 
 // Whether limits.max_connections of the node and of the listener leave room.
-bool has_place(const Step& step, const Connection& connection) {
+bool has_connection_slot(const Step& step, const Connection& connection) {
   const Connection* earlier = step.connection_of(connection.client_id);
-  const auto has_place_at = [&](std::uint16_t listener) {
+  const auto has_slot_at = [&](std::uint16_t listener) {
     const std::uint32_t most = step.context.policy.limits.of(listener).max_connections;
     const bool is_left =
         earlier != nullptr && (listener == 0 || earlier->origin->listener_number == listener);
     return most == 0 || step.context.clients.admission.clients(listener) < most + (is_left ? 1 : 0);
   };
   return connection.origin->admin ||
-         (has_place_at(0) && has_place_at(connection.origin->listener_number));
+         (has_slot_at(0) && has_slot_at(connection.origin->listener_number));
 }
 
-void refuse_for_lack_of_places(Step& step, Connection& connection) {
+void refuse_at_max_connections(Step& step, Connection& connection) {
   step.context.telemetry.limit_hits.add(Limit::max_connections, connection.client_id);
   refuse(step, connection, ReasonCode::quota_exceeded, kFull);
 }
@@ -148,11 +150,11 @@ void refuse_for_lack_of_places(Step& step, Connection& connection) {
 void replace_at_address(Step& step, Connection& connection) {
   const Connection* earlier = step.connection_of(connection.client_id);
   const std::string& address = connection.origin->address;
-  if (connection.welcome != Admittance::too_many || earlier == nullptr) return;
-  if (earlier->welcome != Admittance::welcome ||
+  if (connection.admission != AdmissionResult::too_many || earlier == nullptr) return;
+  if (earlier->admission != AdmissionResult::admitted ||
       client_network(earlier->origin->address) != client_network(address))
     return;
-  connection.welcome = Admittance::welcome;
+  connection.admission = AdmissionResult::admitted;
   step.context.clients.admission.replace(address);
 }
 
@@ -164,23 +166,24 @@ void admit(Step& step, Connection& connection) {
   connection.limits = &context.policy.limits.of(origin.listener_number);
   if (origin.admin) return;
   const auto opened = context.clients.admission.open(origin.address, *connection.limits, step.now);
-  connection.welcome = opened.turned_away ? Admittance::turned_away : opened.welcome;
-  if (opened.welcome == Admittance::uncounted || opened.welcome == Admittance::welcome) return;
-  const bool often = opened.welcome == Admittance::too_often;
+  connection.admission = opened.closed_at_once ? AdmissionResult::closed_at_once : opened.result;
+  if (opened.result == AdmissionResult::uncounted || opened.result == AdmissionResult::admitted)
+    return;
+  const bool often = opened.result == AdmissionResult::too_often;
   context.telemetry.limit_hits.add(
       often ? Limit::connect_rate_per_address : Limit::connections_per_address, origin.address);
-  if (opened.turned_away)
+  if (opened.closed_at_once)
     refuse(step, connection, ReasonCode::quota_exceeded, often ? kTooOften : kTooMany);
 }
 
 bool may_connect(Step& step, Connection& connection) {
   replace_at_address(step, connection);
-  if (connection.welcome == Admittance::too_many) {
+  if (connection.admission == AdmissionResult::too_many) {
     refuse(step, connection, ReasonCode::quota_exceeded, kTooMany);
-  } else if (connection.welcome == Admittance::too_often) {
+  } else if (connection.admission == AdmissionResult::too_often) {
     refuse(step, connection, ReasonCode::connection_rate_exceeded, kTooOften, Refusal::temporary);
-  } else if (!has_place(step, connection)) {
-    refuse_for_lack_of_places(step, connection);
+  } else if (!has_connection_slot(step, connection)) {
+    refuse_at_max_connections(step, connection);
   } else if (step.context.backpressure.memory.refuses_connections() && !connection.origin->admin &&
              step.connection_of(connection.client_id) == nullptr) {
     step.context.telemetry.limit_hits.add(Limit::memory_connections, connection.origin->address);
@@ -192,10 +195,11 @@ bool may_connect(Step& step, Connection& connection) {
   return false;
 }
 
-bool may_enter(Step& step, Connection& connection) {
+bool may_log_in(Step& step, Connection& connection) {
   BrokerContext& context = step.context;
-  if (!has_place(step, connection)) {  // Others may have connected during the password check.
-    refuse_for_lack_of_places(step, connection);
+  if (!has_connection_slot(step,
+                           connection)) {  // Others may have connected during the password check.
+    refuse_at_max_connections(step, connection);
     return false;
   }
   const std::string& user = connection.user_name;
@@ -210,7 +214,7 @@ bool may_enter(Step& step, Connection& connection) {
   return false;
 }
 
-bool may_keep(Step& step, Connection& connection, const mqtt::Connect& packet) {
+bool may_store_session(Step& step, Connection& connection, const mqtt::Connect& packet) {
   if (connection.origin->admin) return true;
   const LimitsConfig& limits = step.context.policy.config.limits;
   const auto refuse_by = [&](Limit limit, const std::string& subject) {
@@ -255,7 +259,7 @@ void leave(BrokerContext& context, const Connection& connection) {
 
 void forget(Step& step, const Connection& connection) {
   if (connection.held) std::erase(step.context.backpressure.held, connection.id);
-  step.context.clients.admission.close(connection.origin->address, connection.welcome, step.now);
+  step.context.clients.admission.close(connection.origin->address, connection.admission, step.now);
 }
 
 void recount_clients(BrokerContext& context) {
@@ -263,7 +267,7 @@ void recount_clients(BrokerContext& context) {
   context.clients.connections.for_each([&](Connection& one) {
     one.limits = &context.policy.limits.of(one.origin->listener_number);
     if (one.origin->admin) return;
-    one.welcome = context.clients.admission.count(one.origin->address, one.welcome);
+    one.admission = context.clients.admission.count(one.origin->address, one.admission);
     if (one.phase == ConnectionPhase::ready) enter(context, one);
   });
 }

@@ -28,12 +28,12 @@ struct BrokerContext;
 struct Connection;
 
 // How a new connection is treated.
-enum class Admittance : std::uint8_t {
+enum class AdmissionResult : std::uint8_t {
   uncounted,  // No limit needs the count, or it has no IP address.
-  welcome,
+  admitted,
   too_many,  // Refused when it sends its CONNECT; so is the next one.
   too_often,
-  turned_away,  // Closed at once: too many wait for their refusal.
+  closed_at_once,  // Closed at once: too many wait for their refusal.
 };
 
 class Admission {
@@ -47,14 +47,14 @@ class Admission {
   void set_limits(const ListenerLimits& limits);
 
   struct Opened {
-    Admittance welcome{};
-    bool turned_away = false;  // With too_many and too_often.
+    AdmissionResult result{};
+    bool closed_at_once = false;  // With too_many and too_often.
   };
   // Counts a new connection. `limits` are those of its listener.
   Opened open(std::string_view address, const LimitsConfig& limits, Instant now);
-  void close(std::string_view address, Admittance was, Instant now);
+  void close(std::string_view address, AdmissionResult was, Instant now);
   // Counts a connection again after set_limits(), and returns how it is treated now.
-  [[nodiscard]] Admittance count(std::string_view address, Admittance was);
+  [[nodiscard]] AdmissionResult count(std::string_view address, AdmissionResult was);
   // A connection that was too_many replaces another one of its address, and becomes welcome.
   void replace(std::string_view address);
 
@@ -97,9 +97,9 @@ void admit(Step& step, Connection& connection);
 // The connection has sent its CONNECT. False: it was refused.
 bool may_connect(Step& step, Connection& connection);
 // The client has logged in. False: it was refused.
-bool may_enter(Step& step, Connection& connection);
+bool may_log_in(Step& step, Connection& connection);
 // Whether the limits allow its persistent session and its will. False: it was refused.
-bool may_keep(Step& step, Connection& connection, const mqtt::Connect& packet);
+bool may_store_session(Step& step, Connection& connection, const mqtt::Connect& packet);
 // From enter() to leave() the connection counts as a client.
 void enter(BrokerContext& context, const Connection& connection);
 void leave(BrokerContext& context, const Connection& connection);

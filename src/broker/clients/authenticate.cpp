@@ -91,9 +91,9 @@ void authenticate(Step& step, Connection& connection, const mqtt::Auth& packet) 
     return refuse(step, connection, ReasonCode::protocol_error,
                   "AUTH needs the Authentication Method of the CONNECT");
   const bool begins = packet.reason == ReasonCode::reauthenticate;
-  const bool goes_on = packet.reason == ReasonCode::continue_authentication;
+  const bool continues = packet.reason == ReasonCode::continue_authentication;
   const bool exchange = connection.login->scram != nullptr;
-  if (begins == exchange || begins == goes_on)
+  if (begins == exchange || begins == continues)
     return refuse(step, connection, ReasonCode::protocol_error, "AUTH out of turn");
   if (begins) begin_exchange(connection);
   continue_exchange(step, connection, packet.properties);

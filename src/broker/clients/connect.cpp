@@ -69,11 +69,12 @@ void apply_settings(const BrokerContext& context, Connection& connection,
   };
   // The bridges of Mosquitto 2.0 do not send an expiry with 5.0 either. They ask for a session that
   // lasts, and would lose what is published while the link is down.
-  const bool may_say = connection.is_v5() && !connection.bridge;
-  const std::uint32_t unsaid = packet.clean_start || may_say     ? 0
-                               : limits.session_expiry_v3_s == 0 ? kNeverExpires
-                                                                 : limits.session_expiry_v3_s;
-  const std::uint32_t expiry_s = number(PropertyId::session_expiry_interval, unsaid);
+  const bool can_send_expiry = connection.is_v5() && !connection.bridge;
+  const std::uint32_t default_expiry_s = packet.clean_start || can_send_expiry ? 0
+                                         : limits.session_expiry_v3_s == 0
+                                             ? kNeverExpires
+                                             : limits.session_expiry_v3_s;
+  const std::uint32_t expiry_s = number(PropertyId::session_expiry_interval, default_expiry_s);
   connection.session_expiry_s =
       connection.origin->admin ? expiry_s : std::min(expiry_s, limits.max_session_expiry_s);
   connection.receive_maximum =
@@ -114,7 +115,7 @@ void end_earlier_connection(Step& step, const Connection& connection) {
 
 // Ends the earlier connection, and the session if the client wants a new one [MQTT-3.1.2-4] or if
 // it has expired. False: the session takes more than this step to end.
-bool make_way(Step& step, Connection& connection, bool clean_start) {
+bool end_previous_session(Step& step, Connection& connection, bool clean_start) {
   end_earlier_connection(step, connection);
   const Session* session = step.state.find_session(connection.client_id);
   // An expiry of 0 marks a session that is partly deleted, perhaps by a node with a later clock.
@@ -155,11 +156,12 @@ bool drops_will(const Step& step, const Connection& connection) {
 // False: the connection was refused.
 bool check_will(Step& step, Connection& connection, mqtt::Connect& packet) {
   const std::string& topic = packet.will->topic;
-  const ReasonCode problem = will_problem(step.context, *connection.limits, *packet.will);
+  const ReasonCode problem = will_error(step.context, *connection.limits, *packet.will);
   // A will outlives its connection, and with it the roles of this login and the listener's rules.
   const Access& access = *step.context.policy.access;
   const bool denied = (access.logins_supply_roles() || access.rules_differ()) &&
-                      !connection.origin->admin && !may(step, connection, Action::publish, topic);
+                      !connection.origin->admin &&
+                      !authorize(step, connection, Action::publish, topic);
   if (problem == ReasonCode::success && !denied) return true;
   // A bridge works without its state topic. Rules of a listener work as in Mosquitto, which drops
   // the will.
@@ -216,7 +218,7 @@ void connect(Step& step, Connection& connection, mqtt::Connect packet) {
   connection.bridge = packet.bridge || connection.origin->bridge || claims_bridge(packet) ||
                       (connection.is_v5() && packet.will &&
                        packet.will->topic.starts_with("$SYS/broker/connection/"));
-  connection.of_tandemq = claims_bridge(packet);
+  connection.is_tandemq_bridge = claims_bridge(packet);
   connection.phase = ConnectionPhase::verifying;
   apply_settings(step.context, connection, packet);
   connection.client_id =
@@ -238,7 +240,7 @@ void connect(Step& step, Connection& connection, mqtt::Connect packet) {
     return refuse(step, connection, ReasonCode::client_identifier_not_valid,
                   "an empty client id is not allowed here");
   if (packet.will) {
-    const ReasonCode problem = will_problem(step.context, *connection.limits, *packet.will);
+    const ReasonCode problem = will_error(step.context, *connection.limits, *packet.will);
     if (problem != ReasonCode::success && !drops_will(step, connection))
       return refuse(step, connection, problem, "the will cannot be accepted");
   }
@@ -261,8 +263,8 @@ void accept(Step& step, Connection& connection, std::string_view data) {
   if (mqtt::encoded_size(connack, connection.version) > connection.packet_size_max)
     return close(step, connection, "its Maximum Packet Size is too small for CONNACK");
 
-  if (const std::string why = sink_refusal(step, connection, *packet); !why.empty())
-    return refuse(step, connection, ReasonCode::client_identifier_not_valid, why);
+  if (const std::string cause = sink_refusal(step, connection, *packet); !cause.empty())
+    return refuse(step, connection, ReasonCode::client_identifier_not_valid, cause);
   if (step.context.backpressure.disk_low && connection.session_expiry_s > 0 &&
       (packet->clean_start || step.state.find_session(connection.client_id) == nullptr))
     return refuse(step, connection, ReasonCode::quota_exceeded, kDiskFull, Refusal::temporary);
@@ -272,14 +274,14 @@ void accept(Step& step, Connection& connection, std::string_view data) {
     return refuse(step, connection, ReasonCode::not_authorized,
                   "the session of this client id belongs to another user (auth.sessions_by_user); "
                   "'tandemqctl sessions delete' ends it");
-  if (!may_enter(step, connection) || !may_keep(step, connection, *packet)) return;
+  if (!may_log_in(step, connection) || !may_store_session(step, connection, *packet)) return;
   const bool has_gone = has_given_up(connection);
   if (has_gone && step.connection_of(connection.client_id) != nullptr)
     return close(step, connection, "its client had disconnected, and has connected again");
 
   resume_client(step, connection.client_id);
-  take_back_will(step, connection, packet->will && !has_gone ? &*packet->will : nullptr);
-  if (!make_way(step, connection, packet->clean_start))
+  cancel_waiting_will(step, connection, packet->will && !has_gone ? &*packet->will : nullptr);
+  if (!end_previous_session(step, connection, packet->clean_start))
     return await_end(step, step.state.find_session(connection.client_id)->id, connection,
                      std::move(packet), data);
   const bool present = open_session(step, connection);

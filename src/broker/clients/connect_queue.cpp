@@ -37,7 +37,7 @@ void serve(Step& step, Connection& connection) {
 
 void receive_connect(Step& step, Connection& connection, mqtt::Connect packet) {
   connection.version = packet.version;  // It may be refused before connect().
-  connection.is_awaited_host = takes_place_of_host(step.context, packet);
+  connection.is_awaited_host = claim_host_priority(step.context, packet);
   ConnectQueue& queue = step.context.clients.connect_queue;
   // If the client has hung up, what follows its CONNECT decides whether it is served.
   if (!connection.hung_up && queue.empty() && queue.served < kConnectsAtOnce) {

@@ -63,19 +63,19 @@ bool end_page(Step& step, SessionId id, Ending& ending) {
 }  // namespace
 
 bool end_session(Step& step, SessionId id, DropReason reason) {
-  auto& under_way = step.context.ongoing.leaving.ending;
-  if (under_way.contains(id)) return false;
-  Ending ending{reason, hand_over_of(*step.state.session(id), Leaving::for_good), {}};
+  auto& in_progress = step.context.ongoing.leaving.ending;
+  if (in_progress.contains(id)) return false;
+  Ending ending{reason, hand_over_of(*step.state.session(id), Leaving::permanently), {}};
   if (end_page(step, id, ending)) return true;
   step.apply(SessionSuspended{id, 0, step.now});  // So it ends even if this process stops first.
-  under_way.emplace(id, std::move(ending));
+  in_progress.emplace(id, std::move(ending));
   return false;
 }
 
 void end_session_at_once(Step& step, SessionId id, DropReason reason) {
-  auto& under_way = step.context.ongoing.leaving.ending;
+  auto& in_progress = step.context.ongoing.leaving.ending;
   if (end_session(step, id, reason)) return;
-  while (under_way.contains(id)) continue_ending(step);
+  while (in_progress.contains(id)) continue_ending(step);
 }
 
 void await_end(Step& step, SessionId session, Connection& connection,
@@ -86,12 +86,12 @@ void await_end(Step& step, SessionId session, Connection& connection,
 }
 
 void continue_ending(Step& step) {
-  auto& under_way = step.context.ongoing.leaving.ending;
-  if (under_way.empty()) return;
-  const auto first = under_way.begin();
+  auto& in_progress = step.context.ongoing.leaving.ending;
+  if (in_progress.empty()) return;
+  const auto first = in_progress.begin();
   if (!end_page(step, first->first, first->second)) return;
   const auto successors = std::move(first->second.successors);
-  under_way.erase(first);
+  in_progress.erase(first);
   for (const auto& successor : successors)
     step.run_or_defer([successor](Step& later) {
       Connection* connection = later.context.clients.connections.find(successor.first);

@@ -34,9 +34,9 @@ void check_keep_alive(Step& step, Connection& connection, const Due& due) {
   check_bridge_claim(step, connection);
   const Milliseconds allowed = connection.keep_alive_s * 1'500ms;
   // Silence means nothing while the broker does not read from the connection.
-  const bool waits = connection.unread || connection.held;
+  const bool waits = connection.read_paused || connection.held;
   Instant active_at = waits ? step.now : connection.received_at;
-  active_at = std::max(active_at, connection.habits().pauses.until);
+  active_at = std::max(active_at, connection.extras().pauses.until);
   const Instant until = active_at + allowed;
   if (until > step.now) return step.context.deadlines.timers.set(until, due);
   if (until > step.context.ongoing.events_until)  // A packet of the client may wait for its step.
@@ -71,7 +71,7 @@ void check_connection(Step& step, const Due& due) {
   if (due.kind == Due::Kind::keep_alive) return check_keep_alive(step, *connection, due);
   if (due.kind == Due::Kind::login) return check_login(step, *connection);
   if (due.kind == Due::Kind::blocked) return check_blocked(step, *connection, due);
-  if (due.kind == Due::Kind::refusal) return refuse_late(step, *connection, due);
+  if (due.kind == Due::Kind::refusal) return send_delayed_refusal(step, *connection, due);
   if (connection->phase == ConnectionPhase::verifying)
     return check_login_wait(step, *connection, due);
   const bool waits =

@@ -22,8 +22,8 @@ using mqtt::ReasonCode;
 namespace {
 
 // The answer of auth.http_url goes only to the log, because it may reveal which users exist.
-std::string_view reason_for_client(std::string_view why) {
-  return why.starts_with("auth.http_url") ? std::string_view(kWrongPassword) : why;
+std::string_view reason_for_client(std::string_view cause) {
+  return cause.starts_with("auth.http_url") ? std::string_view(kWrongPassword) : cause;
 }
 
 // libmosquitto never connects again after a DISCONNECT (docs/CLIENTS.md).
@@ -48,65 +48,67 @@ void disconnect(Step& step, Connection& connection, const mqtt::Disconnect& pack
     connection.session_expiry_s =
         std::min(*expiry_s, step.context.policy.config.limits.max_session_expiry_s);
   }
-  const bool goodbye = !connection.is_v5() || packet.reason == ReasonCode::success;
+  const bool is_normal = !connection.is_v5() || packet.reason == ReasonCode::success;
   close(step, connection, fmt::format("disconnected by the client: {}", name(packet.reason)),
-        goodbye ? WillFate::discard : WillFate::publish, packet.reason);
+        is_normal ? WillFate::discard : WillFate::publish, packet.reason);
 }
 
-void refuse(Step& step, Connection& connection, ReasonCode reason, std::string_view why,
+void refuse(Step& step, Connection& connection, ReasonCode reason, std::string_view cause,
             Refusal refusal) {
   if (connection.phase == ConnectionPhase::closing) return;
   const bool accepted = connection.phase == ConnectionPhase::ready;
   if (!accepted) ++step.context.telemetry.counters.connections_refused;
-  note_refusal(step, connection, reason, why);
+  note_refusal(step, connection, reason, cause);
   if (!accepted && connection.phase != ConnectionPhase::opened) {
     // Of a bad packet behind the CONNECT: its reasons belong in DISCONNECT (3.2.2.2).
     if (!mqtt::allowed_in(reason, mqtt::PacketType::connack)) reason = ReasonCode::protocol_error;
     step.record_event(HistoryKind::refused, SessionId::none, reason, connection.client_id);
-    step.context.telemetry.notes.visits.add(connection.client_id, step.now, HistoryKind::refused,
-                                            static_cast<std::uint8_t>(reason), why);
+    step.context.telemetry.notes.connections.add(connection.client_id, step.now,
+                                                 HistoryKind::refused,
+                                                 static_cast<std::uint8_t>(reason), cause);
     // If 3.1 and 3.1.1 have no return code for the reason, the connection is just closed.
     if ((connection.is_v5() || mqtt::connack_code_311(reason)) &&
-        (refusal == Refusal::lasting || always_retries(connection))) {
+        (refusal == Refusal::permanent || always_retries(connection))) {
       step.send(connection, Accepted{connection.version, 0});
       step.send_packet(
           connection,
-          mqtt::Connack{false, reason, step.reason_string(connection, reason_for_client(why))});
+          mqtt::Connack{false, reason, step.reason_string(connection, reason_for_client(cause))});
     }
   } else if (accepted && connection.is_v5()) {
-    send_disconnect(step, connection, reason, why);
+    send_disconnect(step, connection, reason, cause);
   }
   std::string text(name(reason));
-  if (!why.empty()) text.append(": ").append(why);
+  if (!cause.empty()) text.append(": ").append(cause);
   close(step, connection, std::move(text), WillFate::publish, reason);
 }
 
-void send_disconnect(Step& step, Connection& connection, ReasonCode reason, std::string_view why) {
+void send_disconnect(Step& step, Connection& connection, ReasonCode reason,
+                     std::string_view cause) {
   if (withholds_disconnect(connection, reason)) return;
   // Of a second CONNECT that is wrong in itself: its reasons belong in CONNACK (3.14.2.1).
   if (!mqtt::allowed_in(reason, mqtt::PacketType::disconnect)) reason = ReasonCode::protocol_error;
-  mqtt::Properties properties = step.reason_string(connection, why);
+  mqtt::Properties properties = step.reason_string(connection, cause);
   const std::string& reference = step.context.policy.config.mqtt.server_reference;
   if (reason == ReasonCode::use_another_server && !reference.empty())
     properties.add(PropertyId::server_reference, reference);
   step.send_packet(connection, mqtt::Disconnect{reason, std::move(properties)});
 }
 
-void close(Step& step, Connection& connection, std::string why, WillFate will_fate,
+void close(Step& step, Connection& connection, std::string cause, WillFate will_fate,
            std::optional<ReasonCode> reason) {
   if (connection.phase == ConnectionPhase::closing) return;
-  audit_end(step, connection, reason, why);
+  audit_end(step, connection, reason, cause);
   const bool was_ready = connection.phase == ConnectionPhase::ready;
   revoke_routes(step.context, connection);
   if (was_ready) leave(step.context, connection);
   if (was_ready && will_fate == WillFate::publish && reason != ReasonCode::session_taken_over)
-    note_loss(step, connection, why);
+    note_loss(step, connection, cause);
   if (connection.phase == ConnectionPhase::verifying) step.context.logins.remove(connection.id);
   connection.phase = ConnectionPhase::closing;
-  if (step.context.telemetry.trace.active()) step.trace(connection, {}, "closed: " + why);
+  if (step.context.telemetry.trace.active()) step.trace(connection, {}, "closed: " + cause);
   if (connection.session != SessionId::none)
-    step.record_event(HistoryKind::suspended, connection.session, {}, why);
-  step.send(connection, Close{std::move(why)});
+    step.record_event(HistoryKind::suspended, connection.session, {}, cause);
+  step.send(connection, Close{std::move(cause)});
   detach(step, connection, will_fate);
   if (was_ready) publish_owed_death(step, connection);
 }

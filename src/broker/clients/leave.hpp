@@ -21,19 +21,19 @@ void disconnect(Step& step, Connection& connection, const mqtt::Disconnect& pack
 bool always_retries(const Connection& connection);
 
 enum class Refusal : std::uint8_t {
-  lasting,
+  permanent,
   temporary,  // Of a CONNECT. It gets no CONNACK, after which some clients never try again.
 };
 
 // Sends the reason, if the version of MQTT has an answer for it, and closes. [MQTT-4.13.1-1],
 // [MQTT-4.13.2-1]. Logs and counters have the reason even if the client does not get it.
-void refuse(Step& step, Connection& connection, mqtt::ReasonCode reason, std::string_view why,
-            Refusal refusal = Refusal::lasting);
+void refuse(Step& step, Connection& connection, mqtt::ReasonCode reason, std::string_view cause,
+            Refusal refusal = Refusal::permanent);
 // For clients of MQTT 5. Sends no DISCONNECT if the client should come back and might not.
 void send_disconnect(Step& step, Connection& connection, mqtt::ReasonCode reason,
-                     std::string_view why);
+                     std::string_view cause);
 // Closes without a reply.
-void close(Step& step, Connection& connection, std::string why,
+void close(Step& step, Connection& connection, std::string cause,
            WillFate will_fate = WillFate::publish,
            std::optional<mqtt::ReasonCode> reason = std::nullopt);
 

@@ -14,12 +14,12 @@
 
 namespace tandemq {
 
-LoginCheck* LoginDesk::find(const LoginDigest& digest) {
+LoginCheck* LoginPool::find(const LoginDigest& digest) {
   const auto found = std::ranges::find(checks, digest, &LoginCheck::digest);
   return found == checks.end() ? nullptr : &*found;
 }
 
-std::optional<LoginCheck> LoginDesk::take(ConnectionId connection) {
+std::optional<LoginCheck> LoginPool::take(ConnectionId connection) {
   const auto found = std::ranges::find(checks, connection, &LoginCheck::connection);
   if (found == checks.end()) return std::nullopt;
   LoginCheck check = std::move(*found);
@@ -55,9 +55,9 @@ void Logins::remove(ConnectionId connection) {
 
 std::size_t Logins::waiting() const {
   std::size_t count = held.size();
-  for (const LoginDesk* desk : {&hashes, &remote}) {
-    count += desk->waiting.size();
-    for (const LoginCheck& check : desk->checks) count += check.behind.size();
+  for (const LoginPool* pool : {&hashes, &remote}) {
+    count += pool->waiting.size();
+    for (const LoginCheck& check : pool->checks) count += check.behind.size();
   }
   return count;
 }
@@ -121,20 +121,20 @@ Connection* waiting_connection(const Step& step, ConnectionId id) {
 // The same wrong login again is not a new guess. Reports it, so that the operator finds the device.
 void note_repeated(Step& step, const Connection& connection, const LoginDigest& digest) {
   ++step.context.telemetry.counters.logins_repeated;
-  AuditEvent event = audit_event(step, connection, AuditEvent::What::login_repeated);
+  AuditEvent event = audit_event(step, connection, AuditEvent::Kind::login_repeated);
   event.count = step.context.logins.repeated.add(
       {digest, event.client_id, event.user_name, event.address, 0, step.now});
   std::uint64_t reported = 10;
   while (reported < event.count) reported *= 10;
   if (event.count != reported) return;
-  event.why = fmt::format(
+  event.cause = fmt::format(
       "client '{}' from {} keeps trying the same wrong password of user '{}', {} times so far",
       event.client_id, event.address, event.user_name, event.count);
   step.context.telemetry.audit.report(std::move(event));
 }
 
 // True: the login needed no check, and is answered.
-bool answer_at_once(Step& step, Connection& connection, const Login& login) {
+bool respond_at_once(Step& step, Connection& connection, const Login& login) {
   BrokerContext& context = step.context;
   if (login.kind == Login::Kind::granted) {
     connection.user_name = login.user;
@@ -162,7 +162,7 @@ bool answer_at_once(Step& step, Connection& connection, const Login& login) {
   return true;
 }
 
-LoginDesk& desk_of(BrokerContext& context, const Login& login) {
+LoginPool& pool_of(BrokerContext& context, const Login& login) {
   return login.check->remote() != nullptr ? context.logins.remote : context.logins.hashes;
 }
 
@@ -174,7 +174,7 @@ void refuse_busy(Step& step, Connection& connection) {
 // Holds a login that cannot be checked now, and sets the timer of its next attempt. Returns false
 // if the login has to be refused instead: its time is over, there is no room, or its client
 // retries.
-bool hold_login(Step& step, Connection& connection, ReasonCode reason, std::string_view why) {
+bool hold_login(Step& step, Connection& connection, ReasonCode reason, std::string_view cause) {
   if (always_retries(connection)) return false;
   const Milliseconds waited = step.now - connection.waits_since;
   const Instant retry_at = step.now + std::clamp(waited / 2, kRetryMin, kRetryMax);
@@ -183,23 +183,23 @@ bool hold_login(Step& step, Connection& connection, ReasonCode reason, std::stri
                                     network_of(connection.origin->address), false))
     return false;
   // Reported now, because the client may give up before the last attempt.
-  note_refusal(step, connection, reason, std::string(why) + "; the broker tries its login again");
+  note_refusal(step, connection, reason, std::string(cause) + "; the broker tries its login again");
   step.context.deadlines.timers.set(retry_at, {Due::Kind::login, number(connection.id), {}});
   return true;
 }
 
-void refuse_braked(Step& step, Connection& connection) {
+void refuse_throttled(Step& step, Connection& connection) {
   ++step.context.telemetry.counters.logins_throttled;
   refuse(step, connection, ReasonCode::connection_rate_exceeded,
          "too many different wrong logins came from this address, try again later");
 }
 
-void let_wait(Step& step, Connection& connection, const Login& login) {
+void enqueue_login(Step& step, Connection& connection, const Login& login) {
   if (connection.waits_since.is_never()) connection.waits_since = step.now;
   const Session* session = step.state.find_session(connection.client_id);
   const bool known =
       connection.is_awaited_host || (session != nullptr && !session->filters.empty());
-  LoginQueue& queue = desk_of(step.context, login).waiting;
+  LoginQueue& queue = pool_of(step.context, login).waiting;
   if (!queue.put({connection.id, connection.waits_since}, network_of(connection.origin->address),
                  known) &&
       !hold_login(step, connection, ReasonCode::server_busy, kLoginsBusy))
@@ -211,8 +211,8 @@ void let_wait(Step& step, Connection& connection, const Login& login) {
 LoginCheck* check_ahead_of(Logins& logins, const LoginThrottle::Guess& guess) {
   constexpr std::size_t kBehindMax = 64;
   if (logins.brake.has_failed(guess)) return nullptr;
-  for (LoginDesk* desk : {&logins.hashes, &logins.remote})
-    for (LoginCheck& check : desk->checks)
+  for (LoginPool* pool : {&logins.hashes, &logins.remote})
+    for (LoginCheck& check : pool->checks)
       if (check.pass && check.pass->network == guess.network && check.behind.size() < kBehindMax)
         return &check;
   return nullptr;
@@ -222,12 +222,12 @@ LoginCheck* check_ahead_of(Logins& logins, const LoginThrottle::Guess& guess) {
 void begin_check(Step& step, Connection& connection) {
   BrokerContext& context = step.context;
   Login login = decide(step, connection);
-  if (answer_at_once(step, connection, login)) return;
-  LoginDesk& desk = desk_of(context, login);
-  if (desk.checks.size() >= desk.checks_max) return let_wait(step, connection, login);
+  if (respond_at_once(step, connection, login)) return;
+  LoginPool& pool = pool_of(context, login);
+  if (pool.checks.size() >= pool.checks_max) return enqueue_login(step, connection, login);
   LoginCheck check{
       connection.id, login.check->digest(context.logins.known), {}, context.policy.access, {}};
-  LoginCheck* same = login.check->is_cacheable() ? desk.find(check.digest) : nullptr;
+  LoginCheck* same = login.check->is_cacheable() ? pool.find(check.digest) : nullptr;
   if (same != nullptr) return same->behind.push_back(connection.id);
   if (context.logins.known.find(check.digest) == LoginMemory::Verdict::unknown) {
     const auto guess = guess_of(step, connection, connection.connect->user_name.value_or(""));
@@ -235,19 +235,19 @@ void begin_check(Step& step, Connection& connection) {
     if (!check.pass) {
       LoginCheck* const ahead = check_ahead_of(context.logins, guess);
       if (ahead != nullptr) return ahead->behind.push_back(connection.id);
-      return refuse_braked(step, connection);
+      return refuse_throttled(step, connection);
     }
   }
   ++context.telemetry.counters.logins_checked;
-  desk.checks.push_back(std::move(check));
+  pool.checks.push_back(std::move(check));
   step.effects.checks.emplace_back(connection.id,
                                    std::make_unique<PasswordCheck>(std::move(*login.check)));
 }
 
 void begin_checks(Step& step) {
-  for (LoginDesk* desk : {&step.context.logins.hashes, &step.context.logins.remote}) {
-    while (desk->checks.size() < desk->checks_max) {
-      const auto next = desk->waiting.take_next();
+  for (LoginPool* pool : {&step.context.logins.hashes, &step.context.logins.remote}) {
+    while (pool->checks.size() < pool->checks_max) {
+      const auto next = pool->waiting.take_next();
       if (!next) break;
       if (Connection* connection = waiting_connection(step, *next)) begin_check(step, *connection);
       if (step.must_yield()) return step.run_or_defer(begin_checks);
@@ -263,11 +263,11 @@ Milliseconds count_wrong_guess(Step& step, const LoginThrottle::Attempt& pass,
   if (pause == 0ms) return 0ms;
   AuditEvent event;
   if (connection != nullptr)
-    event = audit_event(step, *connection, AuditEvent::What::login_throttled);
-  event.what = AuditEvent::What::login_throttled;
+    event = audit_event(step, *connection, AuditEvent::Kind::login_throttled);
+  event.kind = AuditEvent::Kind::login_throttled;
   event.at = step.now;
   if (connection == nullptr) event.address = pass.network;
-  event.why =
+  event.cause =
       fmt::format("too many different wrong logins from {}: the answer to this one waits for {} s",
                   pass.network, std::chrono::ceil<Seconds>(pause).count());
   step.context.telemetry.audit.report(std::move(event));
@@ -275,8 +275,8 @@ Milliseconds count_wrong_guess(Step& step, const LoginThrottle::Attempt& pass,
 }
 
 // Remembers the result. Returns how long a refusal has to wait.
-Milliseconds settle(Step& step, const LoginCheck& check, const CheckResult& result,
-                    const Connection* connection) {
+Milliseconds record_check_result(Step& step, const LoginCheck& check, const CheckResult& result,
+                                 const Connection* connection) {
   BrokerContext& context = step.context;
   const bool is_new = !result.unavailable && context.logins.known.put(check.digest, result.granted);
   if (!result.granted && !result.unavailable) ++context.telemetry.counters.logins_failed;
@@ -291,7 +291,7 @@ Milliseconds settle(Step& step, const LoginCheck& check, const CheckResult& resu
   return 0ms;
 }
 
-ReasonCode wrong_code(const Connection& connection) {
+ReasonCode failed_login_reason(const Connection& connection) {
   return connection.login_details().auth_method.empty()
              ? ReasonCode::bad_user_name_or_password
              : ReasonCode::not_authorized;  // [MQTT-4.12.0-4]
@@ -299,23 +299,25 @@ ReasonCode wrong_code(const Connection& connection) {
 
 // Refuses after a pause. So a client that guesses one password after the other takes one place at a
 // time, and leaves the others to its neighbours.
-void refuse_in(Step& step, Connection& connection, Milliseconds pause, const std::string& why) {
+void refuse_after(Step& step, Connection& connection, Milliseconds pause,
+                  const std::string& cause) {
   if (pause == 0ms || connection.phase == ConnectionPhase::ready)
-    return refuse(step, connection, wrong_code(connection), why);
+    return refuse(step, connection, failed_login_reason(connection), cause);
   connection.phase = ConnectionPhase::verifying;
   connection.waits_since = Instant::never();
   connection.refused = true;
   step.context.deadlines.timers.set(step.now + pause,
-                                    {Due::Kind::refusal, number(connection.id), why});
+                                    {Due::Kind::refusal, number(connection.id), cause});
 }
 
-void answer_checked(Step& step, Connection& connection, CheckResult&& result, Milliseconds pause) {
+void respond_after_check(Step& step, Connection& connection, CheckResult&& result,
+                         Milliseconds pause) {
   if (result.unavailable) {
     if (!hold_login(step, connection, ReasonCode::server_unavailable, result.reason))
       refuse(step, connection, ReasonCode::server_unavailable, result.reason, Refusal::temporary);
     return;
   }
-  if (!result.granted) return refuse_in(step, connection, pause, result.reason);
+  if (!result.granted) return refuse_after(step, connection, pause, result.reason);
   connection.user_name = std::move(result.user);
   if (!result.roles.empty() || !result.expires_at.is_never())
     connection.login = std::make_unique<LoginDetails>(LoginDetails{
@@ -328,8 +330,8 @@ void answer_checked(Step& step, Connection& connection, CheckResult&& result, Mi
 
 void log_in(Step& step, Connection& connection) {
   const Login login = decide(step, connection);
-  if (answer_at_once(step, connection, login)) return;
-  let_wait(step, connection, login);
+  if (respond_at_once(step, connection, login)) return;
+  enqueue_login(step, connection, login);
   begin_checks(step);
 }
 
@@ -339,12 +341,12 @@ void login_checked(Step& step, PasswordChecked&& checked) {
   if (!check) check = logins.remote.take(checked.connection);
   if (!check) return;
   Connection* connection = waiting_connection(step, checked.connection);
-  const Milliseconds pause = settle(step, *check, checked.result, connection);
+  const Milliseconds pause = record_check_result(step, *check, checked.result, connection);
   // After a reload the result may be wrong by now.
   if (connection != nullptr && check->access != step.context.policy.access) {
     log_in(step, *connection);
   } else if (connection != nullptr) {
-    answer_checked(step, *connection, std::move(checked.result), pause);
+    respond_after_check(step, *connection, std::move(checked.result), pause);
   }
   for (const ConnectionId id : check->behind)
     step.run_or_defer([id](Step& later) {
@@ -365,16 +367,16 @@ void check_login_wait(Step& step, Connection& connection, const Due& due) {
   refuse_busy(step, connection);
 }
 
-void refuse_late(Step& step, Connection& connection, const Due& due) {
+void send_delayed_refusal(Step& step, Connection& connection, const Due& due) {
   if (connection.phase == ConnectionPhase::verifying)
-    refuse(step, connection, wrong_code(connection), due.name.text());
+    refuse(step, connection, failed_login_reason(connection), due.name.text());
 }
 
 std::optional<LoginThrottle::Attempt> admit_guess(Step& step, Connection& connection,
                                                   std::string_view user) {
   auto pass = step.context.logins.brake.admit(guess_of(step, connection, user), brake_rules(step),
                                               step.now);
-  if (!pass) refuse_braked(step, connection);
+  if (!pass) refuse_throttled(step, connection);
   return pass;
 }
 
@@ -389,8 +391,8 @@ void scram_succeeded(Step& step, const LoginThrottle::Attempt& pass, std::string
 void scram_failed(Step& step, Connection& connection,
                   const std::optional<LoginThrottle::Attempt>& pass) {
   ++step.context.telemetry.counters.logins_failed;
-  refuse_in(step, connection, pass ? count_wrong_guess(step, *pass, &connection) : 0ms,
-            "authentication has failed");
+  refuse_after(step, connection, pass ? count_wrong_guess(step, *pass, &connection) : 0ms,
+               "authentication has failed");
 }
 
 }  // namespace tandemq

@@ -38,7 +38,7 @@ struct LoginCheck {
 };
 
 // Those that one kind of worker checks.
-struct LoginDesk {
+struct LoginPool {
   LoginQueue waiting;
   std::vector<LoginCheck> checks;
   std::size_t checks_max = 2;
@@ -73,8 +73,8 @@ class RepeatedLogins {
 
 // What is remembered between steps.
 struct Logins {
-  LoginDesk hashes;   // Passwords and tokens.
-  LoginDesk remote;   // Those that auth.http_url decides.
+  LoginPool hashes;   // Passwords and tokens.
+  LoginPool remote;   // Those that auth.http_url decides.
   LoginMemory known;  // Those that were checked before.
   LoginQueue held;    // Logins that could not be checked, until their next attempt.
   LoginThrottle brake;
@@ -95,7 +95,7 @@ void login_checked(Step& step, PasswordChecked&& checked);
 // answer to a wrong guess is due.
 void retry_login(Step& step, Connection& connection);
 void check_login_wait(Step& step, Connection& connection, const Due& due);
-void refuse_late(Step& step, Connection& connection, const Due& due);
+void send_delayed_refusal(Step& step, Connection& connection, const Due& due);
 
 // Whether the password of `user` may be tried. None: no, and the connection was refused.
 std::optional<LoginThrottle::Attempt> admit_guess(Step& step, Connection& connection,

@@ -52,8 +52,8 @@ void resume_will(Step& step, const std::string& client_id) {
   if (found == step.state.wills().end() || step.connection_of(client_id) != nullptr) return;
   const StoredWill& stored = found->second;
   // A session that was not durable has ended with the process, and the delay with it.
-  const bool goes_on = step.state.find_session(client_id) != nullptr;
-  const Instant delayed = goes_on ? step.now + Seconds(stored.will.delay_s) : step.now;
+  const bool has_session = step.state.find_session(client_id) != nullptr;
+  const Instant delayed = has_session ? step.now + Seconds(stored.will.delay_s) : step.now;
   schedule_will(step, client_id,
                 std::max(stored.at.is_never() ? delayed : stored.at,
                          step.context.deadlines.wills_wait_until));

@@ -30,9 +30,9 @@ void check_bridge_claim(Step& step, Connection& connection) {
       connection.origin->bridge || has_role(step, connection, TrustRule::Role::bridge);
   Problems& problems = step.context.telemetry.notes.problems;
   if (connection.trusted_bridge)
-    return problems.solve(ProblemKind::untrusted_bridge, connection.client_id);
+    return problems.resolve(ProblemKind::untrusted_bridge, connection.client_id);
   const std::string subject = rule_subject(connection);
-  problems.see(
+  problems.record(
       {ProblemKind::untrusted_bridge, connection.client_id, connection.origin->address, subject},
       step.now);
 }

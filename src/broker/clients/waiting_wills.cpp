@@ -36,19 +36,19 @@ std::string_view text_of(WillOutcome::Fate fate) {
 std::vector<std::string> explain_wills(const WillOutcomes& outcomes, std::string_view client_id,
                                        std::string_view topic, Instant since,
                                        std::string (*show_time)(std::int64_t)) {
-  constexpr std::size_t kSentencesMax = 3;
+  constexpr std::size_t kNotesMax = 3;
   const std::string kept_id = excerpt(client_id, WillOutcome::kTextMax);
   const std::string kept_topic = excerpt(topic, WillOutcome::kTextMax);
-  std::vector<std::string> sentences;
+  std::vector<std::string> notes;
   for (auto one = outcomes.rbegin(); one != outcomes.rend(); ++one) {
-    if (one->at < since || sentences.size() == kSentencesMax) break;
+    if (one->at < since || notes.size() == kNotesMax) break;
     if ((client_id.empty() || one->client_id == kept_id) &&
         (topic.empty() || one->topic == kept_topic))
-      sentences.push_back(fmt::format("At {} the will of '{}' on '{}' {}.", show_time(one->at.ms),
-                                      one->client_id, one->topic, text_of(one->fate)));
+      notes.push_back(fmt::format("At {} the will of '{}' on '{}' {}.", show_time(one->at.ms),
+                                  one->client_id, one->topic, text_of(one->fate)));
   }
-  std::reverse(sentences.begin(), sentences.end());
-  return sentences;
+  std::reverse(notes.begin(), notes.end());
+  return notes;
 }
 
 }  // namespace tandemq

@@ -19,8 +19,8 @@ namespace tandemq {
 using mqtt::PropertyId;
 using mqtt::ReasonCode;
 
-ReasonCode will_problem(const BrokerContext& context, const LimitsConfig& of_listener,
-                        const mqtt::Will& will) {
+ReasonCode will_error(const BrokerContext& context, const LimitsConfig& of_listener,
+                      const mqtt::Will& will) {
   const MqttConfig& mqtt = context.policy.config.mqtt;
   if (static_cast<std::uint8_t>(will.qos) > of_listener.max_qos)
     return ReasonCode::qos_not_supported;
@@ -112,7 +112,7 @@ void drop_waiting(Step& step, const std::string& topic, bool retain, Fate fate) 
 // Subscribers get a will that may not be retained.
 void keep_to_limits(Step& step, const std::string& client_id, Message& will) {
   if (!will.retain || will.payload.empty()) return;
-  const auto limit = retain_blocker(step.context, will.topic, will.size());
+  const auto limit = exceeded_retained_limit(step.context, will.topic, will.size());
   if (!limit) return;
   will.retain = false;
   step.context.telemetry.limit_hits.add(*limit, client_id);
@@ -171,10 +171,10 @@ void begin_waiting_wills(Step& step) {
     });
 }
 
-void take_back_will(Step& step, Connection& connection, const mqtt::Will* will) {
+void cancel_waiting_will(Step& step, Connection& connection, const mqtt::Will* will) {
   const WaitingWills& waiting = step.context.deadlines.waiting_wills;
-  if (waiting.empty() || connection.took_back_will) return;
-  connection.took_back_will = true;
+  if (waiting.empty() || connection.cancelled_will) return;
+  connection.cancelled_will = true;
   const auto own = step.state.wills().find(connection.client_id);
   if (own != step.state.wills().end() && is_waiting(step.context, own->second.will)) {
     // A Sparkplug node is back only with its will topic.

@@ -11,8 +11,8 @@
 namespace tandemq {
 
 // Why the server cannot accept a will; success if it can.
-mqtt::ReasonCode will_problem(const BrokerContext& context, const LimitsConfig& of_listener,
-                              const mqtt::Will& will);
+mqtt::ReasonCode will_error(const BrokerContext& context, const LimitsConfig& of_listener,
+                            const mqtt::Will& will);
 
 void set_will(Step& step, Connection& connection, const mqtt::Will& will);
 // Publishes the will at this time, or now if it has passed.
@@ -25,7 +25,7 @@ void end_will_delay(Step& step, std::string_view client_id);
 void begin_waiting_wills(Step& step);
 // A client has connected. Drops its own waiting will, even with Clean Start. If it has none, drops
 // one that has the same user, topic and payload as `will`, which may be null.
-void take_back_will(Step& step, Connection& connection, const mqtt::Will* will);
+void cancel_waiting_will(Step& step, Connection& connection, const mqtt::Will* will);
 // The topic has got a retained message that is not a will, or its message was deleted.
 void drop_waiting_retained(Step& step, const std::string& topic);
 // The Sparkplug node with this NDEATH topic is back.

@@ -28,11 +28,11 @@ bool is_much_parked(const Connection& connection) {
 
 // Stops reading from the connection while much is parked.
 void bound_parked(Step& step, Connection& connection) {
-  const bool unread = is_much_parked(connection);
-  if (connection.unread == unread) return;
-  connection.unread = unread;
-  if (!unread) connection.received_at = step.now;  // It may have sent something meanwhile.
-  if (!connection.held) step.send(connection, ReadFrom{!unread});
+  const bool read_paused = is_much_parked(connection);
+  if (connection.read_paused == read_paused) return;
+  connection.read_paused = read_paused;
+  if (!read_paused) connection.received_at = step.now;  // It may have sent something meanwhile.
+  if (!connection.held) step.send(connection, ReadFrom{!read_paused});
 }
 
 void retry_publisher(Step& step, ConnectionId id) {

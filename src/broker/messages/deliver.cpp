@@ -20,19 +20,19 @@ namespace {
 constexpr std::size_t kPageMessages = 100;  // As many as limits.max_inflight has by default.
 constexpr std::uint64_t kPageBytes = 1U << 20U;
 constexpr std::size_t kTickMessages = 1'000;
-constexpr std::size_t kAskedInMessage = 8;  // Members that are checked in the time of a message.
+constexpr std::size_t kChecksPerMessage = 8;  // Members that are checked in the time of a message.
 
 struct Page {
-  explicit Page(const Step& turn_) : step(turn_), asked_before(turn_.members_asked) {}
+  explicit Page(const Step& turn_) : step(turn_), checked_before(turn_.members_checked) {}
 
   const Step& step;
-  const std::size_t asked_before;  // Of shared groups, see pass_on().
-  std::size_t messages = 0;        // Sent or dropped.
+  const std::size_t checked_before;  // Of shared groups, see pass_on().
+  std::size_t messages = 0;          // Sent or dropped.
   std::uint64_t bytes = 0;
 
   // In messages.
   [[nodiscard]] std::size_t work() const {
-    return messages + (step.members_asked - asked_before) / kAskedInMessage;
+    return messages + (step.members_checked - checked_before) / kChecksPerMessage;
   }
   [[nodiscard]] bool has_room() const { return work() < kPageMessages && bytes < kPageBytes; }
   void add(const Delivery& delivery) {
@@ -173,9 +173,9 @@ std::size_t send_page(Step& step, Connection& connection) {
     page.add(next);
     send_next(step, connection);
   }
-  const bool goes_on = can_send_next(step, connection, outgoing);
-  fetch_ahead(step, connection, goes_on);
-  if (goes_on && !page.has_room()) {
+  const bool has_more = can_send_next(step, connection, outgoing);
+  fetch_ahead(step, connection, has_more);
+  if (has_more && !page.has_room()) {
     connection.sending = true;
     step.context.ongoing.sending.push_back(connection.id);
   }
@@ -256,7 +256,7 @@ void assign(Step& step, const Session& session, Connection* connection, const Me
     const Wait wait = connection == nullptr                 ? Wait::away
                       : session.outgoing.queued_count() > 0 ? Wait::behind
                                                             : Wait::window;
-    step.record_event(kept ? HistoryKind::queued : HistoryKind::passed_over, session.id, wait,
+    step.record_event(kept ? HistoryKind::queued : HistoryKind::not_queued, session.id, wait,
                       assignment.qos, *message);
     if (!kept) return;
     return step.apply(queued_of(session, message, assignment));

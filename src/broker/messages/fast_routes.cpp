@@ -74,8 +74,8 @@ bool changes_receivers(const FastRoutes& routes, const Mutation& mutation) {
 }  // namespace
 
 bool is_busy_publisher(Step& step, Connection& connection, const mqtt::Publish& packet) {
-  const bool goes_on = is_plain(packet) && packet.qos == connection.plain_qos;
-  if (!goes_on && connection.plain_count != 0) revoke_routes(step.context, connection);
+  const bool continues_run = is_plain(packet) && packet.qos == connection.plain_qos;
+  if (!continues_run && connection.plain_count != 0) revoke_routes(step.context, connection);
   if (!is_plain(packet)) return false;
   connection.plain_qos = packet.qos;
   if (connection.plain_count >= FastRoutes::kBusyMessages)
@@ -101,7 +101,7 @@ void grant_route(Step& step, Connection& publisher, const Message& message, bool
     step.watch(step.now + FastRoutes::kLease, {Due::Kind::routes, 0, {}});
   FastRoutes::Publisher& own = routes.publishers[publisher.id];
   if (own.topics.contains(message.topic)) return;
-  if (own.topics.size() >= FastRoutes::kOfPublisherMax ||
+  if (own.topics.size() >= FastRoutes::kRoutesPerPublisherMax ||
       routes.route_count >= FastRoutes::kRoutesMax ||
       routes.receiver_count + targets.size() > FastRoutes::kReceiversMax) {
     // A publisher with routes for only some of its topics is slower than one without any.
@@ -164,7 +164,7 @@ void count_forwarded(Step& step, Connection& publisher, const Forwarded& event) 
   for (const FastRoute::Receiver& one : route.receivers) {
     if (one.connection == ConnectionId::none) {
       if (!route.lease->revoked)  // Else the session may be another client's by now.
-        step.record_sum(HistoryKind::passed_over, one.session, topic, event.count);
+        step.record_sum(HistoryKind::not_queued, one.session, topic, event.count);
       continue;
     }
     telemetry.counters.messages_sent[0] += event.count;

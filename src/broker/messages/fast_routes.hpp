@@ -32,7 +32,7 @@ struct FastRoutes {
   static constexpr Milliseconds kLease = 10s;
   // The memory of all routes stays below 10 MB.
   static constexpr std::size_t kTopicBytesMax = 256;
-  static constexpr std::size_t kOfPublisherMax = 1'024;
+  static constexpr std::size_t kRoutesPerPublisherMax = 1'024;
   static constexpr std::size_t kRoutesMax = 4'096;
   static constexpr std::size_t kReceiversMax = 32'768;  // Of all routes.
 

@@ -12,9 +12,9 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kAhead = 64;              // Deliveries that should be in memory.
-constexpr std::size_t kLookedAtMax = 256;       // Deliveries looked at for one request.
-constexpr std::uint64_t kAskedBytes = 512'000;  // Of one connection's request.
+constexpr std::size_t kAhead = 64;                // Deliveries that should be in memory.
+constexpr std::size_t kScannedMax = 256;          // Deliveries looked at for one request.
+constexpr std::uint64_t kRequestBytes = 512'000;  // Of one connection's request.
 constexpr Milliseconds kFetchRetryMin = 100ms;
 constexpr Milliseconds kFetchRetryMax = 2s;
 
@@ -24,7 +24,7 @@ std::uint64_t bodies_bytes_max(const Step& step) {
 
 // Whether the next request of the connection could include one of these messages.
 bool needs_any(const Outgoing& outgoing, std::size_t next, const std::set<MessageId>& ids) {
-  const std::size_t end = std::min(next + kLookedAtMax, outgoing.size());
+  const std::size_t end = std::min(next + kScannedMax, outgoing.size());
   for (std::size_t i = next; i < end; ++i)
     if (outgoing[i].on_disk() && ids.contains(outgoing[i].message_id())) return true;
   return false;
@@ -58,14 +58,14 @@ void fetch_ahead(Step& step, Connection& connection, bool window_has_room) {
   const bool here = !outgoing[next].on_disk();
   if (here && !outgoing[std::min(next + kAhead, outgoing.size() - 1)].on_disk()) return;
   // Bodies that must leave memory again before they are sent would be requested without end.
-  const std::uint64_t in_memory = step.state.body_bytes() + kAskedBytes;
+  const std::uint64_t in_memory = step.state.body_bytes() + kRequestBytes;
   if (!window_has_room && in_memory > bodies_bytes_max(step)) return;
   std::uint64_t bytes = 0;
-  const std::size_t end = std::min(next + kLookedAtMax, outgoing.size());
-  for (std::size_t i = next; i < end && bytes < kAskedBytes; ++i) {
+  const std::size_t end = std::min(next + kScannedMax, outgoing.size());
+  for (std::size_t i = next; i < end && bytes < kRequestBytes; ++i) {
     const Delivery delivery = outgoing[i];
     if (!delivery.on_disk()) continue;
-    step.effects.wanted.push_back(delivery.message_id());
+    step.effects.body_requests.push_back(delivery.message_id());
     bytes += delivery.size();
   }
   if (bytes == 0) return;
@@ -77,14 +77,14 @@ void receive_bodies(Step& step, std::uint64_t request, const std::vector<Message
                     const std::vector<MessageId>& failed) {
   for (const MessageRef& body : bodies) step.context.state.restore_body(body);
   const std::set<MessageId> failed_ids(failed.begin(), failed.end());
-  std::vector<ConnectionId> answered;
+  std::vector<ConnectionId> completed;
   std::erase_if(step.context.ongoing.fetching, [&](const OngoingWork::Fetch& fetch) {
     if (step.context.clients.connections.find(fetch.connection) == nullptr) return true;
     if (fetch.request != request) return false;
-    answered.push_back(fetch.connection);
+    completed.push_back(fetch.connection);
     return true;
   });
-  for (const ConnectionId id : answered) {
+  for (const ConnectionId id : completed) {
     Connection* connection = step.context.clients.connections.find(id);
     connection->fetching = back_off(step, *connection, failed_ids);
     pump(step, *connection);

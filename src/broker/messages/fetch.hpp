@@ -1,6 +1,6 @@
 // Fetches the bodies of messages from the disk before they are due for delivery. Beyond
 // memory.message_cache_bytes they are not kept in memory. The broker requests them by
-// Effects::wanted and continues; the thread that reads the store replies.
+// Effects::body_requests and continues; the thread that reads the store replies.
 //
 // A message whose body cannot be read is never dropped for that reason. Its session waits at this
 // message, so the order is kept, and the read is retried with a backoff. Other sessions continue.

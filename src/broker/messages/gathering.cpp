@@ -13,33 +13,33 @@ constexpr Milliseconds kFarPause = 140ms;
 constexpr int kWaitingFollows = 2;
 
 // The low bits may match by chance. The publisher is then judged by its next message.
-bool has_unsent_answer(const Connection& publisher, const Effects& effects, CommitLevel level) {
+bool has_unsent_ack(const Connection& publisher, const Effects& effects, CommitLevel level) {
   const Lsn released = effects.released.at(level);
-  const auto distance = static_cast<std::uint8_t>(publisher.answer_lsn - released - 1);
+  const auto distance = static_cast<std::uint8_t>(publisher.last_ack_lsn - released - 1);
   return distance < effects.next_lsn - released;
 }
 
 // A message that was sent before the previous one was answered says nothing: a device may send a
 // few at once and then pause, or a client may keep its window full.
-void judge_publisher(const Step& step, Connection& publisher) {
+void classify_publisher(const Step& step, Connection& publisher) {
   const BrokerPolicy& policy = step.context.policy;
   const Milliseconds pause = step.pause - policy.window.with_sync;
-  int follows = publisher.close_follows;
+  int follows = publisher.quick_follow_ups;
   if (pause > kFarPause) {
     follows = 0;
-  } else if (!has_unsent_answer(publisher, step.effects, policy.level)) {
+  } else if (!has_unsent_ack(publisher, step.effects, policy.level)) {
     follows = pause <= kNearPause ? kWaitingFollows : std::min(follows + 1, kWaitingFollows);
   }
-  publisher.close_follows = static_cast<std::uint8_t>(follows) & 3U;
-  publisher.answer_lsn = static_cast<std::uint8_t>(step.effects.next_lsn);
+  publisher.quick_follow_ups = static_cast<std::uint8_t>(follows) & 3U;
+  publisher.last_ack_lsn = static_cast<std::uint8_t>(step.effects.next_lsn);
 }
 
 }  // namespace
 
 bool may_gather(const Step& step, Connection& publisher, const Message& message) {
   if (message.qos != mqtt::QoS::at_most_once) {
-    judge_publisher(step, publisher);
-    if (publisher.close_follows == kWaitingFollows) return false;
+    classify_publisher(step, publisher);
+    if (publisher.quick_follow_ups == kWaitingFollows) return false;
   }
   return !step.context.policy.ack.is_immediate(message.topic, publisher.user_name);
 }

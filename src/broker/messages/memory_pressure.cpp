@@ -26,7 +26,7 @@ std::string_view name(Pressure pressure) {
   return kNames[static_cast<std::size_t>(pressure)];
 }
 
-bool MemoryPressure::look(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
+bool MemoryPressure::update(std::uint64_t resident_bytes, std::uint64_t max_bytes) {
   resident_bytes_ = resident_bytes;
   max_bytes_ = max_bytes;
   const auto above = [&](std::uint64_t percent) {
@@ -76,7 +76,7 @@ void release_all(Step& step) {
     connection.held = false;
     if (connection.phase != ConnectionPhase::ready) continue;
     connection.received_at = step.now;  // The broker did not read from it meanwhile.
-    if (!connection.unread) step.send(connection, ReadFrom{true});
+    if (!connection.read_paused) step.send(connection, ReadFrom{true});
   }
 }
 
@@ -85,7 +85,7 @@ void release_all(Step& step) {
 bool apply_memory_pressure(Step& step, std::uint64_t resident_bytes, std::uint64_t max_bytes) {
   BrokerContext& context = step.context;
   const bool measured = context.backpressure.memory.measures();
-  const bool changed = context.backpressure.memory.look(resident_bytes, max_bytes);
+  const bool changed = context.backpressure.memory.update(resident_bytes, max_bytes);
   if (!context.backpressure.memory.holds_publishers()) release_all(step);
   if (!context.backpressure.memory.measures()) return changed;
   const std::vector<PublisherLoad> publishers = measure(context);
@@ -96,7 +96,7 @@ bool apply_memory_pressure(Step& step, std::uint64_t resident_bytes, std::uint64
     connection.held = true;
     context.backpressure.held.push_back(id);
     context.telemetry.limit_hits.add(Limit::memory_publishers, connection.client_id);
-    if (!connection.unread) step.send(connection, ReadFrom{false});
+    if (!connection.read_paused) step.send(connection, ReadFrom{false});
   }
   return changed;
 }

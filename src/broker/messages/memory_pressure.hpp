@@ -25,7 +25,7 @@ std::string_view name(Pressure pressure);
 class MemoryPressure {
  public:
   // Returns whether the pressure has changed. `max_bytes` 0 means no limit.
-  bool look(std::uint64_t resident_bytes, std::uint64_t max_bytes);
+  bool update(std::uint64_t resident_bytes, std::uint64_t max_bytes);
 
   [[nodiscard]] Pressure pressure() const { return pressure_; }
   [[nodiscard]] bool holds_publishers() const { return pressure_ >= Pressure::publishers; }

@@ -60,10 +60,10 @@ bool note_sink_report(Step& step, const Connection& connection, const mqtt::Publ
   const ProblemKind kind = problem_kind_of(report->value);
   Problems& problems = step.context.telemetry.notes.problems;
   if (packet.payload.empty()) {
-    problems.solve(kind, connection.client_id);
+    problems.resolve(kind, connection.client_id);
   } else {
-    problems.see({kind, connection.client_id, connection.origin->address, packet.payload, {}, 0},
-                 step.now);
+    problems.record({kind, connection.client_id, connection.origin->address, packet.payload, {}, 0},
+                    step.now);
   }
   return true;
 }

@@ -29,7 +29,7 @@ using mqtt::ReasonCode;
 // Why a PUBLISH is refused.
 struct Rejection {
   ReasonCode reason{};
-  std::string_view why;
+  std::string_view cause;
   DropReason drop = DropReason::refused;
   bool ends_connection = false;  // Whether it also disconnects an MQTT 5 client.
   std::optional<Limit> limit{};  // The limit that was reached, if any.
@@ -43,11 +43,11 @@ ReasonCode resolve_alias(Connection& connection, mqtt::Publish& packet) {
   if (!alias) return ReasonCode::success;
   const auto number = static_cast<std::uint16_t>(*alias);
   if (!packet.topic.empty())
-    return connection.change_habits().aliases.assign(number, packet.topic,
-                                                     connection.max_topic_alias)
+    return connection.mutable_extras().aliases.assign(number, packet.topic,
+                                                      connection.max_topic_alias)
                ? ReasonCode::success
                : ReasonCode::topic_alias_invalid;
-  const std::string* topic = connection.habits().aliases.find(number);
+  const std::string* topic = connection.extras().aliases.find(number);
   if (topic == nullptr) return ReasonCode::protocol_error;
   packet.topic = *topic;
   return ReasonCode::success;
@@ -94,7 +94,7 @@ std::optional<Rejection> check_message(const Step& step, const Connection& conne
   if (is_reserved(packet.topic))
     return Rejection{ReasonCode::not_authorized, kReservedTopicError, DropReason::reserved_topic};
   if (step.context.policy.access->has_rules() &&
-      !may(step, connection, Action::publish, packet.topic))
+      !authorize(step, connection, Action::publish, packet.topic))
     return Rejection{ReasonCode::not_authorized, "no right to publish to this topic",
                      DropReason::not_authorized};
   const bool claims_text = !packet.properties.empty() &&
@@ -105,9 +105,9 @@ std::optional<Rejection> check_message(const Step& step, const Connection& conne
   if (!packet.retain || packet.payload.empty()) return std::nullopt;
   const std::size_t size =
       packet.topic.size() + packet.payload.size() + forwarded_without_via(packet.properties).size();
-  if (const auto limit = retain_blocker(step.context, packet.topic, size))
-    return Rejection{ReasonCode::quota_exceeded, full_text(*limit), DropReason::queue_full, false,
-                     limit};
+  if (const auto limit = exceeded_retained_limit(step.context, packet.topic, size))
+    return Rejection{ReasonCode::quota_exceeded, retained_limit_text(*limit),
+                     DropReason::queue_full, false, limit};
   return std::nullopt;
 }
 
@@ -126,20 +126,21 @@ bool is_repeat(const Step& step, const Connection& connection, const mqtt::Publi
 void keep_packet_id(Step& step, Connection& connection, std::uint16_t packet_id,
                     std::uint32_t digest) {
   if (!step.state.session(connection.session)->has_incoming(packet_id)) ++connection.incoming;
-  ++connection.change_habits().received_qos2;
+  ++connection.mutable_extras().received_qos2;
   step.apply(IncomingAccepted{connection.session, packet_id, digest});
 }
 
-void answer(Step& step, Connection& connection, const mqtt::Publish& packet, CommitLevel level,
-            ReasonCode reason, std::string_view why) {
+void send_ack(Step& step, Connection& connection, const mqtt::Publish& packet, CommitLevel level,
+              ReasonCode reason, std::string_view cause) {
   if (packet.qos == QoS::at_most_once) return;
   const bool qos2 = packet.qos == QoS::exactly_once;
   if (reason != ReasonCode::success)
-    step.record_event(HistoryKind::answered, connection.session, reason, packet.packet_id, {});
+    step.record_event(HistoryKind::publish_refused, connection.session, reason, packet.packet_id,
+                      {});
   const auto type = qos2 ? mqtt::PacketType::pubrec : mqtt::PacketType::puback;
   if (!mqtt::is_error(reason)) ++step.context.telemetry.counters.acknowledged[index(level)];
   step.send_at(level, connection,
-               mqtt::Ack{type, packet.packet_id, reason, step.reason_string(connection, why)});
+               mqtt::Ack{type, packet.packet_id, reason, step.reason_string(connection, cause)});
 }
 
 // Acknowledges a PUBLISH that is not routed.
@@ -148,7 +149,7 @@ void acknowledge_unrouted(Step& step, Connection& connection, const mqtt::Publis
   if (packet.qos == QoS::exactly_once)
     keep_packet_id(step, connection, packet.packet_id,
                    publish_digest(packet.topic, packet.payload));
-  answer(step, connection, packet, level, ReasonCode::success, {});
+  send_ack(step, connection, packet, level, ReasonCode::success, {});
 }
 
 // MQTT 3 has no answer that refuses a message: it is acknowledged, or the connection ends
@@ -169,19 +170,19 @@ void reject(Step& step, Connection& connection, const mqtt::Publish& packet,
     step.context.telemetry.limit_hits.add(*rejection.limit, connection.client_id);
   step.drop(rejection.drop, connection.client_id,
             std::make_shared<const Message>(std::move(message)));
-  note_sparkplug_refusal(step, packet.topic, rejection.why);
+  note_sparkplug_refusal(step, packet.topic, rejection.cause);
   if (!connection.is_v5() && packet.qos == QoS::at_most_once) return;
   if (is_acknowledged(step, connection, rejection)) {
-    audit_refused(step, connection, packet.topic, rejection.reason, rejection.why);
-    step.record_event(HistoryKind::answered, connection.session, ReasonCode::success,
+    audit_refused(step, connection, packet.topic, rejection.reason, rejection.cause);
+    step.record_event(HistoryKind::publish_refused, connection.session, ReasonCode::success,
                       packet.packet_id, {});
     return acknowledge_unrouted(step, connection, packet, connection.ack);
   }
   if (rejection.reason == ReasonCode::quota_exceeded && packet.qos != QoS::at_most_once)
-    connection.is_put_off = connection.of_tandemq || connection.origin->bridge;
+    connection.is_backed_off = connection.is_tandemq_bridge || connection.origin->bridge;
   if (rejection.ends_connection || !connection.is_v5())
-    return refuse(step, connection, rejection.reason, rejection.why);
-  answer(step, connection, packet, connection.ack, rejection.reason, rejection.why);
+    return refuse(step, connection, rejection.reason, rejection.cause);
+  send_ack(step, connection, packet, connection.ack, rejection.reason, rejection.cause);
 }
 
 // Moves topic and payload out of the packet, so that nothing is copied.
@@ -225,14 +226,14 @@ void refuse_or_block(Step& step, Connection& connection, mqtt::Publish packet, R
          {ReasonCode::quota_exceeded, "the queue of a receiver is full", DropReason::queue_full});
 }
 
-void take_back(mqtt::Publish& packet, Message& message) {
+void restore_packet(mqtt::Publish& packet, Message& message) {
   packet.topic = std::move(message.topic);
   packet.payload = std::move(message.payload);
 }
 
 // Topic and payload of the packet are in the publication.
-void route_and_answer(Step& step, Connection& connection, mqtt::Publish& packet, CommitLevel level,
-                      Publication& publication) {
+void route_and_acknowledge(Step& step, Connection& connection, mqtt::Publish& packet,
+                           CommitLevel level, Publication& publication) {
   Message& message = *publication.message;  // May be gone once route() has accepted it.
   if (!packet.retried) count(step, connection, message, packet.packet_id);
   const bool qos2 = packet.qos == QoS::exactly_once;
@@ -243,7 +244,7 @@ void route_and_answer(Step& step, Connection& connection, mqtt::Publish& packet,
   const Routed routed = route(step, publication);
   if (routed == Routed::queue_full || routed == Routed::disk_full) {
     step.gathers = false;
-    take_back(packet, message);
+    restore_packet(packet, message);
     packet.retried = true;
     return refuse_or_block(step, connection, std::move(packet), routed);
   }
@@ -251,8 +252,8 @@ void route_and_answer(Step& step, Connection& connection, mqtt::Publish& packet,
   // The code is optional (3.4.2.1, 3.5.2.1), and only PUBACK carries it.
   const bool is_unmatched =
       routed == Routed::no_subscribers && connection.is_v5() && packet.qos == QoS::at_least_once;
-  answer(step, connection, packet, level,
-         is_unmatched ? ReasonCode::no_matching_subscribers : ReasonCode::success, {});
+  send_ack(step, connection, packet, level,
+           is_unmatched ? ReasonCode::no_matching_subscribers : ReasonCode::success, {});
   step.gathers = false;
 }
 
@@ -272,9 +273,9 @@ void publish(Step& step, Connection& connection, mqtt::Publish&& packet) {
                  mqtt::Ack{mqtt::PacketType::pubrec, packet.packet_id, {}, {}});
     return;
   }
-  if (connection.is_put_off && packet.qos != QoS::at_most_once)
-    return answer(step, connection, packet, connection.ack, ReasonCode::quota_exceeded,
-                  "an earlier message has found no room");
+  if (connection.is_backed_off && packet.qos != QoS::at_most_once)
+    return send_ack(step, connection, packet, connection.ack, ReasonCode::quota_exceeded,
+                    "an earlier message has found no room");
   if (const auto rejection = check_message(step, connection, packet))
     return reject(step, connection, packet, *rejection);
 
@@ -293,7 +294,7 @@ void publish(Step& step, Connection& connection, mqtt::Publish&& packet) {
   publication.packet_id = packet.packet_id;
   publication.dup = packet.dup;
   if (is_busy) publication.busy_publisher = &connection;
-  route_and_answer(step, connection, packet, level, publication);
+  route_and_acknowledge(step, connection, packet, level, publication);
 }
 
 void publish(Step& step, Connection& connection, ReceivedOnRoute&& event) {
@@ -305,9 +306,9 @@ void publish(Step& step, Connection& connection, ReceivedOnRoute&& event) {
                          !connection.blocked && !connection.subscribing;
   const bool may_be_repeat = is_served && packet.qos == QoS::exactly_once &&
                              step.state.session(connection.session)->has_incoming(packet.packet_id);
-  if (!is_served || may_be_repeat || connection.is_put_off || event.route->lease->revoked ||
+  if (!is_served || may_be_repeat || connection.is_backed_off || event.route->lease->revoked ||
       check_protocol(step, connection, packet)) {
-    take_back(packet, message);
+    restore_packet(packet, message);
     return handle(step, connection, std::move(packet));
   }
   ++step.context.telemetry.counters.messages_on_route;
@@ -316,7 +317,7 @@ void publish(Step& step, Connection& connection, ReceivedOnRoute&& event) {
   Publication publication{std::move(event.message), connection.session, true};
   publication.packet_id = packet.packet_id;
   publication.route = event.route.get();
-  route_and_answer(step, connection, packet, level, publication);
+  route_and_acknowledge(step, connection, packet, level, publication);
 }
 
 void pubrel(Step& step, Connection& connection, const mqtt::Ack& packet) {

@@ -8,9 +8,9 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kRemovedAtLeast = 16;  // From each queue, also beyond kRemovedMax.
-constexpr std::size_t kLookedAt = 128;       // Deliveries, for each message that finds no room.
+constexpr std::size_t kExpiryScanMax = 128;  // Deliveries, for each message that finds no room.
 // While expired messages are looked for, a queue may exceed its limits by this part of them: with
-// kLookedAt the search is through before that is used up.
+// kExpiryScanMax the search is through before that is used up.
 constexpr std::uint64_t kPartOver = 64;
 
 bool is_far_over(const BrokerContext& context, const Session& session, std::size_t message_size) {
@@ -22,7 +22,7 @@ bool is_far_over(const BrokerContext& context, const Session& session, std::size
 void drop_expired(Step& step, const Session& session) {
   const Outgoing& outgoing = session.outgoing;
   for (const std::uint64_t sequence :
-       step.context.state.find_expired(session.id, step.now, kLookedAt))
+       step.context.state.find_expired(session.id, step.now, kExpiryScanMax))
     discard(step, session, outgoing[*outgoing.find(sequence)], DropReason::expired);
 }
 
@@ -39,8 +39,8 @@ bool make_room(Step& step, const Session& session, std::size_t message_size, boo
   const Outgoing& outgoing = session.outgoing;
   if (outgoing.may_hold_expired(step.now)) {
     drop_expired(step, session);
-    const bool goes_on = outgoing.may_hold_expired(step.now);
-    if (goes_on && !is_far_over(step.context, session, message_size)) return true;
+    const bool has_more = outgoing.may_hold_expired(step.now);
+    if (has_more && !is_far_over(step.context, session, message_size)) return true;
   }
   if (drops_oldest && message_size <= queue_limits(step.context, session).bytes) {
     std::size_t left = std::max(removals, kRemovedAtLeast);

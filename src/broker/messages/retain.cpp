@@ -56,8 +56,8 @@ std::size_t send_page(Step& step, Connection& connection, const std::string& fil
 
 }  // namespace
 
-std::optional<Limit> retain_blocker(const BrokerContext& context, std::string_view topic,
-                                    std::size_t size) {
+std::optional<Limit> exceeded_retained_limit(const BrokerContext& context, std::string_view topic,
+                                             std::size_t size) {
   const LimitsConfig& limits = context.policy.config.limits;
   const State& state = context.state;
   const bool crowded = state.retained_topics().size() >= limits.max_retained_messages;
@@ -73,7 +73,7 @@ std::optional<Limit> retain_blocker(const BrokerContext& context, std::string_vi
   return std::nullopt;
 }
 
-std::string_view full_text(Limit limit) {
+std::string_view retained_limit_text(Limit limit) {
   return limit == Limit::max_retained_bytes ? "limits.max_retained_bytes is reached"
                                             : "limits.max_retained_messages is reached";
 }
@@ -90,18 +90,18 @@ void continue_retained(Step& step, Connection& connection) {
   const RetainedWalks* walks = step.state.retained_walks(connection.session);
   if (walks == nullptr || !connection.page_sent || connection.subscribing) return;
   const Session& session = *step.state.session(connection.session);
-  for (std::size_t looked_at = 0; session.outgoing.queued_count() == 0;) {
+  for (std::size_t scanned = 0; session.outgoing.queued_count() == 0;) {
     // QoS 0 waits for the record of its page, too. Otherwise a crash would send the page twice.
     if (session.persistent) step.hold_outputs(connection);
     const std::string filter = walks->begin()->first;
     TopicCursor cursor{walks->begin()->second, false};
     // A walk that finds nothing costs time, too: a client may subscribe to 100,000 filters at once.
-    looked_at += 1 + send_page(step, connection, filter, cursor,
-                               kPageTopics - std::min(looked_at, kPageTopics - 1));
+    scanned += 1 + send_page(step, connection, filter, cursor,
+                             kPageTopics - std::min(scanned, kPageTopics - 1));
     step.apply(RetainedProgress{session.id, filter, cursor.from, cursor.done});
     walks = step.state.retained_walks(session.id);
     if (walks == nullptr) return;
-    if (cursor.done && looked_at < kPageTopics && !step.must_yield()) continue;
+    if (cursor.done && scanned < kPageTopics && !step.must_yield()) continue;
     // The next page follows when the client has received this one.
     connection.page_sent = false;
     return step.send(connection, NotifyWhenSent{});

@@ -11,9 +11,9 @@
 namespace tandemq {
 
 // Which limit a message of this size under this topic would break if it were retained; count: none.
-std::optional<Limit> retain_blocker(const BrokerContext& context, std::string_view topic,
-                                    std::size_t size);
-std::string_view full_text(Limit limit);  // A Reason String for that.
+std::optional<Limit> exceeded_retained_limit(const BrokerContext& context, std::string_view topic,
+                                             std::size_t size);
+std::string_view retained_limit_text(Limit limit);  // A Reason String for that.
 
 // Records that the subscription is owed all retained messages that match. Sends nothing.
 void begin_retained(Step& step, SessionId session, const std::string& filter);

@@ -54,7 +54,7 @@ void choose_targets(Step& step, const Publication& publication) {
     const Subscription& taker = choice ? *choice.member : group.members->front();
     Target& target = context.routing.targets.add_shared(taker, qos, group.key);
     target.denied = !choice;
-    target.granted = choice && choice.taking != Taking::denied;
+    target.granted = choice && choice.availability != Availability::denied;
   }
   for (Target& target : context.routing.targets.list()) {
     target.session = step.state.session(target.session_id);
@@ -64,7 +64,7 @@ void choose_targets(Step& step, const Publication& publication) {
 }
 
 // The sessions that matched, and had the right to read the topic, when the route was granted.
-void take_targets(Step& step, const FastRoute& route) {
+void use_route_targets(Step& step, const FastRoute& route) {
   step.context.routing.targets.clear();
   step.context.routing.qos_raised = false;
   for (const FastRoute::Receiver& receiver : route.receivers) {
@@ -131,7 +131,7 @@ void exclude_unreadable(Step& step, const Publication& publication,
 // While a bridge is away, only the options of its subscriptions show what it is.
 bool wants_one_copy(const Target& target, const SubscriptionOptions& options) {
   if (target.connection == nullptr) return options.no_local && options.retain_as_published;
-  return target.connection->of_tandemq || !target.connection->is_v5();
+  return target.connection->is_tandemq_bridge || !target.connection->is_v5();
 }
 
 // [MQTT-3.3.4-5]: a copy for each Subscription Identifier, as Mosquitto sends them. One copy with
@@ -296,7 +296,7 @@ bool reaches_any(BrokerContext& context) {
 Routed route(Step& step, Publication& publication) {
   const bool is_known = publication.route != nullptr;
   if (is_known) {
-    take_targets(step, *publication.route);
+    use_route_targets(step, *publication.route);
   } else {
     choose_targets(step, publication);
   }
@@ -334,15 +334,15 @@ Routed route(Step& step, Publication& publication) {
   const bool logged = needs_log(step, taken, retains);
   if (logged) taken.id = step.state.next_message_id();
   if (retains) outdate_retained(step, taken);
-  const bool is_news = retains && !publication.is_will && !is_echo(step, publication);
+  const bool is_new_value = retains && !publication.is_will && !is_echo(step, publication);
   const MessageRef message = std::move(publication.message);
   if (message->id != MessageId::none) step.apply(MessageStored{message});
   if (retains) keep_retained(step, *message);
   if (publication.site_digest && (message->retain || reaches_any(step.context)))
-    take_site_message(step, *publication.site_digest, *message, publication.publisher);
+    remember_site_message(step, *publication.site_digest, *message, publication.publisher);
   if (!step.context.sites.own.empty()) note_departure(step, *message, publication.publisher);
   assign_targets(step, message, publication);
-  if (is_news) drop_waiting_retained(step, message->topic);
+  if (is_new_value) drop_waiting_retained(step, message->topic);
   if (may_be_sparkplug(message->topic) && !publication.is_repeated_death)
     note_sparkplug_message(step, publication.sender, *message);
   return full ? Routed::partly_dropped : matched ? Routed::delivered : Routed::no_subscribers;

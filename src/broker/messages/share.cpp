@@ -14,12 +14,12 @@ constexpr std::size_t kHeadBytes = 32;  // Of a PUBLISH, without its topic.
 // Members that are checked when one session leaves, or in one step for messages that their
 // receivers must not get: about 50 ms. Beyond this, a message goes to the first member that can
 // take it, or stays.
-constexpr std::size_t kAskedMax = 500'000;
+constexpr std::size_t kMembersCheckedMax = 500'000;
 // A page of messages that change hands takes about a millisecond. Its unit is what it takes to drop
 // a message.
 constexpr std::size_t kPageWork = 1'000;
 constexpr std::size_t kMoveWork = 4;         // Of one message,
-constexpr std::size_t kAskedInWork = 8;      // and of this number of members that are checked.
+constexpr std::size_t kChecksPerWork = 8;    // and of this number of members that are checked.
 constexpr std::size_t kMoveWorkMax = 1'000;  // A page is enough for one message.
 constexpr std::size_t kSkippedInWork = 16;   // Deliveries that are looked at and stay.
 // Members that return within this time, as after a switchover, keep their own messages.
@@ -50,31 +50,33 @@ bool has_spare_room(const BrokerContext& context, const Session& session, std::s
          queue.queued_bytes() + size <= limits.bytes / 2;
 }
 
-Taking taking_of(const Step& step, const Subscription& member, const Connection* connection,
-                 const SharedOffer& offer) {
+Availability availability_of(const Step& step, const Subscription& member,
+                             const Connection* connection, const SharedOffer& offer) {
   const BrokerContext& context = step.context;
   const Session& session = *step.state.session(member.session);
   const mqtt::QoS qos = qos_for(member, offer.qos);
   // With QoS 0 no window paces a backlog, and the member's outbox would drop most of it.
-  if (offer.reclaimed && qos == mqtt::QoS::at_most_once && qos != offer.qos) return Taking::unkept;
+  if (offer.reclaimed && qos == mqtt::QoS::at_most_once && qos != offer.qos)
+    return Availability::not_queued;
   if (offer.message == nullptr) {
     if (connection != nullptr && offer.size + kHeadBytes > connection->packet_size_max)
-      return Taking::too_large;
-    if (!session.persistent) return Taking::unkept;  // Only a queue in the log can refer to it.
+      return Availability::too_large;
+    if (!session.persistent)
+      return Availability::not_queued;  // Only a queue in the log can refer to it.
   } else {
     if (context.policy.access->has_rules() &&
         !is_granted(context, session, connection, Action::receive, offer.message->topic))
-      return Taking::denied;
+      return Availability::denied;
     if (connection != nullptr &&
         !fits(*connection, *offer.message, qos, subscription_ids_of(member)))
-      return Taking::too_large;
+      return Availability::too_large;
   }
-  if (sends_at_once(session, connection, qos)) return Taking::at_once;
+  if (sends_at_once(session, connection, qos)) return Availability::at_once;
   if (qos == mqtt::QoS::at_most_once && !context.policy.config.mqtt.queue_qos0)
-    return Taking::unkept;
-  if (is_full(context, session, offer.size)) return Taking::full;
-  if (offer.reclaimed && !has_spare_room(context, session, offer.size)) return Taking::full;
-  return connection != nullptr ? Taking::behind : Taking::away;
+    return Availability::not_queued;
+  if (is_full(context, session, offer.size)) return Availability::full;
+  if (offer.reclaimed && !has_spare_room(context, session, offer.size)) return Availability::full;
+  return connection != nullptr ? Availability::behind : Availability::away;
 }
 
 struct Move {
@@ -109,26 +111,27 @@ MessageRef store(Step& step, const MessageRef& message) {
 }
 
 // A body that is on disk stays there: the heir's queue refers to it.
-void queue_on_disk(Step& step, const Session& heir, const Move& move, mqtt::QoS qos,
+void queue_on_disk(Step& step, const Session& recipient, const Move& move, mqtt::QoS qos,
                    SubscriptionIds ids) {
   Queued queued;
-  queued.session = heir.id;
-  queued.sequence = heir.outgoing.next_sequence();
+  queued.session = recipient.id;
+  queued.sequence = recipient.outgoing.next_sequence();
   queued.message = move.id;
   queued.qos = qos;
   queued.share = move.share;
   queued.subscription_ids = std::move(ids);
   step.apply(std::move(queued));
-  if (Connection* connection = step.context.clients.connections.of(heir.id))
+  if (Connection* connection = step.context.clients.connections.of(recipient.id))
     pump(step, *connection);
 }
 
-void give(Step& step, const SharedChoice& heir, const Move& move) {
-  const Session& session = *step.state.session(heir.member->session);
-  const mqtt::QoS qos = qos_for(*heir.member, move.qos);
-  const bool waits = qos != mqtt::QoS::at_most_once || heir.taking != Taking::at_once;
+void give(Step& step, const SharedChoice& recipient, const Move& move) {
+  const Session& session = *step.state.session(recipient.member->session);
+  const mqtt::QoS qos = qos_for(*recipient.member, move.qos);
+  const bool waits =
+      qos != mqtt::QoS::at_most_once || recipient.availability != Availability::at_once;
   const bool logged = session.persistent && waits;
-  SubscriptionIds ids = subscription_ids_of(*heir.member);
+  SubscriptionIds ids = subscription_ids_of(*recipient.member);
   const MessageRef message = logged && move.message ? store(step, move.message) : move.message;
   if (message) {
     assign(step, session, message, {qos, false, move.share, std::move(ids)});
@@ -170,17 +173,18 @@ SharedChoice choose_member(Step& step, std::uint64_t share,
     const std::size_t place = (begin + tried) % members.size();
     const Subscription& member = members[place];
     const Connection* connection = step.context.clients.connections.of(member.session);
-    const bool can_be_better = !best || connection != nullptr || best.taking > Taking::away;
+    const bool can_be_better =
+        !best || connection != nullptr || best.availability > Availability::away;
     if (!can_be_better || member.session == except || is_denied(step, share, member)) continue;
-    const Taking taking = taking_of(step, member, connection, offer);
-    if (connection != nullptr && taking == Taking::full) connected_is_full = true;
-    if (best && taking >= best.taking) continue;
-    best = {&member, taking};
+    const Availability availability = availability_of(step, member, connection, offer);
+    if (connection != nullptr && availability == Availability::full) connected_is_full = true;
+    if (best && availability >= best.availability) continue;
+    best = {&member, availability};
     cursor = static_cast<std::uint32_t>((place + 1) % members.size());
-    if (taking <= offer.enough) break;
+    if (availability <= offer.enough) break;
   }
   // The message goes to an absent member, or stays with one, until a connected member has room.
-  if (connected_is_full && best.taking > Taking::behind)
+  if (connected_is_full && best.availability > Availability::behind)
     schedule_reclaim(step, step.state.subscriptions().shared_filter(share));
   return best;
 }
@@ -190,8 +194,8 @@ SharedHandOver hand_over_of(const Session& session, Leaving leaving) {
 }
 
 bool hand_over_page(Step& step, const Session& session, SharedHandOver& all, std::size_t& work) {
-  const bool returns = all.leaving == Leaving::for_a_while;
-  const Taking worst = returns ? Taking::behind : Taking::away;
+  const bool returns = all.leaving == Leaving::temporarily;
+  const Availability worst = returns ? Availability::behind : Availability::away;
   const Outgoing& outgoing = session.outgoing;
   std::size_t skipped = 0;
   for (std::size_t i = outgoing.first_from(all.next); i < outgoing.size(); ++i) {
@@ -200,28 +204,30 @@ bool hand_over_page(Step& step, const Session& session, SharedHandOver& all, std
     if (all.next >= all.end) break;
     const auto* members =
         is_movable(delivery) ? step.state.subscriptions().shared_members(delivery.share) : nullptr;
-    if (members == nullptr || all.without_heir.contains(delivery.share)) {
+    if (members == nullptr || all.without_recipient.contains(delivery.share)) {
       // A short queue of a session that ends is finished in one step.
       if ((!returns && outgoing.size() <= kPageWork) || ++skipped % kSkippedInWork != 0) continue;
       if (work == 0) return false;
       --work;
       continue;
     }
-    const std::size_t cost = kMoveWork + members->size() / kAskedInWork;
+    const std::size_t cost = kMoveWork + members->size() / kChecksPerWork;
     if (work < std::min(cost, kMoveWorkMax)) return false;
     work -= std::min(cost, work);
     const Move move = move_of(delivery);
-    const Taking enough = all.asked > kAskedMax ? worst : Taking::at_once;
+    const Availability enough =
+        all.members_checked > kMembersCheckedMax ? worst : Availability::at_once;
     const SharedOffer offer{move.message.get(), move.size, move.qos, enough, all.reclaimed};
-    const SharedChoice heir = choose_member(step, move.share, *members, offer, session.id);
-    all.asked += members->size();
-    if (!heir || heir.taking > worst) {
+    const SharedChoice recipient = choose_member(step, move.share, *members, offer, session.id);
+    all.members_checked += members->size();
+    if (!recipient || recipient.availability > worst) {
       // A session that returns gets them then. If it has ended, another message may still fit.
-      if (returns || !heir || heir.taking == Taking::unkept || all.asked > kAskedMax)
-        all.without_heir.insert(move.share);
+      if (returns || !recipient || recipient.availability == Availability::not_queued ||
+          all.members_checked > kMembersCheckedMax)
+        all.without_recipient.insert(move.share);
       continue;
     }
-    give(step, heir, move);
+    give(step, recipient, move);
     step.apply(Discarded{session.id, move.sequence});
     --i;  // The next one is in its place.
   }
@@ -230,7 +236,7 @@ bool hand_over_page(Step& step, const Session& session, SharedHandOver& all, std
 }
 
 void hand_over_shared(Step& step, const Session& session) {
-  SharedHandOver all = hand_over_of(session, Leaving::for_a_while);
+  SharedHandOver all = hand_over_of(session, Leaving::temporarily);
   std::size_t work = kPageWork;
   if (!hand_over_page(step, session, all, work))
     step.context.ongoing.leaving.waiting.insert_or_assign(session.id, std::move(all));
@@ -271,7 +277,7 @@ void reclaim_shared(Step& step, std::string_view filter) {
     const Session& session = *step.state.session(member.session);
     if (is_connected(member) || session.outgoing.size() == 0 || leaving.ending.contains(session.id))
       continue;
-    SharedHandOver all = hand_over_of(session, Leaving::for_a_while);
+    SharedHandOver all = hand_over_of(session, Leaving::temporarily);
     all.reclaimed = true;
     leaving.waiting.insert_or_assign(session.id, std::move(all));
   }
@@ -280,13 +286,13 @@ void reclaim_shared(Step& step, std::string_view filter) {
 bool pass_on(Step& step, SessionId id, const Delivery& delivery) {
   if (!is_movable(delivery)) return false;
   const auto* members = step.state.subscriptions().shared_members(delivery.share);
-  if (members == nullptr || step.members_asked > kAskedMax) return false;
-  step.members_asked += members->size();
+  if (members == nullptr || step.members_checked > kMembersCheckedMax) return false;
+  step.members_checked += members->size();
   const Move move = move_of(delivery);
-  const SharedChoice heir =
+  const SharedChoice recipient =
       choose_member(step, move.share, *members, {move.message.get(), move.size, move.qos}, id);
-  if (!heir || heir.taking > Taking::away) return false;
-  give(step, heir, move);
+  if (!recipient || recipient.availability > Availability::away) return false;
+  give(step, recipient, move);
   return true;
 }
 

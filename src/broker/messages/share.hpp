@@ -20,27 +20,27 @@ namespace tandemq {
 class Step;
 
 // What a member would do with a message; the first is the best.
-enum class Taking : std::uint8_t {
-  at_once,    // It is sent at once.
-  behind,     // It waits behind others for a client that is connected.
-  away,       // It waits for a client that is away.
-  full,       // The member's queue has no room.
-  unkept,     // QoS 0 for a client that is away: it is lost.
-  too_large,  // Larger than the client's Maximum Packet Size.
-  denied,     // The member has no right to read the topic.
+enum class Availability : std::uint8_t {
+  at_once,     // It is sent at once.
+  behind,      // It waits behind others for a client that is connected.
+  away,        // It waits for a client that is away.
+  full,        // The member's queue has no room.
+  not_queued,  // QoS 0 for a client that is away: it is lost.
+  too_large,   // Larger than the client's Maximum Packet Size.
+  denied,      // The member has no right to read the topic.
 };
 
 struct SharedOffer {
   const Message* message;  // Null while it is on disk only: then its topic is not known.
   std::size_t size;
   mqtt::QoS qos;
-  Taking enough = Taking::at_once;  // A member that does this is chosen at once.
-  bool reclaimed = false;           // The message is safe where it is, see reclaim_shared().
+  Availability enough = Availability::at_once;  // A member that does this is chosen at once.
+  bool reclaimed = false;  // The message is safe where it is, see reclaim_shared().
 };
 
 struct SharedChoice {
   const Subscription* member = nullptr;  // Null: the group has no member that can take it.
-  Taking taking{};
+  Availability availability{};
 
   explicit operator bool() const { return member != nullptr; }
 };
@@ -52,20 +52,21 @@ SharedChoice choose_member(Step& step, std::uint64_t share,
                            SessionId except = SessionId::none);
 
 enum class Leaving : std::uint8_t {
-  for_a_while,  // The session waits: only connected members take over; QoS 2 that was sent stays
+  temporarily,  // The session waits: only connected members take over; QoS 2 that was sent stays
                 // [MQTT-4.8.2-4].
-  for_good,     // The session ends: any member takes over; QoS 2 that was sent is lost
+  permanently,  // The session ends: any member takes over; QoS 2 that was sent is lost
                 // [MQTT-4.8.2-5].
 };
 
 // How far the messages of shared groups of a session were given to other members.
 struct SharedHandOver {
   Leaving leaving{};
-  std::uint64_t next = 0;                // The next delivery, by sequence.
-  std::uint64_t end = 0;                 // Later deliveries stay.
-  std::size_t asked = 0;                 // Members, so far.
-  std::set<std::uint64_t> without_heir;  // Groups. Looking again for each message takes too long.
-  bool reclaimed = false;                // Begun by reclaim_shared().
+  std::uint64_t next = 0;           // The next delivery, by sequence.
+  std::uint64_t end = 0;            // Later deliveries stay.
+  std::size_t members_checked = 0;  // Members, so far.
+  std::set<std::uint64_t>
+      without_recipient;   // Groups. Looking again for each message takes too long.
+  bool reclaimed = false;  // Begun by reclaim_shared().
 };
 
 // Moves the unacknowledged messages of shared groups of a session that waits to other members. What

@@ -63,7 +63,7 @@ bool ends_connection(Step& step, Connection& connection, std::string_view filter
 // The reason why the broker does not grant a well-formed filter.
 struct FilterRejection {
   ReasonCode reason{};
-  std::string_view why;
+  std::string_view cause;
 };
 
 // Returns why a new subscription would make the routing of one message too long; empty if not.
@@ -99,19 +99,19 @@ std::optional<FilterRejection> check_filter(const Step& step, const Connection& 
   if (!mqtt.allow_control_characters && has_control_character(entry.filter))
     return FilterRejection{ReasonCode::topic_filter_invalid,
                            "the filter has a control character (mqtt.allow_control_characters)"};
-  if (!may(step, connection, Action::subscribe, entry.filter))
+  if (!authorize(step, connection, Action::subscribe, entry.filter))
     return FilterRejection{ReasonCode::not_authorized, "no right to subscribe to this filter"};
   if (step.context.backpressure.disk_low && session.persistent &&
       !session.filters.contains(entry.filter))
     return FilterRejection{ReasonCode::quota_exceeded, kDiskFull};
   const std::size_t count =
       std::max(session.filters.size(), session.filter_bytes / kUsualFilterBytes);
-  const std::string_view why = count >= limits.max_subscriptions
-                                   ? std::string_view("limits.max_subscriptions is reached")
-                                   : routing_limit(step, session, entry.filter);
-  if (why.empty() || session.filters.contains(entry.filter)) return std::nullopt;
+  const std::string_view cause = count >= limits.max_subscriptions
+                                     ? std::string_view("limits.max_subscriptions is reached")
+                                     : routing_limit(step, session, entry.filter);
+  if (cause.empty() || session.filters.contains(entry.filter)) return std::nullopt;
   hits.add(Limit::max_subscriptions, connection.client_id);
-  return FilterRejection{ReasonCode::quota_exceeded, why};
+  return FilterRejection{ReasonCode::quota_exceeded, cause};
 }
 
 Subscription subscription_of(const Connection& connection, const mqtt::SubscribeEntry& entry,
@@ -147,7 +147,7 @@ void subscribe_to(Step& step, Connection& connection, Subscribing& all,
     step.trace(connection, {}, fmt::format("SUBSCRIBE {}: {}", entry.filter, name(reason)));
   step.record_event(HistoryKind::subscribed, connection.session, reason, entry.filter);
   if (rejection) {
-    if (all.why.empty()) all.why = rejection->why;
+    if (all.cause.empty()) all.cause = rejection->cause;
     if (reason == ReasonCode::not_authorized)
       note_denied(step, connection.client_id, kSubscribeTo, entry.filter);
     return all.ack.reasons.push_back(reason);
@@ -171,13 +171,13 @@ void subscribe_to(Step& step, Connection& connection, Subscribing& all,
 
 void unsubscribe_from(Step& step, Connection& connection, Subscribing& all,
                       const std::string& filter) {
-  const bool there = step.state.session(connection.session)->filters.contains(filter);
-  if (there) {
+  const bool existed = step.state.session(connection.session)->filters.contains(filter);
+  if (existed) {
     step.apply(Unsubscribed{connection.session, filter});
     // Publishers no longer need to wait for this receiver.
     step.context.backpressure.room_made = true;
   }
-  const ReasonCode reason = there ? ReasonCode::success : ReasonCode::no_subscription_existed;
+  const ReasonCode reason = existed ? ReasonCode::success : ReasonCode::no_subscription_existed;
   step.record_event(HistoryKind::unsubscribed, connection.session, reason, filter);
   all.ack.reasons.push_back(reason);
   if (step.context.telemetry.trace.active()) step.trace(connection, {}, "UNSUBSCRIBE " + filter);
@@ -194,8 +194,8 @@ bool process_page(Step& step, Connection& connection, Subscribing& all) {
       unsubscribe_from(step, connection, all, all.filters[all.next]);
     }
   }
-  if (!std::exchange(all.answered, true)) {
-    all.ack.properties = step.reason_string(connection, all.why, all.ack.reasons.size());
+  if (!std::exchange(all.ack_sent, true)) {
+    all.ack.properties = step.reason_string(connection, all.cause, all.ack.reasons.size());
     step.wait_for_log(connection);
     step.send_packet(connection, std::move(all.ack));
   }
@@ -268,10 +268,10 @@ void continue_subscribing(Step& step) {
   if (step.context.ongoing.subscribing.empty()) return;
   const auto first = step.context.ongoing.subscribing.begin();
   Connection* const connection = step.context.clients.connections.find(first->first);
-  const bool is_there = connection != nullptr && connection->phase == ConnectionPhase::ready;
-  if (is_there && !process_page(step, *connection, first->second)) return;
+  const bool is_connected = connection != nullptr && connection->phase == ConnectionPhase::ready;
+  if (is_connected && !process_page(step, *connection, first->second)) return;
   step.context.ongoing.subscribing.erase(first);
-  if (!is_there) return;
+  if (!is_connected) return;
   connection->subscribing = false;
   continue_retained(step, *connection);
   unblock(step, *connection);

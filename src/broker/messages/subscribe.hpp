@@ -25,8 +25,8 @@ struct Subscribing {
   std::vector<std::string> filters;  // and of an UNSUBSCRIBE.
   std::size_t next = 0;              // The entry or filter with which it continues.
   mqtt::SubscriptionAck ack;
-  std::string_view why;  // Of the first that is refused; a text of the program.
-  bool answered = false;
+  std::string_view cause;  // Of the first that is refused; a text of the program.
+  bool ack_sent = false;
   // The subscriptions that get the retained $SYS values. A filter may come more than once.
   std::map<std::string_view, Subscription> retained;
 };

@@ -16,8 +16,8 @@ namespace {
 using NodePhase = SparkplugNode::Phase;
 using MessageType = SparkplugTopic::Type;
 
-void see_node_problem(Step& step, ProblemKind kind, const SparkplugTopic& topic,
-                      std::string_view detail, std::string_view other = {}) {
+void record_node_problem(Step& step, ProblemKind kind, const SparkplugTopic& topic,
+                         std::string_view detail, std::string_view other = {}) {
   step.record_problem({kind, node_name(topic), {}, detail, other});
 }
 
@@ -55,7 +55,8 @@ void keep_certificate(Step& step, const Connection* publisher, const Message& bi
   const std::string_view client_id =
       publisher != nullptr ? publisher->client_id : std::string_view();
   certificate.publisher = client_id;
-  if (const auto limit = retain_blocker(step.context, certificate.topic, certificate.size())) {
+  if (const auto limit =
+          exceeded_retained_limit(step.context, certificate.topic, certificate.size())) {
     step.context.telemetry.limit_hits.add(*limit, client_id);
     step.note_drop(DropReason::refused, 1, client_id, certificate.topic);
   } else if (route(step, publication) == Routed::disk_full) {
@@ -110,8 +111,8 @@ void check_seq(Step& step, const Connection& publisher, SparkplugNode& node,
       publisher.plain_count >= FastRoutes::kBusyMessages && publisher.plain_count != UINT8_MAX;
   if (seq && node.next_seq && seq != node.next_seq && !is_busy) {
     ++node.gaps;
-    see_node_problem(step, ProblemKind::sparkplug_gap, parse_sparkplug(message.topic),
-                     std::to_string(*seq), std::to_string(*node.next_seq));
+    record_node_problem(step, ProblemKind::sparkplug_gap, parse_sparkplug(message.topic),
+                        std::to_string(*seq), std::to_string(*node.next_seq));
   }
   node.next_seq.reset();
   if (seq) node.next_seq = static_cast<std::uint8_t>(*seq + 1);
@@ -126,16 +127,16 @@ void note_node_birth(Step& step, const Connection* publisher, const SparkplugTop
   node.bd_seq = read_bd_seq(birth.payload);
   node.next_seq.reset();
   for (auto& device : node.devices) device.second.is_old = true;
-  see_node_problem(step, ProblemKind::sparkplug_rebirths, topic, {});
+  record_node_problem(step, ProblemKind::sparkplug_rebirths, topic, {});
   if (publisher == nullptr) return;
   attach(step.context.sparkplug, node, *publisher);
   check_seq(step, *publisher, node, birth);
   const std::string fault =
       birth.retain ? "has a retained birth" : will_fault(step, *publisher, topic, node);
   Problems& problems = step.context.telemetry.notes.problems;
-  problems.solve(ProblemKind::sparkplug_birth_refused, node_name(topic));
-  problems.solve(ProblemKind::sparkplug_will, node_name(topic));
-  if (!fault.empty()) see_node_problem(step, ProblemKind::sparkplug_will, topic, fault);
+  problems.resolve(ProblemKind::sparkplug_birth_refused, node_name(topic));
+  problems.resolve(ProblemKind::sparkplug_will, node_name(topic));
+  if (!fault.empty()) record_node_problem(step, ProblemKind::sparkplug_will, topic, fault);
 }
 
 // As in a host, the death of an earlier connection does not count.
@@ -199,15 +200,15 @@ void note_node_message(Step& step, const Connection* publisher, const SparkplugT
         message.payload.find(kRebirthMetric) == std::string::npos)
       return;
     ++node->second.rebirths;
-    return see_node_problem(step, ProblemKind::sparkplug_rebirths, topic, {});
+    return record_node_problem(step, ProblemKind::sparkplug_rebirths, topic, {});
   }
   SparkplugNode* const node = node_entry(step.context.sparkplug, topic);
   if (node == nullptr) return;
   if (topic.type == MessageType::ndeath) return note_node_death(step, *node, message);
   const Connection* const other = ready_connection(step.context, node->connection);
   if (publisher != nullptr && other != nullptr && other != publisher)
-    see_node_problem(step, ProblemKind::sparkplug_duplicate, topic, publisher->client_id,
-                     other->client_id);
+    record_node_problem(step, ProblemKind::sparkplug_duplicate, topic, publisher->client_id,
+                        other->client_id);
   if (topic.type == MessageType::nbirth)
     return note_node_birth(step, publisher, topic, *node, message);
   if (publisher != nullptr) note_node_data(step, *publisher, topic, *node, message);
@@ -328,12 +329,12 @@ void note_sparkplug_message(Step& step, const Connection* publisher, const Messa
   note_any_message(step, publisher, message);
 }
 
-void note_sparkplug_refusal(Step& step, std::string_view topic, std::string_view why) {
+void note_sparkplug_refusal(Step& step, std::string_view topic, std::string_view cause) {
   const SparkplugTopic parsed = parse_sparkplug(topic);
   if (SparkplugNode* const node = known_node(step.context.sparkplug, parsed))
     node->next_seq.reset();
   if (parsed.is_birth())
-    see_node_problem(step, ProblemKind::sparkplug_birth_refused, parsed, why, topic);
+    record_node_problem(step, ProblemKind::sparkplug_birth_refused, parsed, cause, topic);
 }
 
 void note_sparkplug_forwarded(Step& step, std::string_view topic) {

@@ -24,8 +24,8 @@ void note_sparkplug_will(Step& step, const Connection& connection, const mqtt::W
 // Called at the end of route(), whose targets are still in BrokerContext::routing. `publisher` is
 // null for a will and for a message of the operator.
 void note_sparkplug_message(Step& step, const Connection* publisher, const Message& message);
-// The broker has refused a PUBLISH, for the reason `why`.
-void note_sparkplug_refusal(Step& step, std::string_view topic, std::string_view why);
+// The broker has refused a PUBLISH, for the reason `cause`.
+void note_sparkplug_refusal(Step& step, std::string_view topic, std::string_view cause);
 // A hub has forwarded messages without the core, so their seq is unknown.
 void note_sparkplug_forwarded(Step& step, std::string_view topic);
 // Adds a certificate or a STATE that was retained before the takeover to the view.

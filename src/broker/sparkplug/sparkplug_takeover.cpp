@@ -23,7 +23,7 @@ constexpr Milliseconds kSubscribingTime = 1s;
 constexpr Seconds kFurtherSubscribe = 60s;
 constexpr std::size_t kNotesOfTick = 500;
 constexpr std::size_t kRebirthsOfTick = 20;  // So 2,000 nodes take 10 s.
-constexpr std::uint8_t kPlacesOfHost = 4;
+constexpr std::uint8_t kPriorityConnectsMax = 4;
 constexpr std::size_t kDeathBytesMax = 256;  // An NDEATH has one metric, in about 30 bytes.
 constexpr Seconds kNoteKept = 24h;
 
@@ -222,13 +222,14 @@ void resume_sparkplug(Step& step) {
     step.watch(step.now + kCatchUpTick, {Due::Kind::sparkplug, 0, {}});
 }
 
-bool takes_place_of_host(BrokerContext& context, const mqtt::Connect& packet) {
+bool claim_host_priority(BrokerContext& context, const mqtt::Connect& packet) {
   if (!packet.will) return false;
   const auto host = context.sparkplug.hosts.find(packet.will->topic);
-  if (host == context.sparkplug.hosts.end() || host->second.places_used == kPlacesOfHost ||
+  if (host == context.sparkplug.hosts.end() ||
+      host->second.priority_connects == kPriorityConnectsMax ||
       !context.state.sparkplug_notes().contains(host->first))
     return false;
-  ++host->second.places_used;
+  ++host->second.priority_connects;
   return true;
 }
 
@@ -286,7 +287,7 @@ void publish_owed_death(Step& step, const Connection& ended) {
 
 void catch_up_hosts(Step& step) {
   bool has_host_away = false;
-  bool goes_on = false;
+  bool has_more = false;
   for (auto& [topic, host] : step.context.sparkplug.hosts) {
     if (!step.state.sparkplug_notes().contains(topic)) continue;
     const Connection* const connection =
@@ -297,9 +298,9 @@ void catch_up_hosts(Step& step) {
       continue;
     }
     has_host_away = true;
-    goes_on |= connection != nullptr;
+    has_more |= connection != nullptr;
   }
-  step.watch(goes_on ? step.now + kCatchUpTick : remove_old_notes(step, has_host_away),
+  step.watch(has_more ? step.now + kCatchUpTick : remove_old_notes(step, has_host_away),
              {Due::Kind::sparkplug, 0, {}});
 }
 

@@ -22,7 +22,7 @@ bool resume_sparkplug_will(Step& step, const WillSet& will);
 void resume_sparkplug(Step& step);
 // Returns whether this CONNECT goes to the front of the queues. Its login is not checked yet, so
 // each host has only a few such places.
-bool takes_place_of_host(BrokerContext& context, const mqtt::Connect& packet);
+bool claim_host_priority(BrokerContext& context, const mqtt::Connect& packet);
 
 // A waiting will was dropped. If it is an NDEATH, hosts still need it if the node dies unborn.
 void note_dropped_death(Step& step, const WillSet& dropped);

@@ -60,7 +60,7 @@ struct SparkplugHost {
   ConnectionId connection = ConnectionId::none;
   bool has_will = false;  // The connection has the will on this topic, and may publish to it.
   bool says_online = false;
-  std::uint8_t places_used = 0;  // At the front of the ConnectQueue.
+  std::uint8_t priority_connects = 0;  // At the front of the ConnectQueue.
   Instant since;
   std::string client_id;  // An excerpt.
   CatchUp catch_up;

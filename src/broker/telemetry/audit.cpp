@@ -14,11 +14,11 @@ namespace tandemq {
 
 using mqtt::ReasonCode;
 
-std::string_view name(AuditEvent::What what) {
+std::string_view name(AuditEvent::Kind kind) {
   constexpr std::array<std::string_view, 10> kNames = {
       "connected",        "disconnected",   "login_refused", "login_throttled", "publish_denied",
       "subscribe_denied", "receive_denied", "roles_unknown", "login_repeated",  "publish_refused"};
-  return kNames.at(static_cast<std::size_t>(what));
+  return kNames.at(static_cast<std::size_t>(kind));
 }
 
 void Audit::listen(Listener listener, bool everything) {
@@ -26,19 +26,19 @@ void Audit::listen(Listener listener, bool everything) {
   everything_ = everything && listener_ != nullptr;
 }
 
-bool is_warning(AuditEvent::What what) {
-  return what == AuditEvent::What::login_throttled || what == AuditEvent::What::roles_unknown ||
-         what == AuditEvent::What::login_repeated || what == AuditEvent::What::publish_refused;
+bool is_warning(AuditEvent::Kind kind) {
+  return kind == AuditEvent::Kind::login_throttled || kind == AuditEvent::Kind::roles_unknown ||
+         kind == AuditEvent::Kind::login_repeated || kind == AuditEvent::Kind::publish_refused;
 }
 
 void Audit::report(AuditEvent&& event) const {
-  if ((everything_ || is_warning(event.what)) && listener_) listener_(std::move(event));
+  if ((everything_ || is_warning(event.kind)) && listener_) listener_(std::move(event));
 }
 
-bool Audit::is_due(AuditEvent::What what, const std::string& client_id, Instant now,
+bool Audit::is_due(AuditEvent::Kind kind, const std::string& client_id, Instant now,
                    std::uint64_t& count) {
-  if (!everything_ && !is_warning(what)) return false;
-  const std::pair key{what, excerpt(client_id)};
+  if (!everything_ && !is_warning(kind)) return false;
+  const std::pair key{kind, excerpt(client_id)};
   if (quiet_.size() >= kQuietMax && !quiet_.contains(key)) quiet_.clear();
   Quiet& quiet = quiet_[key];
   ++quiet.count;
@@ -48,9 +48,9 @@ bool Audit::is_due(AuditEvent::What what, const std::string& client_id, Instant 
   return true;
 }
 
-AuditEvent audit_event(const Step& step, const Connection& connection, AuditEvent::What what) {
+AuditEvent audit_event(const Step& step, const Connection& connection, AuditEvent::Kind kind) {
   AuditEvent event;
-  event.what = what;
+  event.kind = kind;
   event.at = step.now;
   event.client_id = excerpt(connection.client_id);
   event.user_name = excerpt(connection.user_name);
@@ -67,8 +67,8 @@ namespace {
 AuditEvent denied_event(const Step& step, const Session& session, Action action,
                         std::string_view topic) {
   AuditEvent event;
-  event.what = action == Action::receive ? AuditEvent::What::receive_denied
-                                         : AuditEvent::What::subscribe_denied;
+  event.kind = action == Action::receive ? AuditEvent::Kind::receive_denied
+                                         : AuditEvent::Kind::subscribe_denied;
   event.at = step.now;
   event.client_id = excerpt(session.client_id);
   event.user_name = excerpt(session.user_name);
@@ -87,7 +87,7 @@ AuditEvent denied_event(const Step& step, const Session& session, Action action,
 
 void audit_connected(const Step& step, const Connection& connection) {
   if (!step.context.telemetry.audit.active()) return;
-  AuditEvent event = audit_event(step, connection, AuditEvent::What::connected);
+  AuditEvent event = audit_event(step, connection, AuditEvent::Kind::connected);
   event.version = connection.version;
   event.roles = connection.login_details().roles;
   step.context.telemetry.audit.report(std::move(event));
@@ -98,17 +98,17 @@ void audit_unknown_roles(const Step& step, const Connection& connection) {
   if (roles.empty() ||
       step.context.policy.access->acl(connection.origin->listener_number) == nullptr)
     return;
-  AuditEvent event = audit_event(step, connection, AuditEvent::What::roles_unknown);
+  AuditEvent event = audit_event(step, connection, AuditEvent::Kind::roles_unknown);
   event.roles =
       step.context.policy.access->unknown_roles(roles, connection.origin->listener_number);
   if (event.roles.empty()) return;
-  event.why = fmt::format("client '{}' brings a role that auth.acl_file does not have: '{}'",
-                          event.client_id, event.roles.front());
+  event.cause = fmt::format("client '{}' brings a role that auth.acl_file does not have: '{}'",
+                            event.client_id, event.roles.front());
   step.context.telemetry.audit.report(std::move(event));
 }
 
 void audit_end(const Step& step, const Connection& connection, std::optional<ReasonCode> reason,
-               std::string_view why) {
+               std::string_view cause) {
   if (!step.context.telemetry.audit.active() || connection.origin->admin) return;
   const bool was_connected = connection.phase == ConnectionPhase::ready;
   if (!was_connected && connection.phase != ConnectionPhase::verifying &&
@@ -116,20 +116,21 @@ void audit_end(const Step& step, const Connection& connection, std::optional<Rea
     return;
   AuditEvent event =
       audit_event(step, connection,
-                  was_connected ? AuditEvent::What::disconnected : AuditEvent::What::login_refused);
+                  was_connected ? AuditEvent::Kind::disconnected : AuditEvent::Kind::login_refused);
   if (!was_connected) event.version = connection.version;
   event.reason = reason;
-  event.why = excerpt(why);
+  event.cause = excerpt(cause);
   step.context.telemetry.audit.report(std::move(event));
 }
 
-bool may(const Step& step, const Connection& connection, Action action, std::string_view topic) {
+bool authorize(const Step& step, const Connection& connection, Action action,
+               std::string_view topic) {
   const Verdict verdict = step.context.policy.access->check(connection.identity(), action, topic);
   if (verdict.allowed) return true;
   if (!step.context.telemetry.audit.active()) return false;
   AuditEvent event = audit_event(step, connection,
-                                 action == Action::publish ? AuditEvent::What::publish_denied
-                                                           : AuditEvent::What::subscribe_denied);
+                                 action == Action::publish ? AuditEvent::Kind::publish_denied
+                                                           : AuditEvent::Kind::subscribe_denied);
   event.topic = excerpt(topic);
   event.rule = verdict.line;
   step.context.telemetry.audit.report(std::move(event));
@@ -137,26 +138,26 @@ bool may(const Step& step, const Connection& connection, Action action, std::str
 }
 
 void audit_refused(Step& step, const Connection& connection, std::string_view topic,
-                   ReasonCode reason, std::string_view why, bool is_will) {
+                   ReasonCode reason, std::string_view cause, bool is_will) {
   std::uint64_t count = 0;
-  if (!step.context.telemetry.audit.is_due(AuditEvent::What::publish_refused, connection.client_id,
+  if (!step.context.telemetry.audit.is_due(AuditEvent::Kind::publish_refused, connection.client_id,
                                            step.now, count))
     return;
-  AuditEvent event = audit_event(step, connection, AuditEvent::What::publish_refused);
+  AuditEvent event = audit_event(step, connection, AuditEvent::Kind::publish_refused);
   event.topic = excerpt(topic);
   event.reason = reason;
   event.count = count;
-  event.why =
+  event.cause =
       fmt::format("client '{}' from {} {} '{}': {}. The {} dropped (mqtt.refused_publish)",
                   event.client_id, event.address, is_will ? "left a will for" : "published to",
-                  event.topic, why, is_will ? "will was" : "message was acknowledged and");
-  if (count > 1) event.why += fmt::format(", {} messages since the last such line", count);
+                  event.topic, cause, is_will ? "will was" : "message was acknowledged and");
+  if (count > 1) event.cause += fmt::format(", {} messages since the last such line", count);
   step.context.telemetry.audit.report(std::move(event));
 }
 
 void audit_receive_denied(const Step& step, const Session& session, std::string_view topic) {
   std::uint64_t count = 0;
-  if (!step.context.telemetry.audit.is_due(AuditEvent::What::receive_denied, session.client_id,
+  if (!step.context.telemetry.audit.is_due(AuditEvent::Kind::receive_denied, session.client_id,
                                            step.now, count))
     return;
   AuditEvent event = denied_event(step, session, Action::receive, topic);
@@ -167,19 +168,19 @@ void audit_receive_denied(const Step& step, const Session& session, std::string_
 void audit_subscription_denied(const Step& step, const Session& session, std::string_view filter) {
   if (!step.context.telemetry.audit.active()) return;
   AuditEvent event = denied_event(step, session, Action::subscribe, filter);
-  event.why = "a subscription made before";
+  event.cause = "a subscription made before";
   step.context.telemetry.audit.report(std::move(event));
 }
 
 void audit_will_denied(const Step& step, const WillSet& will) {
   if (!step.context.telemetry.audit.active()) return;
   AuditEvent event;
-  event.what = AuditEvent::What::publish_denied;
+  event.kind = AuditEvent::Kind::publish_denied;
   event.at = step.now;
   event.client_id = excerpt(will.client_id);
   event.user_name = excerpt(will.user_name);
   event.topic = excerpt(will.message->topic);
-  event.why = "a will";
+  event.cause = "a will";
   event.rule = step.context.policy.access
                    ->check({will.client_id, will.user_name}, Action::publish, will.message->topic)
                    .line;

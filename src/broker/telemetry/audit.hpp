@@ -26,7 +26,7 @@ struct WillSet;
 
 // Has excerpts of the client id, the user name and the topic.
 struct AuditEvent {
-  enum class What : std::uint8_t {
+  enum class Kind : std::uint8_t {
     connected,         // CONNACK with success.
     disconnected,      // The connection of a client has ended.
     login_refused,     // CONNECT was answered with an error.
@@ -40,14 +40,14 @@ struct AuditEvent {
   };
   static constexpr Seconds kQuietTime = 60s;  // Of receive_denied and publish_refused.
 
-  What what{};
+  Kind kind{};
   Instant at;
   std::string client_id{};
   std::string user_name{};
   std::string address{};
   std::string listener{};
   std::string topic{};
-  std::string why{};                         // A clause.
+  std::string cause{};                       // A clause.
   std::optional<mqtt::Version> version{};    // Of connected and login_refused.
   std::optional<mqtt::ReasonCode> reason{};  // None if the protocol had none.
   std::uint32_t rule = 0;                    // The line of the ACL file that decided; 0: none did.
@@ -55,8 +55,8 @@ struct AuditEvent {
   std::vector<std::string> roles{};  // Of connected: those that came with the login.
 };
 
-std::string_view name(AuditEvent::What what);  // "login_refused"
-bool is_warning(AuditEvent::What what);        // Worth a line in the log of the node too.
+std::string_view name(AuditEvent::Kind kind);  // "login_refused"
+bool is_warning(AuditEvent::Kind kind);        // Worth a line in the log of the node too.
 
 class Audit {
  public:
@@ -69,7 +69,7 @@ class Audit {
 
   // Whether to report this one, or only to count it: once a client and minute. If so, `count` is
   // the number of those since the last report, with this one.
-  [[nodiscard]] bool is_due(AuditEvent::What what, const std::string& client_id, Instant now,
+  [[nodiscard]] bool is_due(AuditEvent::Kind kind, const std::string& client_id, Instant now,
                             std::uint64_t& count);
 
  private:
@@ -81,26 +81,27 @@ class Audit {
 
   Listener listener_;
   bool everything_ = false;
-  std::map<std::pair<AuditEvent::What, std::string>, Quiet> quiet_;
+  std::map<std::pair<AuditEvent::Kind, std::string>, Quiet> quiet_;
 };
 
 // ---- The events, made from a connection or a session. Without an audit trail they do nothing.
 
 // An event of this connection, now.
-AuditEvent audit_event(const Step& step, const Connection& connection, AuditEvent::What what);
+AuditEvent audit_event(const Step& step, const Connection& connection, AuditEvent::Kind kind);
 
 void audit_connected(const Step& step, const Connection& connection);
 void audit_unknown_roles(const Step& step, const Connection& connection);
 // A connection ends: a connected client is disconnected, a connecting one refused.
 void audit_end(const Step& step, const Connection& connection,
-               std::optional<mqtt::ReasonCode> reason, std::string_view why);
+               std::optional<mqtt::ReasonCode> reason, std::string_view cause);
 
 // Whether the client has this right. Reports it if not. Not for `receive`.
-bool may(const Step& step, const Connection& connection, Action action, std::string_view topic);
+bool authorize(const Step& step, const Connection& connection, Action action,
+               std::string_view topic);
 // A PUBLISH or a will was refused. A client of MQTT 3 does not learn this, because the protocol has
 // no answer for it.
 void audit_refused(Step& step, const Connection& connection, std::string_view topic,
-                   mqtt::ReasonCode reason, std::string_view why, bool is_will = false);
+                   mqtt::ReasonCode reason, std::string_view cause, bool is_will = false);
 // A message was not delivered to a session, whose client may be away.
 void audit_receive_denied(const Step& step, const Session& session, std::string_view topic);
 // The rules do not grant a subscription any more.

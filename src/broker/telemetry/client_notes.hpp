@@ -3,15 +3,15 @@
 // Telemetry.
 #pragma once
 
+#include "broker/telemetry/connection_history.hpp"
 #include "broker/telemetry/problems.hpp"
 #include "broker/telemetry/samples.hpp"
-#include "broker/telemetry/visits.hpp"
 
 namespace tandemq {
 
 struct ClientNotes {
   Problems problems;
-  Visits visits;
+  ConnectionHistory connections;
   Samples samples;
 };
 

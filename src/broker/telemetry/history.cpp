@@ -19,7 +19,7 @@ Lsn whole_lsn(std::uint32_t low, Lsn near) {
 }
 
 HistoryRow row_of(const HistoryEvent& event, Lsn lsn, std::string_view text) {
-  HistoryRow row{event.at,     lsn,          event.what, event.message,
+  HistoryRow row{event.at,     lsn,          event.kind, event.message,
                  event.number, event.detail, event.qos,  std::string(text)};
   if (event.is_sum) row.more = std::exchange(row.number, 0);
   return row;
@@ -27,8 +27,8 @@ HistoryRow row_of(const HistoryEvent& event, Lsn lsn, std::string_view text) {
 
 }  // namespace
 
-std::string_view name(HistoryKind what) {
-  switch (what) {
+std::string_view name(HistoryKind kind) {
+  switch (kind) {
     case HistoryKind::opened:
       return "session opened";
     case HistoryKind::resumed:
@@ -45,7 +45,7 @@ std::string_view name(HistoryKind what) {
       return "UNSUBSCRIBE";
     case HistoryKind::publish_in:
       return "PUBLISH in";
-    case HistoryKind::answered:
+    case HistoryKind::publish_refused:
       return "PUBACK/PUBREC out";
     case HistoryKind::pubrel_in:
       return "PUBREL in";
@@ -63,7 +63,7 @@ std::string_view name(HistoryKind what) {
       return "acknowledged";
     case HistoryKind::queued:
       return "queued";
-    case HistoryKind::passed_over:
+    case HistoryKind::not_queued:
       return "not queued";
     case HistoryKind::discarded:
       return "discarded";
@@ -119,9 +119,9 @@ std::vector<History::TopicRow> History::page_topic(std::uint64_t& before, std::s
   before = std::min(before, appended_);
   for (; visits > 0 && before > oldest; --visits) {
     const HistoryEvent& event = events_[--before & mask_];
-    const bool is_asked = event.what == HistoryKind::publish_in ||
-                          event.what == HistoryKind::publish_out ||
-                          event.what == HistoryKind::dropped;
+    const bool is_asked = event.kind == HistoryKind::publish_in ||
+                          event.kind == HistoryKind::publish_out ||
+                          event.kind == HistoryKind::dropped;
     if (is_asked && text_at(event.text) == topic.substr(0, kTextMax))
       rows.push_back({row_of(event, 0, excerpt(topic)), event.session});
   }
@@ -138,14 +138,14 @@ std::vector<HistoryRow> History::page(HistoryCursor& cursor, std::size_t visits,
     const std::string_view text = text_at(event.text);
     cursor.oldest = event.at;
     // They name the client; all others its session.
-    const bool names = event.what == HistoryKind::ended || event.what == HistoryKind::refused;
+    const bool names = event.kind == HistoryKind::ended || event.kind == HistoryKind::refused;
     if (names && text == std::string_view(cursor.client_id).substr(0, kTextMax)) {
-      if (event.what == HistoryKind::ended) cursor.session = event.session;
+      if (event.kind == HistoryKind::ended) cursor.session = event.session;
     } else if (names || event.session == SessionId::none || event.session != cursor.session) {
       continue;
     }
     rows.push_back(row_of(event, whole_lsn(event.lsn, next_lsn), names ? "" : text));
-    if (event.what == HistoryKind::opened) cursor.session = SessionId::none;
+    if (event.kind == HistoryKind::opened) cursor.session = SessionId::none;
   }
   cursor.done = cursor.before <= oldest;
   return rows;

@@ -5,8 +5,8 @@
 // An event names a session by its id, which is used again after the session has ended: `ended`
 // names the client and `opened` marks the beginning, so a walk back in time always knows the
 // client. What is answered in the same step, as usual, is one event: a publish_in was acknowledged
-// with success unless an `answered` follows, a pubrec_in was answered by PUBREL, a pubrel_in by
-// PUBCOMP. Owned by the broker's BrokerContext; core thread.
+// with success unless an `publish_refused` follows, a pubrec_in was answered by PUBREL, a pubrel_in
+// by PUBCOMP. Owned by the broker's BrokerContext; core thread.
 #pragma once
 
 #include "base/ids.hpp"
@@ -25,16 +25,16 @@ namespace tandemq {
 
 // The text of the event, and what its detail is.
 enum class HistoryKind : std::uint8_t {
-  opened,        // A new session. Address.
-  resumed,       // The client is back. Address.
-  refused,       // CONNECT was refused; no session. Client id; ReasonCode.
-  suspended,     // The connection ended, the session waits. Why.
-  ended,         // The session has ended. Client id.
-  subscribed,    // Filter; ReasonCode of SUBACK.
-  unsubscribed,  // Filter; ReasonCode of UNSUBACK.
-  publish_in,    // Topic; 1 with DUP.
-  answered,      // PUBACK or PUBREC to a publisher whose message was refused; ReasonCode, with
-                 // MQTT 3 always success.
+  opened,           // A new session. Address.
+  resumed,          // The client is back. Address.
+  refused,          // CONNECT was refused; no session. Client id; ReasonCode.
+  suspended,        // The connection ended, the session waits. Why.
+  ended,            // The session has ended. Client id.
+  subscribed,       // Filter; ReasonCode of SUBACK.
+  unsubscribed,     // Filter; ReasonCode of UNSUBACK.
+  publish_in,       // Topic; 1 with DUP.
+  publish_refused,  // PUBACK or PUBREC to a publisher whose message was refused; ReasonCode, with
+                    // MQTT 3 always success.
   pubrel_in,
   publish_out,   // Topic; 1 with DUP.
   pubrel_out,    // Sent again after a reconnect.
@@ -43,21 +43,21 @@ enum class HistoryKind : std::uint8_t {
   pubcomp_in,    // ReasonCode.
   acknowledged,  // By one of these; the log does not have which. Only in the log.
   queued,        // Topic; Wait.
-  passed_over,   // QoS 0 for a client that is away. Topic.
+  not_queued,    // QoS 0 for a client that is away. Topic.
   discarded,     // It left the queue; the log does not have the reason. Only in the log.
   dropped,       // Topic; DropReason.
   repeated,      // A bridge sent a message that was received by another path before. Topic.
   returned,      // A bridge sent back a message that this site has sent to another one. Topic.
 };
 
-std::string_view name(HistoryKind what);
+std::string_view name(HistoryKind kind);
 
 // Why a message was not sent at once.
 enum class Wait : std::uint8_t {
-  away,    // The client is not connected.
-  behind,  // Others wait before it.
-  window,  // As many are in flight as the client or limits.max_inflight allows.
-  unsaid,  // It is known from the log alone.
+  away,     // The client is not connected.
+  behind,   // Others wait before it.
+  window,   // As many are in flight as the client or limits.max_inflight allows.
+  unknown,  // It is known from the log alone.
 };
 
 // Where a text is: bits 63..8 where it begins, counted from the first text ever, 7..0 its size.
@@ -70,7 +70,7 @@ struct HistoryEvent {
   std::uint32_t lsn = 0;  // Of the record it belongs to or, if there is none, of the next one.
   SessionId session{};
   std::uint32_t number = 0;  // Packet id; of `dropped` how many like it followed.
-  HistoryKind what{};
+  HistoryKind kind{};
   std::uint8_t detail = 0;
   mqtt::QoS qos{};
   bool is_sum = false;  // Of messages on a FastRoute: `number` is how many like it followed.
@@ -81,7 +81,7 @@ static_assert(sizeof(HistoryEvent) <= 40);
 struct HistoryRow {
   Instant at;
   Lsn lsn = 0;  // 0: it is not in the log.
-  HistoryKind what{};
+  HistoryKind kind{};
   MessageId message{};
   std::uint32_t number = 0;
   std::uint8_t detail = 0;

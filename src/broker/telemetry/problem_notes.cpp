@@ -43,9 +43,9 @@ std::string port_for(const BrokerContext& context, bool tls, bool websocket) {
 }
 
 // The client gets the same answer for all three, so that it cannot find out which users exist.
-std::string login_detail(const Step& step, const Connection& connection, std::string_view why) {
+std::string login_detail(const Step& step, const Connection& connection, std::string_view cause) {
   const auto& user = connection.connect->user_name;
-  if (!user || why != kWrongPassword) return std::string(why);
+  if (!user || cause != kWrongPassword) return std::string(cause);
   const PasswordFile* file =
       step.context.policy.access->passwords(connection.origin->listener_number);
   const bool unknown = file != nullptr && file->find(*user) == nullptr;
@@ -54,29 +54,29 @@ std::string login_detail(const Step& step, const Connection& connection, std::st
 }
 
 void note_refused_connect(Step& step, const Connection& connection, ReasonCode reason,
-                          std::string_view why) {
+                          std::string_view cause) {
   Problems& problems = step.context.telemetry.notes.problems;
   const std::string& address = connection.origin->address;
-  Sighting seen{ProblemKind::refused, client_or_host(connection), address, why};
+  ProblemObservation observed{ProblemKind::refused, client_or_host(connection), address, cause};
   const bool logs_in = connection.connect != nullptr;
   std::string detail;
   if (logs_in &&
       (reason == ReasonCode::bad_user_name_or_password || reason == ReasonCode::not_authorized)) {
-    seen.kind = ProblemKind::login_failed;
-    detail = login_detail(step, connection, why);
-    seen.detail = detail;
+    observed.kind = ProblemKind::login_failed;
+    detail = login_detail(step, connection, cause);
+    observed.detail = detail;
   } else if (reason == ReasonCode::connection_rate_exceeded && logs_in) {
     const Problem* culprit = problems.worst_at(ProblemKind::login_failed, host_of(address));
-    seen.kind = ProblemKind::login_throttled;
-    seen.subject = host_of(address);
+    observed.kind = ProblemKind::login_throttled;
+    observed.subject = host_of(address);
     if (culprit != nullptr) detail = culprit->subject;
-    seen.other = culprit == nullptr ? std::string_view("one of its clients") : detail;
-    return problems.see(seen, step.now);
+    observed.other = culprit == nullptr ? std::string_view("one of its clients") : detail;
+    return problems.record(observed, step.now);
   } else if (reason == ReasonCode::quota_exceeded ||
              reason == ReasonCode::connection_rate_exceeded) {
-    seen.kind = ProblemKind::connection_limit;
+    observed.kind = ProblemKind::connection_limit;
   }
-  problems.see(seen, step.now);
+  problems.record(observed, step.now);
 }
 
 bool breaks_rule(ReasonCode reason) {
@@ -98,36 +98,36 @@ bool breaks_rule(ReasonCode reason) {
 }  // namespace
 
 void note_refusal(Step& step, const Connection& connection, ReasonCode reason,
-                  std::string_view why) {
+                  std::string_view cause) {
   if (connection.origin->admin) return;
   if (connection.phase != ConnectionPhase::ready)
-    return note_refused_connect(step, connection, reason, why);
+    return note_refused_connect(step, connection, reason, cause);
   if (breaks_rule(reason))
     step.record_problem(
-        {ProblemKind::bad_packet, connection.client_id, connection.origin->address, why});
+        {ProblemKind::bad_packet, connection.client_id, connection.origin->address, cause});
 }
 
-void note_loss(Step& step, const Connection& connection, std::string_view why) {
+void note_loss(Step& step, const Connection& connection, std::string_view cause) {
   if (connection.origin->admin) return;
   step.record_problem(
-      {ProblemKind::reconnects, connection.client_id, connection.origin->address, why});
+      {ProblemKind::reconnects, connection.client_id, connection.origin->address, cause});
 }
 
 bool note_takeover(Step& step, const Connection& earlier, const Connection& next) {
   const std::string_view was = host_of(earlier.origin->address);
   const std::string_view is = host_of(next.origin->address);
-  const bool fights = step.now - earlier.origin->opened_at < kShortLife;
+  const bool is_contested = step.now - earlier.origin->opened_at < kShortLife;
   Problems& problems = step.context.telemetry.notes.problems;
-  if (was != is || fights) {
-    problems.see({ProblemKind::shared_client_id,
-                  next.client_id,
-                  next.origin->address,
-                  {},
-                  was == is ? std::string_view("a second program there") : was},
-                 step.now);
+  if (was != is || is_contested) {
+    problems.record({ProblemKind::shared_client_id,
+                     next.client_id,
+                     next.origin->address,
+                     {},
+                     was == is ? std::string_view("a second program there") : was},
+                    step.now);
     return false;
   }
-  problems.see({ProblemKind::half_open, next.client_id, next.origin->address}, step.now);
+  problems.record({ProblemKind::half_open, next.client_id, next.origin->address}, step.now);
   return true;
 }
 
@@ -145,29 +145,29 @@ void note_denied(Step& step, std::string_view client_id, std::string_view action
   step.record_problem({ProblemKind::denied, client_id, {}, topic, action});
 }
 
-void note_language(Step& step, const Connection& connection, Speaks speaks) {
+void note_wrong_protocol(Step& step, const Connection& connection, WireProtocol protocol) {
   const Origin& origin = *connection.origin;
-  const bool tls = speaks == Speaks::tls;
-  const std::string right = port_for(step.context, tls, !tls);
+  const bool tls = protocol == WireProtocol::tls;
+  const std::string suggested_port = port_for(step.context, tls, !tls);
   step.record_problem({tls ? ProblemKind::tls_on_plain_port : ProblemKind::http_on_mqtt_port,
                        host_of(origin.address), origin.address, port_of(origin.listener.text()),
-                       right});
+                       suggested_port});
 }
 
-void note_turned_away(Step& step, const TurnedAway& event) {
-  using Why = TurnedAway::Why;
-  Sighting seen{ProblemKind::tls_failed, host_of(event.address), event.address,
-                port_of(event.listener), event.text};
-  const bool no_tls = event.why == Why::no_tls;
-  const std::string right =
-      no_tls || event.why == Why::no_websocket ? port_for(step.context, false, false) : "";
-  if (!right.empty()) seen.other = right;
-  if (no_tls) seen.kind = ProblemKind::plain_on_tls_port;
-  if (event.why == Why::no_websocket) seen.kind = ProblemKind::mqtt_on_http_port;
-  if (event.why == Why::distrusted) seen.kind = ProblemKind::server_certificate;
-  if (event.why == Why::client_certificate) seen.kind = ProblemKind::client_certificate;
-  if (event.why == Why::tls_mismatch) seen.kind = ProblemKind::tls_mismatch;
-  step.record_problem(seen);
+void note_handshake_failure(Step& step, const HandshakeFailed& event) {
+  using Failure = HandshakeFailed::Kind;
+  ProblemObservation observed{ProblemKind::tls_failed, host_of(event.address), event.address,
+                              port_of(event.listener), event.text};
+  const bool no_tls = event.kind == Failure::no_tls;
+  const std::string suggested_port =
+      no_tls || event.kind == Failure::no_websocket ? port_for(step.context, false, false) : "";
+  if (!suggested_port.empty()) observed.other = suggested_port;
+  if (no_tls) observed.kind = ProblemKind::plain_on_tls_port;
+  if (event.kind == Failure::no_websocket) observed.kind = ProblemKind::mqtt_on_http_port;
+  if (event.kind == Failure::server_certificate) observed.kind = ProblemKind::server_certificate;
+  if (event.kind == Failure::client_certificate) observed.kind = ProblemKind::client_certificate;
+  if (event.kind == Failure::tls_mismatch) observed.kind = ProblemKind::tls_mismatch;
+  step.record_problem(observed);
 }
 
 void note_ring(Step& step, const Connection& connection, std::string_view topic) {
@@ -176,7 +176,7 @@ void note_ring(Step& step, const Connection& connection, std::string_view topic)
 }
 
 void note_echo(Step& step, Connection& connection, const Message& message) {
-  Echo& echo = connection.change_habits().echo;
+  Echo& echo = connection.mutable_extras().echo;
   const std::uint32_t digest = table_hash(ByteView(message.payload).substr(0, kComparedBytes));
   if (std::find(echo.digests.begin(), echo.digests.end(), digest) != echo.digests.end()) {
     ++echo.count;

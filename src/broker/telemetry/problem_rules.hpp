@@ -92,10 +92,10 @@ inline constexpr std::size_t kProblemKinds = static_cast<std::size_t>(ProblemKin
 
 struct ProblemRule {
   ProblemKind kind{};
-  std::string_view name;    // For metrics and JSON.
-  std::uint32_t times = 1;  // It is a problem when it was seen this often
-  Seconds within = 60s;     // in this time.
-  Seconds over_after{};     // It is over when it was not seen for this long.
+  std::string_view name;     // For metrics and JSON.
+  std::uint32_t times = 1;   // It is a problem when it was seen this often
+  Seconds within = 60s;      // in this time.
+  Seconds resolved_after{};  // It is over when it was not seen for this long.
   // {subject}, {address}, {detail} and {other} stand for the fields of a Problem, {action} for the
   // first word of `other`. In a command a field is {subject argument} or {subject word}, see
   // base/shell_word.hpp.

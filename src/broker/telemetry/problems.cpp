@@ -59,7 +59,7 @@ void write(const Problem& problem, Writer& writer) {
   writer.u64(static_cast<std::uint64_t>(problem.since.ms));
   writer.u64(static_cast<std::uint64_t>(problem.last.ms));
   writer.varint(problem.count);
-  writer.u8(problem.over ? 1 : 0);
+  writer.u8(problem.resolved ? 1 : 0);
 }
 
 Problem read_problem(Reader& reader) {
@@ -70,8 +70,8 @@ Problem read_problem(Reader& reader) {
   problem.since.ms = static_cast<std::int64_t>(reader.u64());
   problem.last.ms = static_cast<std::int64_t>(reader.u64());
   problem.count = reader.varint();
-  problem.over = reader.u8() != 0;
-  problem.begun = true;
+  problem.resolved = reader.u8() != 0;
+  problem.confirmed = true;
   return problem;
 }
 
@@ -91,9 +91,9 @@ std::vector<Problem> first_of_each_kind(const std::vector<Problem>& all) {
   std::map<std::pair<ProblemKind, bool>, std::vector<std::size_t>> places;  // In `first`.
   for (const Problem& one : all) {
     if (rule_of(one.kind).is_effect) continue;
-    if (one.over && one.kind == ProblemKind::queue_near_limit)
+    if (one.resolved && one.kind == ProblemKind::queue_near_limit)
       continue;  // It is full now, or empty.
-    std::vector<std::size_t>& known = places[{one.kind, one.over}];
+    std::vector<std::size_t>& known = places[{one.kind, one.resolved}];
     if (known.size() == kMost) {
       ++first[known.back()].others;
     } else {
@@ -104,17 +104,17 @@ std::vector<Problem> first_of_each_kind(const std::vector<Problem>& all) {
   return first;
 }
 
-void Problems::see(const Sighting& seen, Instant now) {
-  const ProblemRule& rule = rule_of(seen.kind);
-  const auto kind = static_cast<std::size_t>(seen.kind);
-  seen_[kind] += seen.count;
+void Problems::record(const ProblemObservation& observed, Instant now) {
+  const ProblemRule& rule = rule_of(observed.kind);
+  const auto kind = static_cast<std::size_t>(observed.kind);
+  seen_[kind] += observed.count;
   Rows& rows = rows_[kind];
-  const std::string_view subject = cut(seen.subject);
+  const std::string_view subject = cut(observed.subject);
   auto found = rows.find(subject);
   if (found == rows.end()) {
     make_room(rows, false);
     found = rows.emplace(subject, Row{}).first;
-    found->second.problem.kind = seen.kind;
+    found->second.problem.kind = observed.kind;
     found->second.problem.subject = subject;
     found->second.window = now;
   }
@@ -125,29 +125,29 @@ void Problems::see(const Sighting& seen, Instant now) {
       row.window = now;
       row.window_count = 0;
     }
-    row.window_count += std::max<std::uint64_t>(seen.count, 1);
+    row.window_count += std::max<std::uint64_t>(observed.count, 1);
   }
-  problem.address = cut(host_of(seen.address));
-  problem.detail = cut_detail(seen.kind, seen.detail);
-  problem.other = cut(seen.other);
+  problem.address = cut(host_of(observed.address));
+  problem.detail = cut_detail(observed.kind, observed.detail);
+  problem.other = cut(observed.other);
   problem.last = now;
-  row.solved = false;
+  row.resolve_pending = false;
   const bool begins = !problem.is_open() && row.window_count >= rule.times;
   if (begins) {
-    if (!problem.begun) make_room(rows, true);
-    problem.begun = true;
-    problem.over = false;
+    if (!problem.confirmed) make_room(rows, true);
+    problem.confirmed = true;
+    problem.resolved = false;
     problem.since = row.window;
     problem.count = row.window_count;
     row.window_count = 0;
     row.reported = Instant{};
-  } else if (problem.begun) {
-    problem.count += seen.count;
+  } else if (problem.confirmed) {
+    problem.count += observed.count;
   }
-  if (problem.begun) touch(row);
+  if (problem.confirmed) touch(row);
 }
 
-bool Problems::goes_on(ProblemKind kind, std::string_view subject) const {
+bool Problems::is_open(ProblemKind kind, std::string_view subject) const {
   const Rows& rows = rows_[static_cast<std::size_t>(kind)];
   const auto found = rows.find(cut(subject));
   return found != rows.end() && found->second.problem.is_open();
@@ -157,13 +157,14 @@ void Problems::end(ProblemKind kind, std::string_view subject) {
   Rows& rows = rows_[static_cast<std::size_t>(kind)];
   const auto found = rows.find(cut(subject));
   if (found == rows.end() || !found->second.problem.is_open()) return;
-  found->second.problem.over = true;
+  found->second.problem.resolved = true;
   touch(found->second);
 }
 
-void Problems::solve(ProblemKind kind, std::string_view subject) {
+void Problems::resolve(ProblemKind kind, std::string_view subject) {
   Rows& rows = rows_[static_cast<std::size_t>(kind)];
-  if (const auto found = rows.find(cut(subject)); found != rows.end()) found->second.solved = true;
+  if (const auto found = rows.find(cut(subject)); found != rows.end())
+    found->second.resolve_pending = true;
 }
 
 std::vector<Problem> Problems::open(ProblemKind kind) const {
@@ -174,14 +175,16 @@ std::vector<Problem> Problems::open(ProblemKind kind) const {
 }
 
 // For one more row that has begun, or for one more candidate.
-void Problems::make_room(Rows& rows, bool begun) {
-  const auto is_other = [begun](const auto& one) { return one.second.problem.begun != begun; };
-  const std::size_t most = begun ? kRowsMax : kCandidatesMax;
+void Problems::make_room(Rows& rows, bool confirmed) {
+  const auto is_other = [confirmed](const auto& one) {
+    return one.second.problem.confirmed != confirmed;
+  };
+  const std::size_t most = confirmed ? kRowsMax : kCandidatesMax;
   if (rows.size() < most) return;
   const auto others = static_cast<std::size_t>(std::count_if(rows.begin(), rows.end(), is_other));
   if (rows.size() - others < most) return;
   // Candidates are cleared all at once, so that a storm of them stays cheap.
-  if (!begun) {
+  if (!confirmed) {
     std::erase_if(rows, [&](const auto& one) { return !is_other(one); });
     return;
   }
@@ -193,31 +196,31 @@ void Problems::make_room(Rows& rows, bool begun) {
   rows.erase(quietest);
 }
 
-std::vector<Problems::News> Problems::look(Instant now) {
-  std::vector<News> news;
+std::vector<Problems::Update> Problems::poll(Instant now) {
+  std::vector<Update> updates;
   for (Rows& rows : rows_) {
     for (auto& [subject, row] : rows) {
       Problem& problem = row.problem;
       if (!problem.is_open()) continue;
       const bool hides = rule_of(problem.kind).hides_connections;
-      if (row.solved || now - problem.last >= rule_of(problem.kind).over_after) {
-        problem.over = true;
+      if (row.resolve_pending || now - problem.last >= rule_of(problem.kind).resolved_after) {
+        problem.resolved = true;
         row.window = now;
         touch(row);
-        if (!rule_of(problem.kind).is_effect) news.push_back({Change::ended, problem});
+        if (!rule_of(problem.kind).is_effect) updates.push_back({Change::ended, problem});
       } else if (rule_of(problem.kind).is_effect) {
         continue;
       } else if (row.reported.ms == 0) {
-        news.push_back({Change::began, problem});
+        updates.push_back({Change::began, problem});
         row.reported = now;
       } else if (hides && now - row.reported >= kProblemReportInterval &&
                  problem.last > row.reported) {
-        news.push_back({Change::goes_on, problem});
+        updates.push_back({Change::continues, problem});
         row.reported = now;
       }
     }
   }
-  return news;
+  return updates;
 }
 
 bool Problems::hides_connections(std::string_view client_id) const {
@@ -234,11 +237,11 @@ std::vector<Problem> Problems::list() const {
   std::vector<Problem> all;
   for (const Rows& rows : rows_)
     for (const auto& [subject, row] : rows)
-      if (row.problem.begun) all.push_back(row.problem);
+      if (row.problem.confirmed) all.push_back(row.problem);
   // First open problems, the worst kind first; then closed ones, the latest first.
   std::stable_sort(all.begin(), all.end(), [](const Problem& a, const Problem& b) {
-    if (a.over != b.over) return b.over;
-    if (!a.over && a.kind != b.kind) return a.kind < b.kind;
+    if (a.resolved != b.resolved) return b.resolved;
+    if (!a.resolved && a.kind != b.kind) return a.kind < b.kind;
     return a.last > b.last;
   });
   return all;
@@ -280,7 +283,7 @@ std::string Problems::take_unshared(std::size_t bytes_max) {
   return bytes;
 }
 
-void Problems::learn(ByteView bytes) {
+void Problems::apply_shared(ByteView bytes) {
   Reader reader(bytes);
   while (reader.size() > 0) {
     Problem problem = read_problem(reader);
@@ -291,7 +294,7 @@ void Problems::learn(ByteView bytes) {
     Row& row = rows[problem.subject];
     row.reported = row.window = problem.last;
     row.problem = std::move(problem);
-    row.solved = false;
+    row.resolve_pending = false;
     touch(row);
   }
 }

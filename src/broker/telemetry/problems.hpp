@@ -20,7 +20,7 @@
 namespace tandemq {
 
 // Seen once, or `count` times. Texts are cut to Problems::kTextMax.
-struct Sighting {
+struct ProblemObservation {
   ProblemKind kind{};
   std::string_view subject;    // See ProblemKind.
   std::string_view address{};  // Of the client, with its port.
@@ -38,11 +38,11 @@ struct Problem {
   Instant since;
   Instant last;
   std::uint64_t count = 0;
-  bool begun = false;  // It was seen as often as its rule asks.
-  bool over = false;
+  bool confirmed = false;  // It was seen as often as its rule asks.
+  bool resolved = false;
   std::uint64_t others = 0;  // See first_of_each_kind().
 
-  [[nodiscard]] bool is_open() const { return begun && !over; }
+  [[nodiscard]] bool is_open() const { return confirmed && !resolved; }
 };
 
 std::string finding_of(const Problem& problem);
@@ -63,23 +63,23 @@ class Problems {
   // What a row keeps of a text.
   static std::string_view cut(std::string_view text) { return text.substr(0, kTextMax); }
 
-  void see(const Sighting& seen, Instant now);
+  void record(const ProblemObservation& observed, Instant now);
 
-  enum class Change : std::uint8_t { began, goes_on, ended };
-  struct News {
+  enum class Change : std::uint8_t { began, continues, ended };
+  struct Update {
     Change change{};
     Problem problem;
   };
   // To be called about every half a second: what the log should say. A problem that goes on is
   // reported once a minute if it hides lines of the log.
-  std::vector<News> look(Instant now);
+  std::vector<Update> poll(Instant now);
 
   // Whether it was seen and is not over.
-  [[nodiscard]] bool goes_on(ProblemKind kind, std::string_view subject) const;
+  [[nodiscard]] bool is_open(ProblemKind kind, std::string_view subject) const;
   // The problem has become another one. Its end is not logged.
   void end(ProblemKind kind, std::string_view subject);
-  // Its cause is gone: the next look() ends it, unless it is seen again before.
-  void solve(ProblemKind kind, std::string_view subject);
+  // Its cause is gone: the next poll() ends it, unless it is seen again before.
+  void resolve(ProblemKind kind, std::string_view subject);
   // The problems of this kind that go on.
   [[nodiscard]] std::vector<Problem> open(ProblemKind kind) const;
   // Whether the log need not have a line for each connection of the client.
@@ -97,7 +97,7 @@ class Problems {
   void share_all() { shared_ = 0; }
   // Rows that have changed since the last call, as many as fit.
   std::string take_unshared(std::size_t bytes_max);
-  void learn(ByteView rows);
+  void apply_shared(ByteView rows);
 
  private:
   struct Row {
@@ -106,11 +106,11 @@ class Problems {
     Instant window;             // Began then.
     Instant reported;           // In the log.
     std::uint64_t changed = 0;  // See changes_.
-    bool solved = false;
+    bool resolve_pending = false;
   };
   using Rows = std::map<std::string, Row, std::less<>>;  // By subject.
 
-  void make_room(Rows& rows, bool begun);
+  void make_room(Rows& rows, bool confirmed);
   void touch(Row& row) { row.changed = ++changes_; }
 
   std::array<Rows, kProblemKinds> rows_;

@@ -41,7 +41,7 @@ std::size_t level_of(unsigned percent) {
                                   levels.begin());
 }
 
-std::string_view what_follows(QueueFull policy) {
+std::string_view describe_policy(QueueFull policy) {
   switch (policy) {
     case QueueFull::reject:
       return "messages for a full queue are refused";
@@ -88,7 +88,7 @@ void QueueLevels::forget(SessionId session) {
   if (const auto found = levels_.find(session); found != levels_.end()) lower(found, 0);
 }
 
-std::vector<SessionId> QueueLevels::look(const BrokerContext& context) {
+std::vector<SessionId> QueueLevels::poll(const BrokerContext& context) {
   auto entry = levels_.lower_bound(next_);
   for (std::size_t visits = 0; visits < kVisits && entry != levels_.end(); ++visits) {
     const auto here = entry++;
@@ -151,7 +151,7 @@ std::vector<QueueReport> list_fullest_queues(const BrokerContext& context, Insta
   return fullest;
 }
 
-std::string sentence_of(const QueueReport& report, std::string (*show)(std::int64_t ms)) {
+std::string describe_queue(const QueueReport& report, std::string (*show)(std::int64_t ms)) {
   constexpr std::uint64_t kSecondsAnHour = 3'600;
   std::string text =
       fmt::format("the queue of '{}' is {} % full ({} messages, {} bytes)",
@@ -167,7 +167,7 @@ std::string sentence_of(const QueueReport& report, std::string (*show)(std::int6
   if (report.full_in > 0ms)
     text += " and is full in about " +
             format_duration_roughly(std::max<Milliseconds>(report.full_in, 1s), 2);
-  text += fmt::format("; {}", what_follows(report.topic_policy));
+  text += fmt::format("; {}", describe_policy(report.topic_policy));
   if (report.bridge) return text;
   if (report.topic_policy != report.policy)
     return fmt::format("{} (queue_full = {} for '{}')", text, name(report.topic_policy),

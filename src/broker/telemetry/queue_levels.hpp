@@ -31,7 +31,7 @@ QueueLimits queue_limits(const BrokerContext& context, const Session& session);
 class QueueLevels {
  public:
   static constexpr std::array<unsigned, 3> kPercent = {50, 80, 95};
-  static constexpr std::size_t kRisenMax = 10'000;  // Rises that look() reports at a time.
+  static constexpr std::size_t kRisenMax = 10'000;  // Rises that poll() reports at a time.
 
   // One more message of this size is about to be queued.
   void note(const Session& session, QueueLimits most, std::size_t message_size) {
@@ -44,7 +44,7 @@ class QueueLevels {
 
   // To be called about every half a second. Forgets queues that have fallen well below their level,
   // and returns the sessions that have risen to another one since the last call.
-  std::vector<SessionId> look(const BrokerContext& context);
+  std::vector<SessionId> poll(const BrokerContext& context);
 
   // Sessions at or above each of kPercent.
   [[nodiscard]] const std::array<std::size_t, kPercent.size()>& counts() const { return counts_; }
@@ -61,7 +61,7 @@ class QueueLevels {
   std::set<SessionId> filling_;
   std::array<std::size_t, kPercent.size()> counts_{};
   std::vector<SessionId> risen_;
-  SessionId next_{};  // Where look() continues.
+  SessionId next_{};  // Where poll() continues.
 };
 
 // How full the queue of a session is, and since when.
@@ -87,6 +87,6 @@ QueueReport inspect_queue(const BrokerContext& context, const Session& session, 
 std::vector<QueueReport> list_fullest_queues(const BrokerContext& context, Instant now,
                                              std::size_t count);
 // "the queue of 'c' is 80 % full (...); ..."; `show` makes a time readable.
-std::string sentence_of(const QueueReport& report, std::string (*show)(std::int64_t ms));
+std::string describe_queue(const QueueReport& report, std::string (*show)(std::int64_t ms));
 
 }  // namespace tandemq

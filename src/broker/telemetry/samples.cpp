@@ -44,7 +44,7 @@ bool Samples::is_due(Instant now) const {
   return now - taken_at_ >= kInterval;
 }
 
-void Samples::take(Stats stats, Instant now) {
+void Samples::record(Stats stats, Instant now) {
   const double seconds = to_seconds(now - taken_at_);
   taken_at_ = now;
   const std::optional<Stats> before = std::exchange(before_, std::move(stats));
@@ -107,7 +107,7 @@ std::string Samples::take_unshared(std::size_t bytes_max) {
   return bytes;
 }
 
-void Samples::learn(ByteView samples) {
+void Samples::apply_shared(ByteView samples) {
   Reader reader(samples);
   while (reader.size() >= kSampleBytes) {
     Sample sample;

@@ -54,7 +54,7 @@ class Samples {
 
   [[nodiscard]] bool is_due(Instant now) const;
   // The first ones give no sample: they are what the next ones are compared with.
-  void take(Stats stats, Instant now);
+  void record(Stats stats, Instant now);
 
   // Those from `since` on, the oldest first. Neighbours are put together until there are
   // `count_max` or less: their average, and of times and the deepest queue the highest.
@@ -64,7 +64,7 @@ class Samples {
   void share_all() { shared_ = Instant{}; }
   // The next ones that it has not got, as many as fit.
   std::string take_unshared(std::size_t bytes_max);
-  void learn(ByteView samples);
+  void apply_shared(ByteView samples);
 
  private:
   void put(const Sample& sample);

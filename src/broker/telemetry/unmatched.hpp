@@ -29,7 +29,7 @@ class Unmatched {
   void note(std::string_view topic, bool matched) {
     if (pending_.size() >= (matched ? kMatchedMax : kPendingMax) || topic.size() > kTopicBytesMax)
       return;
-    const std::uint32_t place = (table_hash(topic) * factor_) >> (32 - kPlaceBits);
+    const std::uint32_t place = (table_hash(topic) * factor_) >> (32 - kSlotBits);
     if (seen_[place]) return;
     seen_[place] = true;
     pending_.emplace_back(topic);
@@ -47,10 +47,10 @@ class Unmatched {
   }
 
  private:
-  static constexpr unsigned kPlaceBits = 15;
+  static constexpr unsigned kSlotBits = 15;
   static constexpr std::uint32_t kFactor = 0x9E3779B1;  // Odd, so that no bit of a hash is lost.
 
-  std::bitset<std::size_t{1} << kPlaceBits> seen_;
+  std::bitset<std::size_t{1} << kSlotBits> seen_;
   std::uint32_t factor_ = kFactor;  // Two topics share a place for one round only.
   std::vector<std::string> pending_;
   Instant began_;

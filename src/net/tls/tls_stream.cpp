@@ -42,31 +42,31 @@ std::span<const char> next_payload(Outbox& outbox, WebSocketOutput* frames, Pend
   return {buffer.data(), size};
 }
 
-TurnedAway::Why reason_of_error() {
-  using Why = TurnedAway::Why;
+HandshakeFailed::Kind reason_of_error() {
+  using Kind = HandshakeFailed::Kind;
   switch (ERR_GET_REASON(ERR_peek_error())) {
     case SSL_R_WRONG_VERSION_NUMBER:  // Of a record: the bytes are not TLS.
     case SSL_R_HTTP_REQUEST:
     case SSL_R_BAD_RECORD_TYPE:
-      return Why::no_tls;
+      return Kind::no_tls;
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
     case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
     case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
     case SSL_R_TLSV1_ALERT_INTERNAL_ERROR:  // Mosquitto's clients, if the name is another one.
-      return Why::distrusted;
+      return Kind::server_certificate;
     case SSL_R_CERTIFICATE_VERIFY_FAILED:
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
-      return Why::client_certificate;
+      return Kind::client_certificate;
     case SSL_R_UNSUPPORTED_PROTOCOL:
     case SSL_R_VERSION_TOO_LOW:
     case SSL_R_NO_SHARED_CIPHER:
     case SSL_R_TLSV1_ALERT_PROTOCOL_VERSION:
     case SSL_R_NO_SUITABLE_SIGNATURE_ALGORITHM:
-      return Why::tls_mismatch;
+      return Kind::tls_mismatch;
     default:
-      return Why::other;
+      return Kind::other;
   }
 }
 

@@ -39,7 +39,7 @@ class TlsStream {
   Step handshake();
   [[nodiscard]] bool resumed() const;
   [[nodiscard]] const std::string& failure() const { return failure_; }
-  [[nodiscard]] TurnedAway::Why failed_because() const { return failed_because_; }
+  [[nodiscard]] HandshakeFailed::Kind failed_because() const { return failed_because_; }
   // Nothing came of a handshake, as when a load balancer looks whether the port is open.
   [[nodiscard]] bool was_silent() const;
   [[nodiscard]] std::optional<std::string> certificate_user() const;  // After the handshake.
@@ -73,7 +73,7 @@ class TlsStream {
   std::string held_;                          // What it had no use for yet.
   std::string failure_;
   std::string refused_subject_;  // Of the client's certificate.
-  TurnedAway::Why failed_because_ = TurnedAway::Why::other;
+  HandshakeFailed::Kind failed_because_ = HandshakeFailed::Kind::other;
 };
 
 }  // namespace tandemq

@@ -7,7 +7,7 @@
 #include <doctest/doctest.h>
 
 using namespace tandemq;
-using What = AuditEvent::What;
+using AuditKind = AuditEvent::Kind;
 
 namespace {
 
@@ -15,7 +15,7 @@ constexpr Instant kAt{1'700'000'000'123};
 
 AuditEvent denied() {
   AuditEvent event;
-  event.what = What::publish_denied;
+  event.kind = AuditKind::publish_denied;
   event.at = kAt;
   event.client_id = "c 1";
   event.user_name = "ann";
@@ -34,11 +34,11 @@ TEST_CASE("a line of JSON has its fields in one order, and leaves out what there
         R"("user":"ann","address":"192.0.2.7:50123","listener":"mqtt://0.0.0.0:1883",)"
         R"("topic":"a/b=\"c\"","rule":7})");
   AuditEvent event;
-  event.what = What::login_refused;
+  event.kind = AuditKind::login_refused;
   event.at = kAt;
   event.version = mqtt::Version::v5;
   event.reason = mqtt::ReasonCode::not_authorized;
-  event.why = "no";
+  event.cause = "no";
   CHECK(audit_json(audit_fields(event, "a")) ==
         R"({"time":"2023-11-14T22:13:20.123Z","node":"a","event":"login_refused","client":"",)"
         R"("mqtt":"5.0","reason_code":135,"reason":"no"})");

@@ -21,7 +21,7 @@ TEST_CASE("a bridge gets the retained messages that the other site lacks") {
   Seeding seeding{{"t/1", "t/3"}};
   while (!cursor.done) seed_bridge(step, "$bridge/west", "t/#", cursor, seeding);
   lab.settle();
-  CHECK(seeding.both == std::set<std::string>{"t/1"});
+  CHECK(seeding.common_topics == std::set<std::string>{"t/1"});
   const Outgoing& queue = lab.state().find_session("$bridge/west")->outgoing;
   REQUIRE(queue.size() == 1);
   CHECK(queue[0].message()->topic == "t/2");

@@ -15,24 +15,24 @@ TEST_CASE("one message that goes round is found, and ends") {
   SiteLoops loops;
   RingEvidence ring;
   Instant now{1'000'000};
-  loops.leaves(7, kHere, kNext, now);
+  loops.record_departure(7, kHere, kNext, now);
   int rounds = 0;
-  while (rounds < 1'000 && !loops.comes_back(7, kEdge, now, ring)) {
-    loops.leaves(7, kEdge, kNext, now);
+  while (rounds < 1'000 && !loops.should_drop(7, kEdge, now, ring)) {
+    loops.record_departure(7, kEdge, kNext, now);
     now += 300ms;
     ++rounds;
   }
   CHECK(rounds == 199);
   // From now on each one goes round once.
-  loops.leaves(8, kHere, kNext, now);
-  CHECK(loops.comes_back(8, kEdge, now + 100ms, ring));
-  CHECK_FALSE(loops.comes_back(9, kEdge, now, ring));  // Of the other side.
-  loops.leaves(9, kEdge, kNext, now);
-  CHECK(loops.comes_back(9, kEdge, now + 100ms, ring));
+  loops.record_departure(8, kHere, kNext, now);
+  CHECK(loops.should_drop(8, kEdge, now + 100ms, ring));
+  CHECK_FALSE(loops.should_drop(9, kEdge, now, ring));  // Of the other side.
+  loops.record_departure(9, kEdge, kNext, now);
+  CHECK(loops.should_drop(9, kEdge, now + 100ms, ring));
   // Somebody has taken a bridge out of the ring.
   now += 700s;
-  loops.leaves(8, kHere, kNext, now);
-  CHECK_FALSE(loops.comes_back(8, kEdge, now, ring));
+  loops.record_departure(8, kHere, kNext, now);
+  CHECK_FALSE(loops.should_drop(8, kEdge, now, ring));
 }
 
 TEST_CASE("a device that repeats its value for hours is no ring") {
@@ -40,9 +40,9 @@ TEST_CASE("a device that repeats its value for hours is no ring") {
   RingEvidence ring;
   Instant now{1'000'000};
   for (int i = 0; i < 10'000; ++i) {
-    REQUIRE_FALSE(loops.comes_back(7, kEdge, now, ring));
-    loops.leaves(7, kEdge, kNext, now);
-    if (i % 3 == 0) loops.leaves(8, kHere, kNext, now);
+    REQUIRE_FALSE(loops.should_drop(7, kEdge, now, ring));
+    loops.record_departure(7, kEdge, kNext, now);
+    if (i % 3 == 0) loops.record_departure(8, kHere, kNext, now);
     now += 1ms;
   }
 }
@@ -52,13 +52,13 @@ TEST_CASE("devices at several sites that repeat one value are no ring") {
   RingEvidence ring;
   Instant now{1'000'000};
   for (int i = 0; i < 2'000; ++i, now += 30ms) {
-    if (i >= 1'000) loops.leaves(8, kHere, SessionId::none, now);
+    if (i >= 1'000) loops.record_departure(8, kHere, SessionId::none, now);
     for (const SessionId from : {kEdge, kNext}) {
-      REQUIRE_FALSE(loops.comes_back(6, from, now, ring));  // It never leaves.
-      REQUIRE_FALSE(loops.comes_back(7, from, now, ring));
-      loops.leaves(7, from, from == kEdge ? kNext : kEdge, now);
-      REQUIRE_FALSE(loops.comes_back(8, from, now, ring));
-      loops.leaves(8, from, SessionId::none, now);
+      REQUIRE_FALSE(loops.should_drop(6, from, now, ring));  // It never leaves.
+      REQUIRE_FALSE(loops.should_drop(7, from, now, ring));
+      loops.record_departure(7, from, from == kEdge ? kNext : kEdge, now);
+      REQUIRE_FALSE(loops.should_drop(8, from, now, ring));
+      loops.record_departure(8, from, SessionId::none, now);
     }
   }
 }
@@ -67,13 +67,13 @@ TEST_CASE("a device that looks like a ring loses messages for ten seconds, and o
   SiteLoops loops;
   RingEvidence ring;
   Instant now{1'000'000};
-  loops.leaves(7, kHere, kNext, now);
+  loops.record_departure(7, kHere, kNext, now);
   int dropped = 0;
   for (int i = 0; i < 10'000; ++i, now += 1s) {
-    if (loops.comes_back(7, kEdge, now, ring)) {
+    if (loops.should_drop(7, kEdge, now, ring)) {
       ++dropped;
     } else {
-      loops.leaves(7, kEdge, kNext, now);
+      loops.record_departure(7, kEdge, kNext, now);
     }
   }
   CHECK(dropped <= 10);

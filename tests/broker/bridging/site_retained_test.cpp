@@ -87,7 +87,7 @@ TEST_CASE("a retained message of QoS 0 that misses a bridge is a problem") {
   sites.device.publish("t", "x");
   CHECK(problems.list().empty());
   sites.device.publish(retained("t", "x"));
-  CHECK(problems.goes_on(ProblemKind::not_bridged, "$bridge/west"));
+  CHECK(problems.is_open(ProblemKind::not_bridged, "$bridge/west"));
 }
 
 TEST_CASE("a retained message is later than the one that it replaces before a bridge is back") {

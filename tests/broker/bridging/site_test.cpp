@@ -312,7 +312,7 @@ TEST_CASE("a site name that a client has planted is removed and reported") {
     lab.restart();
     CHECK_FALSE(lab.state().find_retained("$bridge/site"));
     CHECK(
-        lab.context().telemetry.notes.problems.goes_on(ProblemKind::invalid_data, "$bridge/site"));
+        lab.context().telemetry.notes.problems.is_open(ProblemKind::invalid_data, "$bridge/site"));
     Client& bridge = join_bridge(lab, "one");
     bridge.subscribe("t", 1);
     const std::string via = last_via(bridge.take<mqtt::Publish>());
@@ -330,7 +330,7 @@ TEST_CASE("a site with the name of this one is a problem") {
   bridge.publish(from_far("x", 1, "5 1 " + own + " far"));
   CHECK(problems.list().empty());
   bridge.publish(from_far("x", 1, "5 2 " + own));
-  CHECK(problems.goes_on(ProblemKind::duplicate_site_name, "copy"));
+  CHECK(problems.is_open(ProblemKind::duplicate_site_name, "copy"));
 }
 
 TEST_CASE("a copy that comes behind many other messages is not taken, with any QoS") {
@@ -345,7 +345,7 @@ TEST_CASE("a copy that comes behind many other messages is not taken, with any Q
   Message other;
   other.via = std::make_shared<const std::string>("5 1 near");
   for (std::uint64_t i = 1; i < 70'000; ++i)
-    take_site_message(step, {i, i * 2'654'435'761U}, other, SessionId::none);
+    remember_site_message(step, {i, i * 2'654'435'761U}, other, SessionId::none);
   Client& slow = join_bridge(lab, "slow");
   for (int qos = 0; qos < 2; ++qos) slow.publish(from_far("x", qos, "5 1 far"));
   slow.publish(from_far("x", 0, "5 2 far"));

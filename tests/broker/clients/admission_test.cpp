@@ -82,7 +82,7 @@ TEST_CASE("an address counts without its port, one of IPv6 by its first 64 bits"
 TEST_CASE("without limits nobody is counted") {
   Admission admission((ListenerLimits(LimitsConfig{})));
   for (int i = 0; i < 100; ++i)
-    CHECK(admission.open("192.0.2.7:1", {}, {0}).welcome == Admittance::uncounted);
+    CHECK(admission.open("192.0.2.7:1", {}, {0}).result == AdmissionResult::uncounted);
   admission.enter("ann", 0);
   CHECK(admission.of_user("ann") == 0);
   CHECK(admission.address_count() == 0);
@@ -93,22 +93,22 @@ TEST_CASE("an address has as many connections as it may, and eight are told") {
   Admission admission((ListenerLimits(limits)));
   const std::string one = "192.0.2.7:1";
   for (int i = 0; i < 2; ++i)
-    CHECK(admission.open(one, limits, {0}).welcome == Admittance::welcome);
+    CHECK(admission.open(one, limits, {0}).result == AdmissionResult::admitted);
   for (std::uint32_t i = 0; i < Admission::kRefusalsMax; ++i) {
     const auto refused = admission.open(one, limits, {0});
-    CHECK(refused.welcome == Admittance::too_many);
-    CHECK_FALSE(refused.turned_away);
+    CHECK(refused.result == AdmissionResult::too_many);
+    CHECK_FALSE(refused.closed_at_once);
   }
-  CHECK(admission.open(one, limits, {0}).turned_away);
-  CHECK(admission.open("192.0.2.8:1", limits, {0}).welcome == Admittance::welcome);
+  CHECK(admission.open(one, limits, {0}).closed_at_once);
+  CHECK(admission.open("192.0.2.8:1", limits, {0}).result == AdmissionResult::admitted);
 
-  admission.close(one, Admittance::turned_away, {0});
-  CHECK(admission.open(one, limits, {0}).turned_away);
-  admission.close(one, Admittance::too_many, {0});
-  CHECK_FALSE(admission.open(one, limits, {0}).turned_away);
-  admission.close(one, Admittance::welcome, {0});
-  CHECK(admission.open(one, limits, {0}).welcome == Admittance::welcome);
-  CHECK(admission.open("unix", limits, {0}).welcome == Admittance::uncounted);
+  admission.close(one, AdmissionResult::closed_at_once, {0});
+  CHECK(admission.open(one, limits, {0}).closed_at_once);
+  admission.close(one, AdmissionResult::too_many, {0});
+  CHECK_FALSE(admission.open(one, limits, {0}).closed_at_once);
+  admission.close(one, AdmissionResult::admitted, {0});
+  CHECK(admission.open(one, limits, {0}).result == AdmissionResult::admitted);
+  CHECK(admission.open("unix", limits, {0}).result == AdmissionResult::uncounted);
 }
 
 TEST_CASE("an address connects as often as it may, however short its connections are") {
@@ -117,9 +117,10 @@ TEST_CASE("an address connects as often as it may, however short its connections
   int let_in = 0;
   for (int ms = 0; ms < 10'000; ++ms) {
     const auto opened = admission.open("192.0.2.7:1", limits, {ms});
-    let_in += opened.welcome == Admittance::welcome ? 1 : 0;
-    if (opened.welcome != Admittance::welcome) CHECK(opened.welcome == Admittance::too_often);
-    admission.close("192.0.2.7:1", opened.welcome, {ms});
+    let_in += opened.result == AdmissionResult::admitted ? 1 : 0;
+    if (opened.result != AdmissionResult::admitted)
+      CHECK(opened.result == AdmissionResult::too_often);
+    admission.close("192.0.2.7:1", opened.result, {ms});
   }
   CHECK(let_in == 3 + 3 * 10 - 1);
 }
@@ -129,11 +130,11 @@ TEST_CASE("addresses without a connection are forgotten, and are never too many"
   Admission admission((ListenerLimits(limits)));
   const std::uint32_t all = Admission::kIdleMax + 1'000;
   for (std::uint32_t i = 0; i < all; ++i) {
-    CHECK(admission.open(v4_address(i), limits, {0}).welcome == Admittance::welcome);
-    admission.close(v4_address(i), Admittance::welcome, {0});
+    CHECK(admission.open(v4_address(i), limits, {0}).result == AdmissionResult::admitted);
+    admission.close(v4_address(i), AdmissionResult::admitted, {0});
   }
   CHECK(admission.address_count() <= Admission::kIdleMax + 1);
-  CHECK(admission.open("192.0.2.7:1", limits, {1'000}).welcome == Admittance::welcome);
+  CHECK(admission.open("192.0.2.7:1", limits, {1'000}).result == AdmissionResult::admitted);
   CHECK(admission.address_count() == 1);
 }
 
@@ -141,14 +142,14 @@ TEST_CASE("new limits find those who are here") {
   Admission admission((ListenerLimits(LimitsConfig{})));
   const LimitsConfig limits = address_limits(1, 0);
   admission.set_limits(limits);
-  CHECK(admission.count("192.0.2.7:1", Admittance::uncounted) == Admittance::welcome);
-  CHECK(admission.count("unix", Admittance::uncounted) == Admittance::uncounted);
-  CHECK(admission.count("192.0.2.7:2", Admittance::too_many) == Admittance::too_many);
-  CHECK(admission.open("192.0.2.7:3", limits, {0}).welcome == Admittance::too_many);
-  admission.close("192.0.2.7:1", Admittance::welcome, {0});
-  CHECK(admission.open("192.0.2.7:3", limits, {0}).welcome == Admittance::welcome);
+  CHECK(admission.count("192.0.2.7:1", AdmissionResult::uncounted) == AdmissionResult::admitted);
+  CHECK(admission.count("unix", AdmissionResult::uncounted) == AdmissionResult::uncounted);
+  CHECK(admission.count("192.0.2.7:2", AdmissionResult::too_many) == AdmissionResult::too_many);
+  CHECK(admission.open("192.0.2.7:3", limits, {0}).result == AdmissionResult::too_many);
+  admission.close("192.0.2.7:1", AdmissionResult::admitted, {0});
+  CHECK(admission.open("192.0.2.7:3", limits, {0}).result == AdmissionResult::admitted);
   admission.set_limits(LimitsConfig{});
-  admission.close("192.0.2.7:3", Admittance::welcome, {0});
+  admission.close("192.0.2.7:3", AdmissionResult::admitted, {0});
   CHECK(admission.address_count() == 0);
 }
 

@@ -130,7 +130,7 @@ TEST_CASE("an operator sees what is revoked") {
   CHECK_FALSE(rows[0].granted);
   CHECK(rows[1].granted);
   const auto sentences =
-      conclude_topic(present_of(lab.context(), "c", "a/1", lab.now), "a/1", rows);
+      explain_subscriptions(snapshot_client(lab.context(), "c", "a/1", lab.now), "a/1", rows);
   CHECK(sentences.front().find("does not grant it any more") != std::string::npos);
 }
 
@@ -146,8 +146,8 @@ TEST_CASE("the audit trail has a line for each subscription that is revoked") {
   publisher.publish("a/1", "x");
   publisher.publish("a/1", "x");
   const auto denied = std::count_if(events.begin(), events.end(), [](const AuditEvent& event) {
-    return event.what == AuditEvent::What::subscribe_denied && event.topic == "a/#" &&
-           event.client_id == "c" && event.why == "a subscription made before";
+    return event.kind == AuditEvent::Kind::subscribe_denied && event.topic == "a/#" &&
+           event.client_id == "c" && event.cause == "a subscription made before";
   });
   CHECK(denied == 1);
 }

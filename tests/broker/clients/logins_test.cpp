@@ -83,16 +83,16 @@ TEST_CASE("of many repeated logins the latest are kept") {
 }
 
 TEST_CASE("a check is found by its login and taken by its connection") {
-  LoginDesk desk;
+  LoginPool pool;
   const auto connection = static_cast<ConnectionId>(7);
   LoginCheck check;
   check.connection = connection;
   check.digest.fill('x');
-  desk.checks.push_back(check);
-  CHECK(desk.find(check.digest) != nullptr);
-  CHECK(desk.find({}) == nullptr);
-  CHECK(desk.take(connection)->digest == check.digest);
-  CHECK_FALSE(desk.take(connection));
+  pool.checks.push_back(check);
+  CHECK(pool.find(check.digest) != nullptr);
+  CHECK(pool.find({}) == nullptr);
+  CHECK(pool.take(connection)->digest == check.digest);
+  CHECK_FALSE(pool.take(connection));
 }
 
 TEST_CASE("a password is checked once, whether it is right or wrong") {
@@ -132,7 +132,7 @@ TEST_CASE("a password that is changed while the old one is checked lets in by th
 TEST_CASE("one device that keeps using an old password costs its neighbours nothing") {
   Lab lab(quiet(), with_bob());
   std::vector<std::string> warnings;
-  lab.context().telemetry.audit.listen([&](AuditEvent&& event) { warnings.push_back(event.why); },
+  lab.context().telemetry.audit.listen([&](AuditEvent&& event) { warnings.push_back(event.cause); },
                                        false);
   answer(lab, "old", v5("faulty"));
   for (int i = 2; i <= 100; ++i) CHECK(answer(lab, "old", v5("faulty")) == "CONNACK 0x86");

@@ -106,7 +106,7 @@ TEST_CASE("an overlong filter and a will to a reserved topic in older data are r
   lab.settle();
   lab.restart();
   CHECK(lab.state().find_session("device")->filters.size() == 1);
-  CHECK(lab.context().telemetry.notes.problems.goes_on(ProblemKind::invalid_data, "device"));
+  CHECK(lab.context().telemetry.notes.problems.is_open(ProblemKind::invalid_data, "device"));
   lab.advance(lab.context().policy.config.mqtt.will_grace + 1s);
   CHECK(lab.drops(DropReason::reserved_topic) == 1);
   CHECK(lab.state().retained_topics().size() == 0);

@@ -65,7 +65,7 @@ TEST_CASE("a ring without MQTT 5 is cut, whichever of its bridges are trusted") 
       Client& out = trusts_exit ? lab.join_trusted(claiming("out")) : lab.join(claiming("out"));
       CHECK(run_ring(lab, in, out, "t") < 500);
       CHECK(lab.drops(DropReason::bridge_loop) == 1);
-      CHECK(lab.context().telemetry.notes.problems.goes_on(ProblemKind::bridge_loop, "in"));
+      CHECK(lab.context().telemetry.notes.problems.is_open(ProblemKind::bridge_loop, "in"));
     }
 }
 
@@ -159,17 +159,17 @@ TEST_CASE("a claim without the right is a problem with the line to add, until a 
     lab.advance(600s);
     east.send(mqtt::Ping{mqtt::PacketType::pingreq});
   }
-  problems.look(lab.now);
-  CHECK(problems.goes_on(ProblemKind::untrusted_bridge, "east"));
+  problems.poll(lab.now);
+  CHECK(problems.is_open(ProblemKind::untrusted_bridge, "east"));
 
   const Connection& connection = *lab.context().clients.connections.find(east.id());
   reload_trust(lab, "bridge user plant7");
-  problems.look(lab.now);
+  problems.poll(lab.now);
   CHECK(connection.trusted_bridge);
-  CHECK_FALSE(problems.goes_on(ProblemKind::untrusted_bridge, "east"));
+  CHECK_FALSE(problems.is_open(ProblemKind::untrusted_bridge, "east"));
   reload_trust(lab, "sink user plant7");
   CHECK_FALSE(connection.trusted_bridge);
-  CHECK(problems.goes_on(ProblemKind::untrusted_bridge, "east"));
+  CHECK(problems.is_open(ProblemKind::untrusted_bridge, "east"));
 }
 
 TEST_CASE("a sink id needs the Unix user of the sink or a rule; a local address is not enough") {

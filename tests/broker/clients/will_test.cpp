@@ -207,7 +207,7 @@ TEST_CASE("MQTT 3: a client whose will cannot be taken is connected without it")
   Config config = quiet();
   Lab lab(config);
   std::vector<std::string> log;
-  lab.context().telemetry.audit.listen([&](AuditEvent&& event) { log.push_back(event.why); },
+  lab.context().telemetry.audit.listen([&](AuditEvent&& event) { log.push_back(event.cause); },
                                        false);
   lab.join(with_will(v311("c"), will("$SYS/x", "x")));
   CHECK(lab.state().wills().empty());

@@ -196,10 +196,10 @@ TEST_CASE("no route lets a message overtake one that waits for its commit") {
 
 TEST_CASE("a publisher with too many topics has no routes until the lease ends") {
   Busy one;
-  for (std::size_t i = 0; i < FastRoutes::kOfPublisherMax; ++i)
+  for (std::size_t i = 0; i < FastRoutes::kRoutesPerPublisherMax; ++i)
     one.publisher.send(message("tag/" + std::to_string(i), "x"));
   flood(one.publisher);
-  CHECK(one.publisher.routes.size() == FastRoutes::kOfPublisherMax);
+  CHECK(one.publisher.routes.size() == FastRoutes::kRoutesPerPublisherMax);
   CHECK_FALSE(has_route(one.publisher));
   one.lab.advance(FastRoutes::kLease);
   CHECK(one.lab.context().routing.fast.topics.size() == 0);
@@ -225,7 +225,7 @@ TEST_CASE("forwarded messages are counted and explained like others") {
 
   HistoryCursor cursor = context.telemetry.history.walk("receiver", receiver.session);
   const HistoryRow row = context.telemetry.history.page(cursor, 10, 1).at(0);
-  CHECK(row.what == HistoryKind::publish_out);
+  CHECK(row.kind == HistoryKind::publish_out);
   CHECK(row.text == "hall/t");
   CHECK(row.number == 0);
   CHECK(detail_of(row) == "and 499 more");

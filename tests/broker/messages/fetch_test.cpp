@@ -212,7 +212,7 @@ TEST_CASE("a session waits at a message that cannot be read, and gets all in ord
   answer_with_loss(lab, static_cast<std::size_t>(readable));
   CHECK(payloads(client) == numbers(1, readable));
   CHECK_FALSE(lab.primary().take_body_request().has_value());
-  CHECK(lab.context().telemetry.notes.problems.goes_on(ProblemKind::unreadable_message, "c"));
+  CHECK(lab.context().telemetry.notes.problems.is_open(ProblemKind::unreadable_message, "c"));
   lab.reads_bodies = true;
   lab.advance(1s);
   lab.settle();

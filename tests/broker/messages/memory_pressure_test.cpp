@@ -50,7 +50,7 @@ TEST_CASE("the pressure rises and falls in steps, each with a gap between them")
   for (const Row& row : kRows) {
     CAPTURE(row.percent);
     const Pressure before = memory.pressure();
-    CHECK(memory.look(row.percent * kMemoryMax / 100, kMemoryMax) == (before != row.pressure));
+    CHECK(memory.update(row.percent * kMemoryMax / 100, kMemoryMax) == (before != row.pressure));
     CHECK(memory.pressure() == row.pressure);
     CHECK(memory.measures() == row.measures);
   }
@@ -59,10 +59,10 @@ TEST_CASE("the pressure rises and falls in steps, each with a gap between them")
 
 TEST_CASE("without a limit there is no pressure, and taking it away ends it") {
   MemoryPressure memory;
-  CHECK_FALSE(memory.look(UINT64_MAX, 0));
-  CHECK(memory.look(kMemoryMax, kMemoryMax));
+  CHECK_FALSE(memory.update(UINT64_MAX, 0));
+  CHECK(memory.update(kMemoryMax, kMemoryMax));
   CHECK(memory.refuses_connections());
-  CHECK(memory.look(kMemoryMax, 0));
+  CHECK(memory.update(kMemoryMax, 0));
   CHECK(memory.pressure() == Pressure::none);
   CHECK_FALSE(memory.measures());
 }

@@ -133,7 +133,7 @@ TEST_CASE("a sink can report its own problems, and no other client can") {
     mqtt::Publish packet = message("$SYS/sink", text);
     packet.properties.add_user(mqtt::kReportProperty, kind);
     client.send(std::move(packet));
-    problems.look(lab.now);
+    problems.poll(lab.now);
   };
   Client& sink = lab.join_trusted(asking(v5("$sink/a", 100)));
   CHECK(user_values(sink.connack.properties, mqtt::kReportProperty).size() == 1);
@@ -147,6 +147,6 @@ TEST_CASE("a sink can report its own problems, and no other client can") {
     REQUIRE(open.size() == 1);
     CHECK(open.front().detail == "why");
     report(sink, kind, "");
-    CHECK_FALSE(problems.goes_on(problem_kind_of(kind), "$sink/a"));
+    CHECK_FALSE(problems.is_open(problem_kind_of(kind), "$sink/a"));
   }
 }

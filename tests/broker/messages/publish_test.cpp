@@ -190,7 +190,7 @@ TEST_CASE(
   config.limits.max_qos = 1;
   Lab lab(config, {Anonymous::everywhere, {}, std::make_shared<const Acl>(*acl)});
   std::vector<std::string> log;
-  lab.context().telemetry.audit.listen([&](AuditEvent&& event) { log.push_back(event.why); },
+  lab.context().telemetry.audit.listen([&](AuditEvent&& event) { log.push_back(event.cause); },
                                        false);
   Client& watch = lab.join(v5("w"));
   watch.subscribe("#");

@@ -9,15 +9,15 @@
 #include <vector>
 
 using namespace tandemq;
-using What = AuditEvent::What;
+using AuditKind = AuditEvent::Kind;
 
 namespace {
 
 constexpr Instant kBegin{1'700'000'000'000};
 
-AuditEvent event_of(What what) {
+AuditEvent event_of(AuditKind what) {
   AuditEvent event;
-  event.what = what;
+  event.kind = what;
   return event;
 }
 
@@ -37,7 +37,7 @@ class Trail {
 
  private:
   void take(const AuditEvent& event) {
-    std::string line = std::string(name(event.what)) + " " + event.client_id;
+    std::string line = std::string(name(event.kind)) + " " + event.client_id;
     if (!event.topic.empty()) line += " " + event.topic;
     if (event.rule > 0) line += " line " + std::to_string(event.rule);
     if (event.reason) line += " reason " + std::to_string(static_cast<int>(*event.reason));
@@ -52,32 +52,32 @@ using Lines = std::vector<std::string>;
 }  // namespace
 
 TEST_CASE("who wants warnings only hears of nothing else") {
-  std::vector<What> heard;
+  std::vector<AuditKind> heard;
   Audit audit;
-  audit.report(event_of(What::login_throttled));  // Nobody listens: nothing happens.
-  audit.listen([&](AuditEvent&& event) { heard.push_back(event.what); }, false);
+  audit.report(event_of(AuditKind::login_throttled));  // Nobody listens: nothing happens.
+  audit.listen([&](AuditEvent&& event) { heard.push_back(event.kind); }, false);
   CHECK_FALSE(audit.active());
-  for (const What what :
-       {What::connected, What::login_throttled, What::roles_unknown, What::login_repeated})
+  for (const AuditKind what : {AuditKind::connected, AuditKind::login_throttled,
+                               AuditKind::roles_unknown, AuditKind::login_repeated})
     audit.report(event_of(what));
-  CHECK(heard ==
-        std::vector<What>{What::login_throttled, What::roles_unknown, What::login_repeated});
-  audit.listen([&](AuditEvent&& event) { heard.push_back(event.what); }, true);
-  audit.report(event_of(What::connected));
+  CHECK(heard == std::vector<AuditKind>{AuditKind::login_throttled, AuditKind::roles_unknown,
+                                        AuditKind::login_repeated});
+  audit.listen([&](AuditEvent&& event) { heard.push_back(event.kind); }, true);
+  audit.report(event_of(AuditKind::connected));
   CHECK(heard.size() == 4);
 }
 
 TEST_CASE("denied deliveries to a client are told once a minute, with their number") {
   Audit audit;
   std::uint64_t count = 0;
-  CHECK_FALSE(audit.is_due(What::receive_denied, "c", kBegin, count));
+  CHECK_FALSE(audit.is_due(AuditKind::receive_denied, "c", kBegin, count));
   audit.listen([](AuditEvent&&) {}, true);
-  CHECK(audit.is_due(What::receive_denied, "c", kBegin, count));
+  CHECK(audit.is_due(AuditKind::receive_denied, "c", kBegin, count));
   CHECK(count == 1);
   for (int i = 0; i < 9; ++i)
-    CHECK_FALSE(audit.is_due(What::receive_denied, "c", kBegin + 59s, count));
-  CHECK(audit.is_due(What::receive_denied, "another", kBegin + 59s, count));
-  CHECK(audit.is_due(What::receive_denied, "c", kBegin + 60s, count));
+    CHECK_FALSE(audit.is_due(AuditKind::receive_denied, "c", kBegin + 59s, count));
+  CHECK(audit.is_due(AuditKind::receive_denied, "another", kBegin + 59s, count));
+  CHECK(audit.is_due(AuditKind::receive_denied, "c", kBegin + 60s, count));
   CHECK(count == 10);
 }
 

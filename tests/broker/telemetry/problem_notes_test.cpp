@@ -82,7 +82,7 @@ TEST_CASE("a client that speaks TLS on a plain port is sent to the right one") {
   config.listeners.push_back(tls);
   Lab lab(config);
   const Client& client = lab.open(from("192.0.2.7:1"));
-  lab.step(Malformed{client.id(), {}, Speaks::tls});
+  lab.step(Malformed{client.id(), {}, WireProtocol::tls});
   CHECK(only_problem(lab, "192.0.2.7") == "Speaks TLS on port 1883, which takes no TLS.");
   CHECK(remedy_of(lab.context().telemetry.notes.problems.list()[0]) ==
         "Switch TLS off in the device, or set it to port 8883.");
@@ -91,13 +91,13 @@ TEST_CASE("a client that speaks TLS on a plain port is sent to the right one") {
 
 TEST_CASE("a handshake that failed is reported for its address") {
   Lab lab;
-  const auto fail = [&](TurnedAway::Why why) {
-    lab.step(TurnedAway{{}, why, "192.0.2.7:1", "mqtts://0.0.0.0:8883?cert=a", "unknown ca"});
+  const auto fail = [&](HandshakeFailed::Kind why) {
+    lab.step(HandshakeFailed{{}, why, "192.0.2.7:1", "mqtts://0.0.0.0:8883?cert=a", "unknown ca"});
   };
-  fail(TurnedAway::Why::distrusted);
+  fail(HandshakeFailed::Kind::server_certificate);
   CHECK(only_problem(lab, "192.0.2.7") ==
         "Does not accept the certificate of port 8883 (unknown ca).");
-  fail(TurnedAway::Why::no_tls);
+  fail(HandshakeFailed::Kind::no_tls);
   CHECK(lab.context().telemetry.notes.problems.list().size() == 2);
 }
 

@@ -16,7 +16,7 @@ TEST_CASE("each kind of problem has a name, a sentence and a remedy, and knows w
     CHECK(names.insert(rule.name).second);
     CHECK(problem_kind_of(rule.name) == rule.kind);
     CHECK(rule.times > 0);
-    CHECK(rule.over_after >= rule.within);
+    CHECK(rule.resolved_after >= rule.within);
     const Problem problem{rule.kind, "press-7", "192.0.2.7", "DETAIL", "OTHER", {}, {}, 1, true};
     for (const std::string& text : {finding_of(problem), remedy_of(problem)}) {
       CHECK((text.ends_with('.') || text.find(": tandemqctl ") != std::string::npos));

@@ -9,7 +9,8 @@ constexpr Instant kStart{1'700'000'000'000};
 using Change = Problems::Change;
 
 void see_shared(Problems& problems, Instant now) {
-  problems.see({ProblemKind::shared_client_id, "press-7", "192.0.2.7:5000", {}, "192.0.2.9"}, now);
+  problems.record({ProblemKind::shared_client_id, "press-7", "192.0.2.7:5000", {}, "192.0.2.9"},
+                  now);
 }
 
 }  // namespace
@@ -20,27 +21,27 @@ TEST_CASE("a problem begins when it was seen often enough in its time, and ends 
   see_shared(problems, kStart + 61s);  // Another minute.
   see_shared(problems, kStart + 62s);
   CHECK(problems.list().empty());
-  CHECK(problems.look(kStart + 62s).empty());
+  CHECK(problems.poll(kStart + 62s).empty());
   see_shared(problems, kStart + 63s);
-  auto news = problems.look(kStart + 63s);
+  auto news = problems.poll(kStart + 63s);
   REQUIRE(news.size() == 1);
   CHECK(news[0].change == Change::began);
   CHECK(finding_of(news[0].problem) ==
         "Two devices use this client id: 192.0.2.7 and 192.0.2.9. Each disconnects the other one.");
   CHECK(news[0].problem.count == 3);
-  CHECK(problems.look(kStart + 64s).empty());
+  CHECK(problems.poll(kStart + 64s).empty());
   // One line a minute as long as it goes on.
   see_shared(problems, kStart + 123s);
-  news = problems.look(kStart + 123s);
+  news = problems.poll(kStart + 123s);
   REQUIRE(news.size() == 1);
-  CHECK(news[0].change == Change::goes_on);
+  CHECK(news[0].change == Change::continues);
   CHECK(problems.open_counts()[static_cast<std::size_t>(ProblemKind::shared_client_id)] == 1);
-  news = problems.look(kStart + Seconds(123 + 300));
+  news = problems.poll(kStart + Seconds(123 + 300));
   REQUIRE(news.size() == 1);
   CHECK(news[0].change == Change::ended);
-  CHECK(problems.look(kStart + 10'000s).empty());
+  CHECK(problems.poll(kStart + 10'000s).empty());
   REQUIRE(problems.list().size() == 1);
-  CHECK(problems.list()[0].over);
+  CHECK(problems.list()[0].resolved);
 }
 
 TEST_CASE("the log hides the connections of a client only after it has shown some of them") {
@@ -54,11 +55,12 @@ TEST_CASE("the log hides the connections of a client only after it has shown som
 
 TEST_CASE("a storm of one kind pushes out the quietest row of this kind and no other") {
   Problems problems;
-  problems.see({ProblemKind::denied, "old", {}, "t", "publish to"}, kStart);
+  problems.record({ProblemKind::denied, "old", {}, "t", "publish to"}, kStart);
   for (int i = 0; i < 100'000; ++i) {
     const std::string client = "c" + std::to_string(i);
-    problems.see({ProblemKind::refused, client}, kStart + Milliseconds(i));
-    problems.see({ProblemKind::reconnects, client}, kStart + Milliseconds(i));  // Never ten times.
+    problems.record({ProblemKind::refused, client}, kStart + Milliseconds(i));
+    problems.record({ProblemKind::reconnects, client},
+                    kStart + Milliseconds(i));  // Never ten times.
   }
   const std::vector<Problem> all = problems.list();
   CHECK(all.size() == Problems::kRowsMax + 1);
@@ -69,10 +71,10 @@ TEST_CASE("a storm of one kind pushes out the quietest row of this kind and no o
 
 TEST_CASE("the worst problem that goes on is first, and those that are over are last") {
   Problems problems;
-  problems.see({ProblemKind::queue_full, "over"}, kStart);
-  static_cast<void>(problems.look(kStart + 100s));
-  problems.see({ProblemKind::denied, "mild"}, kStart + 101s);
-  problems.see({ProblemKind::loop, "bad", {}, "t", "500", 500}, kStart + 100s);
+  problems.record({ProblemKind::queue_full, "over"}, kStart);
+  static_cast<void>(problems.poll(kStart + 100s));
+  problems.record({ProblemKind::denied, "mild"}, kStart + 101s);
+  problems.record({ProblemKind::loop, "bad", {}, "t", "500", 500}, kStart + 100s);
   const std::vector<Problem> all = problems.list();
   REQUIRE(all.size() == 3);
   CHECK(all[0].subject == "bad");
@@ -83,9 +85,9 @@ TEST_CASE("the worst problem that goes on is first, and those that are over are 
 TEST_CASE("a kind with many culprits leaves room for the others") {
   Problems problems;
   for (int i = 0; i < 50; ++i)
-    problems.see({ProblemKind::server_certificate, "192.0.2." + std::to_string(i)},
-                 kStart + Seconds(i));
-  problems.see({ProblemKind::denied, "press-7", {}, "hall/1", "publish to"}, kStart);
+    problems.record({ProblemKind::server_certificate, "192.0.2." + std::to_string(i)},
+                    kStart + Seconds(i));
+  problems.record({ProblemKind::denied, "press-7", {}, "hall/1", "publish to"}, kStart);
   const std::vector<Problem> first = first_of_each_kind(problems.list());
   REQUIRE(first.size() == 4);
   CHECK(first[0].subject == "192.0.2.49");
@@ -99,16 +101,16 @@ TEST_CASE("a standby learns what has changed, in pieces, and bytes that are cut 
   Problems primary;
   for (int i = 0; i < 50; ++i) {
     const std::string client = "c" + std::to_string(i);
-    primary.see({ProblemKind::refused, client, "192.0.2.7:1", "why"}, kStart + Seconds(i));
+    primary.record({ProblemKind::refused, client, "192.0.2.7:1", "why"}, kStart + Seconds(i));
   }
   Problems standby;
   std::size_t pieces = 0;
   for (std::string rows = primary.take_unshared(500); !rows.empty();
        rows = primary.take_unshared(500)) {
     ++pieces;
-    standby.learn(rows);
+    standby.apply_shared(rows);
     for (std::size_t size = 0; size < rows.size(); ++size)
-      Problems().learn(ByteView(rows).substr(0, size));
+      Problems().apply_shared(ByteView(rows).substr(0, size));
   }
   CHECK(pieces > 1);
   const auto theirs = primary.list();
@@ -120,10 +122,10 @@ TEST_CASE("a standby learns what has changed, in pieces, and bytes that are cut 
     CHECK(finding_of(ours[i]) == finding_of(theirs[i]));
   }
   CHECK(primary.take_unshared(500).empty());
-  primary.see({ProblemKind::refused, "c7"}, kStart + 100s);
-  standby.learn(primary.take_unshared(500));
+  primary.record({ProblemKind::refused, "c7"}, kStart + 100s);
+  standby.apply_shared(primary.take_unshared(500));
   CHECK(standby.list()[0].count == 2);
-  CHECK(standby.look(kStart + 100s).empty());  // The primary has logged them.
+  CHECK(standby.poll(kStart + 100s).empty());  // The primary has logged them.
 }
 
 TEST_CASE("no remedy has an unquoted name in a command, or a name that was cut") {
@@ -146,9 +148,9 @@ TEST_CASE("no remedy has an unquoted name in a command, or a name that was cut")
 TEST_CASE("why a bridge is down is kept with the advice at its end") {
   Problems problems;
   const std::string why = std::string(Problems::kTextMax, 'x') + "; set another client_id";
-  problems.see({ProblemKind::bridge_down, "$bridge/west", {}, why}, Instant{1'000});
+  problems.record({ProblemKind::bridge_down, "$bridge/west", {}, why}, Instant{1'000});
   Problems standby;
-  standby.learn(problems.take_unshared(10'000));
+  standby.apply_shared(problems.take_unshared(10'000));
   CHECK(standby.list().at(0).detail == why);
 }
 

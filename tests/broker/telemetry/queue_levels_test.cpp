@@ -24,7 +24,7 @@ void sleeper(Lab& lab, std::string_view name) {
 }
 
 std::size_t warnings(Lab& lab) {
-  return lab.context().telemetry.queue_levels.look(lab.context()).size();
+  return lab.context().telemetry.queue_levels.poll(lab.context()).size();
 }
 
 }  // namespace
@@ -78,7 +78,7 @@ TEST_CASE("the sentence names the session, how full it is, since when, and when 
   lab.advance(2s);
   const Session& session = *lab.state().find_session("meter");
   CHECK(
-      sentence_of(inspect_queue(lab.context(), session, lab.now), show) ==
+      describe_queue(inspect_queue(lab.context(), session, lab.now), show) ==
       "the queue of 'meter' is 50 % full (5 messages, 10 bytes); the client has been offline since "
       "1700000000; it grows by 1800 messages an hour and is full in about 10 seconds; a full queue "
       "loses its oldest messages (limits.queue_full = drop_oldest)");

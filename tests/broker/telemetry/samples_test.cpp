@@ -28,7 +28,7 @@ Samples samples_of(std::uint64_t count) {
     Samples::Stats stats;
     stats.queued = stats.deepest_queue = i;
     stats.received = 10 * i;
-    samples.take(std::move(stats), at(static_cast<std::int64_t>(i)));
+    samples.record(std::move(stats), at(static_cast<std::int64_t>(i)));
   }
   return samples;
 }
@@ -48,7 +48,7 @@ TEST_CASE("a sample has rates of what is counted, levels of the rest, and is due
 
 TEST_CASE("a count that began again has no rate below zero") {
   Samples samples = samples_of(3);
-  samples.take({}, at(4));
+  samples.record({}, at(4));
   CHECK(value_of(samples.since(at(4), 1).at(0), "received_per_s") == 0);
 }
 
@@ -58,7 +58,7 @@ TEST_CASE("a slow commit among a hundred does not move the p99, two do") {
   const auto take = [&](std::int64_t number) {
     Samples::Stats stats;
     stats.commit_ns = commits.snapshot();
-    samples.take(std::move(stats), at(number));
+    samples.record(std::move(stats), at(number));
     return samples.since(at(number), 1);
   };
   commits.observe(50'000'000);  // Before the first look: it counts no more.
@@ -95,13 +95,13 @@ TEST_CASE("the standby gets all samples, piece by piece, and each once") {
   std::size_t pieces = 0;
   for (std::string piece; !(piece = primary.take_unshared(1'000)).empty(); ++pieces) {
     CHECK(piece.size() <= 1'000);
-    standby.learn(piece);
-    standby.learn(piece);
+    standby.apply_shared(piece);
+    standby.apply_shared(piece);
   }
   CHECK(pieces > 1);
   CHECK(standby.since(Instant{}, SIZE_MAX) == primary.since(Instant{}, SIZE_MAX));
   primary.share_all();
   CHECK_FALSE(primary.take_unshared(1'000).empty());
-  standby.learn("torn");
+  standby.apply_shared("torn");
   CHECK(standby.since(Instant{}, SIZE_MAX).size() == 100);
 }

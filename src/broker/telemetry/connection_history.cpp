@@ -1,4 +1,4 @@
-#include "broker/telemetry/visits.hpp"
+#include "broker/telemetry/connection_history.hpp"
 
 #include <iterator>
 #include <utility>
@@ -14,7 +14,7 @@ std::size_t first_size(ByteView events) {
 
 }  // namespace
 
-Visits::Client& Visits::obtain(std::string_view client_id) {
+ConnectionHistory::Client& ConnectionHistory::obtain(std::string_view client_id) {
   const std::string_view key = client_id.substr(0, History::kTextMax);
   auto found = clients_.find(std::string(key));
   if (found == clients_.end()) {
@@ -33,18 +33,18 @@ Visits::Client& Visits::obtain(std::string_view client_id) {
   return found->second;
 }
 
-void Visits::unlist(Client& client) {
+void ConnectionHistory::unlist(Client& client) {
   if (unshared_ == &client) pass_unshared();
   by_change_.erase(by_change_.iterator_to(client));
 }
 
-void Visits::pass_unshared() {
+void ConnectionHistory::pass_unshared() {
   const auto next = std::next(by_change_.iterator_to(*unshared_));
   unshared_ = next == by_change_.end() ? nullptr : &*next;
 }
 
-void Visits::add(std::string_view client_id, Instant at, HistoryKind what, std::uint8_t detail,
-                 std::string_view text) {
+void ConnectionHistory::add(std::string_view client_id, Instant at, HistoryKind kind,
+                            std::uint8_t detail, std::string_view text) {
   std::string& events = obtain(client_id).events;
   const std::string_view kept = text.substr(0, kTextMax);
   const std::size_t size = kHeaderBytes + kept.size();
@@ -53,13 +53,13 @@ void Visits::add(std::string_view client_id, Instant at, HistoryKind what, std::
   events.erase(0, gone);
   Writer writer(events);
   writer.u64(static_cast<std::uint64_t>(at.ms));
-  writer.u8(static_cast<std::uint8_t>(what));
+  writer.u8(static_cast<std::uint8_t>(kind));
   writer.u8(detail);
   writer.u8(static_cast<std::uint8_t>(kept.size()));
   writer.bytes(kept);
 }
 
-std::vector<HistoryRow> Visits::of(std::string_view client_id) const {
+std::vector<HistoryRow> ConnectionHistory::of(std::string_view client_id) const {
   std::vector<HistoryRow> rows;
   const auto found = clients_.find(std::string(client_id.substr(0, History::kTextMax)));
   if (found == clients_.end()) return rows;
@@ -67,7 +67,7 @@ std::vector<HistoryRow> Visits::of(std::string_view client_id) const {
   while (reader.size() > 0) {
     HistoryRow row;
     row.at.ms = static_cast<std::int64_t>(reader.u64());
-    row.what = static_cast<HistoryKind>(reader.u8());
+    row.kind = static_cast<HistoryKind>(reader.u8());
     row.detail = reader.u8();
     row.text = reader.bytes(reader.u8());
     if (!reader.ok()) break;  // What a standby was sent may be anything.
@@ -76,14 +76,14 @@ std::vector<HistoryRow> Visits::of(std::string_view client_id) const {
   return rows;
 }
 
-std::vector<std::string> Visits::client_ids() const {
+std::vector<std::string> ConnectionHistory::client_ids() const {
   std::vector<std::string> ids;
   ids.reserve(clients_.size());
   for (const auto& [id, client] : clients_) ids.push_back(id);
   return ids;
 }
 
-std::string Visits::take_unshared(std::size_t bytes_max) {
+std::string ConnectionHistory::take_unshared(std::size_t bytes_max) {
   std::string bytes;
   Writer writer(bytes);
   for (; unshared_ != nullptr && bytes.size() < bytes_max; pass_unshared()) {
@@ -93,7 +93,7 @@ std::string Visits::take_unshared(std::size_t bytes_max) {
   return bytes;
 }
 
-void Visits::learn(ByteView clients) {
+void ConnectionHistory::apply_shared(ByteView clients) {
   Reader reader(clients);
   while (reader.size() > 0) {
     const ByteView client_id = reader.varint_bytes();

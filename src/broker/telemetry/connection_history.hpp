@@ -20,14 +20,14 @@
 
 namespace tandemq {
 
-class Visits {
+class ConnectionHistory {
  public:
   static constexpr std::size_t kClientsMax = 10'000;
   static constexpr std::size_t kBytesMax = 640;  // Of the events of a client: a dozen or so.
   static constexpr std::size_t kTextMax = 120;
 
-  // `what` is opened, resumed, refused, suspended or ended; `text` is an address or a reason.
-  void add(std::string_view client_id, Instant at, HistoryKind what, std::uint8_t detail,
+  // `kind` is opened, resumed, refused, suspended or ended; `text` is an address or a reason.
+  void add(std::string_view client_id, Instant at, HistoryKind kind, std::uint8_t detail,
            std::string_view text);
   // Oldest first.
   [[nodiscard]] std::vector<HistoryRow> of(std::string_view client_id) const;
@@ -38,7 +38,7 @@ class Visits {
   void share_all() { unshared_ = by_change_.empty() ? nullptr : &by_change_.front(); }
   // Clients whose visits have changed since the last call, as many as fit.
   std::string take_unshared(std::size_t bytes_max);
-  void learn(ByteView clients);
+  void apply_shared(ByteView clients);
 
  private:
   struct Client : boost::intrusive::list_base_hook<> {
