@@ -11,9 +11,9 @@ constexpr const char* kGateway = "a failover.gateway answers";
 constexpr const char* kFence = "when failover.fence_command has ended the other node";
 
 // How soon, if it is the process that dies, and if it is the machine.
-std::string soon(Milliseconds silent_after, FailoverPolicy policy) {
+std::string describe_delay(Milliseconds timeout, FailoverPolicy policy) {
   const std::string when = fmt::format(
-      "at once if only its process dies, after {} ms if its machine does", silent_after.count());
+      "at once if only its process dies, after {} ms if its machine does", timeout.count());
   switch (policy) {
     case FailoverPolicy::fence:
       return fmt::format("{}, and then only {}", when, kFence);
@@ -30,19 +30,19 @@ std::string soon(Milliseconds silent_after, FailoverPolicy policy) {
 constexpr const char* kNoWitness =
     "the witness does not answer: 'tandemqctl witness show' says why";
 
-Forecast of_listed(const Facts& facts, const Settings& settings) {
-  if (!facts.witness.answers) return {false, std::string("does not take over, for ") + kNoWitness};
+Forecast forecast_listed_standby(const Facts& facts, const Settings& settings) {
+  if (!facts.witness.responds) return {false, std::string("does not take over, for ") + kNoWitness};
   if (!facts.witness.may_claim)
     return {false, "does not take over: the witness does not list it as in sync"};
   if (settings.policy == FailoverPolicy::manual)
     return {false, "does not take over by itself, because failover.policy is manual"};
-  return {true,
-          "takes over by the witness: " + soon(takeover_time(facts, settings), settings.policy)};
+  return {true, "takes over by the witness: " +
+                    describe_delay(takeover_time(facts, settings), settings.policy)};
 }
 
 // Of a primary that has one.
-Forecast of_witnessed(const Facts& facts) {
-  if (facts.witness.answers) return {true, "goes on alone as soon as the witness agrees"};
+Forecast forecast_primary_with_witness(const Facts& facts) {
+  if (facts.witness.responds) return {true, "goes on alone as soon as the witness agrees"};
   return {false, std::string("stops, for ") + kNoWitness};
 }
 
@@ -50,42 +50,42 @@ Forecast of_witnessed(const Facts& facts) {
 // standby that has just started has to wait for the first answer.
 bool lacks_gateway(const Facts& facts, const Settings& settings, Instant now) {
   const bool answers =
-      !facts.gateway_since.is_never() && now - facts.gateway_at < settings.silent_after;
+      !facts.gateway_since.is_never() && now - facts.gateway_at < settings.heartbeat_timeout;
   return settings.policy == FailoverPolicy::gateway && !answers;
 }
 
 constexpr const char* kNoGateway = "no failover.gateway answers it";
 
-Forecast of_standby(Role role, const Facts& facts, const Settings& settings, Instant now) {
-  if (!facts.standing.can_serve)
-    return {false, "does not take over: " + std::string(sentence_of(Objection::cannot_serve))};
-  if (settings.witness) return of_listed(facts, settings);
-  Standing standing = facts.standing;
-  standing.follows = false;
-  const Objection objection = promotion_blocker(standing);
-  if (objection != Objection::none)
-    return {false, "does not take over: " + std::string(sentence_of(objection))};
+Forecast forecast_standby(Role role, const Facts& facts, const Settings& settings, Instant now) {
+  if (!facts.eligibility.can_serve)
+    return {false, "does not take over: " + std::string(describe(PromotionBlocker::cannot_serve))};
+  if (settings.witness) return forecast_listed_standby(facts, settings);
+  Eligibility eligibility = facts.eligibility;
+  eligibility.follows = false;
+  const PromotionBlocker blocker = promotion_blocker(eligibility);
+  if (blocker != PromotionBlocker::none)
+    return {false, "does not take over: " + std::string(describe(blocker))};
   const bool manual = settings.policy == FailoverPolicy::manual;
   if (lacks_gateway(facts, settings, now))
     return {false, std::string("does not take over: ") + kNoGateway};
   if (role == Role::insync && facts.rules_differ)
     return {false, "does not take over: the nodes have different failover rules"};
   if (role == Role::insync && !manual)
-    return {true, "takes over: " + soon(takeover_time(facts, settings), settings.policy)};
+    return {true, "takes over: " + describe_delay(takeover_time(facts, settings), settings.policy)};
   const char* why = manual ? "because failover.policy is manual" : "because it has no primary";
   return {false,
           fmt::format("does not take over by itself, {}: 'tandemqctl promote' makes it lead", why)};
 }
 
-Forecast of_syncing(const Facts& facts) {
-  if (facts.standing.outdated)
+Forecast forecast_syncing(const Facts& facts) {
+  if (facts.eligibility.outdated)
     return {false,
             "does not take over: the primary went on without it, and it lacks acknowledged "
             "messages until it is in sync"};
   return {false, "does not take over: it is catching up, and not in sync yet"};
 }
 
-Forecast of_claiming(const Settings& settings) {
+Forecast forecast_claiming(const Settings& settings) {
   if (settings.policy == FailoverPolicy::fence) return {false, "takes over " + std::string(kFence)};
   if (settings.policy == FailoverPolicy::gateway)
     return {true, "takes over if " + std::string(kGateway)};
@@ -94,39 +94,39 @@ Forecast of_claiming(const Settings& settings) {
 
 }  // namespace
 
-std::string waits_for(Role role, const Facts& facts, const Settings& settings, Instant now) {
-  const Standing& standing = facts.standing;
-  const bool asked = facts.tried_peer || standing.restored;
+std::string wait_reason(Role role, const Facts& facts, const Settings& settings, Instant now) {
+  const Eligibility& eligibility = facts.eligibility;
+  const bool asked = facts.peer_dialled || eligibility.restored;
   constexpr const char* kWithoutWitness =
       "This node sees no primary, and the witness does not answer: 'tandemqctl witness show' says "
       "why.";
-  const bool lacks_witness = settings.witness && !facts.witness.answers;
-  if (standing.follows) return {};
+  const bool lacks_witness = settings.witness && !facts.witness.responds;
+  if (eligibility.follows) return {};
   if (lacks_witness && (role == Role::insync || role == Role::claiming)) return kWithoutWitness;
   if (role != Role::reconciling || !asked) return {};
   constexpr const char* kOtherFirst =
       "Start the other node. Only if it is lost for good: 'tandemqctl promote --force' ";
-  switch (objection_to_promote(facts, settings, now)) {
-    case Objection::none:
+  switch (operator_promotion_blocker(facts, settings, now)) {
+    case PromotionBlocker::none:
       if (lacks_witness) return kWithoutWitness;
       return "This node sees no primary. If the other node does not serve clients either: "
              "run 'tandemqctl promote' here.";
-    case Objection::restored:
+    case PromotionBlocker::restored:
       return "This node has a restored backup and waits: 'tandemqctl promote --force' takes both "
              "nodes back to it, 'tandemqctl demote' discards it.";
-    case Objection::peer_has_more:
+    case PromotionBlocker::peer_has_more:
       return "No node leads, and the other one has newer data: 'tandemqctl promote' there.";
-    case Objection::damaged:
+    case PromotionBlocker::damaged:
       return "The data of this node are damaged, and it waits for a full sync. Start the other "
              "node. Only if that one is lost or cannot lead: 'tandemqctl promote --force' leads "
              "here with the data that could be read.";
-    case Objection::peer_damaged:
+    case PromotionBlocker::peer_damaged:
       return "The other node is damaged, and may have acknowledged messages that are missing here. "
              "If this lasts, run 'tandemqctl promote --force' here; the other node then keeps the "
              "readable ones in 'tandemqctl diverged list'.";
-    case Objection::peer_returns:
+    case PromotionBlocker::peer_returns:
       return "The other node has started again and leads in a moment.";
-    case Objection::empty:
+    case PromotionBlocker::empty:
       return fmt::format(
           "This node has no data, and the other one does not answer. {}begins here with nothing.",
           kOtherFirst);
@@ -139,36 +139,38 @@ std::string waits_for(Role role, const Facts& facts, const Settings& settings, I
 }
 
 Milliseconds takeover_time(const Facts& facts, const Settings& settings) {
-  if (!settings.witness) return settings.silent_after;
-  return facts.witness.full ? settings.alone_after + kUnmoved
-                            : std::max(settings.silent_after, kUnmoved);
+  if (!settings.witness) return settings.heartbeat_timeout;
+  return facts.witness.full ? settings.replication_timeout + kClaimDelay
+                            : std::max(settings.heartbeat_timeout, kClaimDelay);
 }
 
 Forecast forecast_of(Role role, const Facts& facts, const Settings& settings, Instant now) {
   switch (role) {
     case Role::reconciling:
     case Role::insync:
-      return of_standby(role, facts, settings, now);
+      return forecast_standby(role, facts, settings, now);
     case Role::syncing:
-      return of_syncing(facts);
+      return forecast_syncing(facts);
     case Role::claiming:
-      return of_claiming(settings);
+      return forecast_claiming(settings);
     case Role::promoting:
       return {true, "is about to serve"};
     case Role::solo:
       return {true, "goes on alone, as it does now"};
     case Role::paired:
-      if (settings.witness) return of_witnessed(facts);
+      if (settings.witness) return forecast_primary_with_witness(facts);
       if (settings.policy == FailoverPolicy::gateway && facts.standby_lacks_gateway)
-        return {true, "goes on alone: " + soon(settings.alone_after, FailoverPolicy::heartbeat)};
+        return {true, "goes on alone: " +
+                          describe_delay(settings.replication_timeout, FailoverPolicy::heartbeat)};
       if (lacks_gateway(facts, settings, now)) return {false, std::string("stops: ") + kNoGateway};
-      return {true, "goes on alone: " + soon(settings.alone_after, settings.policy)};
+      return {true,
+              "goes on alone: " + describe_delay(settings.replication_timeout, settings.policy)};
     case Role::stalled:
-      if (settings.witness) return of_witnessed(facts);
+      if (settings.witness) return forecast_primary_with_witness(facts);
       if (may_be_replaced(facts, settings))
         return {false, "stops and waits for the other node, which may have led during a pause"};
       return {true, "holds its acknowledgements already, and goes on alone: " +
-                        soon(settings.alone_after, settings.policy)};
+                        describe_delay(settings.replication_timeout, settings.policy)};
     case Role::handover:
       return {false,
               "stops and waits for the other node, which may lead already: it was offered that"};

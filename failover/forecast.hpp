@@ -16,7 +16,7 @@ struct Forecast {
 
 // What a node without a primary lacks, and which command decides: a sentence; empty if it does not
 // wait.
-std::string waits_for(Role role, const Facts& facts, const Settings& settings, Instant now);
+std::string wait_reason(Role role, const Facts& facts, const Settings& settings, Instant now);
 
 // How long a standby in sync waits before it takes over from a machine that has died.
 Milliseconds takeover_time(const Facts& facts, const Settings& settings);

@@ -14,21 +14,21 @@ constexpr std::array<std::string_view, 5> kPolicies = {"auto", "heartbeat", "gat
 
 // Gateway policy: a share of the timeout is a margin in which neither node claims. A standby
 // therefore never claims at the same time as its primary continues alone.
-constexpr std::uint32_t kMarginShare = 2;
+constexpr std::uint32_t kMarginDivisor = 2;
 
 // The witness is asked often, and the record renewed, once this part of heartbeat.timeout_ms has
 // passed without the other node.
-constexpr std::uint32_t kMissedShare = 2;
+constexpr std::uint32_t kMissedDivisor = 2;
 
 // Between two looks a process that runs lets no such part of heartbeat.timeout_ms pass.
-constexpr std::uint32_t kStillShare = 2;
+constexpr std::uint32_t kPauseDivisor = 2;
 
 bool is_silent(const Facts& facts, Milliseconds limit, Instant now) {
-  return now - std::max(facts.heard_at, facts.seen_at) >= limit;
+  return now - std::max(facts.contact_at, facts.input_at) >= limit;
 }
 
 bool is_out_of_touch(const Facts& facts, Milliseconds limit, Instant now) {
-  return now - facts.heard_at >= limit;
+  return now - facts.contact_at >= limit;
 }
 
 // The record names the nodes that may lead; whether it is time to ask for it is judged here. The
@@ -37,15 +37,15 @@ bool is_out_of_touch(const Facts& facts, Milliseconds limit, Instant now) {
 // With a witness that is full it cannot, and has its standby taken out instead when alone_ms are
 // over.
 bool may_ask_witness(const Facts& facts, const Settings& settings, Instant now) {
-  const Witnessed& witness = facts.witness;
+  const WitnessFacts& witness = facts.witness;
   if (!witness.may_claim) return false;
   if (witness.own) return true;
   if (settings.policy == FailoverPolicy::manual) return false;
   if (facts.refused || witness.released) return true;
-  const Milliseconds silence =
-      witness.full ? settings.alone_after + kUnmoved : std::max(settings.silent_after, kUnmoved);
-  return is_silent(facts, silence, now) && !witness.unmoved_since.is_never() &&
-         now - witness.unmoved_since >= kUnmoved;
+  const Milliseconds silence = witness.full ? settings.replication_timeout + kClaimDelay
+                                            : std::max(settings.heartbeat_timeout, kClaimDelay);
+  return is_silent(facts, silence, now) && !witness.unchanged_since.is_never() &&
+         now - witness.unchanged_since >= kClaimDelay;
 }
 
 std::optional<Event> classify_witnessed(Role role, const Facts& facts, const Settings& settings,
@@ -56,81 +56,82 @@ std::optional<Event> classify_witnessed(Role role, const Facts& facts, const Set
 }
 
 bool gateway_answers(const Facts& facts, const Settings& settings, Instant now) {
-  return !facts.gateway_since.is_never() && now - facts.gateway_at < settings.silent_after;
+  return !facts.gateway_since.is_never() && now - facts.gateway_at < settings.heartbeat_timeout;
 }
 
 // This node has had a network without a gap since the last contact with the peer.
 bool has_no_gap(const Facts& facts) {
-  return facts.gateway_since < facts.heard_at;
+  return facts.gateway_since < facts.contact_at;
 }
 
 // And had it still when the other one had been silent for so long; so it is that one that has none.
-bool has_been_here(const Facts& facts, Instant silent_since, Milliseconds limit) {
+bool has_stayed_online(const Facts& facts, Instant silent_since, Milliseconds limit) {
   return has_no_gap(facts) && facts.gateway_at >= silent_since + limit;
 }
 
 // Whether a primary may have gone on without this node.
 bool may_be_alone(const Facts& facts, const Settings& settings, Instant now) {
   const bool by_gateway = settings.policy == FailoverPolicy::gateway;
-  const Milliseconds margin = by_gateway ? settings.silent_after / kMarginShare : 0ms;
-  return is_out_of_touch(facts, settings.alone_after - std::min(settings.alone_after, margin), now);
+  const Milliseconds margin = by_gateway ? settings.heartbeat_timeout / kMarginDivisor : 0ms;
+  return is_out_of_touch(
+      facts, settings.replication_timeout - std::min(settings.replication_timeout, margin), now);
 }
 
 // Of a node in sync, or claiming, that no longer receives anything.
 std::optional<Event> classify_orphan(Role role, const Facts& facts, const Settings& settings,
                                      Instant now) {
-  const bool may_lack = facts.standing.outdated || !facts.standing.in_sync;
+  const bool may_lack = facts.eligibility.outdated || !facts.eligibility.in_sync;
   if (may_lack || may_be_alone(facts, settings, now)) return Event::outdated;
-  const bool gone = facts.refused || is_silent(facts, settings.silent_after, now);
+  const bool gone = facts.refused || is_silent(facts, settings.heartbeat_timeout, now);
   if (role == Role::claiming)
-    return gone && facts.standing.can_serve ? std::nullopt : std::optional(Event::denied);
+    return gone && facts.eligibility.can_serve ? std::nullopt : std::optional(Event::denied);
   if (!gone || settings.policy == FailoverPolicy::manual || facts.rules_differ) return std::nullopt;
-  Standing standing = facts.standing;
-  standing.follows = false;  // Connections to a lost host are not closed.
-  if (promotion_blocker(standing) != Objection::none) return std::nullopt;
+  Eligibility eligibility = facts.eligibility;
+  eligibility.follows = false;  // Connections to a lost host are not closed.
+  if (promotion_blocker(eligibility) != PromotionBlocker::none) return std::nullopt;
   return Event::primary_gone;
 }
 
-std::optional<Event> classify_follower(Role role, const Facts& facts, const Settings& settings,
-                                       Instant now) {
-  const Standing& standing = facts.standing;
+std::optional<Event> classify_standby(Role role, const Facts& facts, const Settings& settings,
+                                      Instant now) {
+  const Eligibility& eligibility = facts.eligibility;
   // Unless the policy is manual, a connection to a silent primary counts as lost.
-  const bool has_contact =
-      settings.policy == FailoverPolicy::manual || !is_silent(facts, settings.silent_after, now);
-  if (standing.follows && has_contact) {
+  const bool has_contact = settings.policy == FailoverPolicy::manual ||
+                           !is_silent(facts, settings.heartbeat_timeout, now);
+  if (eligibility.follows && has_contact) {
     if (role == Role::reconciling || role == Role::claiming) return Event::following;
-    if (role == Role::insync && !standing.in_sync) return Event::outdated;
-    if (role == Role::syncing && standing.in_sync) return Event::in_sync;
+    if (role == Role::insync && !eligibility.in_sync) return Event::outdated;
+    if (role == Role::syncing && eligibility.in_sync) return Event::in_sync;
     return std::nullopt;
   }
   if (role == Role::syncing) return Event::link_lost;
   if (settings.witness) return classify_witnessed(role, facts, settings, now);
   if (role != Role::reconciling) return classify_orphan(role, facts, settings, now);
-  if (facts.tried_peer && leads_again(standing)) return Event::was_primary;
+  if (facts.peer_dialled && leads_again(eligibility)) return Event::was_primary;
   return std::nullopt;
 }
 
 // Neither the standby nor the witness has answered in time. Both deadlines count from the sending
 // of the last answered request. They end shortly before a standby without contact may claim.
 bool is_cut_off(const Facts& facts, const Settings& settings, Instant now) {
-  constexpr Milliseconds kBefore = kUnmoved - kRenewalHolds;
-  const auto promised = std::max(settings.silent_after, kUnmoved) - kBefore;
+  constexpr Milliseconds kBefore = kClaimDelay - kRenewalValidity;
+  const auto promised = std::max(settings.heartbeat_timeout, kClaimDelay) - kBefore;
   return settings.witness && now - facts.promised_at >= promised &&
-         now - facts.witness.renewed_at >= kRenewalHolds;
+         now - facts.witness.renewed_at >= kRenewalValidity;
 }
 
 // A node that is cut off from everything cannot rule out that its standby takes over. The same
 // applies if it was cut off for a while since its last contact with the standby, or paused.
 bool is_isolated(Role role, const Facts& facts, const Settings& settings, Instant now) {
   if (role == Role::stalled && may_be_replaced(facts, settings) &&
-      (facts.refused || now - facts.awake_since >= settings.alone_after))
+      (facts.refused || now - facts.awake_since >= settings.replication_timeout))
     return true;
   if (settings.policy != FailoverPolicy::gateway || facts.refused) return false;
   if ((role != Role::paired && role != Role::stalled) || facts.standby_lacks_gateway) return false;
-  if (role == Role::stalled && (facts.standby_answers || facts.standby_noted)) return false;
-  if (is_silent(facts, settings.silent_after, now) && !gateway_answers(facts, settings, now))
+  if (role == Role::stalled && (facts.standby_follows || facts.standby_outdated)) return false;
+  if (is_silent(facts, settings.heartbeat_timeout, now) && !gateway_answers(facts, settings, now))
     return true;
-  return role == Role::stalled && is_out_of_touch(facts, settings.alone_after, now) &&
+  return role == Role::stalled && is_out_of_touch(facts, settings.replication_timeout, now) &&
          !has_no_gap(facts);
 }
 
@@ -148,7 +149,7 @@ std::optional<Event> classify_leader(Role role, const Facts& facts, const Settin
   if (role != Role::solo && is_cut_off(facts, settings, now)) return Event::cut_off;
   if (role != Role::stalled && facts.wants_alone) return Event::standby_lost;
   const bool may_pair =
-      settings.witness ? facts.witness.answers && !facts.witness.full : !facts.adopts_witness;
+      settings.witness ? facts.witness.responds && !facts.witness.full : !facts.adopts_witness;
   if (role == Role::solo && facts.wants_pair && may_pair) return Event::standby_caught_up;
   if (role != Role::paired) return std::nullopt;
   if (facts.switchover == Switchover::Phase::drained) return Event::drained;
@@ -176,23 +177,24 @@ std::optional<Event> classify(Role role, const Facts& facts, const Settings& set
                               Instant now) {
   if (role == Role::demoting) return std::nullopt;
   return traits_of(role).leads ? classify_leader(role, facts, settings, now)
-                               : classify_follower(role, facts, settings, now);
+                               : classify_standby(role, facts, settings, now);
 }
 
 bool may_prove(Role role, const Facts& facts, const Settings& settings, Instant now) {
   const bool by_gateway = settings.policy == FailoverPolicy::gateway;
   if (role == Role::claiming)
     return !by_gateway ||
-           has_been_here(facts, std::max(facts.heard_at, facts.seen_at), settings.silent_after) ||
+           has_stayed_online(facts, std::max(facts.contact_at, facts.input_at),
+                             settings.heartbeat_timeout) ||
            (facts.refused && gateway_answers(facts, settings, now));
   if (role != Role::stalled || may_be_replaced(facts, settings)) return false;
   if (settings.witness || settings.policy == FailoverPolicy::manual || facts.refused) return true;
-  if (facts.standby_answers || facts.standby_noted) return true;
+  if (facts.standby_follows || facts.standby_outdated) return true;
   // After a pause of the process another node may lead, so it asks first.
-  return is_out_of_touch(facts, settings.alone_after, now) &&
-         now - facts.awake_since >= settings.alone_after &&
+  return is_out_of_touch(facts, settings.replication_timeout, now) &&
+         now - facts.awake_since >= settings.replication_timeout &&
          (!by_gateway || facts.standby_lacks_gateway ||
-          has_been_here(facts, facts.heard_at, settings.alone_after));
+          has_stayed_online(facts, facts.contact_at, settings.replication_timeout));
 }
 
 // A witness knows whether the standby has taken over. With `manual` the standby never does so by
@@ -200,51 +202,53 @@ bool may_prove(Role role, const Facts& facts, const Settings& settings, Instant 
 bool may_be_replaced(const Facts& facts, const Settings& settings) {
   const bool is_unguarded = !settings.witness && settings.policy != FailoverPolicy::manual &&
                             settings.policy != FailoverPolicy::fence;
-  return is_unguarded && facts.paused && !facts.standby_answers && !facts.standby_noted;
+  return is_unguarded && facts.paused && !facts.standby_follows && !facts.standby_outdated;
 }
 
-Objection objection_to_promote(const Facts& facts, const Settings& settings, Instant now) {
-  const Standing& standing = facts.standing;
-  const Objection objection = promotion_blocker(standing);
-  if (objection == Objection::follows || objection == Objection::not_whole ||
-      objection == Objection::restored || objection == Objection::damaged)
-    return objection;
+PromotionBlocker operator_promotion_blocker(const Facts& facts, const Settings& settings,
+                                            Instant now) {
+  const Eligibility& eligibility = facts.eligibility;
+  const PromotionBlocker blocker = promotion_blocker(eligibility);
+  if (blocker == PromotionBlocker::follows || blocker == PromotionBlocker::incomplete ||
+      blocker == PromotionBlocker::restored || blocker == PromotionBlocker::damaged)
+    return blocker;
   // What this node does not know the witness does.
-  if (settings.witness && facts.witness.may_claim) return Objection::none;
-  if (objection != Objection::none) return objection;
-  if (settings.witness) return facts.witness.newer ? Objection::older : Objection::none;
+  if (settings.witness && facts.witness.may_claim) return PromotionBlocker::none;
+  if (blocker != PromotionBlocker::none) return blocker;
+  if (settings.witness)
+    return facts.witness.newer ? PromotionBlocker::older : PromotionBlocker::none;
   // A peer that has answered has said how far its log goes. With `manual` only the operator knows
   // how the primary ended.
-  const bool may_lack = standing.in_sync && !standing.peer_end &&
+  const bool may_lack = eligibility.in_sync && !eligibility.peer_end &&
                         settings.policy != FailoverPolicy::manual &&
                         may_be_alone(facts, settings, now);
-  return may_lack ? Objection::alone : Objection::none;
+  return may_lack ? PromotionBlocker::alone : PromotionBlocker::none;
 }
 
 bool needs_fence(Role role, const Facts& facts, const Settings& settings) {
   // A node that the witness does not list cannot take over. The node that led last does not fence
   // its peer to lead again.
-  const bool yields = facts.standby_answers || facts.standby_noted;
+  const bool yields = facts.standby_follows || facts.standby_outdated;
   const bool is_harmless =
       role == Role::stalled ? yields || settings.witness : settings.witness && facts.witness.own;
   return settings.policy == FailoverPolicy::fence && !is_harmless;
 }
 
 bool misses_peer(Role role, const Facts& facts, const Settings& settings, Instant now) {
-  const Milliseconds most = settings.silent_after / kMissedShare;
+  const Milliseconds most = settings.heartbeat_timeout / kMissedDivisor;
   if (role == Role::promoting || role == Role::solo) return false;
   if (traits_of(role).leads) return now - facts.promised_at >= most;
-  return !facts.standing.follows || now - facts.heard_at >= most;
+  return !facts.eligibility.follows || now - facts.contact_at >= most;
 }
 
 bool Machine::wake(Instant now) {
-  const bool was_paused = now - woken_at_ >= settings_.silent_after / kStillShare;
+  const bool was_paused = now - woken_at_ >= settings_.heartbeat_timeout / kPauseDivisor;
   if (was_paused) awake_since_ = now;
   woken_at_ = now;
   return was_paused;
 }
 
-Action Machine::take(Event event, Instant now) {
+Action Machine::on_event(Event event, Instant now) {
   const Rule& rule = rule_for(role_, event);
   if (rule.to != role_) {
     changes_.push_back({now, role_, event, rule.to, rule.why});

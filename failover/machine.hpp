@@ -6,9 +6,9 @@
 
 #include "base/time.hpp"
 #include "config/failover_config.hpp"
+#include "failover/eligibility.hpp"
 #include "failover/rules.hpp"
-#include "failover/standing.hpp"
-#include "failover/witness/witnessed.hpp"
+#include "failover/witness/witness_facts.hpp"
 #include "replication/feed.hpp"
 
 #include <cstdint>
@@ -26,10 +26,10 @@ struct Settings {
   FailoverPolicy policy = FailoverPolicy::heartbeat;
   bool witness = false;  // There is one, and it decides.
   // heartbeat.timeout_ms: a primary that is silent for this long is gone.
-  Milliseconds silent_after = 500ms;
+  Milliseconds heartbeat_timeout = 500ms;
   // replication.timeout_ms: without a proof a primary continues alone only this long after the last
   // contact; from then on a standby assumes that it has.
-  Milliseconds alone_after = 2s;
+  Milliseconds replication_timeout = 2s;
 };
 Settings settings_of(const Config& config);
 
@@ -42,11 +42,11 @@ enum class Disk : std::uint8_t {
 
 // What PairController makes of a PairView.
 struct Facts {
-  Standing standing;        // Of a node that does not lead.
-  bool tried_peer = false;  // It was dialled in vain, or has answered that it does not lead.
-  Instant heard_at;         // The last contact in both directions; of a leader: when it was lost.
+  Eligibility eligibility;    // Of a node that does not lead.
+  bool peer_dialled = false;  // It was dialled in vain, or has answered that it does not lead.
+  Instant contact_at;         // The last contact in both directions; of a leader: when it was lost.
   // The last heartbeat or other input from the peer. It does not prove that the peer receives ours.
-  Instant seen_at;
+  Instant input_at;
   Instant awake_since;   // See Machine::wake().
   bool refused = false;  // Since then its port refuses connections, so its process is dead.
   // Of the gateways; see GatewayRecord.
@@ -64,11 +64,11 @@ struct Facts {
   bool serves = false;             // The listeners are open.
   bool wants_pair = false;         // The standby has all; see QuorumChange.
   bool wants_alone = false;        // The standby is lost.
-  bool standby_answers = false;    // It follows, knowing that it is not in sync.
-  bool standby_noted = false;      // It has written down that it is outdated, after this loss.
+  bool standby_follows = false;    // It follows, knowing that it is not in sync.
+  bool standby_outdated = false;   // It has written down that it is outdated, after this loss.
   bool superseded = false;         // A newer term has been seen.
   Instant promised_at;             // See Feed::Status.
-  Witnessed witness;               // If there is one.
+  WitnessFacts witness;            // If there is one.
   Switchover::Phase switchover{};  // To the standby, as an operator wants it.
   // The process was paused while its standby was in sync, and no later ping has been answered.
   bool paused = false;
@@ -91,7 +91,8 @@ bool may_be_replaced(const Facts& facts, const Settings& settings);
 
 // Why an operator must not have this node lead without force: what it knows of its own data, and
 // what the witness or the time since the last contact say.
-Objection objection_to_promote(const Facts& facts, const Settings& settings, Instant now);
+PromotionBlocker operator_promotion_blocker(const Facts& facts, const Settings& settings,
+                                            Instant now);
 
 // Whether the proof is the fence: not for a standby that cannot take over, and says so.
 bool needs_fence(Role role, const Facts& facts, const Settings& settings);
@@ -120,7 +121,7 @@ class Machine {
   [[nodiscard]] Instant awake_since() const { return awake_since_; }
   void use_witness(bool uses) { settings_.witness = uses; }
   // What has happened; says what has to be done.
-  Action take(Event event, Instant now);
+  Action on_event(Event event, Instant now);
   [[nodiscard]] std::optional<Event> classify(const Facts& facts, Instant now) const {
     return failover::classify(role_, facts, settings_, now);
   }

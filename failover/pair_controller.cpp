@@ -8,7 +8,7 @@
 namespace tandemq::failover {
 namespace {
 
-constexpr Milliseconds kFenceAgain = 500ms;
+constexpr Milliseconds kFenceRetryDelay = 500ms;
 
 std::string text(std::string_view view) {
   return std::string(view);
@@ -16,10 +16,10 @@ std::string text(std::string_view view) {
 
 }  // namespace
 
-PairController::PairController(Config config, NodeFile& file, std::function<PairView()> see)
+PairController::PairController(Config config, NodeFile& file, std::function<PairView()> get_view)
     : config_(std::move(config)),
       file_(file),
-      see_(std::move(see)),
+      get_view_(std::move(get_view)),
       machine_(config_.settings),
       witness_(machine_, config_.us, config_.mode, config_.term_number) {
   machine_.use_witness(rules().uses_witness());
@@ -33,7 +33,7 @@ std::optional<PairAction> PairController::next() {
     actions_.pop_front();
     const bool leads = std::holds_alternative<BeginTerm>(action);
     if (leads && (ended_ || machine_.role() != Role::promoting)) continue;
-    const Feed* const feed = see_().feed;
+    const Feed* const feed = get_view_().feed;
     const bool is_drained =
         feed != nullptr && feed->switchover_phase() == Switchover::Phase::drained;
     if (std::holds_alternative<OfferLead>(action) && !is_drained) continue;
@@ -48,8 +48,8 @@ void PairController::log(Severity severity, std::string text) {
 
 // ---------------------------------------------------------------- the role
 
-void PairController::look() {
-  if (std::exchange(looking_, true)) return;
+void PairController::poll() {
+  if (std::exchange(polling_, true)) return;
   // The proof uses this time too. With a later one, a pause within this call would count as
   // silence of the peer.
   const Instant woken_at = now();
@@ -58,38 +58,38 @@ void PairController::look() {
   if (!ended_) {
     watch_silence();
     follow_peer_rules();
-    const Facts seen = facts();
-    if (seen.disk == Disk::sound && !lacks_reach(seen, settings(), now())) offer_ = {};
-    if (seen.disk == Disk::stalled) disk_steady_at_ = now() + kSteady;
+    const Facts current = facts();
+    if (current.disk == Disk::sound && !lacks_reach(current, settings(), now())) offer_ = {};
+    if (current.disk == Disk::stalled) disk_steady_at_ = now() + kSteadyTime;
     if (uses_witness()) on_witness_decision(witness_.take_decision(now()));
-    while (const auto event = machine_.classify(facts(), now())) take(*event);
+    while (const auto event = machine_.classify(facts(), now())) on_event(*event);
     decide_on_offer();
-    offer_what_is_drained();
+    offer_when_drained();
     ask_for_lead();
     if (!proof_.under_way && may_prove(machine_.role(), facts(), settings(), woken_at)) prove();
   }
   ask_witness();
-  looking_ = false;
+  polling_ = false;
 }
 
 // A node that was not running cannot know.
 void PairController::watch_silence() {
-  const Facts seen = facts();
-  const Milliseconds silence = seen.heard_at - heard_at_;
-  const bool awake = machine_.awake_since() <= heard_at_;
-  if (std::exchange(followed_, seen.standing.follows) && followed_ && awake &&
-      silence >= settings().silent_after / 2)
+  const Facts current = facts();
+  const Milliseconds silence = current.contact_at - contact_at_;
+  const bool awake = machine_.awake_since() <= contact_at_;
+  if (std::exchange(followed_, current.eligibility.follows) && followed_ && awake &&
+      silence >= settings().heartbeat_timeout / 2)
     actions_.emplace_back(NearMiss{silence});
-  heard_at_ = seen.heard_at;
+  contact_at_ = current.contact_at;
 }
 
-void PairController::take(Event event) {
-  act(change(event));
+void PairController::on_event(Event event) {
+  execute(transition(event));
 }
 
-Action PairController::change(Event event) {
+Action PairController::transition(Event event) {
   const Role before = machine_.role();
-  const Action action = machine_.take(event, now());
+  const Action action = machine_.on_event(event, now());
   const Role role = machine_.role();
   if (role != before) {
     if (role == Role::promoting) {
@@ -108,7 +108,7 @@ Action PairController::change(Event event) {
   return action;
 }
 
-void PairController::act(Action action) {
+void PairController::execute(Action action) {
   switch (action) {
     case Action::none:
     case Action::prove:     // look() begins the proof when may_prove() allows it.
@@ -134,21 +134,21 @@ void PairController::act(Action action) {
 
 void PairController::permit(QuorumChange change) {
   permitted_ = change;
-  actions_.emplace_back(GrantWish{});
+  actions_.emplace_back(ApplyQuorumChange{});
 }
 
 // ---------------------------------------------------------------- what the policy asks for
 
 void PairController::prove() {
-  const Facts seen = facts();
-  const bool fences = needs_fence(machine_.role(), seen, settings());
-  // While a fence command runs, no new proof begins. The next one begins kFenceAgain after the
+  const Facts current = facts();
+  const bool fences = needs_fence(machine_.role(), current, settings());
+  // While a fence command runs, no new proof begins. The next one begins kFenceRetryDelay after the
   // command has ended.
   if (fences && (fence_.runs || now() < fence_.again_at)) return;
   if (uses_witness() && !witness_.may_prove(now())) return;
   proof_ = {proof_.number + 1, true};
   if (uses_witness()) return witness_.prove(facts());
-  if (!fences) return proven(proof_.number, true, "nothing else is asked for");
+  if (!fences) return on_proof(proof_.number, true, "nothing else is asked for");
   fence_to_prove(proof_.number);
 }
 
@@ -175,35 +175,35 @@ void PairController::run_fence(std::optional<std::uint64_t> proof) {
   actions_.emplace_back(RunFence{});
 }
 
-void PairController::fence_ended(bool succeeded, const std::string& how) {
-  const Fence ended = std::exchange(fence_, {false, {}, {}, now() + kFenceAgain});
-  if (ended.proof) proven(*ended.proof, succeeded, how);
+void PairController::on_fence_ended(bool succeeded, const std::string& how) {
+  const Fence ended = std::exchange(fence_, {false, {}, {}, now() + kFenceRetryDelay});
+  if (ended.proof) on_proof(*ended.proof, succeeded, how);
   if (ended.next && proof_.under_way && *ended.next == proof_.number) fence_to_prove(*ended.next);
 }
 
 // If the proof fails, for example because the fence failed, a stalled primary keeps its role and
 // tries again. Until then it holds its acknowledgements, which is safe.
-void PairController::proven(std::uint64_t proof, bool holds, const std::string& how) {
+void PairController::on_proof(std::uint64_t proof, bool holds, const std::string& how) {
   if (ended_ || proof != proof_.number || !proof_.under_way) return;
   proof_.under_way = false;
   if (!holds && machine_.role() == Role::stalled) return;
   log(Severity::info, fmt::format("failover: {}: {}{}", text(name_of(settings().policy)),
                                   holds ? "it may: " : "it may not: ", how));
-  take(holds ? Event::confirmed : Event::denied);
+  on_event(holds ? Event::confirmed : Event::denied);
 }
 
 // ---------------------------------------------------------------- the witness
 
 void PairController::ask_witness() {
   if (!has_witness()) return;
-  const Facts seen = facts();
-  if (auto request = witness_.due(seen, now()))
+  const Facts current = facts();
+  if (auto request = witness_.due(current, now()))
     actions_.emplace_back(AskWitness{std::move(*request)});
 }
 
-void PairController::witness_answered(const WitnessOutcome& outcome) {
+void PairController::on_witness_response(const WitnessOutcome& outcome) {
   if (auto line = witness_.on_response(outcome, now())) actions_.emplace_back(std::move(*line));
-  look();
+  poll();
 }
 
 void PairController::on_witness_decision(const WitnessRequests::Decision& decision) {
@@ -213,12 +213,12 @@ void PairController::on_witness_decision(const WitnessRequests::Decision& decisi
     case Purpose::proof:
       if (decision.agrees && machine_.role() == Role::claiming && witness_.needs_fence())
         return fence_to_prove(proof_.number);
-      return proven(proof_.number, decision.agrees, decision.why);
+      return on_proof(proof_.number, decision.agrees, decision.why);
     case Purpose::replaced_proof:
       proof_.under_way = false;
       return;
     case Purpose::promotion:
-      if (decision.agrees) return take(Event::promote);
+      if (decision.agrees) return on_event(Event::promote);
       refusal_ = decision.why;
       return log(Severity::error, "failover: not promoted: " + refusal_);
     case Purpose::offer:
@@ -239,12 +239,12 @@ void PairController::release() {
 Result<void> PairController::establish() {
   if (!has_witness()) return failure("There is no witness: witness.etcd is not set.");
   const auto partner = machine_.role() == Role::paired ? std::optional(standby()) : std::nullopt;
-  return witness_.establish(facts().standing, partner).map([this] { ask_witness(); });
+  return witness_.establish(facts().eligibility, partner).map([this] { ask_witness(); });
 }
 
 // ---------------------------------------------------------------- a term, and its end
 
-Result<bool> PairController::grants(QuorumChange change) {
+Result<bool> PairController::record_quorum_change(QuorumChange change) {
   if (change == QuorumChange::none || change != permitted_) return false;
   const bool alone = change == QuorumChange::alone;
   const auto written = file_.change([alone](NodeState& state) {
@@ -255,7 +255,7 @@ Result<bool> PairController::grants(QuorumChange change) {
   return true;
 }
 
-Result<void> note_lead(NodeFile& file, Term term) {
+Result<void> record_lead(NodeFile& file, Term term) {
   return file.change([term](NodeState& state) {
     state.term_seen = term;
     state.role = NodeState::Role::solo;
@@ -264,13 +264,13 @@ Result<void> note_lead(NodeFile& file, Term term) {
   });
 }
 
-Result<void> note_damage(NodeFile& file) {
+Result<void> record_damage(NodeFile& file) {
   if (file.state().damage != NodeState::Damage::none) return {};
   return file.change([](NodeState& state) { state.damage = NodeState::Damage::found; });
 }
 
 Term PairController::highest_term() const {
-  return std::max({file_.state().term_seen, see_().end.term, peer_.term});
+  return std::max({file_.state().term_seen, get_view_().end.term, peer_.term});
 }
 
 Term PairController::new_term() const {
@@ -279,11 +279,11 @@ Term PairController::new_term() const {
 
 Result<Term> PairController::begin_term() {
   const Term term = new_term();
-  if (auto written = note_lead(file_, term); !written) return tl::unexpected(written.error());
+  if (auto written = record_lead(file_, term); !written) return tl::unexpected(written.error());
   return term;
 }
 
-void PairController::led(const Result<void>& done) {
+void PairController::on_term_begun(const Result<void>& done) {
   forced_ = false;
   // Incomplete data count as complete only once the first record of the term sets this log apart.
   const Result<void> noted = !done ? done : file_.change([](NodeState& state) {
@@ -292,17 +292,17 @@ void PairController::led(const Result<void>& done) {
   });
   if (!noted) {
     log(Severity::error, noted.error().text);
-    return take(Event::failed);
+    return on_event(Event::failed);
   }
   if (uses_witness()) witness_.hold();
-  look();
+  poll();
 }
 
 // If the standby may have taken over, node.state keeps the role, so that this node leads again if
 // the standby did not lead. A standby may begin a term and die before it leads in it.
 bool PairController::end_run(bool aside) {
   if (std::exchange(ended_, true)) return false;
-  const Feed* const feed = see_().feed;
+  const Feed* const feed = get_view_().feed;
   if (feed == nullptr) return true;
   const bool was_paired = file_.state().role == NodeState::Role::primary;
   const bool may_lead_again = feed->switchover_phase() == Switchover::Phase::offered ||
@@ -320,8 +320,8 @@ void PairController::write_last_role() {
 
 // ---------------------------------------------------------------- the operator
 
-Objection PairController::objection() const {
-  return objection_to_promote(facts(), settings(), now());
+PromotionBlocker PairController::promotion_blocker() const {
+  return operator_promotion_blocker(facts(), settings(), now());
 }
 
 Result<void> PairController::promote(bool forced) {
@@ -331,11 +331,11 @@ Result<void> PairController::promote(bool forced) {
   refusal_.clear();
   forced_ = forced;
   if (!uses_witness()) {
-    take(Event::promote);
+    on_event(Event::promote);
     return {};
   }
   witness_.promote(facts(), forced);
-  look();
+  poll();
   return {};
 }
 
@@ -344,12 +344,12 @@ Result<void> PairController::demote(bool handing) {
   if (handing) return {};
   const auto written =
       file_.change([](NodeState& state) { state.role = NodeState::Role::standby; });
-  if (written) take(Event::demote);
+  if (written) on_event(Event::demote);
   return written;
 }
 
 // What the backup lacks was acknowledged, so this node does not lead without force.
-Result<void> PairController::give_up_restored() {
+Result<void> PairController::discard_restored() {
   return file_.change([](NodeState& state) {
     state.role = NodeState::Role::standby;
     state.outdated = true;

@@ -64,10 +64,10 @@ struct RoleChanged {  // For the history and the virtual IP.
   Machine::Change change;
 };
 struct BeginTerm {       // Open the listeners, call begin_term(), lead, and call led().
-  bool offered = false;  // The primary waits for the answer: see answer_to_offer().
+  bool offered = false;  // The primary waits for the answer: see response_to_offer().
 };
-struct GrantWish {};    // Of the Feed: see grants().
-struct BeginHandover {  // hand_over(), then Feed::begin_switchover().
+struct ApplyQuorumChange {};  // Of the Feed: see grants().
+struct BeginHandover {        // hand_over(), then Feed::begin_switchover().
   std::string reach;
 };
 struct OfferLead {  // Feed::offer_lead()
@@ -86,14 +86,14 @@ struct Restart {  // Call end_run(), stop serving, and start another run of the 
   bool aside = false;
 };
 struct RunFence {};  // failover.fence_command, then fence_ended().
-struct AskWitness {  // Then witness_answered().
+struct AskWitness {  // Then on_witness_response().
   WitnessProtocol::Request request;
 };
 struct NearMiss {  // See RoleCounts::near_misses.
   Milliseconds silence{};
 };
 struct ReportRules {};  // rules() has changed: send it to the peer.
-using PairAction = std::variant<RoleChanged, BeginTerm, GrantWish, BeginHandover, OfferLead,
+using PairAction = std::variant<RoleChanged, BeginTerm, ApplyQuorumChange, BeginHandover, OfferLead,
                                 AskForLead, DeclineOffer, OfferLapsed, Restart, RunFence,
                                 AskWitness, NearMiss, ReportRules, LogLine>;
 
@@ -101,9 +101,9 @@ using PairAction = std::variant<RoleChanged, BeginTerm, GrantWish, BeginHandover
 inline constexpr std::string_view kDiskFailed = "disk failed";
 
 // Writes down that this node leads in that term, alone.
-Result<void> note_lead(NodeFile& file, Term term);
+Result<void> record_lead(NodeFile& file, Term term);
 // Writes down that the store has reported damage, so that a restart does not cancel the refill.
-Result<void> note_damage(NodeFile& file);
+Result<void> record_damage(NodeFile& file);
 
 class PairController {
  public:
@@ -113,9 +113,9 @@ class PairController {
     ReplicationMode mode{};
     std::uint64_t term_number = 0;  // See term_number_of().
   };
-  static constexpr Milliseconds kLookEvery = 25ms;
+  static constexpr Milliseconds kPollInterval = 25ms;
 
-  PairController(Config config, NodeFile& file, std::function<PairView()> see);
+  PairController(Config config, NodeFile& file, std::function<PairView()> get_view);
   virtual ~PairController() = default;
   PairController(const PairController&) = delete;
   PairController& operator=(const PairController&) = delete;
@@ -124,80 +124,81 @@ class PairController {
   // not call it from within a callback: the action may destroy the object that made the callback.
   std::optional<PairAction> next();
 
-  // Every kLookEvery, and when something may have changed.
-  void look();
+  // Every kPollInterval, and when something may have changed.
+  void poll();
 
   // ---- The peer.
   // Whether this node may connect to its peer now. A node that is about to lead must not say that
   // it does not: the peer would lead as well.
-  [[nodiscard]] bool may_call() const { return machine_.role() != Role::promoting; }
+  [[nodiscard]] bool may_dial() const { return machine_.role() != Role::promoting; }
   // What this node says of itself on a connection that it has opened to `node`.
-  Hello greet(const std::string& node);
+  Hello make_hello(const std::string& node);
   // The peer's first answer to that.
-  void take_answer(const Welcome& welcome);
-  void take_answer(const Refused& refused);
+  void on_response(const Welcome& welcome);
+  void on_response(const Refused& refused);
   // `node` has connected to this one. Returns the answer, or nothing: it is a standby to be fed.
-  std::optional<Refused> take_call(const std::string& node, const Hello& hello);
-  void unreachable(bool refused);  // `refused`: no process listens there.
+  std::optional<Refused> on_hello(const std::string& node, const Hello& hello);
+  void on_unreachable(bool refused);  // `refused`: no process listens there.
   // A newer term has begun.
-  void superseded(const std::string& why);
+  void on_superseded(const std::string& why);
 
   // ---- The failover rules. Each node reports its own first on each link; see add_rules().
   [[nodiscard]] NodeRules rules() const;
-  void take_rules(const Readiness& readiness);  // Of the peer.
+  void on_peer_rules(const Readiness& readiness);  // Of the peer.
   // A standby stops using the witness as if witness.etcd were not set, and so will its primary.
   // A node without witness.etcd notes that it must not wait for a record when it gets the setting.
   Result<void> leave_witness();
 
   // ---- The second path.
-  [[nodiscard]] Beat beat() const;
+  [[nodiscard]] Beat own_beat() const;
   // Whether the primary asks this node, over the second path, to write down that it is outdated. If
   // so, call Standby::outdated(). When outdated() has written it, call Heartbeat::note().
-  [[nodiscard]] bool must_note() const;
+  [[nodiscard]] bool must_record_outdated() const;
 
   // ---- What a standby has to write down, before it answers. An error: it cannot be written.
-  Result<void> follows(Term term);
-  Result<void> outdated();
-  Result<void> in_sync();
+  Result<void> record_following(Term term);
+  Result<void> record_outdated();
+  Result<void> record_in_sync();
 
   // ---- Called by a primary with each batch. True: the change is in node.state, so the caller
   // confirms it to the Feed. An error: node.state cannot be written, and acknowledgements wait.
-  Result<bool> grants(QuorumChange change);
+  Result<bool> record_quorum_change(QuorumChange change);
 
   // ---- BeginTerm.
   // Chooses the term and writes it down, when this node follows no more.
   Result<Term> begin_term();
-  void led(const Result<void>& done);
+  void on_term_begun(const Result<void>& done);
   // The answer to the primary that has offered the lead. `seen`: the highest term before
   // begin_term(). Nothing: send no answer; the primary restarts and asks then.
-  [[nodiscard]] std::optional<HandOver> answer_to_offer(Term seen, const Result<void>& led) const;
+  [[nodiscard]] std::optional<HandOver> response_to_offer(Term seen, const Result<void>& led) const;
 
   // ---- A planned switchover.
   // Whether the standby may be asked to lead now; the error says why not. `reach`: empty if an
   // operator wants it; a name_of(Reach) if clients do not reach this node; kDiskFailed.
   Result<void> hand_over(std::string reach);
-  void handover_failed();  // See Switchover::take_failure().
+  void on_handover_failed();  // See Switchover::take_failure().
   // The primary offers the lead; `reach` as above. The caller then probes the disk: this node
   // accepts only when PairView::disk_proved_at is not older than the offer.
-  void offered(const std::string& reach);
+  void on_offer(const std::string& reach);
 
   // ---- The operator.
-  [[nodiscard]] Objection objection() const;  // To promote() without force.
-  // Leads without asking objection(): at once, or, if there is a witness, when it agrees. If the
-  // witness refuses, refusal() says why. `forced`: acknowledged messages may be missing here.
+  [[nodiscard]] PromotionBlocker promotion_blocker() const;  // To promote() without force.
+  // Leads without asking promotion_blocker(): at once, or, if there is a witness, when it agrees.
+  // If the witness refuses, refusal() says why. `forced`: acknowledged messages may be missing
+  // here.
   Result<void> promote(bool forced);
   [[nodiscard]] const std::string& refusal() const { return refusal_; }
   // Stops leading: at once, or with `handing` when the switchover that has begun is over.
   Result<void> demote(bool handing);
-  Result<void> give_up_restored();
+  Result<void> discard_restored();
   // Runs the fence command against the other node without asking the rules. The error says why not.
   Result<void> fence();
   // If the witness has no record, writes the first one, which lets this node lead.
   Result<void> establish();
 
   // ---- What was asked for.
-  void fence_ended(bool succeeded, const std::string& how);
-  void witness_answered(const WitnessOutcome& outcome);
+  void on_fence_ended(bool succeeded, const std::string& how);
+  void on_witness_response(const WitnessOutcome& outcome);
 
   // ---- The end of this run of the node.
   // For Restart: writes to node.state what the next run needs. False: this run has ended already.
@@ -221,7 +222,7 @@ class PairController {
   [[nodiscard]] virtual Facts facts() const;
 
  protected:
-  void take(Event event);
+  void on_event(Event event);
 
  private:
   using Purpose = WitnessRequests::Purpose;
@@ -250,29 +251,29 @@ class PairController {
     Instant at;
   };
 
-  [[nodiscard]] Standing standing(const PairView& view) const;
+  [[nodiscard]] Eligibility eligibility(const PairView& view) const;
   void add_feed(const PairView& view, Facts& facts) const;
   void add_paths(const PairView& view, Facts& facts) const;
-  [[nodiscard]] Instant now() const { return see_().now; }
+  [[nodiscard]] Instant now() const { return get_view_().now; }
   [[nodiscard]] WitnessMember standby() const;
   [[nodiscard]] Term highest_term() const;  // That this node knows of.
   [[nodiscard]] Term new_term() const;      // That this node would begin now.
   void log(Severity severity, std::string text);
-  Action change(Event event);
-  void act(Action action);
+  Action transition(Event event);
+  void execute(Action action);
   void permit(QuorumChange change);
   void watch_silence();
   void offer_if_better();
-  void offer_what_is_drained();
+  void offer_when_drained();
   void ask_for_lead();
-  [[nodiscard]] std::string objection_to_offer(const std::string& reach) const;
+  [[nodiscard]] std::string reason_to_decline(const std::string& reach) const;
   void decide_on_offer();
   void accept_offer();
 
   void prove();
   void fence_to_prove(std::uint64_t proof);
   void run_fence(std::optional<std::uint64_t> proof);
-  void proven(std::uint64_t proof, bool holds, const std::string& how);
+  void on_proof(std::uint64_t proof, bool holds, const std::string& how);
 
   [[nodiscard]] bool has_witness() const { return config_.settings.witness; }  // Perhaps suspended.
   [[nodiscard]] bool uses_witness() const { return settings().witness; }
@@ -285,7 +286,7 @@ class PairController {
 
   const Config config_;
   NodeFile& file_;
-  const std::function<PairView()> see_;
+  const std::function<PairView()> get_view_;
   Machine machine_;
   WitnessRequests witness_;
   PeerKnowledge peer_;
@@ -301,7 +302,7 @@ class PairController {
   QuorumChange permitted_ = QuorumChange::none;
   std::string refusal_;           // See refusal().
   std::string reach_;             // Of the last hand_over().
-  Instant heard_at_;              // Facts::heard_at at the last look.
+  Instant contact_at_;            // Facts::heard_at at the last look.
   Instant paused_until_;          // The end of the last pause with a standby in sync. Zero: none.
   Term promoted_above_;           // highest_term() when this node decided to lead.
   bool followed_ = false;         // Standing::follows at the last look.
@@ -309,7 +310,7 @@ class PairController {
   bool demotes_ = false;          // This node stops leading even if the switchover fails.
   bool ends_as_standby_ = false;  // The role that end_run() has chosen for node.state.
   bool left_witness_ = false;
-  bool looking_ = false;
+  bool polling_ = false;
   bool ended_ = false;
 };
 

@@ -12,23 +12,23 @@ namespace {
 // A standby that declined has just started, or clients do not reach it either, for example because
 // the gateway itself is down. Clients wait for some milliseconds at each offer, so the pauses
 // double.
-constexpr Milliseconds kOfferSoon = 500ms;
-constexpr Milliseconds kOfferSeldom = 30s;
+constexpr Milliseconds kOfferPauseMin = 500ms;
+constexpr Milliseconds kOfferPauseMax = 30s;
 // The keepalived of the primary may have started at the same time: it takes the address in 0.2 s.
-constexpr Milliseconds kOtherStarts = 2s;
+constexpr Milliseconds kPeerKeepalivedDelay = 2s;
 
 }  // namespace
 
 // ---------------------------------------------------------------- the primary
 
 Result<void> PairController::hand_over(std::string reach) {
-  const PairView view = see_();
+  const PairView view = get_view_();
   if (view.stops || view.feed == nullptr) return failure("This node is about to stop.");
-  const Witnessed witness = facts().witness;
+  const WitnessFacts witness = facts().witness;
   // A node that clients do not reach may not reach the witness either, but its standby may.
   // Clients pause while an offer is out, and a damaged primary can still serve them.
   const bool can_wait = reach.empty() || (reach == kDiskFailed && view.disk == Disk::damaged);
-  if (can_wait && uses_witness() && !witness.answers)
+  if (can_wait && uses_witness() && !witness.responds)
     return failure("The witness does not answer, and without it the standby could not lead.");
   if (witness.full)
     return failure("The witness takes no writes, so this node could not be in sync afterwards.");
@@ -37,16 +37,16 @@ Result<void> PairController::hand_over(std::string reach) {
 }
 
 void PairController::offer_if_better() {
-  const Facts seen = facts();
-  if (std::exchange(offer_.disk, seen.disk) < seen.disk) offer_.pause = 0ms;
-  offer_.reach = reach_of(seen, settings(), now());
-  offer_.pause = std::clamp(2 * offer_.pause, kOfferSoon, kOfferSeldom);
+  const Facts current = facts();
+  if (std::exchange(offer_.disk, current.disk) < current.disk) offer_.pause = 0ms;
+  offer_.reach = reach_of(current, settings(), now());
+  offer_.pause = std::clamp(2 * offer_.pause, kOfferPauseMin, kOfferPauseMax);
   offer_.again_at = now() + offer_.pause;
-  if (seen.disk != Disk::sound) {
+  if (current.disk != Disk::sound) {
     log(Severity::warning,
         fmt::format(
             "failover: the disk of this node is {}: the standby leads if its own disk is sound",
-            seen.disk == Disk::stalled ? "stalled" : "damaged"));
+            current.disk == Disk::stalled ? "stalled" : "damaged"));
     actions_.emplace_back(BeginHandover{std::string(kDiskFailed)});
     return;
   }
@@ -59,27 +59,27 @@ void PairController::offer_if_better() {
 }
 
 // Something may be sealed before the offer leaves, such as a will; then it has to wait again.
-void PairController::offer_what_is_drained() {
-  const Feed* const feed = see_().feed;
+void PairController::offer_when_drained() {
+  const Feed* const feed = get_view_().feed;
   const bool hands_over = machine_.role() == Role::handover && feed != nullptr;
   if (hands_over && feed->switchover_phase() == Switchover::Phase::drained)
     actions_.emplace_back(OfferLead{reach_});
 }
 
-void PairController::handover_failed() {
-  const Feed* const feed = see_().feed;
+void PairController::on_handover_failed() {
+  const Feed* const feed = get_view_().feed;
   if (demotes_ && feed != nullptr && !feed->switchover().has_offered_lead())
     static_cast<void>(demote(false));
 }
 
 // ---------------------------------------------------------------- the standby
 
-std::string PairController::objection_to_offer(const std::string& reach) const {
-  const PairView view = see_();
+std::string PairController::reason_to_decline(const std::string& reach) const {
+  const PairView view = get_view_();
   if (!view.blocker.empty()) return "it could not serve clients: " + view.blocker;
-  const Facts seen = facts();
+  const Facts current = facts();
   // The offer may have been under way for long, and the peer may have restarted and lead again.
-  if (machine_.role() != Role::insync || !seen.standing.in_sync)
+  if (machine_.role() != Role::insync || !current.eligibility.in_sync)
     return "it may lack something, or it has allowed its peer to lead";
   // A primary that uses the witness leads again unless the record names another node.
   if (peer_.rules && peer_.rules->uses_witness() != uses_witness())
@@ -88,13 +88,13 @@ std::string PairController::objection_to_offer(const std::string& reach) const {
   if (view.disk == Disk::stalled || view.now < disk_steady_at_)
     return "its disk is stalled, or was a moment ago";
   const bool for_disk = reach == kDiskFailed;
-  if (for_disk && !seen.carrier_gone_at.is_never()) return "clients cannot reach it";
-  if (!reach.empty() && !for_disk && !reaches_more(seen, settings(), reach, view.now))
+  if (for_disk && !current.carrier_gone_at.is_never()) return "clients cannot reach it";
+  if (!reach.empty() && !for_disk && !reaches_more(current, settings(), reach, view.now))
     return "clients do not reach it any better";
   // If keepalived adds the address on neither node, the nodes must not pass the lead to and fro.
   if (view.lacked_address && reach == name_of(Reach::lost))
     return "it had no virtual IP either when it led last";
-  const bool gets_address = seen.address_gone_at.is_never();
+  const bool gets_address = current.address_gone_at.is_never();
   if ((reach.empty() || for_disk) && !gets_address && view.peer_has_address == true)
     return "keepalived does not work there, so vip.address would not come";
   return witness_.open_claim() == Purpose::promotion ? "its operator has it promoted already" : "";
@@ -103,7 +103,7 @@ std::string PairController::objection_to_offer(const std::string& reach) const {
 // Without keepalived on either node the virtual IP is on none, and the primary offers the lead
 // seldom. A standby whose keepalived starts first does not wait for that.
 void PairController::ask_for_lead() {
-  const PairView view = see_();
+  const PairView view = get_view_();
   if (machine_.role() != Role::insync || view.peer_has_address == true) lacked_keepalived_ = false;
   if (!view.address_gone_at.is_never()) {
     lacked_keepalived_ = machine_.role() == Role::insync;
@@ -112,35 +112,35 @@ void PairController::ask_for_lead() {
   }
   keepalived_since_ = std::min(keepalived_since_, view.now);
   if (!lacked_keepalived_ || view.peer_has_address != false ||
-      view.now - keepalived_since_ < kOtherStarts)
+      view.now - keepalived_since_ < kPeerKeepalivedDelay)
     return;
   lacked_keepalived_ = false;  // Once; the primary goes on offering.
-  if (!objection_to_offer(std::string(name_of(Reach::lost))).empty()) return;
+  if (!reason_to_decline(std::string(name_of(Reach::lost))).empty()) return;
   log(Severity::warning,
       "failover: the virtual IP is on neither node, and keepalived runs here again: this node asks "
       "to lead");
   actions_.emplace_back(AskForLead{});
 }
 
-void PairController::offered(const std::string& reach) {
-  look();
-  received_offer_ = {reach, see_().end, now()};
+void PairController::on_offer(const std::string& reach) {
+  poll();
+  received_offer_ = {reach, get_view_().end, now()};
   decide_on_offer();
-  if (witness_.open_claim() == Purpose::offer) look();
+  if (witness_.open_claim() == Purpose::offer) poll();
 }
 
 // The probe may take half of the time for which the primary waits.
 void PairController::decide_on_offer() {
   if (!received_offer_) return;
-  const PairView view = see_();
+  const PairView view = get_view_();
   const ReceivedOffer offer = *std::exchange(received_offer_, std::nullopt);
   if (view.now > offer.at && (!view.has_link || view.end != offer.end)) {
     actions_.emplace_back(OfferLapsed{"the connection to the primary was lost meanwhile"});
     return;
   }
-  std::string why = objection_to_offer(offer.reach);
+  std::string why = reason_to_decline(offer.reach);
   if (why.empty() && view.disk_proved_at < offer.at) {
-    if (view.now - offer.at < settings().alone_after / 2) {
+    if (view.now - offer.at < settings().replication_timeout / 2) {
       received_offer_ = offer;
       return;
     }
@@ -151,24 +151,25 @@ void PairController::decide_on_offer() {
     return;
   }
   if (!uses_witness()) return accept_offer();
-  witness_.claim_offer(facts().standing);
+  witness_.claim_offer(facts().eligibility);
 }
 
 // The primary gets its answer when the new term is on the disk here: from then on the old term
 // cannot continue. Once the witness has agreed, this node no longer declines the offer.
 void PairController::accept_offer() {
-  if (ended_ || see_().stops) return;
-  if (machine_.role() != Role::insync || !facts().standing.in_sync) {
+  if (ended_ || get_view_().stops) return;
+  if (machine_.role() != Role::insync || !facts().eligibility.in_sync) {
     actions_.emplace_back(OfferLapsed{"the connection to the primary was lost meanwhile"});
     return;
   }
-  if (change(Event::handed_over) == Action::lead) actions_.emplace_back(BeginTerm{true});
+  if (transition(Event::handed_over) == Action::lead) actions_.emplace_back(BeginTerm{true});
 }
 
-std::optional<HandOver> PairController::answer_to_offer(Term seen, const Result<void>& led) const {
+std::optional<HandOver> PairController::response_to_offer(Term seen,
+                                                          const Result<void>& led) const {
   const bool has_begun = seen < file_.state().term_seen;
   if (!has_begun && uses_witness()) return std::nullopt;
-  return HandOver{has_begun ? HandOver::Say::taken : HandOver::Say::declined, see_().end,
+  return HandOver{has_begun ? HandOver::Kind::taken : HandOver::Kind::declined, get_view_().end,
                   led ? "" : led.error().text};
 }
 

@@ -10,7 +10,7 @@ NodeRules PairController::rules() const {
 }
 
 // A version that reports no rules is trusted to have the same, as it was before.
-void PairController::take_rules(const Readiness& readiness) {
+void PairController::on_peer_rules(const Readiness& readiness) {
   peer_.rules = rules_in(readiness).value_or(rules());
 }
 
@@ -30,7 +30,7 @@ Result<void> PairController::leave_witness() {
 void PairController::follow_peer_rules() {
   const Role role = machine_.role();
   if (!peer_.rules || witness_.is_busy()) return;
-  if (see_().disk == Disk::stalled) return;
+  if (get_view_().disk == Disk::stalled) return;
   if (role == Role::syncing || role == Role::insync) {
     static_cast<void>(set_suspended(standby_suspends(rules(), *peer_.rules)));
   } else if (traits_of(role).may_hold_vip && primary_suspends(rules(), *peer_.rules)) {

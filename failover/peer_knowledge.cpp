@@ -1,10 +1,11 @@
 #include "failover/peer_knowledge.hpp"
 
-#include "failover/standing.hpp"
+#include "failover/eligibility.hpp"
 
 namespace tandemq::failover {
 
-void PeerKnowledge::take(const Hello& hello, Term term_seen, const Position& our_end, Instant now) {
+void PeerKnowledge::on_hello(const Hello& hello, Term term_seen, const Position& our_end,
+                             Instant now) {
   end = hello.is_primary ? std::nullopt : std::optional(hello.end);
   term = hello.term_seen;
   damaged = hello.wants_snapshot && !hello.is_primary;
@@ -12,14 +13,14 @@ void PeerKnowledge::take(const Hello& hello, Term term_seen, const Position& our
   if (hello.led_paired && !yields) returns_at = now;
 }
 
-void PeerKnowledge::take(const Welcome& welcome) {
+void PeerKnowledge::on_response(const Welcome& welcome) {
   end.reset();
   term = welcome.term;
   may_lead = yields = damaged = false;
   returns_at = {};  // The peer has returned. If it dies again, this node need not wait for it.
 }
 
-void PeerKnowledge::take(const Refused& refused) {
+void PeerKnowledge::on_response(const Refused& refused) {
   if (term != refused.term) damaged = false;  // An operator may have promoted the peer.
   end = refused.end;
   term = refused.term;

@@ -30,10 +30,10 @@ struct PeerKnowledge {
   std::optional<NodeRules> rules;  // As the peer has last reported them.
 
   // It has connected to this node, which has seen `term_seen`, and whose log ends at `our_end`.
-  void take(const Hello& hello, Term term_seen, const Position& our_end, Instant now);
+  void on_hello(const Hello& hello, Term term_seen, const Position& our_end, Instant now);
   // Its first answer to the Hello of this node.
-  void take(const Welcome& welcome);
-  void take(const Refused& refused);
+  void on_response(const Welcome& welcome);
+  void on_response(const Refused& refused);
 };
 
 }  // namespace tandemq::failover

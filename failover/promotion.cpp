@@ -15,28 +15,28 @@ PromotionStep refuse_promotion(std::string why, bool by_force = false) {
 
 PromotionStep step_against(const PromotionView& view) {
   // The other node may be about to say that it has no data either, or to lead.
-  const bool passes =
-      view.objection == Objection::empty || view.objection == Objection::peer_returns;
+  const bool passes = view.promotion_blocker == PromotionBlocker::empty ||
+                      view.promotion_blocker == PromotionBlocker::peer_returns;
   if (passes && view.has_time) return {Kind::wait};
-  if (view.objection != Objection::follows)
-    return refuse_promotion(std::string(sentence_of(view.objection)), true);
+  if (view.promotion_blocker != PromotionBlocker::follows)
+    return refuse_promotion(std::string(describe(view.promotion_blocker)), true);
   if (view.is_follower)
     return refuse_promotion(
         "The site that this node follows leads, and is connected. For a drill beside it, run "
         "'promote --force' with clients of the drill only: bridges are paused here then.");
-  return refuse_promotion(std::string(sentence_of(view.objection)));  // --force does not help.
+  return refuse_promotion(std::string(describe(view.promotion_blocker)));  // --force does not help.
 }
 
 PromotionStep first_step(const PromotionView& view) {
   if (!view.blocker.empty())
     return refuse_promotion("This node could not serve clients: " + view.blocker);
-  if (view.objection != Objection::none && !view.forced) return step_against(view);
+  if (view.promotion_blocker != PromotionBlocker::none && !view.forced) return step_against(view);
   if (view.differs)
     return refuse_promotion("What is in memory is not what the log says: restart this node first.");
   PromotionStep step{Kind::begin};
   // The pair that a follower has followed may have begun terms that it has not seen.
   step.forced = view.forced || view.is_follower;
-  step.drill = view.is_follower && view.objection == Objection::follows;
+  step.drill = view.is_follower && view.promotion_blocker == PromotionBlocker::follows;
   return step;
 }
 

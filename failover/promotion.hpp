@@ -3,7 +3,7 @@
 // what it says. Pure values.
 #pragma once
 
-#include "failover/standing.hpp"
+#include "failover/eligibility.hpp"
 
 #include <cstdint>
 #include <string>
@@ -16,13 +16,13 @@ struct PromotionView {
   bool begun = false;        // PairController::promote() has been called.
   bool is_follower = false;  // Of another site.
   // ---- What the node sees.
-  bool stops = false;     // This run of it is about to end.
-  bool leads = false;     // Its term has begun,
-  bool serves = false;    // and its listeners are open.
-  bool differs = false;   // Its State is not what its log says.
-  std::string blocker;    // Why its listeners cannot be opened. Empty: they can be.
-  Objection objection{};  // See PairController::objection().
-  std::string refusal;    // Of the witness. Empty: it has not refused.
+  bool stops = false;                    // This run of it is about to end.
+  bool leads = false;                    // Its term has begun,
+  bool serves = false;                   // and its listeners are open.
+  bool differs = false;                  // Its State is not what its log says.
+  std::string blocker;                   // Why its listeners cannot be opened. Empty: they can be.
+  PromotionBlocker promotion_blocker{};  // See PairController::promotion_blocker().
+  std::string refusal;                   // Of the witness. Empty: it has not refused.
 };
 
 struct PromotionStep {

@@ -27,9 +27,9 @@ void RoleCounts::add(const RoleEvent& event) {
   if (event.event == name_of(Event::serving)) ++leads;
 }
 
-RoleHistory::RoleHistory(const std::string& directory,
-                         std::function<void(const std::string&)> complain, Run run)
-    : path_(directory + "/role.events"), complain_(std::move(complain)), run_(std::move(run)) {
+RoleHistory::RoleHistory(const std::string& directory, std::function<void(const std::string&)> warn,
+                         Run run)
+    : path_(directory + "/role.events"), warn_(std::move(warn)), run_(std::move(run)) {
   read();
 }
 
@@ -38,15 +38,15 @@ void RoleHistory::read() {
   sound_ = false;  // Without a file it begins with its head.
   if (!std::filesystem::exists(path_, error)) return;
   const auto text = read_text_file(path_);
-  if (!text) return complain_(text.error().text + ": the role changes of before are not known");
+  if (!text) return warn_(text.error().text + ": the role changes of before are not known");
   RoleEventsRead found = read_role_events(*text);
   sound_ = found.damaged == 0 && !text->empty();
   lines_ = found.events.size();
   events_.assign(found.events.begin(), found.events.end());
   while (events_.size() > kKept) events_.pop_front();
   if (found.damaged > 0)
-    complain_(fmt::format("{} was damaged: {} of its lines cannot be used, the others are kept",
-                          path_, found.damaged));
+    warn_(fmt::format("{} was damaged: {} of its lines cannot be used, the others are kept", path_,
+                      found.damaged));
 }
 
 void RoleHistory::add(RoleEvent event) {
@@ -75,7 +75,7 @@ void RoleHistory::write(const std::string& line) {
   std::string text(kRoleEventsHead);
   for (const RoleEvent& event : events_) text += line_of(event);
   lines_ = events_.size();
-  run_([this, text = std::move(text)] { write_anew(text); });
+  run_([this, text = std::move(text)] { rewrite(text); });
 }
 
 void RoleHistory::append(const std::string& line) {
@@ -83,16 +83,16 @@ void RoleHistory::append(const std::string& line) {
   if (!file || !file.write_all(line)) give_up(file_failure(path_, "written").value());
 }
 
-void RoleHistory::write_anew(const std::string& text) {
+void RoleHistory::rewrite(const std::string& text) {
   const auto replaced = replace_file_unsynced(path_, text, kFileMode);
   if (!replaced) return give_up(replaced.error());
-  complained_ = false;
+  warned_ = false;
 }
 
 void RoleHistory::give_up(const Error& error) {
   sound_ = false;  // Lines may be missing in the file, or be incomplete.
-  if (std::exchange(complained_, true)) return;
-  complain_(error.text + ": 'tandemqctl events' may lack something after a restart");
+  if (std::exchange(warned_, true)) return;
+  warn_(error.text + ": 'tandemqctl events' may lack something after a restart");
 }
 
 }  // namespace tandemq::failover

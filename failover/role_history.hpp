@@ -38,8 +38,7 @@ class RoleHistory {
 
   // `complain` gets sentences for the log, also on the thread of `run`. Before the first add()
   // nothing is written.
-  RoleHistory(const std::string& directory, std::function<void(const std::string&)> complain,
-              Run run);
+  RoleHistory(const std::string& directory, std::function<void(const std::string&)> warn, Run run);
 
   void add(RoleEvent event);
   // The other node was noticed last at `at`, and this one takes over; zero: it never was.
@@ -54,17 +53,17 @@ class RoleHistory {
   void write(const std::string& line);
   // On the thread of `run`.
   void append(const std::string& line);
-  void write_anew(const std::string& text);
+  void rewrite(const std::string& text);
   void give_up(const Error& error);
 
   const std::string path_;
-  const std::function<void(const std::string&)> complain_;
+  const std::function<void(const std::string&)> warn_;
   const Run run_;
   std::deque<RoleEvent> events_;
   Instant silent_since_;           // Zero: no gap is being measured.
   std::size_t lines_ = 0;          // Of the file.
   std::atomic<bool> sound_{true};  // The file can be appended to.
-  bool complained_ = false;        // The thread of `run`.
+  bool warned_ = false;            // The thread of `run`.
 };
 
 }  // namespace tandemq::failover

@@ -18,8 +18,8 @@ bool is_manual(const NodeRules& rules) {
 }  // namespace
 
 NodeRules rules_of(const Settings& settings, bool suspended) {
-  return {fmt::format("{} {} {}", name_of(settings.policy), settings.silent_after.count(),
-                      settings.alone_after.count()),
+  return {fmt::format("{} {} {}", name_of(settings.policy), settings.heartbeat_timeout.count(),
+                      settings.replication_timeout.count()),
           settings.witness, suspended};
 }
 

@@ -36,7 +36,7 @@ constexpr std::uint32_t set(std::initializer_list<Role> roles) {
   for (const Role role : roles) bits |= 1U << index(role);
   return bits;
 }
-constexpr std::uint32_t kFollowers = set({R::reconciling, R::syncing, R::insync, R::claiming});
+constexpr std::uint32_t kStandbys = set({R::reconciling, R::syncing, R::insync, R::claiming});
 constexpr std::uint32_t kLeaders = set({R::solo, R::paired, R::stalled, R::handover});
 constexpr std::uint32_t kAll = (1U << kRoles) - 1;
 
@@ -57,9 +57,9 @@ constexpr Row stay(std::uint32_t from, Event event, std::string_view why, Action
 }
 
 constexpr Row kRows[] = {
-    go(kFollowers, E::following, R::syncing, A::none,
+    go(kStandbys, E::following, R::syncing, A::none,
        "it follows a primary and fetches what is missing here"),
-    stay(kAll & ~kFollowers, E::following, "it leads, or it is restarting"),
+    stay(kAll & ~kStandbys, E::following, "it leads, or it is restarting"),
 
     go(set({R::syncing, R::insync}), E::in_sync, R::insync, A::none,
        "it has every acknowledged message"),
@@ -69,13 +69,13 @@ constexpr Row kRows[] = {
        "the link to the primary is lost, and acknowledged messages may be missing here"),
     stay(set({R::insync, R::claiming}), E::link_lost,
          "it has every acknowledged message until the primary continues alone"),
-    stay(kAll & ~kFollowers, E::link_lost, "the link was of its earlier role"),
+    stay(kAll & ~kStandbys, E::link_lost, "the link was of its earlier role"),
 
     go(set({R::syncing, R::insync}), E::outdated, R::syncing, A::none,
        "acknowledged messages may be missing here from now on"),
     go(set({R::reconciling, R::claiming}), E::outdated, R::reconciling, A::none,
        "acknowledged messages may be missing here from now on"),
-    stay(kAll & ~kFollowers, E::outdated, "this was about its earlier role"),
+    stay(kAll & ~kStandbys, E::outdated, "this was about its earlier role"),
 
     go(set({R::insync}), E::primary_gone, R::claiming, A::prove, "the primary does not answer"),
     stay(kAll & ~set({R::insync}), E::primary_gone, "only a standby in sync takes over"),
@@ -99,8 +99,8 @@ constexpr Row kRows[] = {
        "it has every acknowledged message, the witness says"),
     stay(kAll & ~set({R::reconciling}), E::witness_allows, "a node leads, or is about to"),
 
-    go(kFollowers, E::promote, R::promoting, A::lead, "an operator promoted it"),
-    stay(kAll & ~kFollowers, E::promote, "it leads, or it is restarting"),
+    go(kStandbys, E::promote, R::promoting, A::lead, "an operator promoted it"),
+    stay(kAll & ~kStandbys, E::promote, "it leads, or it is restarting"),
 
     go(set({R::promoting}), E::serving, R::solo, A::take_vip, "its listeners are open"),
     stay(kAll & ~set({R::promoting}), E::serving, "its listeners were open before"),
@@ -125,7 +125,7 @@ constexpr Row kRows[] = {
 
     go(kLeaders | set({R::promoting}), E::superseded, R::demoting, A::step_down,
        "another node leads in a newer term"),
-    stay(kFollowers, E::superseded, "it does not lead"),
+    stay(kStandbys, E::superseded, "it does not lead"),
     stay(set({R::demoting}), E::superseded, "it is restarting"),
 
     go(set({R::paired, R::stalled, R::handover}), E::cut_off, R::demoting, A::step_down,

@@ -11,7 +11,7 @@ namespace tandemq::failover {
 namespace {
 
 // A restart of keepalived takes 1.2 s, and a node that starts waits for its first responses.
-constexpr Milliseconds kBlockerLasts = 2s;
+constexpr Milliseconds kBlockerGrace = 2s;
 
 constexpr std::array<std::string_view, 5> kVerdictStates = {"absent", "behind", "blocked", "manual",
                                                             "ready"};
@@ -59,8 +59,8 @@ Verdict blocked_by(const std::string& blocker) {
   return verdict;
 }
 
-Verdict of_connected(const VerdictFacts& facts, const std::string& standby,
-                     const std::string& primary) {
+Verdict connected_verdict(const VerdictFacts& facts, const std::string& standby,
+                          const std::string& primary) {
   // A gateway that responds to neither node says nothing about the standby's network. It prevents
   // only a takeover by the policy `gateway`.
   const bool is_gateway_down = is_gateway_blocker(standby) && is_gateway_blocker(primary);
@@ -95,11 +95,11 @@ std::string blocker_of(Role role, const Facts& facts, const LocalFaults& faults,
   const bool leads = traits_of(role).leads;
   if (!leads && !faults.listeners.empty()) return with_remedy(faults.listeners, kRunDoctor);
   if (std::string blocker = address_blocker(leads, facts, faults); !blocker.empty()) return blocker;
-  if (!leads && settings.witness && !facts.witness.answers)
+  if (!leads && settings.witness && !facts.witness.responds)
     return "the witness does not answer it. Run 'tandemqctl witness show' on that node";
   if (facts.has_gateways && reach_of(facts, settings, now) != Reach::gateway)
     return std::string(kGatewayBlocker);
-  if (role != Role::insync || !facts.standing.follows) return {};
+  if (role != Role::insync || !facts.eligibility.follows) return {};
   if (facts.rules_differ) return std::string(kRulesBlocker);
   if (faults.lacks_vip) return std::string(kVipBlocker);
   if (settings.witness) return facts.witness.may_claim ? "" : std::string(kUnlistedBlocker);
@@ -114,9 +114,9 @@ bool is_gateway_blocker(std::string_view blocker) {
 }
 
 // The primary reports a silent gateway first, so that the standby does not seem to be cut off.
-bool LastingBlocker::update(std::string found, bool at_once, bool leads, Instant now) {
+bool DebouncedBlocker::update(std::string found, bool at_once, bool leads, Instant now) {
   since_ = found.empty() ? Instant::never() : std::min(since_, now);
-  const Milliseconds grace = kBlockerLasts / (leads && is_gateway_blocker(found) ? 2 : 1);
+  const Milliseconds grace = kBlockerGrace / (leads && is_gateway_blocker(found) ? 2 : 1);
   if (!found.empty() && !at_once && now - since_ < grace) found.clear();
   return std::exchange(text_, found) != found;
 }
@@ -127,7 +127,7 @@ Verdict verdict_of(const VerdictFacts& facts) {
   const std::string& primary = facts.leads ? facts.own_blocker : peer;
   Verdict verdict;
   if (facts.connected) {
-    verdict = of_connected(facts, standby, primary);
+    verdict = connected_verdict(facts, standby, primary);
   } else if (!standby.empty()) {
     verdict = blocked_by(standby);
   } else {

@@ -29,7 +29,7 @@ std::string blocker_of(Role role, const Facts& facts, const LocalFaults& faults,
 bool is_gateway_blocker(std::string_view blocker);
 
 // Holds a blocker back until the fault has lasted, so that a restart of keepalived raises no alarm.
-class LastingBlocker {
+class DebouncedBlocker {
  public:
   // `at_once`: the fault needs no confirmation. Returns whether text() has changed.
   bool update(std::string found, bool at_once, bool leads, Instant now);

@@ -144,7 +144,7 @@ Result<void> Channel::receive(ByteView bytes, const std::function<void(Frame&&)>
     const auto size = step_size(have);
     if (!size) return fail(size.error().text);
     if (have.size() >= *size) {
-      const auto taken = take_step(have.substr(0, *size), visit);
+      const auto taken = on_step(have.substr(0, *size), visit);
       if (!taken) return fail(taken.error().text);
       if (!begun) bytes.remove_prefix(*size);
       input_.clear();
@@ -205,21 +205,21 @@ Result<std::size_t> Channel::step_size(ByteView have) const {
   return kLengthBytes + size + (received_ ? kTagBytes : 0);
 }
 
-Result<void> Channel::take_step(ByteView step, const std::function<void(Frame&&)>& visit) {
+Result<void> Channel::on_step(ByteView step, const std::function<void(Frame&&)>& visit) {
   switch (phase_) {
     case Phase::greeting:
-      return take_greeting(step);
+      return on_greeting(step);
     case Phase::proof:
-      return take_proof(step);
+      return on_proof(step);
     case Phase::open:
-      return take_frame(step, visit);
+      return on_frame(step, visit);
     case Phase::failed:
       break;
   }
   return failure(error_);
 }
 
-Result<void> Channel::take_greeting(ByteView step) {
+Result<void> Channel::on_greeting(ByteView step) {
   Reader reader(step.substr(kGreetingHeadBytes));
   const Greeting theirs = read_greeting(reader);
   if (is_node_id(theirs.node)) peer_ = theirs.node;
@@ -236,7 +236,7 @@ Result<void> Channel::take_greeting(ByteView step) {
   return {};
 }
 
-Result<void> Channel::take_proof(ByteView step) {
+Result<void> Channel::on_proof(ByteView step) {
   bool proved = equal_in_constant_time(step, proof_of(other(side_)));
   if (!proved && side_ == Side::acceptor && !us_.other_secret.empty()) {
     us_.secret.swap(us_.other_secret);
@@ -255,7 +255,7 @@ Result<void> Channel::take_proof(ByteView step) {
   return {};
 }
 
-Result<void> Channel::take_frame(ByteView step, const std::function<void(Frame&&)>& visit) {
+Result<void> Channel::on_frame(ByteView step, const std::function<void(Frame&&)>& visit) {
   const std::uint64_t number = frames_received_++;
   const ByteView frame = step.substr(0, step.size() - (received_ ? kTagBytes : 0));
   const auto refuse = [number](const std::string& why) {

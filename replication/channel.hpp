@@ -78,10 +78,10 @@ class Channel {
 
   // Of the step at the beginning of `have`; of its head, as long as the head is not whole.
   [[nodiscard]] Result<std::size_t> step_size(ByteView have) const;
-  Result<void> take_step(ByteView step, const std::function<void(Frame&&)>& visit);
-  Result<void> take_greeting(ByteView step);
-  Result<void> take_proof(ByteView step);
-  Result<void> take_frame(ByteView step, const std::function<void(Frame&&)>& visit);
+  Result<void> on_step(ByteView step, const std::function<void(Frame&&)>& visit);
+  Result<void> on_greeting(ByteView step);
+  Result<void> on_proof(ByteView step);
+  Result<void> on_frame(ByteView step, const std::function<void(Frame&&)>& visit);
   [[nodiscard]] std::string proof_of(Side side) const;
   [[nodiscard]] Tags tags_of(Side sender) const;
   Result<void> fail(const std::string& why);

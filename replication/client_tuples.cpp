@@ -23,9 +23,9 @@ void ClientTuples::end() {
   unsent_.clear();
 }
 
-std::optional<Ephemeral> ClientTuples::take_piece() {
+std::optional<ClientEndpoints> ClientTuples::take_piece() {
   if (unsent_.empty() && !begins_) return std::nullopt;
-  Ephemeral piece;
+  ClientEndpoints piece;
   piece.begins = begins_;
   begins_ = false;
   for (std::size_t i = 0; i < kPieceMax && !unsent_.empty(); ++i) {
@@ -40,7 +40,7 @@ std::optional<Ephemeral> ClientTuples::take_piece() {
   return piece;
 }
 
-void ClientMirror::take(const Ephemeral& piece) {
+void ClientMirror::apply(const ClientEndpoints& piece) {
   if (piece.begins) here_.clear();
   for (const std::uint64_t client : piece.closed) here_.erase(client);
   for (const auto& [client, tuple] : piece.opened)

@@ -30,7 +30,7 @@ class ClientTuples {
   void begin();  // A standby has connected that takes the frames.
   void end();    // It has gone.
   // What it does not know yet; nothing: it knows all.
-  [[nodiscard]] std::optional<Ephemeral> take_piece();
+  [[nodiscard]] std::optional<ClientEndpoints> take_piece();
   [[nodiscard]] std::size_t size() const { return here_.size(); }
 
  private:
@@ -43,7 +43,7 @@ class ClientTuples {
 // Of the standby. What it has stays when the link is lost: that is when it is needed.
 class ClientMirror {
  public:
-  void take(const Ephemeral& piece);
+  void apply(const ClientEndpoints& piece);
   [[nodiscard]] std::vector<FourTuple> all() const;
   [[nodiscard]] std::size_t size() const { return here_.size(); }
 

@@ -37,7 +37,7 @@ void CommitPoint::allow(Lsn lsn) {
 }
 
 bool CommitPoint::has_barrier() const {
-  return phase_ == Phase::admitting && standby_.written >= barrier_ && of_standby() >= barrier_;
+  return phase_ == Phase::admitting && standby_.written >= barrier_ && standby_lsn() >= barrier_;
 }
 
 void CommitPoint::pair() {
@@ -60,7 +60,7 @@ bool CommitPoint::needs_flush() const {
   return phase_ == Phase::admitting || mode_ == ReplicationMode::flushed;
 }
 
-Lsn CommitPoint::of_standby() const {
+Lsn CommitPoint::standby_lsn() const {
   switch (mode_) {
     case ReplicationMode::async:
       return allowed_;
@@ -91,7 +91,7 @@ Committed CommitPoint::with_standby() const {
   // Each at the most what the one before it is, so that they stay in their order.
   Committed levels;
   Lsn lsn = is_async   ? std::min(here, allowed_)
-            : relaxed_ ? std::min(here, of_standby())
+            : relaxed_ ? std::min(here, standby_lsn())
                        : UINT64_MAX;
   const auto set = [&](CommitLevel level, Lsn wanted) {
     lsn = std::min(lsn, wanted);

@@ -51,7 +51,7 @@ class CommitPoint {
   [[nodiscard]] const Durable& standby() const { return standby_; }
   [[nodiscard]] const Durable& local() const { return local_; }
   // The standby has it as the mode asks, up to here.
-  [[nodiscard]] Lsn of_standby() const;
+  [[nodiscard]] Lsn standby_lsn() const;
   // Whether a commit waits for the disk of this node.
   [[nodiscard]] bool needs_flush() const;
 

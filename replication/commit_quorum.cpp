@@ -120,7 +120,7 @@ bool CommitQuorum::needs_standby_flush() const {
 
 // The first record on which an output waits until the standby has it.
 Lsn CommitQuorum::first_awaited() const {
-  Lsn lsn = config_.mode == ReplicationMode::async ? UINT64_MAX : point_.of_standby() + 1;
+  Lsn lsn = config_.mode == ReplicationMode::async ? UINT64_MAX : point_.standby_lsn() + 1;
   const Durable& standby = point_.standby();
   if (awaited_.written > standby.written) lsn = std::min(lsn, awaited_.written);
   if (awaited_.flushed > standby.flushed) lsn = std::min(lsn, awaited_.flushed);

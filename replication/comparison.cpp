@@ -30,10 +30,10 @@ void Comparison::sent(const StateDigest& ours, bool is_last) {
 }
 
 void Comparison::receive(const StateDigest& theirs) {
-  const bool is_answer = awaits_ && theirs.lsn == last_.lsn &&
-                         theirs.first_session == last_.first_session &&
-                         theirs.last_session == last_.last_session;
-  if (phase_ != Phase::under_way || !is_answer) return;
+  const bool is_response = awaits_ && theirs.lsn == last_.lsn &&
+                           theirs.first_session == last_.first_session &&
+                           theirs.last_session == last_.last_session;
+  if (phase_ != Phase::under_way || !is_response) return;
   awaits_ = false;
   ours_ = chained(ours_, last_.digest);
   theirs_ = chained(theirs_, theirs.digest);

@@ -1,7 +1,7 @@
 #include "replication/feed.hpp"
 
 #include "base/ensure.hpp"
-#include "replication/follower_check.hpp"
+#include "replication/catch_up.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -67,7 +67,7 @@ void Feed::connected(const Hello& hello, Lsn first_lsn, Instant now) {
     superseded_by_ = hello.term_seen;
     quorum_.supersede();
   }
-  auto refusal = follower_refusal(hello);
+  auto refusal = hello_refusal(hello);
   if (superseded_by_)
     refusal = {Refused::Why::not_primary, "a newer term has begun: this node steps down"};
   if (refusal) {
@@ -86,7 +86,7 @@ void Feed::receive(Frame&& frame, Instant now) {
     if (!stream_.sends_log()) return set_due(now);
     if (!link_.has_sent(durable->ping) || !stream_.acknowledge(*durable))
       return hang_up("the standby acknowledges what was not sent", now);
-    link_.answered(durable->ping);
+    link_.on_ping_response(durable->ping);
     quorum_.standby(*durable);
     stream_.send_records();
     quorum_.admit(*durable, stream_.is_near(), now);
@@ -108,8 +108,8 @@ void Feed::receive(Frame&& frame, Instant now) {
   set_due(now);
 }
 
-void Feed::answer(FeedAnswer&& answer, Instant now) {
-  const auto taken = stream_.answer(std::move(answer), now);
+void Feed::on_response(FeedResponse&& response, Instant now) {
+  const auto taken = stream_.on_response(std::move(response), now);
   if (!taken) return hang_up(taken.error().text, now);
   set_due(now);
 }
@@ -214,12 +214,12 @@ void Feed::offer_lead(std::string reach) {
   ENSURE(switchover_phase() == Switchover::Phase::drained,
          "a standby that is offered the lead has the whole log");
   switchover_.offer();
-  output_.frames.emplace_back(HandOver{HandOver::Say::offered, log_.end(), std::move(reach)});
+  output_.frames.emplace_back(HandOver{HandOver::Kind::offered, log_.end(), std::move(reach)});
 }
 
 void Feed::refuse_switchover(const std::string& why) {
   if (stream_.phase() == Phase::absent) return;
-  output_.frames.emplace_back(HandOver{HandOver::Say::refused, log_.end(), why});
+  output_.frames.emplace_back(HandOver{HandOver::Kind::refused, log_.end(), why});
 }
 
 // ---------------------------------------------------------------- what the shell carries out
@@ -264,7 +264,7 @@ Feed::Status Feed::status(Instant now) const {
   status.promised_at = link_.promised_at();
   status.last_frame_at = link_.last_frame_at();
   // A standby that has asked for a full sync cannot take over, so commits need not wait for it.
-  status.answers = stream_.is_followed() || standby_hello().wants_snapshot;
+  status.follows = stream_.is_followed() || standby_hello().wants_snapshot;
   if (status.phase != Phase::absent && status.phase != Phase::probing) {
     status.lag_records = records_between(status.standby.received, log_.end().lsn);
     status.lag_bytes = stream_.lag_bytes();

@@ -51,7 +51,7 @@ class Feed {
   void connected(const Hello& hello, Lsn first_lsn, Instant now);
   void receive(Frame&& frame, Instant now);
   void disconnected(Instant now);
-  void answer(FeedAnswer&& answer, Instant now);
+  void on_response(FeedResponse&& response, Instant now);
   void tick(Instant now);
   [[nodiscard]] Instant next_due() const { return due_; }
 
@@ -106,7 +106,7 @@ class Feed {
     Milliseconds snapshot_time{};  // Since it began.
     Instant silent_since;          // Of a standby that is lost: it has not answered since.
     Instant last_frame_at;         // From a standby.
-    bool answers = false;          // Of one that is connected: it follows, and has said so.
+    bool follows = false;          // Of one that is connected: it follows, and has said so.
     Instant promised_at;           // It does not claim for heartbeat.timeout_ms from here on.
   };
   [[nodiscard]] Status status(Instant now) const;

@@ -38,7 +38,7 @@ struct LogPiece {
 struct ReadFailed {
   std::string why;
 };
-struct FeedAnswer {
+struct FeedResponse {
   using What = std::variant<LogPiece, SnapshotBegin, SnapshotRows, SnapshotEnd, ReadFailed>;
   std::uint64_t link = 0;
   What what;

@@ -4,23 +4,23 @@
 
 namespace tandemq {
 
-std::optional<FeedAnswer> FeedSource::read(const FeedRequest& request) {
+std::optional<FeedResponse> FeedSource::read(const FeedRequest& request) {
   if (std::holds_alternative<DropSnapshot>(request.what)) {
     snapshot_.reset();
     return std::nullopt;
   }
-  FeedAnswer answer{request.link, ReadFailed{}};
+  FeedResponse response{request.link, ReadFailed{}};
   if (const auto* log = std::get_if<ReadLog>(&request.what)) {
-    answer.what = read(*log);
+    response.what = read(*log);
   } else if (const auto* open = std::get_if<OpenSnapshot>(&request.what)) {
-    answer.what = read(*open);
+    response.what = read(*open);
   } else {
-    answer.what = read(std::get<ReadSnapshot>(request.what));
+    response.what = read(std::get<ReadSnapshot>(request.what));
   }
-  return answer;
+  return response;
 }
 
-FeedAnswer::What FeedSource::read(const ReadLog& wanted) const {
+FeedResponse::What FeedSource::read(const ReadLog& wanted) const {
   LogPiece piece{wanted.from, {}};
   if (wanted.from < store_.first_lsn()) return piece;
   std::uint64_t bytes = 0;
@@ -36,7 +36,7 @@ FeedAnswer::What FeedSource::read(const ReadLog& wanted) const {
   return piece;
 }
 
-FeedAnswer::What FeedSource::read(const OpenSnapshot& wanted) {
+FeedResponse::What FeedSource::read(const OpenSnapshot& wanted) {
   if (wanted.progress && snapshot_ && snapshot_->resume(*wanted.progress)) {
     SnapshotBegin begin = snapshot_->begin();
     begin.resumed = true;
@@ -49,7 +49,7 @@ FeedAnswer::What FeedSource::read(const OpenSnapshot& wanted) {
   return snapshot_->begin();
 }
 
-FeedAnswer::What FeedSource::read(const ReadSnapshot& wanted) {
+FeedResponse::What FeedSource::read(const ReadSnapshot& wanted) {
   if (!snapshot_) return ReadFailed{"the snapshot is gone"};
   auto rows = snapshot_->next(wanted.bytes_max);
   if (!rows) return ReadFailed{rows.error().text};

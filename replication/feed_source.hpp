@@ -15,12 +15,12 @@ class FeedSource {
  public:
   explicit FeedSource(const Store& store) : store_(store) {}
   // Nothing: there is no answer to this.
-  std::optional<FeedAnswer> read(const FeedRequest& request);
+  std::optional<FeedResponse> read(const FeedRequest& request);
 
  private:
-  FeedAnswer::What read(const ReadLog& wanted) const;
-  FeedAnswer::What read(const OpenSnapshot& wanted);
-  FeedAnswer::What read(const ReadSnapshot& wanted);
+  FeedResponse::What read(const ReadLog& wanted) const;
+  FeedResponse::What read(const OpenSnapshot& wanted);
+  FeedResponse::What read(const ReadSnapshot& wanted);
 
   const Store& store_;
   std::optional<SnapshotSource> snapshot_;

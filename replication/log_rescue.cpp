@@ -1,6 +1,6 @@
 #include "replication/log_rescue.hpp"
 
-#include "replication/follower_check.hpp"
+#include "replication/catch_up.hpp"
 #include "store/wal.hpp"
 
 #include <algorithm>
@@ -70,13 +70,13 @@ NodeState LogRescue::mark_incomplete(NodeState node) const {
 // A peer without data gets nothing: a witness may still list it, and it could lead with a part.
 std::vector<Frame> LogRescue::frames_for(const Hello& hello, Term term_seen) const {
   const bool has_more = std::tie(hello.end.term, hello.end.lsn) < std::tie(end_.term, end_.lsn);
-  if (!has_more || hello.end.lsn == 0 || term_seen < hello.term_seen || follower_refusal(hello))
+  if (!has_more || hello.end.lsn == 0 || term_seen < hello.term_seen || hello_refusal(hello))
     return {};
   const CatchUp catch_up = catch_up_of(hello, terms_, end_, first_);
-  if (catch_up.way == Welcome::Way::snapshot) return {};
+  if (catch_up.method == Welcome::Method::snapshot) return {};
   std::vector<Frame> frames;
-  frames.emplace_back(Welcome{kFeatureLevel, term_seen, catch_up.way, catch_up.lsn, end_, 0});
-  if (catch_up.way == Welcome::Way::cut) return frames;
+  frames.emplace_back(Welcome{kFeatureLevel, term_seen, catch_up.method, catch_up.lsn, end_, 0});
+  if (catch_up.method == Welcome::Method::cut) return frames;
   Position previous = hello.end;
   std::size_t bytes = 0;
   std::size_t frame_ends_at = 0;

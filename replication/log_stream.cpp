@@ -1,7 +1,7 @@
 #include "replication/log_stream.hpp"
 
 #include "base/ensure.hpp"
-#include "replication/follower_check.hpp"
+#include "replication/catch_up.hpp"
 
 #include <utility>
 
@@ -38,8 +38,8 @@ void LogStream::begin(const Hello& hello, Lsn first_lsn, Instant now) {
   has_acknowledged_ = false;
   phase_ = Phase::probing;
   const CatchUp catch_up = catch_up_of(hello, state_.terms(), log_.end(), first_lsn);
-  if (catch_up.way == Welcome::Way::cut) return welcome(catch_up.way, catch_up.lsn);
-  if (catch_up.way == Welcome::Way::snapshot) return begin_snapshot(catch_up.lsn, now);
+  if (catch_up.method == Welcome::Method::cut) return welcome(catch_up.method, catch_up.lsn);
+  if (catch_up.method == Welcome::Method::snapshot) return begin_snapshot(catch_up.lsn, now);
   if (catch_up.lsn <= unreadable_at_) return begin_snapshot(catch_up.lsn - 1, now);
   next_ = catch_up.lsn;
   if (next_ > log_.end().lsn) return stream_or_replace(log_.end().chain == chain_, now);
@@ -62,7 +62,7 @@ void LogStream::stream_or_replace(bool is_same_log, Instant now) {
                     next_ - 1));
     return begin_snapshot(0, now);
   }
-  welcome(Welcome::Way::stream, next_);
+  welcome(Welcome::Method::stream, next_);
   acknowledged_.received = next_ - 1;
   phase_ = Phase::catching_up;
   if (snapshot_.release()) request(DropSnapshot{});
@@ -71,13 +71,13 @@ void LogStream::stream_or_replace(bool is_same_log, Instant now) {
 
 void LogStream::begin_snapshot(Lsn fork, Instant now) {
   phase_ = Phase::snapshot;
-  welcome(Welcome::Way::snapshot, fork);
+  welcome(Welcome::Method::snapshot, fork);
   request(snapshot_.begin(progress_, now));
 }
 
-void LogStream::welcome(Welcome::Way way, Lsn lsn) {
+void LogStream::welcome(Welcome::Method method, Lsn lsn) {
   output_.frames.emplace_back(
-      Welcome{kFeatureLevel, term_, way, lsn, log_.end(), quorum_.committed()});
+      Welcome{kFeatureLevel, term_, method, lsn, log_.end(), quorum_.committed()});
 }
 
 void LogStream::end(Instant now) {
@@ -150,22 +150,22 @@ void LogStream::forget_requests() {
                 [](const auto& one) { return !std::holds_alternative<DropSnapshot>(one.what); });
 }
 
-Result<void> LogStream::answer(FeedAnswer&& answer, Instant now) {
-  if (answer.link != link_ || phase_ == Phase::absent) return {};
+Result<void> LogStream::on_response(FeedResponse&& response, Instant now) {
+  if (response.link != link_ || phase_ == Phase::absent) return {};
   is_reading_ = false;
-  if (auto* piece = std::get_if<LogPiece>(&answer.what)) {
+  if (auto* piece = std::get_if<LogPiece>(&response.what)) {
     if (auto received = receive_piece(std::move(*piece), now); !received) return received;
-  } else if (auto* begin = std::get_if<SnapshotBegin>(&answer.what)) {
+  } else if (auto* begin = std::get_if<SnapshotBegin>(&response.what)) {
     snapshot_.opened(*begin, progress_ ? progress_->rows : 0);
     output_.frames.emplace_back(*begin);
-  } else if (auto* rows = std::get_if<SnapshotRows>(&answer.what)) {
+  } else if (auto* rows = std::get_if<SnapshotRows>(&response.what)) {
     snapshot_.sent(*rows, now);
     output_.frames.emplace_back(std::move(*rows));
-  } else if (auto* end = std::get_if<SnapshotEnd>(&answer.what)) {
+  } else if (auto* end = std::get_if<SnapshotEnd>(&response.what)) {
     snapshot_.sent_all();
     output_.frames.emplace_back(*end);
   } else {
-    const std::string why = "it cannot be read: " + std::get<ReadFailed>(answer.what).why;
+    const std::string why = "it cannot be read: " + std::get<ReadFailed>(response.what).why;
     if (phase_ == Phase::snapshot) {
       output_.alarms.push_back("replication: " + why);
       return failure(why);

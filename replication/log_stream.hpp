@@ -46,7 +46,7 @@ class LogStream {
   [[nodiscard]] bool acknowledge(const Durable& durable);
   void acknowledge(const SnapshotTaken& taken) { snapshot_.acknowledge(taken); }
   // Of an earlier connection: ignored. The error ends the connection.
-  Result<void> answer(FeedAnswer&& answer, Instant now);
+  Result<void> on_response(FeedResponse&& response, Instant now);
 
   // What may be sent now, and what has to be read for that.
   void send_records();
@@ -84,7 +84,7 @@ class LogStream {
   void compare_chain(ByteView next_record, Instant now);
   void stream_or_replace(bool is_same_log, Instant now);
   void begin_snapshot(Lsn fork, Instant now);
-  void welcome(Welcome::Way way, Lsn lsn);
+  void welcome(Welcome::Method method, Lsn lsn);
   Result<void> receive_piece(LogPiece&& piece, Instant now);
   void send(std::vector<SharedText>&& records);
   void request(FeedRequest::What what);

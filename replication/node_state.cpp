@@ -38,7 +38,7 @@ Result<void> check_seal(ByteView bytes) {
 
 }  // namespace
 
-void note_installed(NodeState& state) {
+void mark_installed(NodeState& state) {
   state.sync = NodeState::Sync::installed;
   state.needed_end = {};
   if (state.damage != NodeState::Damage::none) state.damage = NodeState::Damage::refilled;

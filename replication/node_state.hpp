@@ -48,7 +48,7 @@ struct NodeState {
 };
 
 // Notes that the verified copy of a full sync has replaced the store.
-void note_installed(NodeState& state);
+void mark_installed(NodeState& state);
 
 std::string encode(const NodeState& state);
 // The error says what is wrong with the bytes.

@@ -30,7 +30,7 @@ using Clock = std::chrono::steady_clock;
 constexpr std::size_t kReadBytes = 262'144;
 constexpr std::size_t kEncryptBytes = 262'144;  // For one write; they stay in the CPU's cache.
 constexpr std::size_t kTlsRecordBytes = 16'384;
-constexpr Seconds kLastWords = 1s;  // For what was sent before the end.
+constexpr Seconds kFlushTimeout = 1s;  // For what was sent before the end.
 // A peer that writes a snapshot may not read for a while, and whether that is too long is not
 // decided here: this only ends connections to a machine that is gone.
 constexpr int kUserTimeoutFactor = 10;
@@ -85,7 +85,7 @@ struct PeerLink::Wire : std::enable_shared_from_this<Wire> {
   void read();
   void on_read(const asio::error_code& error, std::size_t size);
   void decrypt(ByteView bytes);
-  void take(ByteView bytes);
+  void on_plaintext(ByteView bytes);
   void report_open();
 
   void flush_later();
@@ -94,7 +94,7 @@ struct PeerLink::Wire : std::enable_shared_from_this<Wire> {
   void on_written(const asio::error_code& error, std::size_t size);
 
   [[nodiscard]] std::string the_peer() const;
-  [[nodiscard]] std::string what_happened(const asio::error_code& error) const;
+  [[nodiscard]] std::string describe_error(const asio::error_code& error) const;
   void end(const std::string& why, Phase next);
   void flush_and_end();
   void linger();
@@ -174,7 +174,7 @@ void PeerLink::Wire::send(const Frame& frame) {
 // ---------------------------------------------------------------- beginning
 
 void PeerLink::Wire::secure() {
-  const Result<bool> done = tls->shake_hands();
+  const Result<bool> done = tls->handshake();
   // An alert for the peer may have to be sent.
   if (!done) return end(fmt::format("{} {}", the_peer(), done.error().text), Phase::flushing);
   if (*done) {
@@ -218,10 +218,10 @@ void PeerLink::Wire::on_read(const asio::error_code& error, std::size_t size) {
   const bool listens = phase == Phase::securing || phase == Phase::speaking;
   if (listens && !error) {
     const ByteView bytes(incoming.data(), size);
-    tls ? decrypt(bytes) : take(bytes);
+    tls ? decrypt(bytes) : on_plaintext(bytes);
     read_at = Clock::now();  // The time that the frames took is not silence of the peer.
   } else if (listens) {
-    end(what_happened(error), Phase::ended);
+    end(describe_error(error), Phase::ended);
   } else if (error) {
     finish();
   }
@@ -229,18 +229,18 @@ void PeerLink::Wire::on_read(const asio::error_code& error, std::size_t size) {
 }
 
 void PeerLink::Wire::decrypt(ByteView bytes) {
-  tls->give(bytes);
+  tls->set_input(bytes);
   if (phase == Phase::securing) secure();
   std::array<char, kTlsRecordBytes> plain;
   while (phase == Phase::speaking) {
     const Result<std::size_t> size = tls->read(plain);
     if (!size) return end(fmt::format("{} {}", the_peer(), size.error().text), Phase::flushing);
     if (*size == 0) return;
-    take({plain.data(), *size});
+    on_plaintext({plain.data(), *size});
   }
 }
 
-void PeerLink::Wire::take(ByteView bytes) {
+void PeerLink::Wire::on_plaintext(ByteView bytes) {
   received_bytes += bytes.size();
   const Result<void> valid = channel.receive(bytes, [this](Frame&& frame) {
     report_open();
@@ -319,7 +319,7 @@ void PeerLink::Wire::fill_sending() {
 void PeerLink::Wire::on_written(const asio::error_code& error, std::size_t size) {
   if (phase == Phase::ended) return;
   if (error) {
-    write_error = what_happened(error);
+    write_error = describe_error(error);
     asio::error_code ignored;  // Reading comes to its end in any case.
     socket.shutdown(tcp::socket::shutdown_both, ignored);
     return;
@@ -338,7 +338,7 @@ std::string PeerLink::Wire::the_peer() const {
   return opened ? "the peer " + tandemq::in_quotes(channel.peer()) : "the peer";
 }
 
-std::string PeerLink::Wire::what_happened(const asio::error_code& error) const {
+std::string PeerLink::Wire::describe_error(const asio::error_code& error) const {
   if (is_hang_up(error) && !write_error.empty()) return write_error;
   if (!is_hang_up(error)) return fmt::format("{} is lost: {}", the_peer(), error.message());
   if (opened) return the_peer() + " closed the connection";
@@ -357,7 +357,7 @@ void PeerLink::Wire::end(const std::string& why, Phase next) {
 
 void PeerLink::Wire::flush_and_end() {
   phase = Phase::flushing;
-  wait(kLastWords, &Wire::finish);
+  wait(kFlushTimeout, &Wire::finish);
   flush();
 }
 

@@ -94,7 +94,7 @@ class PeerDialler {
   // Of the last dial that failed: each address refused it, so no process listens there.
   [[nodiscard]] bool was_refused() const;
   // The name that was dialled last has this address.
-  [[nodiscard]] bool has_found(const asio::ip::address& address) const;
+  [[nodiscard]] bool has_resolved_to(const asio::ip::address& address) const;
 
  private:
   struct Call;

@@ -29,7 +29,7 @@ struct PeerDialler::Call : std::enable_shared_from_this<Call> {
 
   void resolve(const HostPort& parsed);
   void connect();
-  void go_on(const std::string& what, const asio::error_code& error);
+  void try_next(const std::string& what, const asio::error_code& error);
   void limit(std::chrono::steady_clock::duration time, const std::string& what);
   void finish(Result<tcp::socket> result);
 
@@ -88,7 +88,7 @@ void PeerDialler::Call::resolve(const HostPort& parsed) {
       [self = shared_from_this(), begun = step](const asio::error_code& error,
                                                 const tcp::resolver::results_type& found) {
         if (self->step != begun) return;
-        if (error) return self->go_on("the name has no address", error);
+        if (error) return self->try_next("the name has no address", error);
         self->known.clear();
         for (const auto& entry : found) {
           self->endpoints.insert(self->endpoints.begin(), entry.endpoint());
@@ -109,12 +109,12 @@ void PeerDialler::Call::connect() {
   socket = tcp::socket(io);
   asio::error_code error;
   socket.open(endpoint.protocol(), error);
-  if (error) return go_on(name, error);
+  if (error) return try_next(name, error);
   ::fcntl(socket.native_handle(), F_SETFD, FD_CLOEXEC);
   socket.async_connect(
       endpoint, [self = shared_from_this(), begun = step, name](const asio::error_code& result) {
         if (self->step != begun) return;
-        if (result) return self->go_on(name, result);
+        if (result) return self->try_next(name, result);
         self->finish(std::move(self->socket));
       });
 }
@@ -122,11 +122,11 @@ void PeerDialler::Call::connect() {
 void PeerDialler::Call::limit(std::chrono::steady_clock::duration time, const std::string& what) {
   timer.expires_after(time);
   timer.async_wait([self = shared_from_this(), begun = step, what](const asio::error_code& error) {
-    if (!error && self->step == begun) self->go_on(what, asio::error::timed_out);
+    if (!error && self->step == begun) self->try_next(what, asio::error::timed_out);
   });
 }
 
-void PeerDialler::Call::go_on(const std::string& what, const asio::error_code& error) {
+void PeerDialler::Call::try_next(const std::string& what, const asio::error_code& error) {
   refused = error == asio::error::connection_refused && (refused || failures.empty());
   append_item(failures, (what == address ? "" : what + ": ") + error.message(), "; ");
   connect();
@@ -147,7 +147,7 @@ bool PeerDialler::was_refused() const {
   return call_->refused;
 }
 
-bool PeerDialler::has_found(const asio::ip::address& address) const {
+bool PeerDialler::has_resolved_to(const asio::ip::address& address) const {
   return std::find(call_->known.begin(), call_->known.end(), address) != call_->known.end();
 }
 

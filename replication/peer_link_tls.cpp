@@ -161,7 +161,7 @@ Result<void> PeerTls::check(int result) {
   return failure(tls_failure(connection_.get(), first));
 }
 
-Result<bool> PeerTls::shake_hands() {
+Result<bool> PeerTls::handshake() {
   ERR_clear_error();
   const int result = SSL_do_handshake(connection_.get());
   is_open_ = result == 1;

@@ -27,9 +27,9 @@ class PeerTls {
   PeerTls(const PeerTls&) = delete;
   PeerTls& operator=(const PeerTls&) = delete;
 
-  // Bytes from the socket. They must stay valid until shake_hands() or read() has asked for more.
-  void give(ByteView input) { input_ = input; }
-  Result<bool> shake_hands();                    // False: it needs more input.
+  // Bytes from the socket. They must stay valid until handshake() or read() has asked for more.
+  void set_input(ByteView input) { input_ = input; }
+  Result<bool> handshake();                      // False: it needs more input.
   Result<std::size_t> read(std::span<char> to);  // 0: it needs more input.
   // Only while is_open(). False: the peer is in the middle of a handshake message, or TLS has
   // failed.

@@ -12,10 +12,12 @@ namespace tandemq {
 namespace {
 
 constexpr std::array<const char*, 23> kNames = {
-    "Hello",         "Welcome",      "Refused",       "Records",        "Durable",     "Ping",
-    "SnapshotBegin", "SnapshotRows", "SnapshotTaken", "SnapshotEnd",    "StateDigest", "Differs",
-    "Outdated",      "About",        "HandOver",      "Ephemeral",      "KnownLogins", "Readiness",
-    "Observed",      "ConsoleNews",  "BridgeTrials",  "DoctorFindings", "CommandPart"};
+    "Hello",         "Welcome",        "Refused",         "Records",
+    "Durable",       "Ping",           "SnapshotBegin",   "SnapshotRows",
+    "SnapshotTaken", "SnapshotEnd",    "StateDigest",     "Differs",
+    "Outdated",      "NodeInfo",       "HandOver",        "ClientEndpoints",
+    "KnownLogins",   "Readiness",      "ClientTelemetry", "ConsoleUpdate",
+    "BridgeProbes",  "DoctorFindings", "CommandPart"};
 static_assert(kNames.size() == std::variant_size_v<Frame>);
 
 // Returns the kind byte for an index of Frame. Kinds start at 1, and 19 and 20 are unassigned.
@@ -68,7 +70,7 @@ class Out {
   void rows(const char* field, const std::vector<std::pair<std::string, std::string>>& value);
   void opened(const char* field, const std::vector<std::pair<std::uint64_t, FourTuple>>& value);
   void closed(const char* field, const std::vector<std::uint64_t>& value);
-  void steps(const char* field, const std::vector<BridgeTrials::Step>& value);
+  void steps(const char* field, const std::vector<BridgeProbes::Step>& value);
 
  private:
   void end_of(const IpEndpoint& end);
@@ -125,7 +127,7 @@ class In {
   void rows(const char* field, std::vector<std::pair<std::string, std::string>>& value);
   void opened(const char* field, std::vector<std::pair<std::uint64_t, FourTuple>>& value);
   void closed(const char* field, std::vector<std::uint64_t>& value);
-  void steps(const char* field, std::vector<BridgeTrials::Step>& value);
+  void steps(const char* field, std::vector<BridgeProbes::Step>& value);
 
   // The first field that did not fit; null: none.
   [[nodiscard]] const char* wrong() const { return wrong_; }
@@ -268,7 +270,7 @@ void In::closed(const char* field, std::vector<std::uint64_t>& value) {
   note(field);
 }
 
-void Out::steps(const char* field, const std::vector<BridgeTrials::Step>& value) {
+void Out::steps(const char* field, const std::vector<BridgeProbes::Step>& value) {
   writer_.varint(value.size());
   for (const auto& [bridge, address, step, passed, found] : value) {
     text(field, bridge), text(field, address), text(field, step);
@@ -276,7 +278,7 @@ void Out::steps(const char* field, const std::vector<BridgeTrials::Step>& value)
   }
 }
 
-void In::steps(const char* field, std::vector<BridgeTrials::Step>& value) {
+void In::steps(const char* field, std::vector<BridgeProbes::Step>& value) {
   const std::uint64_t count = reader_.varint();
   if (count > reader_.size() / kStepBytesMin) reader_.fail();
   if (reader_.ok()) value.reserve(static_cast<std::size_t>(std::min(count, kReservedMax)));
@@ -290,9 +292,9 @@ void In::steps(const char* field, std::vector<BridgeTrials::Step>& value) {
 
 // What a primary shares while both run, and what either says of itself.
 template <class F, class M>
-void visit_news(F& f, M& m) {
+void visit_unlogged(F& f, M& m) {
   using T = std::remove_const_t<M>;
-  if constexpr (std::is_same_v<T, Ephemeral>) {
+  if constexpr (std::is_same_v<T, ClientEndpoints>) {
     auto& [begins, opened, closed] = m;
     f.flag("begins", begins), f.opened("opened", opened), f.closed("closed", closed);
   } else if constexpr (std::is_same_v<T, KnownLogins>) {
@@ -301,23 +303,23 @@ void visit_news(F& f, M& m) {
     f.name("digests", digests, kDigestBytesMax);
   } else if constexpr (std::is_same_v<T, Readiness>) {
     auto& [blocker, settings, at] = m;
-    f.text("obstacle", blocker), f.rows("settings", settings), f.fixed("at", at);
-  } else if constexpr (std::is_same_v<T, BridgeTrials>) {
+    f.text("blocker", blocker), f.rows("settings", settings), f.fixed("at", at);
+  } else if constexpr (std::is_same_v<T, BridgeProbes>) {
     auto& [asks, answers, steps] = m;
     f.fixed("asks", asks), f.fixed("answers", answers), f.steps("steps", steps);
-  } else if constexpr (std::is_same_v<T, Observed>) {
+  } else if constexpr (std::is_same_v<T, ClientTelemetry>) {
     auto& [problems, visits] = m;
     f.name("problems", problems, kObservedBytesMax);
     f.name("visits", visits, kObservedBytesMax);
-  } else if constexpr (std::is_same_v<T, ConsoleNews>) {
+  } else if constexpr (std::is_same_v<T, ConsoleUpdate>) {
     auto& [samples, ended, used] = m;
     f.name("samples", samples, kObservedBytesMax), f.fixed("ended", ended), f.closed("used", used);
   } else if constexpr (std::is_same_v<T, DoctorFindings>) {
     f.name("findings", m.findings, kObservedBytesMax);
   } else {
     static_assert(std::is_same_v<T, CommandPart>);
-    auto& [number, say, bytes] = m;
-    f.number("number", number), f.one_of("say", say, CommandPart::Say::cancel);
+    auto& [number, kind, bytes] = m;
+    f.number("number", number), f.one_of("kind", kind, CommandPart::Kind::cancel);
     f.name("bytes", bytes, CommandPart::kBytesMax);
   }
 }
@@ -336,9 +338,9 @@ void visit(F& f, M& m) {
     f.number("tables at", tables), f.flag("wants snapshot", wants);
     f.progress("snapshot progress", snapshot), f.history("history", terms);
   } else if constexpr (std::is_same_v<T, Welcome>) {
-    auto& [level, term, way, lsn, end, committed] = m;
+    auto& [level, term, method, lsn, end, committed] = m;
     f.number("feature level", level), f.term("term", term);
-    f.one_of("way", way, Welcome::Way::snapshot), f.number("lsn", lsn);
+    f.one_of("method", method, Welcome::Method::snapshot), f.number("lsn", lsn);
     f.position("end", end), f.number("committed", committed);
   } else if constexpr (std::is_same_v<T, Refused>) {
     auto& [why, term, end, text] = m;
@@ -377,15 +379,15 @@ void visit(F& f, M& m) {
   } else if constexpr (std::is_same_v<T, Outdated>) {
     auto& [term, lsn] = m;
     f.term("term", term), f.number("lsn", lsn);
-  } else if constexpr (std::is_same_v<T, About>) {
+  } else if constexpr (std::is_same_v<T, NodeInfo>) {
     auto& [at, address, version] = m;
-    f.fixed("at", at), f.one_of("address", address, About::Address::here);
+    f.fixed("at", at), f.one_of("address", address, NodeInfo::Address::here);
     f.text("version", version);
   } else if constexpr (std::is_same_v<T, HandOver>) {
-    auto& [say, end, text] = m;
-    f.one_of("say", say, HandOver::Say::declined), f.position("end", end), f.text("text", text);
+    auto& [kind, end, text] = m;
+    f.one_of("kind", kind, HandOver::Kind::declined), f.position("end", end), f.text("text", text);
   } else {
-    visit_news(f, m);
+    visit_unlogged(f, m);
   }
 }
 

@@ -52,14 +52,14 @@ struct Hello {
 
 // What the primary of `term` makes of a Hello.
 struct Welcome {
-  enum class Way : std::uint8_t {
+  enum class Method : std::uint8_t {
     stream,  // Records from `lsn` on follow.
     cut,     // What is behind `lsn` is not in our log: export it, cut it off, and say Hello again.
     snapshot,  // SnapshotBegin follows. What is behind `lsn` is not in our log.
   };
   std::uint32_t feature_level = kFeatureLevel;
   Term term;
-  Way way{};
+  Method method{};
   Lsn lsn = 0;
   Position end;  // Of the primary's log.
   Lsn committed = 0;
@@ -158,24 +158,24 @@ struct Outdated {
 
 // What an operator wants to know of the other node; each side says it when they have met, now and
 // then, and when the address has come or gone.
-struct About {
+struct NodeInfo {
   enum class Address : std::uint8_t { unknown, absent, here };  // The virtual one, on its machine.
   std::uint64_t at_ms = 0;  // What its clock says: milliseconds since 1970.
   Address address{};
   std::string version;  // Of its program.
-  bool operator==(const About&) const = default;
+  bool operator==(const NodeInfo&) const = default;
 };
 
 // What the two say to each other when the leadership moves by plan.
 struct HandOver {
-  enum class Say : std::uint8_t {
+  enum class Kind : std::uint8_t {
     asked,     // The standby: its operator wants it to lead.
     refused,   // The primary: not now.
     offered,   // The primary: my log ends at `end`, nothing comes behind it: lead.
     taken,     // The standby: I lead, and begin with the record at `end`.
     declined,  // The standby: I do not lead, and `offered` is void.
   };
-  Say say{};
+  Kind kind{};
   Position end;
   std::string text;  // Why not: a sentence.
   bool operator==(const HandOver&) const = default;
@@ -183,11 +183,11 @@ struct HandOver {
 
 // Transient state for the standby that is not in the log: the primary's clients, by number. Losing
 // a frame is harmless, because the next connection begins with the full list.
-struct Ephemeral {
+struct ClientEndpoints {
   bool begins = false;  // Those of before are gone.
   std::vector<std::pair<std::uint64_t, FourTuple>> opened;
   std::vector<std::uint64_t> closed;
-  bool operator==(const Ephemeral&) const = default;
+  bool operator==(const ClientEndpoints&) const = default;
 };
 
 // Logins that the primary has verified, as digests of access/login_memory.hpp. Both nodes have the
@@ -212,23 +212,23 @@ struct Readiness {
 // What the primary has seen of its clients, so that it is known after a failover too: rows of
 // broker/telemetry/problems.hpp and broker/telemetry/connection_history.hpp, which have changed. In
 // no log either.
-struct Observed {
+struct ClientTelemetry {
   std::string problems;
   std::string visits;
-  bool operator==(const Observed&) const = default;
+  bool operator==(const ClientTelemetry&) const = default;
 };
 
 // What the web console needs on both nodes: it goes on after a failover. In no log either.
-struct ConsoleNews {
+struct ConsoleUpdate {
   std::string samples;              // Of broker/telemetry/samples.hpp: new ones of the primary.
   std::uint64_t ended_ms = 0;       // Sessions that began until then have ended; 0: nothing new.
   std::vector<std::uint64_t> used;  // Codes that are good no more.
-  bool operator==(const ConsoleNews&) const = default;
+  bool operator==(const ConsoleUpdate&) const = default;
 };
 
 // Whether a standby reaches the other sites of the bridges, see pair/bridge_reach.hpp. In no log
 // either.
-struct BridgeTrials {
+struct BridgeProbes {
   struct Step {
     std::string bridge;
     std::string address;
@@ -241,7 +241,7 @@ struct BridgeTrials {
   std::uint64_t asks = 0;     // The number of a question: the standby is to try now. 0: none.
   std::uint64_t answers = 0;  // The question that the steps answer; 0: none.
   std::vector<Step> steps;
-  bool operator==(const BridgeTrials&) const = default;
+  bool operator==(const BridgeProbes&) const = default;
 };
 
 // The last results of `doctor` on the machine of the sender, for the console. In no log and no
@@ -256,7 +256,7 @@ struct DoctorFindings {
 // pair/command_parts.hpp. Parts are small, so that records and heartbeats pass in between.
 struct CommandPart {
   static constexpr std::size_t kBytesMax = 64U << 10U;
-  enum class Say : std::uint8_t {
+  enum class Kind : std::uint8_t {
     more,    // Further parts of this request or page follow.
     last,    // The request or the page is complete.
     taken,   // A part has arrived, so the sender may send another one.
@@ -265,15 +265,16 @@ struct CommandPart {
   };
 
   std::uint64_t number = 0;  // Of the command; the standby chooses it.
-  Say say = Say::more;
+  Kind kind = Kind::more;
   std::string bytes;
   bool operator==(const CommandPart&) const = default;
 };
 
-using Frame = std::variant<Hello, Welcome, Refused, Records, Durable, Ping, SnapshotBegin,
-                           SnapshotRows, SnapshotTaken, SnapshotEnd, StateDigest, Differs, Outdated,
-                           About, HandOver, Ephemeral, KnownLogins, Readiness, Observed,
-                           ConsoleNews, BridgeTrials, DoctorFindings, CommandPart>;
+using Frame =
+    std::variant<Hello, Welcome, Refused, Records, Durable, Ping, SnapshotBegin, SnapshotRows,
+                 SnapshotTaken, SnapshotEnd, StateDigest, Differs, Outdated, NodeInfo, HandOver,
+                 ClientEndpoints, KnownLogins, Readiness, ClientTelemetry, ConsoleUpdate,
+                 BridgeProbes, DoctorFindings, CommandPart>;
 
 // The kind and the fields: what stands between the length and the tag of a frame.
 void write_frame(Writer& writer, const Frame& frame);

@@ -1,6 +1,6 @@
 #include "replication/site_feed.hpp"
 
-#include "replication/follower_check.hpp"
+#include "replication/catch_up.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -15,8 +15,8 @@ constexpr std::uint64_t kSitePieceBytes = 64U << 10U;
 constexpr std::uint64_t kSiteWindowBytes = 4U << 20U;  // Sent and not received.
 constexpr std::size_t kSitePieces = 64;                // Of a snapshot, sent and not taken.
 constexpr Milliseconds kSitePingEvery = 200ms;
-constexpr Milliseconds kSiteSilent = 10s;
-constexpr Milliseconds kSiteKept = 10min;  // After the link was lost: log and snapshot.
+constexpr Milliseconds kSiteTimeout = 10s;
+constexpr Milliseconds kSiteRetention = 10min;  // After the link was lost: log and snapshot.
 
 }  // namespace
 
@@ -47,15 +47,15 @@ void SiteFeed::begin(const Hello& hello) {
     return refuse(Refused::Why::not_primary,
                   "this node leads, too, in an older term: one of the two sites has to stop");
   }
-  if (auto refusal = follower_refusal(hello)) return refuse(refusal->why, std::move(refusal->text));
+  if (auto refusal = hello_refusal(hello)) return refuse(refusal->why, std::move(refusal->text));
   const CatchUp catch_up =
       catch_up_of(hello, lead_.terms, Position{lead_.term, committed_, 0}, store_.first_lsn());
-  if (catch_up.way == Welcome::Way::cut) return welcome(Welcome::Way::cut, catch_up.lsn);
-  if (catch_up.way == Welcome::Way::snapshot) return begin_snapshot(hello, catch_up.lsn);
+  if (catch_up.method == Welcome::Method::cut) return welcome(Welcome::Method::cut, catch_up.lsn);
+  if (catch_up.method == Welcome::Method::snapshot) return begin_snapshot(hello, catch_up.lsn);
   const Result<bool> is_same_log = continues(hello);
   if (!is_same_log || catch_up.lsn <= unreadable_at_) return begin_snapshot(hello, hello.end.lsn);
   if (!*is_same_log) return begin_snapshot(hello, 0);
-  welcome(Welcome::Way::stream, catch_up.lsn);
+  welcome(Welcome::Method::stream, catch_up.lsn);
   next_ = catch_up.lsn;
   phase_ = Phase::streaming;
   holds_log_ = false;
@@ -78,8 +78,8 @@ Result<bool> SiteFeed::continues(const Hello& hello) const {
   return chain == hello.end.chain;
 }
 
-void SiteFeed::welcome(Welcome::Way way, Lsn lsn) {
-  frames_.emplace_back(Welcome{kFeatureLevel, lead_.term, way, lsn,
+void SiteFeed::welcome(Welcome::Method method, Lsn lsn) {
+  frames_.emplace_back(Welcome{kFeatureLevel, lead_.term, method, lsn,
                                Position{lead_.term, committed_, 0}, committed_});
 }
 
@@ -96,12 +96,12 @@ void SiteFeed::disconnected(Instant now) {
   phase_ = Phase::absent;
   status_.connected = status_.takes_snapshot = false;
   absent_since_ = now;
-  if (std::exchange(asked_to_lead_, false)) news_.push_back({{}, status_.received, false});
+  if (std::exchange(asked_to_lead_, false)) updates_.push_back({{}, status_.received, false});
   frames_.clear();
 }
 
-void SiteFeed::take(const Frame& frame, Instant now) {
-  status_.heard_at = now;
+void SiteFeed::on_frame(const Frame& frame, Instant now) {
+  status_.last_frame_at = now;
   if (const auto* durable = std::get_if<Durable>(&frame)) {
     on(*durable);
   } else if (const auto* message = std::get_if<HandOver>(&frame)) {
@@ -123,21 +123,21 @@ void SiteFeed::on(const Durable& durable) {
     unreceived_bytes_ -= sent_.front().bytes;
     sent_.pop_front();
   }
-  if (asked_to_lead_) news_.push_back({{}, status_.received});
+  if (asked_to_lead_) updates_.push_back({{}, status_.received});
   if (status_.in_sync || status_.received < in_sync_at_) return;
   status_.in_sync = true;
   pinged_at_ = Instant{};  // It learns that at once.
 }
 
 void SiteFeed::on(const HandOver& message) {
-  const bool asks = message.say == HandOver::Say::asked;
+  const bool asks = message.kind == HandOver::Kind::asked;
   if (!asks && !asked_to_lead_) return hang_up("it responds to an offer that was not made");
   if (!status_.in_sync) {
-    frames_.emplace_back(HandOver{HandOver::Say::refused, {}, "This node has not caught up yet."});
+    frames_.emplace_back(HandOver{HandOver::Kind::refused, {}, "This node has not caught up yet."});
     return;
   }
   asked_to_lead_ = true;
-  news_.push_back({message, status_.received});
+  updates_.push_back({message, status_.received});
 }
 
 void SiteFeed::send(const HandOver& message) {
@@ -149,8 +149,8 @@ void SiteFeed::send(const HandOver& message) {
 void SiteFeed::advance(Lsn committed, Instant now) {
   // What the disk has not taken yet cannot be read back.
   committed_ = std::max(committed_, std::min(committed, store_.last_lsn()));
-  if (status_.connected && now - status_.heard_at >= kSiteSilent)
-    return hang_up(fmt::format("it has not answered for {} s", kSiteSilent / 1s));
+  if (status_.connected && now - status_.last_frame_at >= kSiteTimeout)
+    return hang_up(fmt::format("it has not answered for {} s", kSiteTimeout / 1s));
   if (is_forgotten(now)) {
     holds_log_ = false;
     drop_snapshot();
@@ -164,12 +164,12 @@ void SiteFeed::advance(Lsn committed, Instant now) {
 
 void SiteFeed::send_records() {
   while (next_ <= committed_ && unreceived_bytes_ < kSiteWindowBytes) {
-    const auto answer = source_.read({0, ReadLog{next_, kSitePieceBytes}});
-    const auto* const piece = std::get_if<LogPiece>(&answer->what);
+    const auto response = source_.read({0, ReadLog{next_, kSitePieceBytes}});
+    const auto* const piece = std::get_if<LogPiece>(&response->what);
     if (piece == nullptr) {
       unreadable_at_ = next_;
       return hang_up("it gets a full sync, because the log cannot be read: " +
-                     std::get<ReadFailed>(answer->what).why);
+                     std::get<ReadFailed>(response->what).why);
     }
     if (piece->records.empty()) return hang_up("the log that it needs is gone");
     Records records{next_, committed_, false, piece->records};
@@ -184,15 +184,15 @@ void SiteFeed::send_records() {
 }
 
 void SiteFeed::begin_snapshot(const Hello& hello, Lsn fork) {
-  welcome(Welcome::Way::snapshot, fork);
+  welcome(Welcome::Method::snapshot, fork);
   const bool resumes =
       snapshot_open_ && hello.snapshot && hello.snapshot->snapshot == snapshot_.snapshot;
   const std::uint64_t number = resumes ? snapshot_.snapshot : snapshot_.snapshot + 1;
-  auto answer = source_.read(
+  auto response = source_.read(
       {0, OpenSnapshot{number, resumes ? hello.snapshot : std::optional<SnapshotProgress>()}});
-  const auto* const begun = std::get_if<SnapshotBegin>(&answer->what);
+  const auto* const begun = std::get_if<SnapshotBegin>(&response->what);
   if (begun == nullptr)
-    return hang_up("no snapshot can be made: " + std::get<ReadFailed>(answer->what).why);
+    return hang_up("no snapshot can be made: " + std::get<ReadFailed>(response->what).why);
   snapshot_ = *begun;
   snapshot_rows_ = snapshot_.resumed ? hello.snapshot->rows : 0;
   snapshot_open_ = holds_log_ = status_.takes_snapshot = true;
@@ -203,11 +203,11 @@ void SiteFeed::begin_snapshot(const Hello& hello, Lsn fork) {
 
 void SiteFeed::send_snapshot(Instant now) {
   while (!snapshot_sent_ && pieces_.size() < kSitePieces && now >= snapshot_next_at_) {
-    auto answer = source_.read({0, ReadSnapshot{kSitePieceBytes}});
-    if (const auto* end = std::get_if<SnapshotEnd>(&answer->what)) {
+    auto response = source_.read({0, ReadSnapshot{kSitePieceBytes}});
+    if (const auto* end = std::get_if<SnapshotEnd>(&response->what)) {
       frames_.emplace_back(*end);
       snapshot_sent_ = true;
-    } else if (auto* rows = std::get_if<SnapshotRows>(&answer->what)) {
+    } else if (auto* rows = std::get_if<SnapshotRows>(&response->what)) {
       std::uint64_t bytes = 0;
       for (const auto& row : rows->rows) bytes += row.first.size() + row.second.size();
       if (lead_.full_sync_bytes_per_s > 0)
@@ -248,11 +248,11 @@ SiteFeed::Lag SiteFeed::lag(Instant now) const {
 }
 
 bool SiteFeed::is_forgotten(Instant now) const {
-  return !status_.connected && now - absent_since_ >= kSiteKept;
+  return !status_.connected && now - absent_since_ >= kSiteRetention;
 }
 
-std::vector<HandoverNews> SiteFeed::take_news() {
-  return std::exchange(news_, {});
+std::vector<HandoverUpdate> SiteFeed::take_updates() {
+  return std::exchange(updates_, {});
 }
 
 std::vector<Frame> SiteFeed::take_frames() {

@@ -37,7 +37,7 @@ class SiteFeed {
     bool in_sync = false;
     bool takes_snapshot = false;
     Lsn received = 0;              // The end of its log, as far as it has said.
-    Instant heard_at;              // Zero: never.
+    Instant last_frame_at;         // Zero: never.
     std::uint64_t newer_term = 0;  // It leads in this one: an operator has promoted it. 0: no.
   };
 
@@ -50,7 +50,7 @@ class SiteFeed {
   SiteFeed(const Store& store, Lead lead);
 
   void connected(const Hello& hello, Lsn committed, Instant now);
-  void take(const Frame& frame, Instant now);
+  void on_frame(const Frame& frame, Instant now);
   void disconnected(Instant now);
   // Now and then, and when more is committed: sends what the follower can take.
   void advance(Lsn committed, Instant now);
@@ -58,7 +58,7 @@ class SiteFeed {
   // Sends a message of SiteHandover, unless the link on which the follower has asked is gone.
   void send(const HandOver& message);
 
-  [[nodiscard]] std::vector<HandoverNews> take_news();
+  [[nodiscard]] std::vector<HandoverUpdate> take_updates();
   [[nodiscard]] std::vector<Frame> take_frames();
   // The link is to be closed, after the frames: why, for the log.
   [[nodiscard]] std::optional<std::string> take_hang_up();
@@ -81,7 +81,7 @@ class SiteFeed {
 
   void begin(const Hello& hello);
   [[nodiscard]] Result<bool> continues(const Hello& hello) const;
-  void welcome(Welcome::Way way, Lsn lsn);
+  void welcome(Welcome::Method method, Lsn lsn);
   void refuse(Refused::Why why, const std::string& text);
   void begin_snapshot(const Hello& hello, Lsn fork);
   void send_snapshot(Instant now);
@@ -116,7 +116,7 @@ class SiteFeed {
   Instant snapshot_next_at_;
 
   bool asked_to_lead_ = false;  // On the present link.
-  std::vector<HandoverNews> news_;
+  std::vector<HandoverUpdate> updates_;
   std::vector<Frame> frames_;
   std::optional<std::string> hang_up_;
 };

@@ -6,12 +6,12 @@
 
 namespace tandemq {
 
-void SiteHandover::on_news(const std::string& node, const HandoverNews& news, Instant now) {
-  const bool asks = news.message && news.message->say == HandOver::Say::asked;
+void SiteHandover::on_update(const std::string& node, const HandoverUpdate& update, Instant now) {
+  const bool asks = update.message && update.message->kind == HandOver::Kind::asked;
   if (asks && node != successor_) on_request(node, now);
-  if (node != successor_ || has_stepped_down_ || !news_.connected) return;
-  news_ = news;
-  if (news.message && !asks) on_response(*news.message);
+  if (node != successor_ || has_stepped_down_ || !last_update_.connected) return;
+  last_update_ = update;
+  if (update.message && !asks) on_response(*update.message);
 }
 
 void SiteHandover::on_request(const std::string& node, Instant now) {
@@ -22,9 +22,9 @@ void SiteHandover::on_request(const std::string& node, Instant now) {
     refusal = fmt::format("The site is handing over to {} already.", successor_);
   }
   if (!refusal.empty())
-    return output_.messages.push_back({node, {HandOver::Say::refused, {}, refusal}});
+    return output_.messages.push_back({node, {HandOver::Kind::refused, {}, refusal}});
   successor_ = node;
-  news_ = {};
+  last_update_ = {};
   deadline_ = now + kDrainTimeout;
   switchover_.begin(now);
   output_.warnings.push_back(node + " asks to lead at the other site; clients wait");
@@ -32,7 +32,7 @@ void SiteHandover::on_request(const std::string& node, Instant now) {
 
 void SiteHandover::on_response(const HandOver& response) {
   if (!switchover_.receive(response)) return;
-  if (response.say == HandOver::Say::taken)
+  if (response.kind == HandOver::Kind::taken)
     return step_down(fmt::format("{} leads at the other site, in term {}", successor_,
                                  response.end.term.counter));
   successor_.clear();
@@ -45,15 +45,16 @@ void SiteHandover::poll(const View& view) {
   if (!is_under_way() || has_stepped_down_) return;
   const bool is_late = view.now >= deadline_;
   if (switchover_.has_offered_lead()) {
-    if (is_late || !news_.connected)
+    if (is_late || !last_update_.connected)
       step_down(successor_ +
                 " was offered the lead and has not responded. If it does not lead, run 'tandemqctl "
                 "promote --force' here");
     return;
   }
   if (view.stops) return give_up("the node that leads is about to stop");
-  if (!news_.connected) return give_up(fmt::format("the connection to {} was lost", successor_));
-  if (view.settled && news_.received == view.end.lsn) return offer(view);
+  if (!last_update_.connected)
+    return give_up(fmt::format("the connection to {} was lost", successor_));
+  if (view.settled && last_update_.received == view.end.lsn) return offer(view);
   if (is_late)
     give_up(fmt::format("{} has not received the whole log within {} ms", successor_,
                         kDrainTimeout.count()));
@@ -64,14 +65,14 @@ void SiteHandover::offer(const View& view) {
     return give_up(recorded.error().text);
   switchover_.offer();
   deadline_ = view.now + kOfferTimeout;
-  output_.messages.push_back({successor_, {HandOver::Say::offered, view.end, {}}});
+  output_.messages.push_back({successor_, {HandOver::Kind::offered, view.end, {}}});
 }
 
 void SiteHandover::give_up(const std::string& why) {
   switchover_.fail(why);
   output_.messages.push_back(
       {std::exchange(successor_, {}),
-       {HandOver::Say::refused, {}, fmt::format("The other site has not handed over: {}.", why)}});
+       {HandOver::Kind::refused, {}, fmt::format("The other site has not handed over: {}.", why)}});
 }
 
 void SiteHandover::step_down(std::string why) {

@@ -17,11 +17,11 @@
 namespace tandemq {
 
 // The state of a follower that has asked for the lead on its present link.
-struct HandoverNews {
+struct HandoverUpdate {
   std::optional<HandOver> message{};
   Lsn received = 0;
   bool connected = true;
-  bool operator==(const HandoverNews&) const = default;
+  bool operator==(const HandoverUpdate&) const = default;
 };
 
 class SiteHandover {
@@ -48,8 +48,8 @@ class SiteHandover {
   // `switchover` is the one by which the runner makes clients wait.
   SiteHandover(Switchover& switchover, NodeFile& file) : switchover_(switchover), file_(file) {}
 
-  void on_news(const std::string& node, const HandoverNews& news, Instant now);
-  // Call it after on_news() when all changes are sealed, and periodically while is_under_way().
+  void on_update(const std::string& node, const HandoverUpdate& update, Instant now);
+  // Call it after on_update() when all changes are sealed, and periodically while is_under_way().
   void poll(const View& view);
   [[nodiscard]] Output take_output();
 
@@ -65,8 +65,8 @@ class SiteHandover {
 
   Switchover& switchover_;
   NodeFile& file_;
-  std::string successor_;  // The node that is to lead. Empty: no handover is under way.
-  HandoverNews news_;      // The last news of that node.
+  std::string successor_;       // The node that is to lead. Empty: no handover is under way.
+  HandoverUpdate last_update_;  // The last news of that node.
   Instant deadline_;
   bool has_stepped_down_ = false;
   Output output_;

@@ -149,11 +149,11 @@ void SnapshotTarget::count_rows_of_store() {
   }
 }
 
-Result<void> SnapshotTarget::take(const SnapshotRows& rows) {
+Result<void> SnapshotTarget::write(const SnapshotRows& rows) {
   if (!readable_) return readable_;
-  if (const std::string why = objection_to(rows); !why.empty())
+  if (const std::string why = defect_in(rows); !why.empty())
     return failure("the snapshot cannot be taken: " + why);
-  if (rows.table == Table::meta) return take_meta(rows);
+  if (rows.table == Table::meta) return keep_meta(rows);
   TableChanges changes;
   changes.at = begin_.at;
   for (const auto& [key, value] : rows.rows) changes.puts.push_back({rows.table, key, value});
@@ -165,7 +165,7 @@ Result<void> SnapshotTarget::take(const SnapshotRows& rows) {
   return {};
 }
 
-Result<void> SnapshotTarget::take_meta(const SnapshotRows& rows) {
+Result<void> SnapshotTarget::keep_meta(const SnapshotRows& rows) {
   const auto& [key, value] = rows.rows.front();
   const Result<TablesMeta> at = read_tables_meta(key, value);
   if (rows.rows.size() > 1 || !at || at->position != begin_.at)
@@ -174,7 +174,7 @@ Result<void> SnapshotTarget::take_meta(const SnapshotRows& rows) {
   return {};
 }
 
-std::string SnapshotTarget::objection_to(const SnapshotRows& rows) const {
+std::string SnapshotTarget::defect_in(const SnapshotRows& rows) const {
   if (rows.rows.empty()) return "a piece has no rows";
   if (meta_ && rows.table != Table::meta) return "rows follow the last one";
   if (rows.table != Table::meta && !in_order(table_, rows.table))

@@ -66,7 +66,7 @@ class SnapshotTarget {
   SnapshotTarget(Store& store, const SnapshotBegin& begin);
 
   // In one write. An error: the rows are not in order, or are no rows. Nothing of them was written.
-  Result<void> take(const SnapshotRows& rows);
+  Result<void> write(const SnapshotRows& rows);
   // Writes the row of meta and syncs. An error: rows are missing, or the checksum differs.
   Result<void> finish(const SnapshotEnd& end);
   // What is in the store; without the row of meta, which waits for the end.
@@ -74,8 +74,8 @@ class SnapshotTarget {
 
  private:
   void count_rows_of_store();
-  Result<void> take_meta(const SnapshotRows& rows);
-  [[nodiscard]] std::string objection_to(const SnapshotRows& rows) const;
+  Result<void> keep_meta(const SnapshotRows& rows);
+  [[nodiscard]] std::string defect_in(const SnapshotRows& rows) const;
 
   Store& store_;
   SnapshotBegin begin_;

@@ -11,18 +11,19 @@ void StandbyLink::begin(const Hello& hello, Instant now) {
   hello_ = hello;
   last_frame_at_ = pinged_at_ = now;
   pings_ = 0;
-  unanswered_.clear();
+  pending_pings_.clear();
 }
 
 Ping StandbyLink::ping(Lsn committed, bool in_sync, Instant now) {
-  unanswered_.push_back({++pings_, now});
+  pending_pings_.push_back({++pings_, now});
   pinged_at_ = now;
   return {committed, in_sync, pings_};
 }
 
-void StandbyLink::answered(std::uint64_t number) {
-  for (; !unanswered_.empty() && unanswered_.front().number <= number; unanswered_.pop_front())
-    promised_at_ = unanswered_.front().at;
+void StandbyLink::on_ping_response(std::uint64_t number) {
+  for (; !pending_pings_.empty() && pending_pings_.front().number <= number;
+       pending_pings_.pop_front())
+    promised_at_ = pending_pings_.front().at;
 }
 
 }  // namespace tandemq

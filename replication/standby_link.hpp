@@ -22,7 +22,7 @@ class StandbyLink {
   [[nodiscard]] Ping ping(Lsn committed, bool in_sync, Instant now);
   // Whether a Ping with this number, or a higher one, was sent on this connection.
   [[nodiscard]] bool has_sent(std::uint64_t number) const { return number <= pings_; }
-  void answered(std::uint64_t number);  // With all Pings before it.
+  void on_ping_response(std::uint64_t number);  // With all Pings before it.
 
   [[nodiscard]] Instant next_ping_at() const { return pinged_at_ + ping_interval_; }
   // These are of the last connection if there is none.
@@ -41,7 +41,7 @@ class StandbyLink {
   Instant last_frame_at_;
   Instant pinged_at_;
   std::uint64_t pings_ = 0;  // Of this connection.
-  std::deque<Sent> unanswered_;
+  std::deque<Sent> pending_pings_;
   Instant promised_at_;
 };
 

@@ -38,7 +38,7 @@ Result<void> StandbyReplay::apply(SharedText&& bytes) {
   return {};
 }
 
-Result<StateDigest> StandbyReplay::digest_like(const StateDigest& theirs) const {
+Result<StateDigest> StandbyReplay::matching_digest(const StateDigest& theirs) const {
   if (theirs.lsn != end_.lsn) return failure("a digest came where it does not belong");
   StateDigest ours = theirs;
   ours.digest = state_.digest(ours.first_session, ours.last_session);

@@ -26,7 +26,7 @@ class StandbyReplay {
   Result<void> receive(Records&& records);
   // That of the same part here; it is an error if it is of another position. If it is not the same
   // as the primary's, this State is not what the log says.
-  [[nodiscard]] Result<StateDigest> digest_like(const StateDigest& theirs) const;
+  [[nodiscard]] Result<StateDigest> matching_digest(const StateDigest& theirs) const;
   void receive(const Ping& ping);
   void local(Lsn written, Lsn flushed);
 

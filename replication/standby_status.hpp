@@ -12,7 +12,7 @@ struct StandbyStatus {
   bool greeting = false;  // It has sent a Hello that is not answered yet.
   bool in_sync = false;   // The last primary has said so last.
   bool differs = false;   // Its State is not what the log says: it needs a full sync.
-  Instant heard_at;       // The last frame of a primary. Zero: none yet.
+  Instant last_frame_at;  // The last frame of a primary. Zero: none yet.
   bool flushed = true;    // All of its log is on its disk.
 };
 

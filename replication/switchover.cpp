@@ -13,17 +13,17 @@ void Switchover::begin(Instant now) {
 }
 
 bool Switchover::receive(const HandOver& message) {
-  if (message.say == HandOver::Say::asked) {
+  if (message.kind == HandOver::Kind::asked) {
     is_requested_ = true;
     return true;
   }
   if (phase_ != Phase::offered) return false;
-  if (message.say == HandOver::Say::taken) {
+  if (message.kind == HandOver::Kind::taken) {
     phase_ = Phase::accepted;
     successor_begin_ = message.end;
     return true;
   }
-  if (message.say != HandOver::Say::declined) return false;
+  if (message.kind != HandOver::Kind::declined) return false;
   phase_ = Phase::none;
   failure_ = "The standby does not lead: " + message.text;
   return true;

@@ -52,8 +52,8 @@ Result<void> GatewayProbe::start() {
     if (auto opened = open(ping); !opened) return opened;
     receive(ping);
   }
-  ask();
-  ask_later();
+  send_pings();
+  schedule_pings();
   return {};
 }
 
@@ -82,18 +82,18 @@ void GatewayProbe::stop() {
 
 // ---------------------------------------------------------------- ask
 
-void GatewayProbe::ask_later() {
+void GatewayProbe::schedule_pings() {
   timer_.expires_after(config_.interval);
   timer_.async_wait([this](const asio::error_code& error) {
     if (error || stopped_) return;
-    tell();
-    ask();
-    ask_later();
+    log_change();
+    send_pings();
+    schedule_pings();
   });
 }
 
 // What cannot be sent is not answered: an unreachable network is one that is silent.
-void GatewayProbe::ask() {
+void GatewayProbe::send_pings() {
   sent_.push_back({++number_, callbacks_.now()});
   if (sent_.size() > kSentKept) sent_.pop_front();
   for (const asio::ip::address& gateway : gateways_) {
@@ -105,16 +105,16 @@ void GatewayProbe::ask() {
   }
 }
 
-bool GatewayProbe::answers() const {
+bool GatewayProbe::responds() const {
   return !record_.since().is_never() &&
-         callbacks_.now() - record_.answered_at() <= config_.gap + config_.interval;
+         callbacks_.now() - record_.responded_at() <= config_.gap + config_.interval;
 }
 
-void GatewayProbe::tell() {
+void GatewayProbe::log_change() {
   // At the start the first answer is on its way.
-  if (number_ * config_.interval <= config_.gap || answers() == told_answers_) return;
-  told_answers_ = !told_answers_;
-  callbacks_.warn(told_answers_
+  if (number_ * config_.interval <= config_.gap || responds() == logged_responding_) return;
+  logged_responding_ = !logged_responding_;
+  callbacks_.warn(logged_responding_
                       ? "a gateway answers again (failover.gateway)"
                       : "no gateway answers (failover.gateway): this node may be cut off");
 }
@@ -140,18 +140,18 @@ void GatewayProbe::read(PingSocket& ping) {
     if (count < 0 && errno == EINTR) continue;
     if (count < 0) return;
     from.resize(size);
-    const bool asked =
+    const bool is_gateway =
         std::find(gateways_.begin(), gateways_.end(), from.address()) != gateways_.end();
     const auto number = read_echo_reply(ping.family, config_.nonce,
                                         ByteView(input.data(), static_cast<std::size_t>(count)));
-    if (asked && number) take(*number);
+    if (is_gateway && number) on_reply(*number);
   }
 }
 
-void GatewayProbe::take(std::uint64_t number) {
+void GatewayProbe::on_reply(std::uint64_t number) {
   const auto sent = std::find_if(sent_.begin(), sent_.end(),
                                  [number](const Sent& one) { return one.number == number; });
-  if (sent != sent_.end()) record_.answered(sent->at);
+  if (sent != sent_.end()) record_.on_response(sent->at);
 }
 
 }  // namespace tandemq

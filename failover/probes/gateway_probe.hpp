@@ -46,7 +46,7 @@ class GatewayProbe {
   void stop();
 
   [[nodiscard]] const GatewayRecord& record() const { return record_; }
-  [[nodiscard]] bool answers() const;  // Without a gap until now.
+  [[nodiscard]] bool responds() const;  // Without a gap until now.
 
  private:
   static constexpr std::size_t kSentKept = 64;
@@ -61,12 +61,12 @@ class GatewayProbe {
   };
 
   Result<void> open(PingSocket& ping);
-  void ask();
-  void ask_later();
+  void send_pings();
+  void schedule_pings();
   void receive(PingSocket& ping);
   void read(PingSocket& ping);
-  void take(std::uint64_t number);
-  void tell();
+  void on_reply(std::uint64_t number);
+  void log_change();
 
   asio::io_context& io_;
   const Config config_;
@@ -77,8 +77,8 @@ class GatewayProbe {
                                      PingSocket{{}, EchoFamily::v6}};
   asio::steady_timer timer_;
   std::uint64_t number_ = 0;
-  std::deque<Sent> sent_;     // The last ones.
-  bool told_answers_ = true;  // What the log says.
+  std::deque<Sent> sent_;          // The last ones.
+  bool logged_responding_ = true;  // What the log says.
   bool stopped_ = false;
 };
 

@@ -3,10 +3,10 @@
 namespace tandemq {
 
 // A late answer to an older request fills no gap: the time for that is over.
-void GatewayRecord::answered(Instant sent_at) {
-  if (sent_at <= answered_at_) return;
-  if (since_.is_never() || sent_at - answered_at_ > gap_) since_ = sent_at;
-  answered_at_ = sent_at;
+void GatewayRecord::on_response(Instant sent_at) {
+  if (sent_at <= responded_at_) return;
+  if (since_.is_never() || sent_at - responded_at_ > gap_) since_ = sent_at;
+  responded_at_ = sent_at;
 }
 
 }  // namespace tandemq

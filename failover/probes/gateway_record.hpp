@@ -14,14 +14,14 @@ class GatewayRecord {
   // Between two requests that were answered there may be so much.
   explicit GatewayRecord(Milliseconds gap) : gap_(gap) {}
 
-  void answered(Instant sent_at);
+  void on_response(Instant sent_at);
 
-  [[nodiscard]] Instant answered_at() const { return answered_at_; }  // Zero: never.
-  [[nodiscard]] Instant since() const { return since_; }              // Without a gap.
+  [[nodiscard]] Instant responded_at() const { return responded_at_; }  // Zero: never.
+  [[nodiscard]] Instant since() const { return since_; }                // Without a gap.
 
  private:
   const Milliseconds gap_;
-  Instant answered_at_;
+  Instant responded_at_;
   Instant since_ = Instant::never();
 };
 

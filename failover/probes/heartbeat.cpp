@@ -11,26 +11,27 @@ void Heartbeat::set_secrets(const std::vector<std::string>& secrets) {
   signs_with_ = 0;
 }
 
-std::string Heartbeat::beat(const Beat& about_us, Instant now) {
+std::string Heartbeat::beat(const Beat& own_state, Instant now) {
   HeartbeatFrame frame;
   frame.cluster = us_.cluster;
   frame.node = us_.node;
   frame.number = {us_.incarnation, ++sequence_};
-  if (peer_) frame.answers = peer_->number;
+  if (peer_) frame.replies_to = peer_->number;
   if (const auto unconfirmed = std::exchange(unconfirmed_, std::nullopt))
-    frame.answers = *unconfirmed;
-  frame.term = about_us.term;
-  frame.leads = about_us.leads;
-  frame.in_sync = about_us.in_sync;
-  frame.outdated = about_us.outdated;
-  frame.asks = about_us.asks;
-  if (noted_.incarnation == frame.answers.incarnation) frame.noted = noted_.sequence;
+    frame.replies_to = *unconfirmed;
+  frame.term = own_state.term;
+  frame.leads = own_state.leads;
+  frame.in_sync = own_state.in_sync;
+  frame.outdated = own_state.outdated;
+  frame.outdate_request = own_state.outdate_request;
+  if (confirmed_.incarnation == frame.replies_to.incarnation)
+    frame.outdate_ack = confirmed_.sequence;
   sent_.push_back({sequence_, now});
   if (sent_.size() > kSentKept) sent_.pop_front();
   return codecs_[signs_with_].encode(frame);
 }
 
-Result<Heartbeat::Taken> Heartbeat::take(ByteView bytes, Instant now) {
+Result<Heartbeat::Receipt> Heartbeat::on_datagram(ByteView bytes, Instant now) {
   auto frame = codecs_[signs_with_].decode(bytes);
   for (std::size_t i = 0; !frame && i < codecs_.size(); ++i)
     if (i != signs_with_ && (frame = codecs_[i].decode(bytes))) signs_with_ = i;
@@ -39,39 +40,41 @@ Result<Heartbeat::Taken> Heartbeat::take(ByteView bytes, Instant now) {
   if (frame->node == us_.node)
     return failure("it bears the node.id of this node: does heartbeat.peer name this node itself?");
   const bool known = peer_ && peer_->number.incarnation == frame->number.incarnation;
-  if (known && frame->number.sequence <= peer_->number.sequence) return Taken{};
-  const Number& answers = frame->answers;
+  if (known && frame->number.sequence <= peer_->number.sequence) return Receipt{};
+  const Number& replies_to = frame->replies_to;
   // Of a new process only what answers as much as the last one did: it may have been recorded.
-  const bool is_ours = answers.incarnation == us_.incarnation && answers.sequence <= sequence_;
-  if (!is_ours || (!known && answers.sequence < std::max<std::uint64_t>(1, answered_))) {
+  const bool is_ours =
+      replies_to.incarnation == us_.incarnation && replies_to.sequence <= sequence_;
+  if (!is_ours || (!known && replies_to.sequence < std::max<std::uint64_t>(1, replied_to_))) {
     unconfirmed_ = frame->number;
-    return Taken{false, true};
+    return Receipt{false, true};
   }
   peer_ = *frame;
-  heard_at_ = now;
-  meet(answers.sequence);
-  return Taken{true, false};
+  received_at_ = now;
+  record_round_trip(replies_to.sequence);
+  return Receipt{true, false};
 }
 
-void Heartbeat::meet(std::uint64_t sequence) {
-  answered_ = std::max(answered_, sequence);
+void Heartbeat::record_round_trip(std::uint64_t sequence) {
+  replied_to_ = std::max(replied_to_, sequence);
   const auto sent =
       std::lower_bound(sent_.begin(), sent_.end(), sequence,
                        [](const Sent& one, std::uint64_t wanted) { return one.sequence < wanted; });
-  if (sent != sent_.end() && sent->sequence == sequence) met_at_ = std::max(met_at_, sent->at);
+  if (sent != sent_.end() && sent->sequence == sequence)
+    round_trip_at_ = std::max(round_trip_at_, sent->at);
 }
 
-bool Heartbeat::is_asked(Term term) const {
-  if (!peer_ || !peer_->leads || peer_->asks == 0 || peer_->term != term) return false;
-  return noted_ != Number{peer_->number.incarnation, peer_->asks};
+bool Heartbeat::is_outdate_requested(Term term) const {
+  if (!peer_ || !peer_->leads || peer_->outdate_request == 0 || peer_->term != term) return false;
+  return confirmed_ != Number{peer_->number.incarnation, peer_->outdate_request};
 }
 
-void Heartbeat::note() {
-  if (peer_) noted_ = {peer_->number.incarnation, peer_->asks};
+void Heartbeat::confirm_outdated() {
+  if (peer_) confirmed_ = {peer_->number.incarnation, peer_->outdate_request};
 }
 
-bool Heartbeat::has_noted(std::uint64_t loss) const {
-  return peer_ && loss != 0 && peer_->noted == loss;
+bool Heartbeat::has_confirmed_outdated(std::uint64_t loss) const {
+  return peer_ && loss != 0 && peer_->outdate_ack == loss;
 }
 
 }  // namespace tandemq

@@ -36,13 +36,13 @@ std::string HeartbeatCodec::encode(const HeartbeatFrame& frame) {
   writer.u64(frame.cluster);
   writer.u64(frame.node);
   write(writer, frame.number);
-  write(writer, frame.answers);
+  write(writer, frame.replies_to);
   writer.u64(frame.term.counter);
   writer.u64(frame.term.node);
   writer.u8(static_cast<std::uint8_t>((frame.leads ? kLeads : 0) | (frame.in_sync ? kInSync : 0) |
                                       (frame.outdated ? kOutdated : 0)));
-  writer.u64(frame.asks);
-  writer.u64(frame.noted);
+  writer.u64(frame.outdate_request);
+  writer.u64(frame.outdate_ack);
   hmac_.add(bytes);
   const auto tag = hmac_.finish();
   writer.bytes(ByteView(tag.data(), tag.size()));
@@ -56,25 +56,25 @@ Result<HeartbeatFrame> HeartbeatCodec::decode(ByteView bytes) {
   if (version != kHeartbeatVersion)
     return failure("it has version {}, this node knows {}", version, kHeartbeatVersion);
   if (bytes.size() != kHeartbeatSize) return failure("its size is wrong");
-  const ByteView said = bytes.substr(0, kHeartbeatSize - kSha256Size);
-  hmac_.add(said);
+  const ByteView signed_part = bytes.substr(0, kHeartbeatSize - kSha256Size);
+  hmac_.add(signed_part);
   const auto tag = hmac_.finish();
-  if (!equal_in_constant_time(ByteView(tag.data(), tag.size()), bytes.substr(said.size())))
+  if (!equal_in_constant_time(ByteView(tag.data(), tag.size()), bytes.substr(signed_part.size())))
     return failure("its sender does not have the secret of this node (replication.secret_file)");
-  Reader reader(said.substr(kMagic.size() + 1));
+  Reader reader(signed_part.substr(kMagic.size() + 1));
   HeartbeatFrame frame;
   frame.cluster = reader.u64();
   frame.node = reader.u64();
   frame.number = read_number(reader);
-  frame.answers = read_number(reader);
+  frame.replies_to = read_number(reader);
   frame.term.counter = reader.u64();
   frame.term.node = reader.u64();
   const std::uint8_t flags = reader.u8();
   frame.leads = (flags & kLeads) != 0;
   frame.in_sync = (flags & kInSync) != 0;
   frame.outdated = (flags & kOutdated) != 0;
-  frame.asks = reader.u64();
-  frame.noted = reader.u64();
+  frame.outdate_request = reader.u64();
+  frame.outdate_ack = reader.u64();
   if (flags > (kLeads | kInSync | kOutdated)) return failure("it has unknown flags");
   return frame;
 }

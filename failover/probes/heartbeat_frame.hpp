@@ -37,13 +37,13 @@ struct HeartbeatFrame {
   std::uint64_t cluster = 0;
   std::uint64_t node = 0;  // As in a Term.
   Number number;
-  Number answers;  // The last one that the sender has taken.
-  Term term;       // In which it leads, or the highest that it has seen.
+  Number replies_to;  // The last one that the sender has taken.
+  Term term;          // In which it leads, or the highest that it has seen.
   bool leads = false;
   bool in_sync = false;
   bool outdated = false;
-  std::uint64_t asks = 0;   // See Beat.
-  std::uint64_t noted = 0;  // The same of the node whose datagram it answers.
+  std::uint64_t outdate_request = 0;  // See Beat.
+  std::uint64_t outdate_ack = 0;      // The same of the node whose datagram it answers.
   bool operator==(const HeartbeatFrame&) const = default;
 };
 

@@ -58,8 +58,8 @@ std::uint16_t HeartbeatSocket::port() const {
 
 // ---------------------------------------------------------------- say
 
-void HeartbeatSocket::tell() {
-  if (!stopped_ && peer_ && callbacks_.about_us() != said_) send();
+void HeartbeatSocket::send_if_changed() {
+  if (!stopped_ && peer_ && callbacks_.own_state() != last_sent_) send();
 }
 
 void HeartbeatSocket::send_later() {
@@ -73,9 +73,9 @@ void HeartbeatSocket::send_later() {
 
 void HeartbeatSocket::send() {
   if (!peer_) return resolve();
-  said_ = callbacks_.about_us();
+  last_sent_ = callbacks_.own_state();
   asio::error_code lost;  // As a datagram may be on its way.
-  socket_.send_to(asio::buffer(heartbeat_.beat(said_, callbacks_.now())), *peer_, 0, lost);
+  socket_.send_to(asio::buffer(heartbeat_.beat(last_sent_, callbacks_.now())), *peer_, 0, lost);
 }
 
 void HeartbeatSocket::resolve() {
@@ -111,26 +111,26 @@ void HeartbeatSocket::receive() {
   socket_.async_receive_from(asio::buffer(input_), sender_,
                              [this](const asio::error_code& error, std::size_t size) {
                                if (stopped_) return;
-                               if (!error) take(ByteView(input_.data(), size));
+                               if (!error) on_datagram(ByteView(input_.data(), size));
                                if (!stopped_) receive();
                              });
 }
 
-void HeartbeatSocket::take(ByteView bytes) {
-  const auto taken = heartbeat_.take(bytes, callbacks_.now());
-  if (!taken)
+void HeartbeatSocket::on_datagram(ByteView bytes) {
+  const auto receipt = heartbeat_.on_datagram(bytes, callbacks_.now());
+  if (!receipt)
     return warn(fmt::format("heartbeat: a datagram from {} is not taken: {}",
-                            sender_.address().to_string(), taken.error().text));
-  if (taken->answers) send();
-  if (taken->counts) callbacks_.received();
+                            sender_.address().to_string(), receipt.error().text));
+  if (receipt->needs_reply) send();
+  if (receipt->counts) callbacks_.received();
 }
 
-void HeartbeatSocket::warn(const std::string& sentence) {
+void HeartbeatSocket::warn(const std::string& message) {
   const Instant now = callbacks_.now();
-  if (sentence == warned_ && now - warned_at_ < kWarnEvery) return;
-  warned_ = sentence;
+  if (message == warned_ && now - warned_at_ < kWarnEvery) return;
+  warned_ = message;
   warned_at_ = now;
-  callbacks_.warn(sentence);
+  callbacks_.warn(message);
 }
 
 }  // namespace tandemq

@@ -30,7 +30,7 @@ class HeartbeatSocket {
   };
   struct Callbacks {
     std::function<Instant()> now;
-    std::function<Beat()> about_us;
+    std::function<Beat()> own_state;
     std::function<void()> received;  // From the peer; see heartbeat().
     std::function<void(const std::string&)> warn;
   };
@@ -41,7 +41,7 @@ class HeartbeatSocket {
   Result<void> start();
   void stop();
   // Says what has changed since it was said last, if anything has.
-  void tell();
+  void send_if_changed();
   // Says it now, as an answer.
   void send();
 
@@ -53,8 +53,8 @@ class HeartbeatSocket {
   void resolve();
   void send_later();
   void receive();
-  void take(ByteView bytes);
-  void warn(const std::string& sentence);
+  void on_datagram(ByteView bytes);
+  void warn(const std::string& message);
 
   const Config config_;
   Heartbeat heartbeat_;
@@ -65,7 +65,7 @@ class HeartbeatSocket {
   std::optional<asio::ip::udp::endpoint> peer_;  // Nothing: its name has no address yet.
   bool resolving_ = false;
   bool stopped_ = false;
-  Beat said_;
+  Beat last_sent_;
   asio::ip::udp::endpoint sender_;
   std::array<char, 2 * kHeartbeatSize> input_{};  // A longer datagram is cut, and refused.
   std::string warned_;

@@ -19,7 +19,7 @@ Reach reach_of(const Facts& facts, const Settings& settings, Instant now) {
   if (is_gone(facts.carrier_gone_at, kCarrierGone, now)) return Reach::none;
   if (is_gone(facts.address_gone_at, kAddressGone, now)) return Reach::lost;
   const bool answers =
-      !facts.gateway_since.is_never() && now - facts.gateway_at < settings.silent_after;
+      !facts.gateway_since.is_never() && now - facts.gateway_at < settings.heartbeat_timeout;
   return answers ? Reach::gateway : Reach::carrier;
 }
 
@@ -27,7 +27,7 @@ Reach reach_of(const Facts& facts, const Settings& settings, Instant now) {
 bool lacks_reach(const Facts& facts, const Settings& settings, Instant now) {
   const Reach reach = reach_of(facts, settings, now);
   if (reach == Reach::carrier)
-    return facts.has_gateways && now - facts.awake_since >= settings.silent_after;
+    return facts.has_gateways && now - facts.awake_since >= settings.heartbeat_timeout;
   return reach < Reach::carrier;
 }
 
@@ -36,7 +36,7 @@ bool reaches_more(const Facts& facts, const Settings& settings, std::string_view
   Reach ours = reach_of(facts, settings, now);
   if (!facts.address_gone_at.is_never()) ours = std::min(ours, Reach::lost);
   if (!facts.carrier_gone_at.is_never()) ours = Reach::none;
-  if (ours == Reach::gateway && now - facts.gateway_since < kSteady) ours = Reach::carrier;
+  if (ours == Reach::gateway && now - facts.gateway_since < kSteadyTime) ours = Reach::carrier;
   const auto* const found = std::find(kReaches.begin(), kReaches.end(), theirs);
   return found != kReaches.end() && found < kReaches.begin() + static_cast<int>(ours);
 }

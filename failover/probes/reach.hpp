@@ -31,7 +31,7 @@ inline constexpr Milliseconds kAddressGone = 400ms;
 // move for that, so a standby counts a gateway only after it has answered for this long without a
 // gap. A needless move costs clients 0.2 s, waiting for a gateway that has just come back all of
 // it.
-inline constexpr Milliseconds kSteady = 1s;
+inline constexpr Milliseconds kSteadyTime = 1s;
 
 Reach reach_of(const Facts& facts, const Settings& settings, Instant now);
 // Of a primary: less than there could be.

@@ -26,7 +26,7 @@ namespace fs = std::filesystem;
 constexpr mode_t kFileMode = 0644;
 constexpr std::string_view kYes = "1\n";
 constexpr std::string_view kNo = "0\n";
-constexpr Milliseconds kLookEvery = 5ms;
+constexpr Milliseconds kLeavePollInterval = 5ms;
 constexpr std::string_view kVrrpSocket = ":0070";  // IP protocol 112, in hexadecimal.
 constexpr const char* kRoleKey = "vip.role_file";
 constexpr const char* kClaimKey = "vip.claim_file";
@@ -45,7 +45,7 @@ Result<void> replace(const char* key, const std::string& path, std::string_view 
       named(key, path), result.error().text, fs::path(path).parent_path().string());
 }
 
-bool says_yes(const std::string& path) {
+bool allows_vip(const std::string& path) {
   std::string line;
   std::ifstream file(path);
   return std::getline(file, line) && line + "\n" == kYes;
@@ -105,10 +105,10 @@ Result<Vip> Vip::open(const VipConfig& config) {
           "vip.address = '{}': expected an IPv4 or IPv6 address, with or without a /prefix", text);
     vip.addresses_.push_back(*address);
   }
-  vip.says_held_ = says_yes(config.role_file);
-  if (auto said = vip.set_role(vip.says_held_); !said) return tl::unexpected(said.error());
-  const int claim = vip.says_held_ ? -failover::VipBid::kClaim : 0;
-  if (auto said = vip.set_claim(claim); !said) return tl::unexpected(said.error());
+  vip.was_held_ = allows_vip(config.role_file);
+  if (auto written = vip.set_role(vip.was_held_); !written) return tl::unexpected(written.error());
+  const int claim = vip.was_held_ ? -failover::VipBid::kClaim : 0;
+  if (auto written = vip.set_claim(claim); !written) return tl::unexpected(written.error());
   return vip;
 }
 
@@ -120,7 +120,7 @@ Result<void> Vip::set_claim(int claim) {
   return replace(kClaimKey, claim_file_, fmt::format("{}\n", claim));
 }
 
-std::optional<Vip::Sight> Vip::look() const {
+std::optional<Vip::Presence> Vip::observe() const {
   if (addresses_.empty()) return std::nullopt;
   const auto here = interface_addresses();
   if (!here) return std::nullopt;
@@ -140,21 +140,21 @@ std::optional<Vip::Sight> Vip::look() const {
       if (one.running) ++running;
     }
   }
-  return Sight{found > 0, found >= addresses_.size(), beside == 0 || running > 0,
-               role_file_.empty() || !vrrp_sockets().empty()};
+  return Presence{found > 0, found >= addresses_.size(), beside == 0 || running > 0,
+                  role_file_.empty() || !vrrp_sockets().empty()};
 }
 
 void leave_address(const VipConfig& config) {
-  if (!says_yes(config.role_file)) return;
+  if (!allows_vip(config.role_file)) return;
   auto vip = Vip::open(config);
   if (!vip) return;
   const auto until = std::chrono::steady_clock::now() + failover::VipBid::kYieldTime;
   const auto is_gone = [&vip] {
-    const auto sight = vip->look();
-    return sight && !sight->any;
+    const auto presence = vip->observe();
+    return presence && !presence->any;
   };
   while (!is_gone() && std::chrono::steady_clock::now() < until)
-    std::this_thread::sleep_for(kLookEvery);
+    std::this_thread::sleep_for(kLeavePollInterval);
   static_cast<void>(vip->set_role(false));  // The next start says what is wrong with the file.
 }
 

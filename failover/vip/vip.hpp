@@ -43,8 +43,8 @@ class Vip {
   Result<void> set_claim(int claim);
 
   // The role file said 1 when this was opened.
-  [[nodiscard]] bool says_held() const { return says_held_; }
-  struct Sight {
+  [[nodiscard]] bool was_held() const { return was_held_; }
+  struct Presence {
     bool any = false;  // One of the virtual addresses is on this machine, its interface up or down.
     bool all = false;  // All are.
     bool carrier = true;     // Of the interfaces in their network.
@@ -52,7 +52,7 @@ class Vip {
   };
   // Empty without vip.address, and if the addresses cannot be read. Under systemd this needs
   // AF_NETLINK.
-  [[nodiscard]] std::optional<Sight> look() const;
+  [[nodiscard]] std::optional<Presence> observe() const;
 
  private:
   Vip() = default;
@@ -60,7 +60,7 @@ class Vip {
   std::string role_file_;
   std::string claim_file_;
   std::vector<IpAddress> addresses_;
-  bool says_held_ = false;
+  bool was_held_ = false;
 };
 
 // At the end of the process: waits until the other node has taken the address, at most for

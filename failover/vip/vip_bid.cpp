@@ -9,7 +9,7 @@ void VipBid::begin(bool held, Instant now) {
 
 // A new primary claims until the other node follows it: that one may hang and keep the address, and
 // with equal bids one late advertisement would give it back.
-void VipBid::take(Role role) {
+void VipBid::on_role_changed(Role role) {
   const bool serves = traits_of(role).may_hold_vip;
   const bool begins = role == Role::promoting || (serves && !serves_);
   claims_ = (begins || (claims_ && serves)) && role != Role::paired;
@@ -23,7 +23,7 @@ void VipBid::stop(bool heir) {
 }
 
 // One that is about to lead keeps the address.
-void VipBid::look(std::optional<bool> here, Instant now) {
+void VipBid::on_presence(std::optional<bool> here, Instant now) {
   if (!claims_ && (here == false || now - began_at_ >= kYieldTime)) yields_ = false;
 }
 

@@ -22,11 +22,11 @@ class VipBid {
 
   // `held`: the role file still says 1, from a run of this node that crashed or was handed over.
   void begin(bool held, Instant now);
-  void take(Role role);
+  void on_role_changed(Role role);
   // The run of this node is over. `heir`: the other node leads, or will.
   void stop(bool heir);
   // Whether the address is on this machine; nothing: unknown.
-  void look(std::optional<bool> here, Instant now);
+  void on_presence(std::optional<bool> here, Instant now);
 
   [[nodiscard]] bool may_hold() const { return serves_ || yields_; }  // The role file.
   [[nodiscard]] int claim() const {                                   // The claim file.

@@ -20,14 +20,14 @@ VipCommand::VipCommand(asio::io_context& io, std::vector<std::string> words,
       io_(io),
       command_(io) {}
 
-void VipCommand::run(Deed deed) {
+void VipCommand::run(Verb verb) {
   retry_ = nullptr;
   pause_ = {};
   if (command_.is_running()) {
-    next_ = deed;
+    next_ = verb;
     return;
   }
-  start(deed);
+  start(verb);
 }
 
 bool VipCommand::is_busy() const {
@@ -36,18 +36,18 @@ bool VipCommand::is_busy() const {
 
 // The next one begins before the end of this one is reported, so that the callback sees that more
 // follows.
-void VipCommand::start(Deed deed) {
+void VipCommand::start(Verb verb) {
   std::vector<std::string> words = words_;
-  words.emplace_back(name_of(deed));
+  words.emplace_back(name_of(verb));
   words.insert(words.end(), addresses_.begin(), addresses_.end());
-  command_.run(words, timeout_, [this, deed](const CommandEnd& end) {
+  command_.run(words, timeout_, [this, verb](const CommandExit& end) {
     const Ended ended = ended_;  // It may let go of us.
     if (const auto next = std::exchange(next_, std::nullopt)) {
       start(*next);
-    } else if (deed == Deed::take && !end.succeeded) {
+    } else if (verb == Verb::take && !end.succeeded) {
       repeat_take();
     }
-    ended(deed, end);
+    ended(verb, end);
   });
 }
 
@@ -57,12 +57,12 @@ void VipCommand::repeat_take() {
   retry_->async_wait([this, timer = std::weak_ptr(retry_)](const asio::error_code&) {
     if (timer.expired()) return;  // Also if the handler was queued already.
     retry_ = nullptr;
-    start(Deed::take);
+    start(Verb::take);
   });
 }
 
-const char* name_of(VipCommand::Deed deed) {
-  return deed == VipCommand::Deed::take ? "take" : "release";
+const char* name_of(VipCommand::Verb verb) {
+  return verb == VipCommand::Verb::take ? "take" : "release";
 }
 
 }  // namespace tandemq

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "base/time.hpp"
-#include "failover/outside_command.hpp"
+#include "failover/external_command.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -23,8 +23,8 @@ namespace tandemq {
 
 class VipCommand {
  public:
-  enum class Deed : std::uint8_t { take, release };
-  using Ended = std::function<void(Deed, const CommandEnd&)>;
+  enum class Verb : std::uint8_t { take, release };
+  using Ended = std::function<void(Verb, const CommandExit&)>;
   // A cloud's interface answers within seconds, or not at all.
   static constexpr Milliseconds kTimeout = 10s;
 
@@ -32,25 +32,25 @@ class VipCommand {
   VipCommand(asio::io_context& io, std::vector<std::string> words,
              std::vector<std::string> addresses, Ended ended, Milliseconds timeout = kTimeout);
 
-  void run(Deed deed);
+  void run(Verb verb);
   // Something runs or waits.
   [[nodiscard]] bool is_busy() const;
 
  private:
-  void start(Deed deed);
+  void start(Verb verb);
   void repeat_take();
 
   std::vector<std::string> words_;
   std::vector<std::string> addresses_;
   Ended ended_;
   Milliseconds timeout_;
-  std::optional<Deed> next_;
+  std::optional<Verb> next_;
   asio::io_context& io_;
   Milliseconds pause_{};
   std::shared_ptr<asio::steady_timer> retry_;  // Null: no `take` waits to be repeated.
-  OutsideCommand command_;
+  ExternalCommand command_;
 };
 
-const char* name_of(VipCommand::Deed deed);  // "take", "release"
+const char* name_of(VipCommand::Verb verb);  // "take", "release"
 
 }  // namespace tandemq

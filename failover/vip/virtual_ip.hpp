@@ -36,7 +36,7 @@ class VirtualIp {
   // The error is for the operator.
   Result<void> open();
   // The role has changed. Writes both files again, so that a deleted file comes back.
-  void take(Role role);
+  void on_role_changed(Role role);
   // Writes the role file again, unchanged. Call it only after open() has succeeded.
   Result<void> write_role() { return files_->set_role(bid_.may_hold()); }
   // Looks for the address, ten times a second; call it more often.
@@ -59,8 +59,8 @@ class VirtualIp {
  private:
   void bid(bool served);
   void write_files();
-  bool has_or_gets_address(const std::optional<Vip::Sight>& sight, Instant now);
-  void complain();
+  bool has_or_gets_address(const std::optional<Vip::Presence>& presence, Instant now);
+  void log_mismatch();
 
   const VipConfig config_;
   const bool has_command_;
@@ -68,7 +68,7 @@ class VirtualIp {
   VipCommand command_;
   std::optional<Vip> files_;
   VipBid bid_;
-  Instant looked_at_;
+  Instant polled_at_;
   std::optional<bool> here_;
   Instant carrier_gone_at_ = Instant::never();
   Instant address_gone_at_ = Instant::never();

@@ -13,7 +13,7 @@ namespace tandemq {
 namespace {
 
 using Outcome = tl::expected<WitnessOutcome, EtcdRefusal>;
-using Answer = tl::expected<Json, EtcdRefusal>;
+using Reply = tl::expected<Json, EtcdRefusal>;
 
 constexpr int kOk = 200;
 constexpr int kUnauthorised = 401;
@@ -52,15 +52,15 @@ std::string reason_in(const Json& json, const std::string& body) {
 }
 
 // The object of an answer that etcd has given.
-Answer parse_answer(const HttpResponse& answer) {
-  Json json = parse_json(answer.body).value_or(Json());
-  if (answer.status != kOk) {
-    const std::string reason = reason_in(json, answer.body);
+Reply parse_reply(const HttpResponse& reply) {
+  Json json = parse_json(reply.body).value_or(Json());
+  if (reply.status != kOk) {
+    const std::string reason = reason_in(json, reply.body);
     // A token is also refused when users or rights have changed since it was given.
-    const bool token = answer.status == kUnauthorised ||
+    const bool token = reply.status == kUnauthorised ||
                        reason.find("revision of auth store is old") != std::string::npos;
     const bool full = reason.find("database space exceeded") != std::string::npos;
-    return refusal(fmt::format("HTTP {}: {}", answer.status, reason), token, full);
+    return refusal(fmt::format("HTTP {}: {}", reply.status, reason), token, full);
   }
   const Json* header = find(json, "header", Json::value_t::object);
   if (header == nullptr || revision_in(*header, "revision") == 0)
@@ -120,7 +120,7 @@ Outcome parse_entry(const Json& responses, const std::string& key, bool conflict
     entry.revision = revision_of(holds.revision, keys);
     Result<WitnessRecord> record = parse_witness_record(holds.text);
     if (!record) return WitnessUnknown{record.error().text, entry.revision};
-    entry.record = keys == Keys::primary ? without(Struck::heir, *record) : std::move(*record);
+    entry.record = keys == Keys::primary ? without(WitnessKey::heir, *record) : std::move(*record);
   }
   if (conflict) return WitnessConflict{std::move(entry)};
   return WitnessDone{std::move(entry)};
@@ -135,7 +135,7 @@ Json put_of(const std::string& key, const WitnessRecord& record) {
                Json{{"key", encode_base64(key)}, {"value", encode_base64(witness_text(record))}}}};
 }
 
-Json stands_at(const std::string& key, std::uint64_t mod_revision) {
+Json has_revision(const std::string& key, std::uint64_t mod_revision) {
   return Json{{"key", encode_base64(key)},
               {"target", "MOD"},
               {"result", "EQUAL"},
@@ -152,9 +152,11 @@ Json unchanged_since(const std::string& key, std::uint64_t revision) {
   const std::uint64_t mod_revision = revision >> kKeysBits;
   const auto keys = static_cast<Keys>(revision & ((1U << kKeysBits) - 1));
   const std::string heir = heir_key(key);
-  if (keys == Keys::heir) return Json::array({stands_at(key, 0), stands_at(heir, mod_revision)});
+  if (keys == Keys::heir)
+    return Json::array({has_revision(key, 0), has_revision(heir, mod_revision)});
   const bool alone = keys == Keys::primary || revision == 0;
-  return Json::array({stands_at(key, mod_revision), alone ? stands_at(heir, 0) : exists(heir)});
+  return Json::array(
+      {has_revision(key, mod_revision), alone ? has_revision(heir, 0) : exists(heir)});
 }
 
 }  // namespace
@@ -177,9 +179,10 @@ HttpRequest swap_request(const std::string& key, std::uint64_t expected_revision
                      {"failure", Json::array({range_of(key), range_of(heir)})}})};
 }
 
-HttpRequest strike_request(const std::string& key, std::uint64_t expected_revision, Struck struck) {
+HttpRequest delete_request(const std::string& key, std::uint64_t expected_revision,
+                           WitnessKey removed) {
   const std::string heir = heir_key(key);
-  const std::string& lost = struck == Struck::heir ? heir : key;
+  const std::string& lost = removed == WitnessKey::heir ? heir : key;
   const Json removal = {{"request_delete_range", Json{{"key", encode_base64(lost)}}}};
   Json unchanged = unchanged_since(key, expected_revision);
   unchanged.push_back(exists(key));
@@ -194,17 +197,17 @@ HttpRequest authenticate_request(const std::string& user, const std::string& pas
   return {"/v3/auth/authenticate", json_text({{"name", user}, {"password", password}})};
 }
 
-Outcome parse_read(const HttpResponse& answer, const std::string& key) {
-  const Answer json = parse_answer(answer);
+Outcome parse_read(const HttpResponse& reply, const std::string& key) {
+  const Reply json = parse_reply(reply);
   if (!json) return tl::unexpected(json.error());
   const Json* responses = find(*json, "responses", Json::value_t::array);
   if (responses == nullptr) return refusal(kNotUnderstood);
   return parse_entry(*responses, key, false);
 }
 
-Outcome parse_change(const HttpResponse& answer, const std::string& key,
+Outcome parse_change(const HttpResponse& reply, const std::string& key,
                      const std::optional<WitnessRecord>& record) {
-  const Answer json = parse_answer(answer);
+  const Reply json = parse_reply(reply);
   if (!json) return tl::unexpected(json.error());
   const Json* responses = find(*json, "responses", Json::value_t::array);
   if (responses == nullptr) return refusal(kNotUnderstood);
@@ -220,8 +223,8 @@ Outcome parse_change(const HttpResponse& answer, const std::string& key,
       {*record, revision_of(revision_in((*json)["header"], "revision"), Keys::both)}};
 }
 
-tl::expected<std::string, EtcdRefusal> parse_token(const HttpResponse& answer) {
-  const Answer json = parse_answer(answer);
+tl::expected<std::string, EtcdRefusal> parse_token(const HttpResponse& reply) {
+  const Reply json = parse_reply(reply);
   if (!json) return tl::unexpected(json.error());
   const std::string token = string_in(*json, "token");
   const bool plain =

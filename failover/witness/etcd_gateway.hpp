@@ -22,7 +22,8 @@ HttpRequest read_request(const std::string& key);
 HttpRequest swap_request(const std::string& key, std::uint64_t expected_revision,
                          const WitnessRecord& record);
 // The same, but only deletes, which etcd also does when its database has reached its quota.
-HttpRequest strike_request(const std::string& key, std::uint64_t expected_revision, Struck struck);
+HttpRequest delete_request(const std::string& key, std::uint64_t expected_revision,
+                           WitnessKey removed);
 HttpRequest authenticate_request(const std::string& user, const std::string& password);
 
 // The server did not carry out the request, or is not etcd. Another endpoint may succeed.
@@ -33,12 +34,12 @@ struct EtcdRefusal {
 };
 
 // Unknown is an answer too: what stands there is no record.
-tl::expected<WitnessOutcome, EtcdRefusal> parse_read(const HttpResponse& answer,
+tl::expected<WitnessOutcome, EtcdRefusal> parse_read(const HttpResponse& reply,
                                                      const std::string& key);
 // Without a record: something was to be struck out.
-tl::expected<WitnessOutcome, EtcdRefusal> parse_change(const HttpResponse& answer,
+tl::expected<WitnessOutcome, EtcdRefusal> parse_change(const HttpResponse& reply,
                                                        const std::string& key,
                                                        const std::optional<WitnessRecord>& record);
-tl::expected<std::string, EtcdRefusal> parse_token(const HttpResponse& answer);
+tl::expected<std::string, EtcdRefusal> parse_token(const HttpResponse& reply);
 
 }  // namespace tandemq

@@ -26,7 +26,7 @@ constexpr std::size_t kWaitingMax = 64;  // Requests; a node has one or two.
 struct Job {
   std::optional<std::uint64_t> expected_revision;  // Nothing: a read.
   std::optional<WitnessRecord> record;             // To write; nothing: `struck` is struck out.
-  Struck struck{};
+  WitnessKey removed{};
   Witness::Callback callback;
   Clock::time_point deadline;
   std::size_t tried = 0;  // Endpoints.
@@ -37,9 +37,9 @@ struct Job {
 };
 
 // One job after the other; the first one of `jobs` is under way.
-class Lane : public std::enable_shared_from_this<Lane> {
+class EtcdQueue : public std::enable_shared_from_this<EtcdQueue> {
  public:
-  Lane(asio::io_context& io, EtcdWitnessConfig config, std::vector<HttpClient> endpoints)
+  EtcdQueue(asio::io_context& io, EtcdWitnessConfig config, std::vector<HttpClient> endpoints)
       : io_(io),
         config_(std::move(config)),
         key_(witness_key(config_.cluster)),
@@ -49,17 +49,17 @@ class Lane : public std::enable_shared_from_this<Lane> {
   void stop();
 
  private:
-  using Answer = tl::expected<HttpResponse, HttpClient::Failure>;
+  using Reply = tl::expected<HttpResponse, HttpClient::Failure>;
 
   void begin();
   void try_endpoint();
   void authenticate();
-  void on_token(const Answer& answer);
+  void on_token(const Reply& reply);
   void send();
-  void on_answer(const Answer& answer);
+  void on_reply(const Reply& reply);
   void post(const HttpRequest& request, const std::string& token,
-            void (Lane::*then)(const Answer&));
-  bool repeat(const Answer& answer);
+            void (EtcdQueue::*then)(const Reply&));
+  bool repeat(const Reply& reply);
   void refuse(const EtcdRefusal& refusal);
   void finish(WitnessOutcome outcome);
   [[nodiscard]] std::string overdue() const;
@@ -73,7 +73,7 @@ class Lane : public std::enable_shared_from_this<Lane> {
   std::deque<Job> jobs_;
 };
 
-void Lane::add(Job job) {
+void EtcdQueue::add(Job job) {
   job.deadline = Clock::now() + config_.timeout;
   if (jobs_.size() >= kWaitingMax) {
     asio::post(io_, [self = weak_from_this(), callback = std::move(job.callback)] {
@@ -84,25 +84,25 @@ void Lane::add(Job job) {
   jobs_.push_back(std::move(job));
   if (jobs_.size() > 1) return;
   asio::post(io_, [self = weak_from_this()] {
-    if (const auto lane = self.lock()) lane->begin();
+    if (const auto queue = self.lock()) queue->begin();
   });
 }
 
 // No callback is called from now on.
-void Lane::stop() {
+void EtcdQueue::stop() {
   endpoints_.clear();
   jobs_.clear();
 }
 
-void Lane::begin() {
+void EtcdQueue::begin() {
   if (!jobs_.empty()) try_endpoint();
 }
 
-std::string Lane::overdue() const {
+std::string EtcdQueue::overdue() const {
   return fmt::format("no answer from etcd within {} ms", config_.timeout.count());
 }
 
-void Lane::try_endpoint() {
+void EtcdQueue::try_endpoint() {
   Job& job = jobs_.front();
   const std::string so_far = job.failures.empty() ? "" : fmt::format(" ({})", job.failures);
   if (Clock::now() >= job.deadline) return finish(WitnessUnknown{overdue() + so_far});
@@ -113,43 +113,43 @@ void Lane::try_endpoint() {
 }
 
 // The last endpoint to be tried has all the time that is left.
-void Lane::post(const HttpRequest& request, const std::string& token,
-                void (Lane::*then)(const Answer&)) {
+void EtcdQueue::post(const HttpRequest& request, const std::string& token,
+                     void (EtcdQueue::*then)(const Reply&)) {
   const Job& job = jobs_.front();
   const auto own = Clock::now() + config_.endpoint_timeout;
   const bool is_last = job.tried + 1 == endpoints_.size();
   endpoints_[current_].post(request, token, is_last ? job.deadline : std::min(own, job.deadline),
-                            [this, then](const Answer& answer) { (this->*then)(answer); });
+                            [this, then](const Reply& reply) { (this->*then)(reply); });
 }
 
-void Lane::authenticate() {
-  post(authenticate_request(config_.user, config_.password), "", &Lane::on_token);
+void EtcdQueue::authenticate() {
+  post(authenticate_request(config_.user, config_.password), "", &EtcdQueue::on_token);
 }
 
-void Lane::on_token(const Answer& answer) {
-  if (repeat(answer)) return;
-  if (!answer) return refuse({answer.error().reason});
-  auto token = parse_token(*answer);
+void EtcdQueue::on_token(const Reply& reply) {
+  if (repeat(reply)) return;
+  if (!reply) return refuse({reply.error().reason});
+  auto token = parse_token(*reply);
   if (!token) return refuse({token.error().why});
   token_ = std::move(*token);
   try_endpoint();
 }
 
-void Lane::send() {
+void EtcdQueue::send() {
   const Job& job = jobs_.front();
   post(!job.expected_revision ? read_request(key_)
        : job.record           ? swap_request(key_, *job.expected_revision, *job.record)
-                              : strike_request(key_, *job.expected_revision, job.struck),
-       token_, &Lane::on_answer);
+                              : delete_request(key_, *job.expected_revision, job.removed),
+       token_, &EtcdQueue::on_reply);
 }
 
-void Lane::on_answer(const Answer& answer) {
+void EtcdQueue::on_reply(const Reply& reply) {
   Job& job = jobs_.front();
   const bool first = !std::exchange(job.sent, true);
-  if (repeat(answer)) return;
-  if (!answer) return refuse({answer.error().reason});
+  if (repeat(reply)) return;
+  if (!reply) return refuse({reply.error().reason});
   auto outcome =
-      job.expected_revision ? parse_change(*answer, key_, job.record) : parse_read(*answer, key_);
+      job.expected_revision ? parse_change(*reply, key_, job.record) : parse_read(*reply, key_);
   // What another endpoint was asked before may still be done.
   if (!outcome && outcome.error().full)
     return finish(WitnessUnknown{outcome.error().why, 0, first});
@@ -162,14 +162,14 @@ void Lane::on_answer(const Answer& answer) {
 }
 
 // A server that was restarted has given up the connection; that says nothing about the server.
-bool Lane::repeat(const Answer& answer) {
+bool EtcdQueue::repeat(const Reply& reply) {
   Job& job = jobs_.front();
-  if (answer || !answer.error().stale_connection || std::exchange(job.repeated, true)) return false;
+  if (reply || !reply.error().stale_connection || std::exchange(job.repeated, true)) return false;
   try_endpoint();
   return true;
 }
 
-void Lane::refuse(const EtcdRefusal& refusal) {
+void EtcdQueue::refuse(const EtcdRefusal& refusal) {
   Job& job = jobs_.front();
   if (refusal.needs_token && !token_.empty()) {
     token_.clear();
@@ -183,7 +183,7 @@ void Lane::refuse(const EtcdRefusal& refusal) {
   try_endpoint();
 }
 
-void Lane::finish(WitnessOutcome outcome) {
+void EtcdQueue::finish(WitnessOutcome outcome) {
   const auto self = shared_from_this();  // The callback may let go of us.
   const Witness::Callback callback = std::move(jobs_.front().callback);
   jobs_.pop_front();
@@ -194,15 +194,15 @@ void Lane::finish(WitnessOutcome outcome) {
 
 class EtcdWitness final : public Witness {
  public:
-  explicit EtcdWitness(std::shared_ptr<Lane> lane) : lane_(std::move(lane)) {}
-  ~EtcdWitness() override { lane_->stop(); }
+  explicit EtcdWitness(std::shared_ptr<EtcdQueue> queue) : queue_(std::move(queue)) {}
+  ~EtcdWitness() override { queue_->stop(); }
   EtcdWitness(const EtcdWitness&) = delete;
   EtcdWitness& operator=(const EtcdWitness&) = delete;
 
   void read(Callback callback) override {
     Job job;
     job.callback = std::move(callback);
-    lane_->add(std::move(job));
+    queue_->add(std::move(job));
   }
   void swap(std::uint64_t expected_revision, const WitnessRecord& record,
             Callback callback) override {
@@ -210,18 +210,18 @@ class EtcdWitness final : public Witness {
     job.expected_revision = expected_revision;
     job.record = record;
     job.callback = std::move(callback);
-    lane_->add(std::move(job));
+    queue_->add(std::move(job));
   }
-  void strike(std::uint64_t expected_revision, Struck struck, Callback callback) override {
+  void remove_key(std::uint64_t expected_revision, WitnessKey removed, Callback callback) override {
     Job job;
     job.expected_revision = expected_revision;
-    job.struck = struck;
+    job.removed = removed;
     job.callback = std::move(callback);
-    lane_->add(std::move(job));
+    queue_->add(std::move(job));
   }
 
  private:
-  std::shared_ptr<Lane> lane_;
+  std::shared_ptr<EtcdQueue> queue_;
 };
 
 }  // namespace
@@ -243,7 +243,8 @@ Result<std::unique_ptr<Witness>> make_etcd_witness(asio::io_context& io,
   }
   std::vector<HttpClient> endpoints;
   for (EtcdUrl& url : urls) endpoints.emplace_back(io, std::move(url), url.tls ? tls : nullptr);
-  return std::make_unique<EtcdWitness>(std::make_shared<Lane>(io, config, std::move(endpoints)));
+  return std::make_unique<EtcdWitness>(
+      std::make_shared<EtcdQueue>(io, config, std::move(endpoints)));
 }
 
 Result<std::unique_ptr<Witness>> make_witness(asio::io_context& io, const Config& config,

@@ -57,7 +57,8 @@ class Witness {
   virtual void swap(std::uint64_t expected_revision, const WitnessRecord& record,
                     Callback callback) = 0;
   // Without the heir the primary is listed alone; without the primary the heir's record holds.
-  virtual void strike(std::uint64_t expected_revision, Struck struck, Callback callback) = 0;
+  virtual void remove_key(std::uint64_t expected_revision, WitnessKey removed,
+                          Callback callback) = 0;
 };
 
 }  // namespace tandemq

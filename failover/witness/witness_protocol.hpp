@@ -18,9 +18,9 @@
 namespace tandemq::failover {
 
 // A primary may serve for this long after it has sent its last renewal.
-inline constexpr Milliseconds kRenewalHolds = 800ms;
+inline constexpr Milliseconds kRenewalValidity = 800ms;
 // A standby must see the record unchanged for this long before it claims: longer than that.
-inline constexpr Milliseconds kUnmoved = 900ms;
+inline constexpr Milliseconds kClaimDelay = 900ms;
 
 inline constexpr const char* kForeignRecord =
     "The witness has the record of another pair, or of an earlier one, with the same cluster.id. "
@@ -29,7 +29,7 @@ inline constexpr const char* kForeignRecord =
 
 class WitnessProtocol {
  public:
-  enum class Want : std::uint8_t {
+  enum class Goal : std::uint8_t {
     watch,      // To know what stands there.
     claim,      // To lead, in a new term.
     hold,       // The record of its leadership, as it is.
@@ -44,7 +44,7 @@ class WitnessProtocol {
   struct Request {
     std::optional<std::uint64_t> expects;
     WitnessRecord record;
-    std::optional<Struck> struck;  // Instead of a record.
+    std::optional<WitnessKey> removed;  // Instead of a record.
 
     void send(Witness& witness, Witness::Callback callback) const;
   };
@@ -77,7 +77,7 @@ class WitnessProtocol {
   // cluster.
   void establish(const WitnessRecord& record);
   // Replaces only an older record that names this node or `standby` as the primary. Any other one
-  // is reported as trouble() until it is gone.
+  // is reported as error() until it is gone.
   void adopt(const WitnessRecord& record, const std::string& standby);
   // While the witness is not in use, a missing or old record is no trouble.
   void set_needs_record(bool needs) { needs_record_ = needs; }
@@ -88,19 +88,19 @@ class WitnessProtocol {
 
   // ---- The shell: sends this, if there is something, and brings its outcome.
   std::optional<Request> due(Instant now);
-  void take(const WitnessOutcome& outcome, Instant now);
+  void on_outcome(const WitnessOutcome& outcome, Instant now);
 
   // ---- What follows.
   [[nodiscard]] const WitnessMember& us() const { return us_; }
   [[nodiscard]] Term ours() const { return ours_; }  // Of the last claim.
-  [[nodiscard]] Want want() const { return want_; }
+  [[nodiscard]] Goal goal() const { return goal_; }
   [[nodiscard]] Verdict verdict() const { return verdict_; }     // Of the wish.
   [[nodiscard]] const std::string& why() const { return why_; }  // It was refused.
   // The last that was seen; nothing is known before the first answer.
-  [[nodiscard]] bool knows() const { return knows_; }
+  [[nodiscard]] bool knows_entry() const { return knows_entry_; }
   [[nodiscard]] const WitnessEntry& entry() const { return entry_; }
-  [[nodiscard]] Instant unmoved_since() const { return unmoved_since_; }
-  [[nodiscard]] Instant answered_at() const { return answered_at_; }  // Zero: never.
+  [[nodiscard]] Instant unchanged_since() const { return unchanged_since_; }
+  [[nodiscard]] Instant responded_at() const { return responded_at_; }  // Zero: never.
   // When the last swap of this term that was done was sent. Zero: none.
   [[nodiscard]] Instant renewed_at() const { return renewed_at_; }
   // Another node leads there, in a newer term.
@@ -109,19 +109,19 @@ class WitnessProtocol {
   // leading.
   [[nodiscard]] bool full() const { return full_; }
   // Why it does not answer, or what stands there is of no use; empty: all is well.
-  [[nodiscard]] const std::string& trouble() const { return trouble_; }
+  [[nodiscard]] const std::string& error() const { return error_; }
   // The same; or, if it answers, that it takes no writes.
-  [[nodiscard]] const std::string& concern() const;
+  [[nodiscard]] const std::string& warning() const;
   // The record by which this node would lead; the error says why it may not.
   [[nodiscard]] Result<WitnessRecord> claimed(const Claim& claim) const;
 
  private:
-  void begin(Want want, Verdict verdict);
+  void begin(Goal goal, Verdict verdict);
   std::optional<Request> read(Instant now);
   std::optional<Request> swap(Instant now);
-  void know(const WitnessEntry& entry, Instant now);
-  void take_full();
-  void take_conflict();
+  void remember(const WitnessEntry& entry, Instant now);
+  void on_full();
+  void on_conflict();
   void hold_since(Instant sent_at);
   void refuse(std::string why);
   [[nodiscard]] Result<WitnessRecord> wanted() const;
@@ -130,7 +130,7 @@ class WitnessProtocol {
 
   const WitnessMember us_;
   const ReplicationMode mode_;
-  Want want_ = Want::watch;
+  Goal goal_ = Goal::watch;
   Verdict verdict_ = Verdict::done;
   std::string why_;
   Claim claim_;
@@ -140,32 +140,32 @@ class WitnessProtocol {
   WitnessRecord
       held_;  // Of a leader: what it has written last, which no other node can have changed.
   Term seen_;
-  struct Question {  // The last one.
+  struct SentRequest {  // The last one.
     Instant sent_at;
     bool waits = false;  // For its answer.
     bool swaps = false;
     bool writes = false;  // The same, and not to strike out.
     Term seen;            // seen_ was this.
-    std::uint64_t wish = 0;
+    std::uint64_t goal_number = 0;
   };
-  Question asked_;
+  SentRequest last_request_;
 
-  bool knows_ = false;
+  bool knows_entry_ = false;
   WitnessEntry entry_;
   std::uint64_t damaged_revision_ = 0;  // Revision of a value that is not a valid record.
-  Instant unmoved_since_ = Instant::never();
-  Instant answered_at_;
+  Instant unchanged_since_ = Instant::never();
+  Instant responded_at_;
   Instant renewed_at_;
-  std::string trouble_;
+  std::string error_;
 
   bool needs_record_ = true;
   bool urgent_ = false;
   bool full_ = false;
-  bool looks_ = false;  // A read is next.
-  Instant proven_at_;   // Whether it takes writes was asked.
-  std::uint64_t wishes_ = 0;
-  Instant wished_at_;  // The first swap for it was sent. Zero: none was.
-  Instant again_at_;   // Not sooner.
+  bool reads_next_ = false;  // A read is next.
+  Instant proven_at_;        // Whether it takes writes was asked.
+  std::uint64_t goal_number_ = 0;
+  Instant first_swap_at_;  // The first swap for it was sent. Zero: none was.
+  Instant again_at_;       // Not sooner.
 };
 
 }  // namespace tandemq::failover

@@ -184,16 +184,16 @@ WitnessRecord heir_of(const WitnessRecord& record) {
   return next;
 }
 
-std::optional<Struck> strike_for(const WitnessRecord& record, const WitnessRecord& wanted) {
+std::optional<WitnessKey> key_to_remove(const WitnessRecord& record, const WitnessRecord& wanted) {
   const WitnessRecord heirs = heir_of(record);
   if (wanted.insync.size() > 1 || wanted.released) return std::nullopt;
-  if (wanted.term == heirs.term && wanted.primary == heirs.primary) return Struck::primary;
-  if (wanted.term == record.term) return Struck::heir;
+  if (wanted.term == heirs.term && wanted.primary == heirs.primary) return WitnessKey::primary;
+  if (wanted.term == record.term) return WitnessKey::heir;
   return std::nullopt;
 }
 
-WitnessRecord without(Struck struck, const WitnessRecord& record) {
-  if (struck == Struck::primary) return heir_of(record);
+WitnessRecord without(WitnessKey removed, const WitnessRecord& record) {
+  if (removed == WitnessKey::primary) return heir_of(record);
   WitnessRecord alone = record;
   alone.insync.resize(1);
   return alone;

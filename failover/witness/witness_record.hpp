@@ -57,11 +57,11 @@ WitnessRecord first_record(const WitnessMember& us, Term term, ReplicationMode m
 // The one of those in sync that claims next if all goes well: the standby, or a primary without one
 // after its restart. Its record if it does.
 WitnessRecord heir_of(const WitnessRecord& record);
-enum class Struck : std::uint8_t { primary, heir };
+enum class WitnessKey : std::uint8_t { primary, heir };
 // What to strike out of `record` and its heir's so that what is left says the same as `wanted`.
-std::optional<Struck> strike_for(const WitnessRecord& record, const WitnessRecord& wanted);
+std::optional<WitnessKey> key_to_remove(const WitnessRecord& record, const WitnessRecord& wanted);
 // What is left.
-WitnessRecord without(Struck struck, const WitnessRecord& record);
+WitnessRecord without(WitnessKey removed, const WitnessRecord& record);
 
 // I5: only a node that is in sync takes over, in a higher term, and the other one is out. Whether
 // it still has what it acknowledged, incarnation and boot tell: after a restart not what it had in

@@ -28,7 +28,7 @@ void WitnessRequests::promote(const Facts& facts, bool forced) {
 }
 
 void WitnessRequests::claim(const Facts& facts, bool forced) {
-  WitnessProtocol::Claim wanted = claim_of(protocol_, facts.standing, term_number_);
+  WitnessProtocol::Claim wanted = claim_of(protocol_, facts.eligibility, term_number_);
   wanted.forced = forced;
   wanted.peer_dead = facts.refused || facts.witness.released || facts.witness.own;
   claimed_term_ = wanted.term;
@@ -37,9 +37,9 @@ void WitnessRequests::claim(const Facts& facts, bool forced) {
   protocol_.claim(wanted);
 }
 
-void WitnessRequests::claim_offer(const Standing& standing) {
-  WitnessProtocol::Claim wanted = claim_of(protocol_, standing, term_number_);
-  wanted.offered = standing.end.term;
+void WitnessRequests::claim_offer(const Eligibility& eligibility) {
+  WitnessProtocol::Claim wanted = claim_of(protocol_, eligibility, term_number_);
+  wanted.offered = eligibility.end.term;
   wanted.peer_dead = true;  // The primary's renewals no longer count.
   claimed_term_ = wanted.term;
   open_claim_ = Purpose::offer;
@@ -61,17 +61,17 @@ bool WitnessRequests::has_released() const {
   return !releases_ || protocol_.verdict() != WitnessProtocol::Verdict::pending;
 }
 
-Result<void> WitnessRequests::establish(const Standing& standing,
+Result<void> WitnessRequests::establish(const Eligibility& eligibility,
                                         const std::optional<WitnessMember>& standby) {
   if (!machine_.settings().witness)
     return failure(
         "The primary writes the record by itself as soon as both nodes have witness.etcd.");
-  if (!protocol_.knows())
-    return failure("The witness has not answered yet: " + protocol_.trouble());
+  if (!protocol_.knows_entry())
+    return failure("The witness has not answered yet: " + protocol_.error());
   if (protocol_.entry().record)
     return failure("The witness has a record of this cluster; 'tandemqctl witness show' shows it.");
-  if (standing.follows) return failure("A primary is connected: do this there.");
-  const Term term = traits_of(machine_.role()).leads ? protocol_.ours() : standing.term_seen;
+  if (eligibility.follows) return failure("A primary is connected: do this there.");
+  const Term term = traits_of(machine_.role()).leads ? protocol_.ours() : eligibility.term_seen;
   WitnessRecord record = first_record(protocol_.us(), term, mode_);
   if (standby && !admits_) record.insync.push_back(*standby);
   protocol_.establish(record);
@@ -81,7 +81,7 @@ Result<void> WitnessRequests::establish(const Standing& standing,
 // The record comes first, so a node that uses the witness always finds one. It lists only this
 // node, which is true because no standby is admitted meanwhile.
 bool WitnessRequests::adopt(Term term, const std::string& standby, Instant now) {
-  const bool has_asked = protocol_.want() != WitnessProtocol::Want::watch;
+  const bool has_asked = protocol_.goal() != WitnessProtocol::Goal::watch;
   if (has_asked && protocol_.verdict() == WitnessProtocol::Verdict::refused) {
     retry_at_ = now + kAdoptionRetryDelay;
     protocol_.watch();
@@ -111,44 +111,44 @@ bool WitnessRequests::suspend() {
 std::optional<WitnessProtocol::Request> WitnessRequests::due(const Facts& facts, Instant now) {
   const Settings& settings = machine_.settings();
   protocol_.set_urgent(settings.witness && misses_peer(machine_.role(), facts, settings, now));
-  protocol_.set_seen(facts.standing.term_seen);
+  protocol_.set_seen(facts.eligibility.term_seen);
   return protocol_.due(now);
 }
 
 std::optional<LogLine> WitnessRequests::on_response(const WitnessOutcome& outcome, Instant now) {
-  protocol_.take(outcome, now);
+  protocol_.on_outcome(outcome, now);
   const auto* unknown = std::get_if<WitnessUnknown>(&outcome);
-  const std::string& trouble = protocol_.concern();
-  const bool had_trouble = std::exchange(had_trouble_, !trouble.empty());
+  const std::string& error = protocol_.warning();
+  const bool had_error = std::exchange(had_error_, !error.empty());
   const bool had_responded = std::exchange(responded_, unknown == nullptr || unknown->full);
-  if (trouble.empty() && had_trouble) return LogLine{Severity::info, "witness: it answers"};
-  if (trouble.empty() || (had_trouble && responded_ == had_responded)) return std::nullopt;
-  return LogLine{Severity::warning, "witness: " + trouble};
+  if (error.empty() && had_error) return LogLine{Severity::info, "witness: it answers"};
+  if (error.empty() || (had_error && responded_ == had_responded)) return std::nullopt;
+  return LogLine{Severity::warning, "witness: " + error};
 }
 
 WitnessRequests::Decision WitnessRequests::take_decision(Instant now) {
-  using Want = WitnessProtocol::Want;
+  using Goal = WitnessProtocol::Goal;
   if (releases_ || protocol_.verdict() == WitnessProtocol::Verdict::pending) return {};
-  const Want want = protocol_.want();
+  const Goal goal = protocol_.goal();
   const bool done = protocol_.verdict() == WitnessProtocol::Verdict::done;
   if (const Purpose purpose = std::exchange(open_claim_, Purpose::none); purpose != Purpose::none) {
-    if (want == Want::claim && done) return {purpose, true};
+    if (goal == Goal::claim && done) return {purpose, true};
     // A refusal is final: nothing was claimed, and no request under way can still claim the lead.
     Decision refusal{purpose, false, protocol_.why()};
-    if (purpose == Purpose::promotion && want != Want::claim)
+    if (purpose == Purpose::promotion && goal != Goal::claim)
       refusal.why = "something else was asked of it meanwhile";
     protocol_.watch();
     return refusal;
   }
   if (admits_) {
-    admits_ = want != Want::admit || !done;
+    admits_ = goal != Goal::admit || !done;
     if (!admits_) return {Purpose::admission, true};
     if (now < retry_at_) return {};
     retry_at_ = now + kWitnessRetryDelay;
     return {Purpose::admission, false};
   }
   if (!std::exchange(proves_, false)) return {};
-  if (want != Want::claim && want != Want::alone) return {Purpose::replaced_proof};
+  if (goal != Goal::claim && goal != Goal::alone) return {Purpose::replaced_proof};
   if (!done) retry_at_ = now + kWitnessRetryDelay;
   return {Purpose::proof, done, done ? "the witness agrees" : protocol_.why()};
 }

@@ -39,7 +39,7 @@ class WitnessRequests {
   // Asks to lead by an operator's order. `forced`: acknowledged messages may be missing here.
   void promote(const Facts& facts, bool forced);
   // Asks to lead in place of the primary that has offered it.
-  void claim_offer(const Standing& standing);
+  void claim_offer(const Eligibility& eligibility);
   // Asks to list the standby as in sync.
   void admit(const WitnessMember& standby, Instant now);
   // Keeps the claimed record from now on, because this node leads.
@@ -48,7 +48,8 @@ class WitnessRequests {
   bool release();
   // Asks to write the first record. `standby` is set if this node leads with a standby in sync.
   // The error is for the operator.
-  Result<void> establish(const Standing& standing, const std::optional<WitnessMember>& standby);
+  Result<void> establish(const Eligibility& eligibility,
+                         const std::optional<WitnessMember>& standby);
   // Advances the first record of a primary that leads in `term` without the witness. Call it
   // repeatedly; returns true when the record is written.
   bool adopt(Term term, const std::string& standby, Instant now);
@@ -95,8 +96,8 @@ class WitnessRequests {
   bool admits_ = false;  // A standby awaits its admission.
   bool releases_ = false;
   bool needs_fence_ = false;
-  bool had_trouble_ = false;  // The last line in the log reported trouble.
-  bool responded_ = false;    // The last request got a valid response.
+  bool had_error_ = false;  // The last line in the log reported trouble.
+  bool responded_ = false;  // The last request got a valid response.
 };
 
 }  // namespace tandemq::failover

@@ -169,8 +169,8 @@ Result<void> ConsoleService::end_sessions(Instant until) {
   return write_file(until.ms);
 }
 
-ConsoleNews ConsoleService::news() const {
-  ConsoleNews news;
+ConsoleUpdate ConsoleService::news() const {
+  ConsoleUpdate news;
   if (!logins_) return news;
   news.ended_ms = static_cast<std::uint64_t>(logins_->ended_ms());
   for (const auto& [code, ends_at_ms] : logins_->used())
@@ -182,7 +182,7 @@ void ConsoleService::on_peer_findings(const DoctorFindings& theirs) {
   if (!theirs.findings.empty()) findings_.set_peer_report(theirs.findings);
 }
 
-void ConsoleService::on_peer_news(const ConsoleNews& news) {
+void ConsoleService::on_peer_news(const ConsoleUpdate& news) {
   if (!logins_) return;
   const Instant now = clock_.wall();
   // News with samples comes without the list of used codes.

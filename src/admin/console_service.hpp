@@ -36,8 +36,8 @@ class ConsoleService {
   Result<void> open(std::uint16_t port);
   [[nodiscard]] ConsoleCallbacks callbacks();   // They ask the core thread.
   Result<Json> execute(const Json& arguments);  // `tandemqctl console`
-  [[nodiscard]] ConsoleNews news() const;
-  void on_peer_news(const ConsoleNews& news);  // Of the other node.
+  [[nodiscard]] ConsoleUpdate news() const;
+  void on_peer_news(const ConsoleUpdate& news);  // Of the other node.
   [[nodiscard]] DoctorFindings own_findings() const { return {findings_.own_report()}; }
   void on_peer_findings(const DoctorFindings& theirs);
   [[nodiscard]] std::vector<Json> findings() const;

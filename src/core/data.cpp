@@ -221,7 +221,7 @@ Result<void> put_snapshot_in_place(const std::string& data_dir, NodeState& node)
       if (!error) fs::rename(store, store + ".old", error);
     }
     if (!error && fs::exists(snapshot, error)) fs::rename(snapshot, store, error);
-    note_installed(node);
+    mark_installed(node);
   }
   if (error)
     return failure("the snapshot of a full sync in {} cannot be put in the place of {}: {}",

@@ -98,21 +98,21 @@ void Standby::on(Welcome&& welcome) {
   term_seen_ = welcome.term;
   actions_.emplace_back(PersistTerm{welcome.term});
   in_sync_ = false;  // It may have gone on alone; it says so when it needs this node again.
-  switch (welcome.way) {
-    case Welcome::Way::stream:
+  switch (welcome.method) {
+    case Welcome::Method::stream:
       if (welcome.lsn != replay_.end().lsn + 1)
         return hang_up("it would go on at another position than this log");
       replay_.begin(welcome.term);
       phase_ = Phase::following;
       ack_pending_ = true;
       break;
-    case Welcome::Way::cut:
+    case Welcome::Method::cut:
       if (welcome.lsn >= replay_.end().lsn || welcome.lsn < tables_at_)
         return hang_up("it would have a tail cut off that is not there");
       actions_.emplace_back(CutTail{welcome.lsn});
       phase_ = Phase::absent;
       break;
-    case Welcome::Way::snapshot:
+    case Welcome::Method::snapshot:
       snapshot_fork_ = welcome.lsn;
       phase_ = Phase::snapshot;
       break;
@@ -158,7 +158,7 @@ void Standby::on(const Ping& ping) {
 
 void Standby::on(const StateDigest& digest) {
   if (phase_ != Phase::following) return hang_up("a digest without a welcome");
-  const auto ours = replay_.digest_like(digest);
+  const auto ours = replay_.matching_digest(digest);
   if (!ours) return report_mismatch(ours.error().text);
   frames_.emplace_back(*ours);
   if (*ours != digest)
@@ -168,9 +168,9 @@ void Standby::on(const StateDigest& digest) {
 
 void Standby::on(const HandOver& hand_over) {
   if (phase_ != Phase::following) return hang_up("an offer without a welcome");
-  if (hand_over.say == HandOver::Say::refused) {
+  if (hand_over.kind == HandOver::Kind::refused) {
     actions_.emplace_back(SwitchoverRefused{hand_over.text});
-  } else if (hand_over.say != HandOver::Say::offered) {
+  } else if (hand_over.kind != HandOver::Kind::offered) {
     hang_up("the primary says what is the standby's to say");
   } else if (!in_sync_ || hand_over.end != replay_.end()) {
     decline(fmt::format("its log ends at {}, not at {}, or it is not in sync", replay_.end().lsn,
@@ -181,11 +181,11 @@ void Standby::on(const HandOver& hand_over) {
 }
 
 void Standby::ask_to_lead() {
-  frames_.emplace_back(HandOver{HandOver::Say::asked, replay_.end(), {}});
+  frames_.emplace_back(HandOver{HandOver::Kind::asked, replay_.end(), {}});
 }
 
 void Standby::decline(const std::string& reason) {
-  frames_.emplace_back(HandOver{HandOver::Say::declined, replay_.end(), reason});
+  frames_.emplace_back(HandOver{HandOver::Kind::declined, replay_.end(), reason});
 }
 
 // What is here cannot be trusted to be what the log says: a full sync is needed.

@@ -8,7 +8,7 @@
 #include "config/files.hpp"
 #include "config/options/sample_config.hpp"
 #include "config/service_url.hpp"
-#include "failover/outside_command.hpp"
+#include "failover/external_command.hpp"
 #include "net/http_logins.hpp"
 #include "os/path_owner.hpp"
 

@@ -41,7 +41,7 @@ void Node::make_pair() {
   callbacks.archived = archived();
   callbacks.status = [this] { return status(); };
   callbacks.console = [this] { return admin_->console().news(); };
-  callbacks.take_console = [this](const ConsoleNews& news) {
+  callbacks.take_console = [this](const ConsoleUpdate& news) {
     admin_->console().on_peer_news(news);
   };
   callbacks.findings = [this] { return admin_->console().own_findings(); };
@@ -180,7 +180,7 @@ void Node::set_up_broker(BrokerContext& context) {
 Result<PairService::Beginning> Node::begin_lone_term() {
   const Term above = std::max(file_.state().term_seen, data_.position.term);
   const Term term = failover::next_term(above, term_number_of(config_.node_id), false);
-  auto written = failover::note_lead(file_, term);
+  auto written = failover::record_lead(file_, term);
   if (written)
     written = file_.change([](NodeState& state) {
       state.is_follower = false;

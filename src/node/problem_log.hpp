@@ -57,7 +57,7 @@ class ProblemLog {
 void note_disk(Problems& problems, const Config& config, Instant now);
 // `damage` is the sentence of the store's DamageReport; an empty one ends the problem.
 void note_damage(Problems& problems, const Config& config, const std::string& damage, Instant now);
-// What a node waits for that does not lead; see failover::waits_for().
+// What a node waits for that does not lead; see failover::wait_reason().
 void note_waiting(Problems& problems, const std::string& node, const std::string& waits,
                   Instant now);
 // A problem of a node that lasts while `detail` is not empty.

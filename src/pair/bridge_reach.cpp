@@ -12,7 +12,7 @@ namespace {
 constexpr Milliseconds kReachInterval = 1h;
 constexpr Milliseconds kCompareEvery = 1s;
 
-std::string sentence_of(const BridgeTrials::Step& step) {
+std::string sentence_of(const BridgeProbes::Step& step) {
   return fmt::format("the standby does not reach {} of bridge '{}': {}: {}", step.address,
                      step.bridge, step.step, step.found);
 }
@@ -33,7 +33,7 @@ void BridgeReach::reset() {
 
 std::vector<std::string> BridgeReach::troubles() const {
   std::vector<std::string> sentences;
-  for (const BridgeTrials::Step& step : known_)
+  for (const BridgeProbes::Step& step : known_)
     if (!step.passed) sentences.push_back(sentence_of(step));
   return sentences;
 }
@@ -42,11 +42,11 @@ std::vector<Frame> BridgeReach::due(bool follows) {
   if (!follows) {
     trial_.reset();
     if (!std::exchange(asks_, false)) return {};
-    return {BridgeTrials{asked_, 0, {}}};
+    return {BridgeProbes{asked_, 0, {}}};
   }
   go_on();
   if (!std::exchange(unsent_, false)) return {};
-  return {BridgeTrials{0, std::exchange(answers_, 0), known_}};
+  return {BridgeProbes{0, std::exchange(answers_, 0), known_}};
 }
 
 void BridgeReach::go_on() {
@@ -86,7 +86,7 @@ void BridgeReach::keep(Steps steps) {
 }
 
 bool BridgeReach::take(const Frame& frame) {
-  const auto* trials = std::get_if<BridgeTrials>(&frame);
+  const auto* trials = std::get_if<BridgeProbes>(&frame);
   if (trials == nullptr) return false;
   if (trials->asks != 0) {
     answers_ = trials->asks;

@@ -21,7 +21,7 @@ namespace tandemq {
 
 class BridgeReach {
  public:
-  using Steps = std::vector<BridgeTrials::Step>;
+  using Steps = std::vector<BridgeProbes::Step>;
   using Answered = std::function<void(const Result<Steps>&)>;
 
   explicit BridgeReach(const NodeParts& node) : node_(node) {}

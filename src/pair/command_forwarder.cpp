@@ -101,9 +101,9 @@ bool CommandForwarder::take(Frame& frame, const std::shared_ptr<PeerLink>& link)
   const auto call = calls_.find(part->number);
   const bool is_awaited = call != calls_.end() && call->second;
   if (is_awaited) ++call->second->frames;
-  const bool is_stray = !is_awaited && part->say == CommandPart::Say::more;
+  const bool is_stray = !is_awaited && part->kind == CommandPart::Kind::more;
   // The rest of an answer that was cancelled never comes, so its parts must not be kept.
-  if (is_stray) *part = {part->number, CommandPart::Say::last, {}};
+  if (is_stray) *part = {part->number, CommandPart::Kind::last, {}};
   if (auto page = parts_.take(std::move(*part)); page && is_awaited)
     std::exchange(call->second, nullptr)->page.set_value(std::move(*page));
   flush();

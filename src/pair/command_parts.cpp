@@ -25,12 +25,12 @@ void CommandParts::put(std::uint64_t number, PartedText message) {
 }
 
 void CommandParts::ask_next(std::uint64_t number) {
-  signals_.push_back({number, CommandPart::Say::next, {}});
+  signals_.push_back({number, CommandPart::Kind::next, {}});
 }
 
 void CommandParts::cancel(std::uint64_t number) {
   forget(number);
-  signals_.push_back({number, CommandPart::Say::cancel, {}});
+  signals_.push_back({number, CommandPart::Kind::cancel, {}});
 }
 
 void CommandParts::forget(std::uint64_t number) {
@@ -44,19 +44,19 @@ bool CommandParts::has_unsent(std::uint64_t number) const {
 }
 
 std::optional<PartedText> CommandParts::take(CommandPart&& part) {
-  using Say = CommandPart::Say;
-  if (part.say == Say::cancel) forget(part.number);
-  if (part.say == Say::taken && !unconfirmed_.empty()) {
+  using Kind = CommandPart::Kind;
+  if (part.kind == Kind::cancel) forget(part.number);
+  if (part.kind == Kind::taken && !unconfirmed_.empty()) {
     unconfirmed_bytes_ -= unconfirmed_.front();
     unconfirmed_.pop_front();
   }
-  if (part.say != Say::more && part.say != Say::last) return std::nullopt;
-  signals_.push_back({part.number, Say::taken, {}});
+  if (part.kind != Kind::more && part.kind != Kind::last) return std::nullopt;
+  signals_.push_back({part.number, Kind::taken, {}});
   Incoming& incoming = incoming_[part.number];
   incoming.bytes += part.bytes.size();
   incoming.parts.push_back(std::move(part.bytes));
   if (incoming.bytes > kMessageBytesMax) incoming.parts.clear();
-  if (part.say == Say::more) return std::nullopt;
+  if (part.kind == Kind::more) return std::nullopt;
   return std::move(incoming_.extract(part.number).mapped().parts);
 }
 
@@ -70,7 +70,7 @@ std::vector<CommandPart> CommandParts::due() {
     unconfirmed_.push_back(bytes.size());
     unconfirmed_bytes_ += bytes.size();
     const bool is_last = message.parts.empty();
-    frames.push_back({message.number, is_last ? CommandPart::Say::last : CommandPart::Say::more,
+    frames.push_back({message.number, is_last ? CommandPart::Kind::last : CommandPart::Kind::more,
                       std::move(bytes)});
     if (!is_last) outgoing_.push_back(std::move(message));
   }

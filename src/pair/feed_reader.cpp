@@ -6,7 +6,7 @@
 
 namespace tandemq {
 
-FeedReader::FeedReader(const Store& store, std::function<void(FeedAnswer)> answer)
+FeedReader::FeedReader(const Store& store, std::function<void(FeedResponse)> answer)
     : source_(store), answer_(std::move(answer)), worker_(1, [] { name_thread("feed-reader"); }) {}
 
 void FeedReader::read(FeedRequest request) {

@@ -12,13 +12,13 @@ namespace tandemq {
 
 class FeedReader {
  public:
-  FeedReader(const Store& store, std::function<void(FeedAnswer)> answer);
+  FeedReader(const Store& store, std::function<void(FeedResponse)> answer);
 
   void read(FeedRequest request);
 
  private:
   FeedSource source_;
-  std::function<void(FeedAnswer)> answer_;
+  std::function<void(FeedResponse)> answer_;
   WorkerPool worker_;  // Declared last, because its thread uses the members above.
 };
 

@@ -38,20 +38,20 @@ void FenceCommand::ask(bool force, Answered answered) {
 }
 
 void FenceCommand::run() {
-  command_.run(words_, kFenceTimeout, [this](const CommandEnd& ended) { end(ended); });
+  command_.run(words_, kFenceTimeout, [this](const CommandExit& ended) { end(ended); });
 }
 
-void FenceCommand::end(const CommandEnd& done) {
+void FenceCommand::end(const CommandExit& done) {
   pair_.log({done.succeeded ? failover::Severity::info : failover::Severity::error,
-             fmt::format("failover.fence_command: {} {}", done.what, done.output)});
+             fmt::format("failover.fence_command: {} {}", done.description, done.output)});
   if (const Answered answered = std::exchange(answered_, nullptr)) {
     const std::string role(name_of(controller_.machine().role()));
-    pair_.note_role(role, failover::kFenced, role, "the operator ordered it: " + done.what);
+    pair_.note_role(role, failover::kFenced, role, "the operator ordered it: " + done.description);
     answered(Json{{"succeeded", done.succeeded},
-                  {"outcome", done.what},
+                  {"outcome", done.description},
                   {"output", split_lines(done.output)}});
   }
-  controller_.fence_ended(done.succeeded, done.what);
+  controller_.on_fence_ended(done.succeeded, done.description);
   pair_.act_later();
 }
 

@@ -6,7 +6,7 @@
 
 #include "base/json.hpp"
 #include "base/result.hpp"
-#include "failover/outside_command.hpp"
+#include "failover/external_command.hpp"
 #include "failover/pair_controller.hpp"
 #include "pair/node_parts.hpp"
 
@@ -33,13 +33,13 @@ class FenceCommand {
   void cancel() { command_.cancel(); }
 
  private:
-  void end(const CommandEnd& done);
+  void end(const CommandExit& done);
 
   const NodeParts& node_;
   failover::PairController& controller_;
   PairService& pair_;
   std::vector<std::string> words_;
-  OutsideCommand command_;
+  ExternalCommand command_;
   Answered answered_;  // Null: no operator waits.
 };
 

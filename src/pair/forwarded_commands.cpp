@@ -46,8 +46,8 @@ bool ForwardedCommands::take(Frame& frame) {
   auto* const part = std::get_if<CommandPart>(&frame);
   if (part == nullptr) return false;
   const std::uint64_t number = part->number;
-  if (part->say == CommandPart::Say::next) continue_rows(number);
-  if (part->say == CommandPart::Say::cancel) end(number);
+  if (part->kind == CommandPart::Kind::next) continue_rows(number);
+  if (part->kind == CommandPart::Kind::cancel) end(number);
   if (auto request = parts_.take(std::move(*part))) begin(number, std::move(*request));
   flush();
   return true;

@@ -82,12 +82,12 @@ void LogReceiver::take(PeerConnector::Link link, Hello&& hello) {
   handlers.opened = [] {};
   handlers.frame = [this](Frame&& frame) {
     standby_.note_traffic(clock_.now());
-    if (const auto* news = std::get_if<ConsoleNews>(&frame))
+    if (const auto* news = std::get_if<ConsoleUpdate>(&frame))
       data_.notes.samples.apply_shared(news->samples);
     if (pair_.about().take(frame, peer_, clock_.now()) || pair_.reach().take(frame) ||
         pair_.forwarder().take(frame, link_))
       return;
-    if (const auto* piece = std::get_if<Ephemeral>(&frame)) return clients_.take(*piece);
+    if (const auto* piece = std::get_if<ClientEndpoints>(&frame)) return clients_.apply(*piece);
     if (std::holds_alternative<Refused>(frame) || std::holds_alternative<Welcome>(frame))
       pair_.links().take_answer(frame);
     if (stopped_) return;  // It has been promoted.
@@ -95,7 +95,7 @@ void LogReceiver::take(PeerConnector::Link link, Hello&& hello) {
       if (logins->begins) node_.logins.set_salt(logins->salt);
       return node_.logins.learn(logins->digests);
     }
-    if (const auto* observed = std::get_if<Observed>(&frame)) {
+    if (const auto* observed = std::get_if<ClientTelemetry>(&frame)) {
       data_.notes.problems.apply_shared(observed->problems);
       return data_.notes.connections.apply_shared(observed->visits);
     }
@@ -202,7 +202,7 @@ void LogReceiver::send_frames() {
 
 void LogReceiver::obey(StandbyAction&& demand) {
   if (const auto* term = std::get_if<PersistTerm>(&demand)) {
-    require(controller_.follows(term->term));
+    require(controller_.record_following(term->term));
   } else if (std::holds_alternative<PersistOutdated>(demand)) {
     log_->warn("replication: the primary goes on alone: this node may lack what it acknowledges");
     note_outdated();
@@ -220,7 +220,7 @@ void LogReceiver::obey(StandbyAction&& demand) {
     offered_ = true;
     // It ends this object's work.
     post([this, reach = offer->reach] {
-      controller_.offered(reach);
+      controller_.on_offer(reach);
       node_.disk.prove(clock_.now());
       pair_.look();
     });
@@ -242,14 +242,14 @@ void LogReceiver::require(const Result<void>& written) {
 // take over before the write is done.
 void LogReceiver::note_outdated() {
   owes_outdated_ = disk_late_;
-  if (!disk_late_) require(controller_.outdated());
+  if (!disk_late_) require(controller_.record_outdated());
 }
 
 void LogReceiver::note_in_sync() {
   trouble_.clear();
   last_words_.clear();
   log_->info("replication: this node is in sync with {}", peer_);
-  require(controller_.in_sync());
+  require(controller_.record_in_sync());
   std::error_code error;  // After an error or a crash, the next call removes the rest.
   std::filesystem::remove_all(config_.data_dir + "/store.old", error);
 }

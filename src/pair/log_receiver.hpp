@@ -37,7 +37,7 @@ class LogReceiver {
   ~LogReceiver();
 
   [[nodiscard]] bool wants_link() const;
-  void take(PeerConnector::Link link, Hello&& about_us);  // See PairController::greet().
+  void take(PeerConnector::Link link, Hello&& about_us);  // See PairController::make_hello().
   void set_disk_low(bool low);
   // While the disk is late, this node opens no link, and notes only in memory that it is outdated.
   void set_disk_late(bool late);

@@ -28,10 +28,10 @@ LogSender::LogSender(const NodeParts& node, failover::PairController& controller
       logins_(known.logins),
       notes_(known.notes),
       log_(node.log),
-      reader_(*node.data.store, [this](FeedAnswer answer) {
-        const auto shared = std::make_shared<FeedAnswer>(std::move(answer));
+      reader_(*node.data.store, [this](FeedResponse answer) {
+        const auto shared = std::make_shared<FeedResponse>(std::move(answer));
         node_.runner.post(
-            [this, shared](Primary&, Instant now) { feed_.answer(std::move(*shared), now); });
+            [this, shared](Primary&, Instant now) { feed_.on_response(std::move(*shared), now); });
       }) {}
 
 LogSender::~LogSender() {
@@ -115,14 +115,14 @@ void LogSender::look_later() {
 
 void LogSender::report_superseded(const std::string& why) {
   if (std::exchange(superseded_reported_, true)) return;
-  controller_.superseded(why);
+  controller_.on_superseded(why);
   pair_.act_later();
 }
 
 void LogSender::fulfil(Instant now) {
   const QuorumChange wish = feed_.quorum().wanted_change();
   if (wish == QuorumChange::none) return;
-  const auto granted = controller_.grants(wish);
+  const auto granted = controller_.record_quorum_change(wish);
   if (!granted) {
     if (std::exchange(complaint_, granted.error().text) != granted.error().text)
       log_->error("replication: acknowledgements are held: {}", complaint_);
@@ -158,11 +158,11 @@ void LogSender::share_notes(Instant now) {
   if (!link_ || !link_->is_open()) return;
   if (now - notes_at_ < kNotesEvery || link_->unsent_bytes() > kUnsentBytesMax) return;
   notes_at_ = now;
-  Observed observed{notes_.problems.take_unshared(kNotesOfFrame),
-                    notes_.connections.take_unshared(kNotesOfFrame)};
+  ClientTelemetry observed{notes_.problems.take_unshared(kNotesOfFrame),
+                           notes_.connections.take_unshared(kNotesOfFrame)};
   if (!observed.problems.empty() || !observed.visits.empty()) link_->send(std::move(observed));
   if (std::string samples = notes_.samples.take_unshared(kNotesOfFrame); !samples.empty())
-    link_->send(ConsoleNews{std::move(samples), 0, {}});
+    link_->send(ConsoleUpdate{std::move(samples), 0, {}});
 }
 
 void LogSender::call(const PeerConnector::Link& link, Hello&& about_us) {

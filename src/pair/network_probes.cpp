@@ -41,7 +41,7 @@ Result<void> NetworkProbes::open_second_path() {
                               config.replication.heartbeat_interval},
       Heartbeat(node_.settings.secrets.front(), us),
       HeartbeatSocket::Callbacks{[this] { return node_.clock.now(); },
-                                 [this] { return controller_.beat(); },
+                                 [this] { return controller_.own_beat(); },
                                  [this] { take_heartbeat(); },
                                  [this](const std::string& text) { node_.log->warn("{}", text); }});
   second_path_->heartbeat().set_secrets(node_.settings.secrets);
@@ -50,8 +50,8 @@ Result<void> NetworkProbes::open_second_path() {
 
 // If the primary asks this node to note that it is outdated, the response leaves after the note.
 void NetworkProbes::take_heartbeat() {
-  const bool noted = controller_.must_note() && pair_.links().receiver().outdate();
-  if (noted) second_path_->heartbeat().note();
+  const bool noted = controller_.must_record_outdated() && pair_.links().receiver().outdate();
+  if (noted) second_path_->heartbeat().confirm_outdated();
   pair_.look();
   if (noted) second_path_->send();
 }
@@ -66,7 +66,7 @@ void NetworkProbes::reload() {
 }
 
 void NetworkProbes::tell() {
-  if (second_path_) second_path_->tell();
+  if (second_path_) second_path_->send_if_changed();
 }
 
 void NetworkProbes::add_to(failover::PairView& view) const {
@@ -78,11 +78,11 @@ void NetworkProbes::add_to(FailoverStatus& status) const {
   const Instant now = node_.clock.now();
   status.has_second_path = second_path_ != nullptr;
   if (second_path_ && second_path_->heartbeat().peer() != nullptr)
-    status.second_path_age = now - second_path_->heartbeat().heard_at();
+    status.second_path_age = now - second_path_->heartbeat().received_at();
   if (!gateways_) return;
-  status.gateway_answers = gateways_->answers();
+  status.gateway_answers = gateways_->responds();
   const GatewayRecord& record = gateways_->record();
-  if (!record.since().is_never()) status.gateway_age = now - record.answered_at();
+  if (!record.since().is_never()) status.gateway_age = now - record.responded_at();
 }
 
 }  // namespace tandemq

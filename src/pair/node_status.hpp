@@ -95,7 +95,7 @@ struct FailoverStatus {
   bool serves_if_peer_dies = false;
   Milliseconds takeover_time{};  // See failover::takeover_time().
   TickleStatus wake;
-  std::string waits;  // See failover::waits_for().
+  std::string waits;  // See failover::wait_reason().
   failover::Verdict verdict{};
   bool has_second_path = false;
   std::optional<Milliseconds> second_path_age{};  // None: nothing has come on it.

@@ -4,10 +4,10 @@ namespace tandemq {
 
 WitnessStatus witness_status(const failover::WitnessProtocol& protocol, Instant now) {
   WitnessStatus status;
-  status.answers = protocol.answered_at().ms > 0 && protocol.trouble().empty();
+  status.answers = protocol.responded_at().ms > 0 && protocol.error().empty();
   status.takes_writes = !protocol.full();
-  if (protocol.answered_at().ms > 0) status.age = now - protocol.answered_at();
-  status.trouble = protocol.concern();
+  if (protocol.responded_at().ms > 0) status.age = now - protocol.responded_at();
+  status.trouble = protocol.warning();
   status.record = protocol.entry().record;
   return status;
 }

@@ -49,7 +49,7 @@ void OtherSites::open() {
   callbacks.changed = [this](std::vector<FollowerStatus> all) {
     asio::post(node_.io, [this, all = std::move(all)]() mutable { on_followers(std::move(all)); });
   };
-  callbacks.handover = [this](const std::string& node, const HandoverNews& news) {
+  callbacks.handover = [this](const std::string& node, const HandoverUpdate& news) {
     asio::post(node_.io, [this, node, news] {
       news_.emplace_back(node, news);
       pair_.look();  // It calls poll_handover().
@@ -73,7 +73,8 @@ void OtherSites::on_followers(std::vector<FollowerStatus> all) {
 std::string OtherSites::poll_handover(bool stops) {
   if (news_.empty() && !hands_over()) return {};
   node_.runner.run([this](Primary&, Instant now) {
-    for (const auto& one : std::exchange(news_, {})) handover_->on_news(one.first, one.second, now);
+    for (const auto& one : std::exchange(news_, {}))
+      handover_->on_update(one.first, one.second, now);
   });
   node_.runner.run([&](Primary& primary, Instant now) {
     handover_->poll({now, primary.position(), feed_->quorum().is_settled(), stops});

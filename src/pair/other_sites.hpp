@@ -66,7 +66,7 @@ class OtherSites {
   PairService& pair_;
   const Feed* feed_ = nullptr;  // Null: this node does not lead.
   std::optional<SiteHandover> handover_;
-  std::vector<std::pair<std::string, HandoverNews>> news_;  // By node, until poll_handover().
+  std::vector<std::pair<std::string, HandoverUpdate>> news_;  // By node, until poll_handover().
   Term term_;                               // In which this node leads. Zero: it does not.
   Lsn committed_ = 0;                       // The last committed record.
   std::string listen_;                      // Where feeding_ listens. Empty: no followers.

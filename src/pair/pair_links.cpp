@@ -56,17 +56,17 @@ bool PairLinks::is_in_sync() const {
 
 // Data that come from a backup are kept until the operator decides.
 bool PairLinks::wants_link() const {
-  if (!controller_.may_call()) return false;
+  if (!controller_.may_dial()) return false;
   if (leads()) return node_.is_follower() ? sites_.may_call() : !sender_->has_link();
   return !node_.data.restored && receiver_->wants_link();
 }
 
 void PairLinks::take_call(PeerConnector::Link link, Hello&& hello) {
-  const auto refused = controller_.take_call(link->peer(), hello);
+  const auto refused = controller_.on_hello(link->peer(), hello);
   pair_.act_later();
   if (!refused) return sender_->take(std::move(link), std::move(hello));
   const NodeState& state = node_.file.state();
-  if (state.damage == NodeState::Damage::incomplete && controller_.may_call())
+  if (state.damage == NodeState::Damage::incomplete && controller_.may_dial())
     for (const Frame& frame : node_.data.rescue->frames_for(hello, state.term_seen))
       link->send(frame);
   link->send(*refused);
@@ -74,22 +74,22 @@ void PairLinks::take_call(PeerConnector::Link link, Hello&& hello) {
 }
 
 void PairLinks::answer_call(const PeerConnector::Link& link) {
-  if (!controller_.may_call()) return link->close();
+  if (!controller_.may_dial()) return link->close();
   sites_.called();
-  Hello hello = controller_.greet(link->peer());
+  Hello hello = controller_.make_hello(link->peer());
   if (leads()) return sender_->call(link, std::move(hello));
   receiver_->take(link, std::move(hello));
 }
 
 void PairLinks::take_answer(const Frame& answer) {
-  if (const auto* welcome = std::get_if<Welcome>(&answer)) controller_.take_answer(*welcome);
-  if (const auto* refused = std::get_if<Refused>(&answer)) controller_.take_answer(*refused);
+  if (const auto* welcome = std::get_if<Welcome>(&answer)) controller_.on_response(*welcome);
+  if (const auto* refused = std::get_if<Refused>(&answer)) controller_.on_response(*refused);
   pair_.look();
 }
 
 void PairLinks::on_unreachable(bool refused) {
   sites_.called();
-  controller_.unreachable(refused);
+  controller_.on_unreachable(refused);
   pair_.look();
 }
 
@@ -115,7 +115,7 @@ void PairLinks::add_to(failover::PairView& view) const {
   view.standby = receiver_->standby().status();
   // Asks the kernel only if the primary seems to be late.
   const bool is_late =
-      view.now - view.standby.heard_at >= node_.config().failover.heartbeat_timeout / 2;
+      view.now - view.standby.last_frame_at >= node_.config().failover.heartbeat_timeout / 2;
   if (is_late && view.has_link && !view.standby.greeting)
     view.input_at = view.now - receiver_->silence();
   view.takes_snapshot = receiver_->snapshot().has_value();

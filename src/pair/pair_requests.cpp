@@ -71,7 +71,7 @@ failover::PromotionView PairRequests::see_promotion() const {
   view.serves = pair_.callbacks().serves();
   view.differs = links_.receiver().standby().differs();
   view.blocker = parts_.listeners.blocker();
-  if (!view.leads) view.objection = controller_.objection();
+  if (!view.leads) view.promotion_blocker = controller_.promotion_blocker();
   view.refusal = controller_.refusal();
   return view;
 }
@@ -107,7 +107,7 @@ void PairRequests::demote(Answered answered) {
   };
   if (node_.data.restored) {
     node_.log->warn("replication: the restored backup is discarded, as the operator ordered");
-    auto given_up = controller_.give_up_restored();
+    auto given_up = controller_.discard_restored();
     if (given_up) given_up = end_restore(node_.data, node_.config().data_dir);
     links_.dial_now();
     return answer(given_up);
@@ -129,11 +129,11 @@ Result<Json> PairRequests::witness(bool establish) {
   if (controller_.witness() == nullptr)
     return failure("There is no witness: witness.etcd is not set.");
   if (establish) {
-    const failover::Objection objection =
-        links_.leads() ? failover::Objection::none
-                       : failover::establish_blocker(controller_.facts().standing);
-    if (objection != failover::Objection::none)
-      return failure("{} {}", failover::sentence_of(objection), known_data());
+    const failover::PromotionBlocker blocker =
+        links_.leads() ? failover::PromotionBlocker::none
+                       : failover::establish_blocker(controller_.facts().eligibility);
+    if (blocker != failover::PromotionBlocker::none)
+      return failure("{} {}", failover::describe(blocker), known_data());
     const auto begun = controller_.establish();
     pair_.act_later();
     if (!begun) return tl::unexpected(begun.error());

@@ -43,7 +43,7 @@ PairService::PairService(NodeParts node, Callbacks callbacks)
                 ours.settings.emplace_back(kVipEntry, node_.config().failover.vip_address);
               },
               [this](const Readiness& theirs) {
-                if (!node_.is_follower()) controller_.take_rules(theirs);
+                if (!node_.is_follower()) controller_.on_peer_rules(theirs);
               },
               [this](Milliseconds ahead) { follow_time(ahead); },
               [this](const std::string& text) { node_.log->warn("{}", text); }, callbacks_.console,
@@ -68,7 +68,8 @@ Result<void> PairService::start() {
   if (auto prepared = prepare(); !prepared) return prepared;
   prepare_wake();
   if (auto started = links_.start(); !started) return started;
-  if (auto started = probes_.start(controller_.settings().silent_after); !started) return started;
+  if (auto started = probes_.start(controller_.settings().heartbeat_timeout); !started)
+    return started;
   if (auto opened = virtual_ip_->open(); !opened) return opened;
   node_.log->info("replication: this node follows, at log position {}; {}", node_.data.position.lsn,
                   node_.is_follower() ? "it leads only when an operator promotes it"
@@ -146,7 +147,7 @@ failover::PairView PairService::see() const {
 }
 
 void PairService::look_every() {
-  look_timer_.expires_after(failover::PairController::kLookEvery);
+  look_timer_.expires_after(failover::PairController::kPollInterval);
   look_timer_.async_wait([this](const asio::error_code& error) {
     if (error) return;
     look();
@@ -158,14 +159,14 @@ void PairService::look() {
   if (released_) return;
   if (!links_.leads()) listeners_.look(node_.clock.now());
   // After a failed write the next look tries again. The refill does not wait for the note.
-  if (node_.data.store->damage().found()) static_cast<void>(failover::note_damage(node_.file));
+  if (node_.data.store->damage().found()) static_cast<void>(failover::record_damage(node_.file));
   links_.set_disk_late(node_.disk.is_late());
   virtual_ip_->watch();
   if (keepalived_ && keepalived_->poll(links_.leads(), node_.clock.now())) about_.renew();
   if (const auto came = virtual_ip_->came()) node_.counts.lacked_address = !*came;
   if (const std::string why = sites_.poll_handover(callbacks_.stops()); !why.empty())
-    controller_.superseded(why);
-  controller_.look();
+    controller_.on_superseded(why);
+  controller_.poll();
   act_later();
   log_wait();
   watch_blocker();
@@ -181,8 +182,8 @@ std::string PairService::waits_for() const {
   // The primary is alive, so the advice to promote this node would be wrong.
   if (!links_.leads() && links_.receiver().is_paused())
     return fmt::format("This node cannot follow its primary: {}.", links_.receiver().trouble());
-  return failover::waits_for(controller_.machine().role(), controller_.facts(),
-                             controller_.settings(), node_.clock.now());
+  return failover::wait_reason(controller_.machine().role(), controller_.facts(),
+                               controller_.settings(), node_.clock.now());
 }
 
 // Once, when it has lasted.
@@ -264,7 +265,7 @@ void PairService::act_later() {
 
 void PairService::execute(const failover::RoleChanged& order) {
   const failover::Machine::Change& change = order.change;
-  if (!released_) virtual_ip_->take(change.to);
+  if (!released_) virtual_ip_->on_role_changed(change.to);
   note_role(std::string(name_of(change.from)), name_of(change.event),
             std::string(name_of(change.to)), std::string(change.why));
 }
@@ -274,18 +275,18 @@ void PairService::execute(const failover::BeginTerm& order) {
   const PeerConnector::Link link = order.offered ? links_.receiver().give_link() : nullptr;
   node_.history.unserved_since(links_.receiver().last_sign());
   const Result<void> led = callbacks_.lead();
-  controller_.led(led);
+  controller_.on_term_begun(led);
   if (order.offered) switchover_.tried_to_lead(link, seen, led);
   if (!led) requests_.fail_promotion(led.error());
 }
 
-void PairService::execute(const failover::GrantWish&) {
+void PairService::execute(const failover::ApplyQuorumChange&) {
   if (links_.leads()) node_.runner.run([](Primary&, Instant) {});
 }
 
 void PairService::execute(const failover::AskWitness& order) {
   order.request.send(*witness_, [this](const WitnessOutcome& outcome) {
-    controller_.witness_answered(outcome);
+    controller_.on_witness_response(outcome);
     look();
   });
 }

@@ -51,8 +51,8 @@ class PairService {
     std::function<std::string()> try_listeners;  // See ListenerTrial.
     std::function<Lsn()> archived;               // See Committer.
     std::function<NodeStatus()> status;
-    std::function<ConsoleNews()> console;  // See PeerAbout.
-    std::function<void(const ConsoleNews&)> take_console;
+    std::function<ConsoleUpdate()> console;  // See PeerAbout.
+    std::function<void(const ConsoleUpdate&)> take_console;
     std::function<DoctorFindings()> findings;
     std::function<void(const DoctorFindings&)> take_findings;
   };
@@ -116,7 +116,7 @@ class PairService {
   void log(const failover::LogLine& line);
 
  private:
-  struct Wait {  // See failover::waits_for().
+  struct Wait {  // See failover::wait_reason().
     Instant since = Instant::never();
     bool logged = false;
   };
@@ -134,7 +134,7 @@ class PairService {
   // Those of a switchover are in PairSwitchover.
   void execute(const failover::RoleChanged& order);
   void execute(const failover::BeginTerm& order);
-  void execute(const failover::GrantWish& order);
+  void execute(const failover::ApplyQuorumChange& order);
   void execute(const failover::Restart& order) { restart(order.why, order.aside); }
   void execute(const failover::RunFence&) { fence_.run(); }
   void execute(const failover::AskWitness& order);
@@ -161,7 +161,7 @@ class PairService {
   std::string no_wake_;                         // and why.
   Wait wait_;
   std::optional<KeepalivedWatch> keepalived_;  // Empty: keepalived does not move the address.
-  failover::LastingBlocker blocker_;
+  failover::DebouncedBlocker blocker_;
   std::string logged_blocker_;  // The last reason of a blocked verdict in the log.
   asio::steady_timer look_timer_;
   bool acts_ = false;      // act_later() has been called.

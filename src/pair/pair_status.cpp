@@ -42,7 +42,7 @@ void add(PairStatus& status, const ReceiverView& view, Instant now) {
   peer.role = follows ? "primary" : view.peer_end ? "standby" : "unknown";
   peer.lsn = view.peer_end && !follows ? view.peer_end->lsn : theirs;
   peer.in_sync = standby.in_sync;
-  if (standby.heard_at.ms > 0) peer.heard_ago = now - standby.heard_at;
+  if (standby.last_frame_at.ms > 0) peer.heard_ago = now - standby.last_frame_at;
   ReplicationStatus& replication = status.replication;
   replication.outdated = view.outdated;
   replication.phase = view.snapshot   ? "full sync"

@@ -104,7 +104,7 @@ Json PairSwitchover::moved(const std::string& from, const std::string& to,
 
 void PairSwitchover::tried_to_lead(const PeerConnector::Link& link, Term seen,
                                    const Result<void>& led) {
-  const auto said = controller_.answer_to_offer(seen, led);
+  const auto said = controller_.response_to_offer(seen, led);
   if (link && link->is_open() && said) link->send(*said);
   if (link) link->close();
   if (!led) return fail(led.error().text);
@@ -121,7 +121,7 @@ void PairSwitchover::look() {
   if (!why) return;
   node_.log->warn("switchover: {}", *why);
   fail(*why);
-  controller_.handover_failed();
+  controller_.on_handover_failed();
   pair_.act_later();
 }
 

@@ -45,7 +45,7 @@ class PairSwitchover {
 
   // ---- How it ends.
   // The primary has offered the lead on `link`, and this node has tried to lead. `seen`: see
-  // PairController::answer_to_offer().
+  // PairController::response_to_offer().
   void tried_to_lead(const PeerConnector::Link& link, Term seen, const Result<void>& led);
   void fail(const std::string& why);
   void look();     // It may have failed, or the connection was lost.

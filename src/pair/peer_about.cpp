@@ -33,10 +33,10 @@ std::vector<Frame> PeerAbout::due(Instant now) {
   if (now < due_at_ && here == said_here_) return {};
   said_here_ = here;
   due_at_ = now + kAboutEvery;
-  About about;
+  NodeInfo about;
   about.at_ms = static_cast<std::uint64_t>(wall_ms(now.ms));
   about.version = kVersion;
-  if (here) about.address = *here ? About::Address::here : About::Address::absent;
+  if (here) about.address = *here ? NodeInfo::Address::here : NodeInfo::Address::absent;
   Readiness readiness = callbacks_.readiness();
   callbacks_.add_rules(readiness);
   return {std::move(about), std::move(readiness), callbacks_.console(), callbacks_.findings()};
@@ -47,7 +47,7 @@ bool PeerAbout::take(const Frame& frame, const std::string& node, Instant now) {
     take_readiness(*readiness, node, now);
     return true;
   }
-  if (const auto* news = std::get_if<ConsoleNews>(&frame)) {
+  if (const auto* news = std::get_if<ConsoleUpdate>(&frame)) {
     callbacks_.take_console(*news);
     return true;
   }
@@ -55,7 +55,7 @@ bool PeerAbout::take(const Frame& frame, const std::string& node, Instant now) {
     callbacks_.take_findings(*findings);
     return true;
   }
-  const auto* about = std::get_if<About>(&frame);
+  const auto* about = std::get_if<NodeInfo>(&frame);
   if (about == nullptr) return false;
   last_ = *about;
   node_ = node;
@@ -65,8 +65,8 @@ bool PeerAbout::take(const Frame& frame, const std::string& node, Instant now) {
 }
 
 std::optional<bool> PeerAbout::address_there() const {
-  if (!last_ || last_->address == About::Address::unknown) return std::nullopt;
-  return last_->address == About::Address::here;
+  if (!last_ || last_->address == NodeInfo::Address::unknown) return std::nullopt;
+  return last_->address == NodeInfo::Address::here;
 }
 
 void PeerAbout::take_readiness(const Readiness& readiness, const std::string& node, Instant now) {

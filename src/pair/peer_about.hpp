@@ -34,8 +34,8 @@ class PeerAbout {
     std::function<void(Milliseconds ahead)> follow_time;
     std::function<void(const std::string&)> complain;
     // Of the web console: what the other node has to know, and what it says.
-    std::function<ConsoleNews()> console;
-    std::function<void(const ConsoleNews&)> take_console;
+    std::function<ConsoleUpdate()> console;
+    std::function<void(const ConsoleUpdate&)> take_console;
     std::function<DoctorFindings()> findings;
     std::function<void(const DoctorFindings&)> take_findings;
   };
@@ -51,7 +51,7 @@ class PeerAbout {
   bool take(const Frame& frame, const std::string& node, Instant now);
 
   // The last one, of whatever link; nothing: it has said nothing yet.
-  [[nodiscard]] const std::optional<About>& last() const { return last_; }
+  [[nodiscard]] const std::optional<NodeInfo>& last() const { return last_; }
   // Whether it has the virtual address; nothing: not known.
   [[nodiscard]] std::optional<bool> address_there() const;
   // So much is its clock ahead of ours.
@@ -71,7 +71,7 @@ class PeerAbout {
   const Callbacks callbacks_;
   Instant due_at_;
   std::optional<bool> said_here_;
-  std::optional<About> last_;
+  std::optional<NodeInfo> last_;
   std::string node_;  // Its name.
   Milliseconds clock_offset_{};
   Readiness readiness_;

@@ -107,7 +107,7 @@ bool PeerConnector::admit(const asio::ip::tcp::socket& socket) {
   asio::error_code error;
   const auto caller = socket.remote_endpoint(error);
   if (error) return false;
-  RateBudget& budget = dialler_.has_found(caller.address()) ? peers_ : unlisted_;
+  RateBudget& budget = dialler_.has_resolved_to(caller.address()) ? peers_ : unlisted_;
   budget.fill(clock_.now());
   const bool admitted = budget.has_any();
   if (admitted) budget.take(1);

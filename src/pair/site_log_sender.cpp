@@ -168,13 +168,13 @@ void SiteLogSender::take(const Link& link, const Hello& hello) {
 
 void SiteLogSender::take(Remote& remote, Frame&& frame) {
   if (const auto* taken = std::get_if<SnapshotTaken>(&frame)) remote.full_sync_rows = taken->rows;
-  if (const auto* about = std::get_if<About>(&frame)) {
+  if (const auto* about = std::get_if<NodeInfo>(&frame)) {
     remote.version = about->version;
   } else if (!std::holds_alternative<Readiness>(frame) &&
-             !std::holds_alternative<ConsoleNews>(frame) &&
-             !std::holds_alternative<BridgeTrials>(frame) &&
+             !std::holds_alternative<ConsoleUpdate>(frame) &&
+             !std::holds_alternative<BridgeProbes>(frame) &&
              !std::holds_alternative<DoctorFindings>(frame)) {
-    remote.feed.take(frame, clock_.now());
+    remote.feed.on_frame(frame, clock_.now());
     remote.feed.advance(committed_, clock_.now());
   }
   flush(remote);
@@ -189,7 +189,8 @@ void SiteLogSender::lose(Remote& remote, const std::string& why) {
 }
 
 void SiteLogSender::pass_news(Remote& remote) {
-  for (const HandoverNews& news : remote.feed.take_news()) callbacks_.handover(remote.node, news);
+  for (const HandoverUpdate& news : remote.feed.take_updates())
+    callbacks_.handover(remote.node, news);
 }
 
 void SiteLogSender::flush(Remote& remote) {
@@ -210,7 +211,7 @@ void SiteLogSender::tell_about(Remote& remote) {
   const Instant now = clock_.now();
   if (now < remote.about_at || remote.feed.status().newer_term != 0) return;
   remote.about_at = now + kSiteAboutEvery;
-  About about;
+  NodeInfo about;
   about.at_ms = static_cast<std::uint64_t>(wall_ms(now.ms));
   about.version = kVersion;
   remote.link->send(about);
@@ -265,7 +266,7 @@ FollowerStatus SiteLogSender::status_of(const Remote& remote) const {
   status.lag_records = lag.records;
   status.lag_bytes = lag.bytes;
   status.lag_time = lag.age;
-  status.heard_ago = clock_.now() - feed.heard_at;
+  status.heard_ago = clock_.now() - feed.last_frame_at;
   status.newer_term = feed.newer_term;
   return status;
 }

@@ -30,7 +30,7 @@ class SiteLogSender {
     // Keep the log from `from` on: `allowance` bytes more than replication.log_keep_bytes.
     std::function<void(Lsn from, std::uint64_t allowance)> keep_log;
     std::function<void(std::vector<FollowerStatus>)> changed;  // Five times a second.
-    std::function<void(const std::string& node, const HandoverNews&)> handover;
+    std::function<void(const std::string& node, const HandoverUpdate&)> handover;
   };
 
   // `secrets`: NodeSettings::follower_keys.

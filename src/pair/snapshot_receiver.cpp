@@ -43,7 +43,7 @@ void SnapshotReceiver::open(const SnapshotBegin& begin) {
 void SnapshotReceiver::take(SnapshotRows rows) {
   worker_.post([this, piece = std::move(rows)] {
     if (!target_) return;
-    if (const auto taken = target_->take(piece); !taken) return fail(taken.error().text);
+    if (const auto taken = target_->write(piece); !taken) return fail(taken.error().text);
     callbacks_.taken(target_->progress());
   });
 }

@@ -7,7 +7,7 @@
 
 using namespace tandemq;
 using namespace tandemq::tests;
-using Say = HandOver::Say;
+using Kind = HandOver::Kind;
 
 namespace {
 
@@ -27,7 +27,7 @@ std::string declined(StandbyLab& lab) {
   CHECK(lab.standby->take_actions().empty());
   const auto said = frames_of<HandOver>(lab.standby->take_frames());
   REQUIRE(said.size() == 1);
-  CHECK(said[0].say == Say::declined);
+  CHECK(said[0].kind == Kind::declined);
   return said[0].text;
 }
 
@@ -35,7 +35,7 @@ std::string declined(StandbyLab& lab) {
 
 TEST_CASE("a standby in sync takes over where its log and the primary's end at the same record") {
   StandbyLab lab = in_sync();
-  lab.take(HandOver{Say::offered, lab.log.position(6), {}});
+  lab.take(HandOver{Kind::offered, lab.log.position(6), {}});
   CHECK(demands_of<TakeOver>(lab.standby->take_actions()).size() == 1);
 }
 
@@ -51,7 +51,7 @@ TEST_CASE("a standby declines what does not end where its log does") {
   SUBCASE("by its chain") {
     ++other.chain;
   }
-  lab.take(HandOver{Say::offered, other, {}});
+  lab.take(HandOver{Kind::offered, other, {}});
   CHECK(declined(lab).starts_with("its log ends at 6, not at "));
 }
 
@@ -59,7 +59,7 @@ TEST_CASE("a standby that is not in sync declines") {
   StandbyLab lab = in_sync();
   lab.take(Ping{6, false});
   (void)lab.standby->take_frames();
-  lab.take(HandOver{Say::offered, lab.log.position(6), {}});
+  lab.take(HandOver{Kind::offered, lab.log.position(6), {}});
   CHECK(declined(lab).ends_with("or it is not in sync"));
 }
 
@@ -68,8 +68,8 @@ TEST_CASE("a standby asks for the lead, and hears why it does not get it") {
   lab.standby->ask_to_lead();
   const auto said = frames_of<HandOver>(lab.standby->take_frames());
   REQUIRE(said.size() == 1);
-  CHECK(said[0].say == Say::asked);
-  lab.take(HandOver{Say::refused, {}, "not now"});
+  CHECK(said[0].kind == Kind::asked);
+  lab.take(HandOver{Kind::refused, {}, "not now"});
   const auto refused = demands_of<SwitchoverRefused>(lab.standby->take_actions());
   REQUIRE(refused.size() == 1);
   CHECK(refused[0].reason == "not now");
@@ -77,6 +77,6 @@ TEST_CASE("a standby asks for the lead, and hears why it does not get it") {
 
 TEST_CASE("a standby hangs up on a primary that says what is the standby's to say") {
   StandbyLab lab = in_sync();
-  lab.take(HandOver{Say::taken, {}, {}});
+  lab.take(HandOver{Kind::taken, {}, {}});
   CHECK(lab.hang_up().reason == "the primary says what is the standby's to say");
 }

@@ -29,13 +29,13 @@ void StandbyLab::take(Frame frame) {
   standby->on_frame(std::move(frame), now);
 }
 
-Welcome StandbyLab::welcome(Welcome::Way way, Lsn lsn) const {
-  return {kFeatureLevel, {2, 1}, way, lsn, log.end(), 4};
+Welcome StandbyLab::welcome(Welcome::Method method, Lsn lsn) const {
+  return {kFeatureLevel, {2, 1}, method, lsn, log.end(), 4};
 }
 
 void StandbyLab::follow() {
   (void)connect();
-  take(welcome(Welcome::Way::stream, 4));
+  take(welcome(Welcome::Method::stream, 4));
   REQUIRE(standby->phase() == Standby::Phase::following);
   (void)standby->take_frames();
   (void)standby->take_actions();

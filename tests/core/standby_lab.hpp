@@ -26,7 +26,7 @@ class StandbyLab {
 
   Hello connect() { return standby->connected(Hello{}, now); }
   void take(Frame frame);
-  [[nodiscard]] Welcome welcome(Welcome::Way way, Lsn lsn) const;
+  [[nodiscard]] Welcome welcome(Welcome::Method method, Lsn lsn) const;
   // Connects and is streamed to.
   void follow();
   // As the writer: all that has come is written and flushed.

@@ -44,7 +44,7 @@ TEST_CASE("the highest term that a standby has seen is of its file or of its log
 TEST_CASE("a welcome to a newer term is noted before it is answered") {
   StandbyLab lab;
   (void)lab.connect();
-  lab.take(lab.welcome(Welcome::Way::stream, 4));
+  lab.take(lab.welcome(Welcome::Method::stream, 4));
   const auto demands = lab.standby->take_actions();
   REQUIRE(demands.size() == 1);
   CHECK(std::get<PersistTerm>(demands[0]).term == Term{2, 1});
@@ -60,7 +60,7 @@ TEST_CASE("a term that is known already is noted again") {
   lab.standby =
       std::make_unique<Standby>(lab.state, lab.config, lab.log.position(3), 2, Term{2, 1});
   (void)lab.connect();
-  lab.take(lab.welcome(Welcome::Way::stream, 4));
+  lab.take(lab.welcome(Welcome::Method::stream, 4));
   const auto demands = lab.standby->take_actions();
   REQUIRE(demands.size() == 1);
   CHECK(std::get<PersistTerm>(demands[0]).term == Term{2, 1});
@@ -96,7 +96,7 @@ TEST_CASE("records are acknowledged before they are written only where that is w
 TEST_CASE("a welcome that cannot be followed ends the link, and the term stays as it was") {
   StandbyLab lab;
   (void)lab.connect();
-  Welcome welcome = lab.welcome(Welcome::Way::stream, 4);
+  Welcome welcome = lab.welcome(Welcome::Method::stream, 4);
   bool alarm = true;
   SUBCASE("of a feature level above ours") {
     welcome.feature_level = kFeatureLevel + 1;
@@ -115,7 +115,7 @@ TEST_CASE("a stream that begins elsewhere than behind this log ends the link") {
     INFO("lsn ", lsn);
     StandbyLab lab;
     (void)lab.connect();
-    lab.take(lab.welcome(Welcome::Way::stream, lsn));
+    lab.take(lab.welcome(Welcome::Method::stream, lsn));
     CHECK(demands_of<HangUp>(lab.standby->take_actions()).size() == 1);
     CHECK(lab.standby->phase() == Phase::absent);
   }
@@ -125,7 +125,7 @@ TEST_CASE("a tail is cut off behind the tables only, and only if it is there") {
   const auto demands_at = [](Lsn lsn) {
     StandbyLab lab;
     (void)lab.connect();
-    lab.take(lab.welcome(Welcome::Way::cut, lsn));
+    lab.take(lab.welcome(Welcome::Method::cut, lsn));
     CHECK(lab.standby->phase() == Phase::absent);
     return lab.standby->take_actions();
   };
@@ -143,7 +143,7 @@ TEST_CASE("a tail is cut off behind the tables only, and only if it is there") {
 TEST_CASE("the pieces of a snapshot are the shell's to take, in their order") {
   StandbyLab lab;
   (void)lab.connect();
-  lab.take(lab.welcome(Welcome::Way::snapshot, 2));
+  lab.take(lab.welcome(Welcome::Method::snapshot, 2));
   CHECK(lab.standby->phase() == Phase::snapshot);
   CHECK(lab.standby->snapshot_fork() == 2);
   (void)lab.standby->take_actions();
@@ -168,7 +168,7 @@ TEST_CASE("the pieces of a snapshot are the shell's to take, in their order") {
 TEST_CASE("rows that are taken after the link was lost are told to nobody") {
   StandbyLab lab;
   (void)lab.connect();
-  lab.take(lab.welcome(Welcome::Way::snapshot, 2));
+  lab.take(lab.welcome(Welcome::Method::snapshot, 2));
   lab.standby->disconnected();
   lab.standby->snapshot_taken(1);
   CHECK(lab.standby->take_frames().empty());
@@ -198,7 +198,7 @@ TEST_CASE("a frame that does not belong to the phase ends the link and changes n
   SUBCASE("while it follows") {
     lab.follow();
     SUBCASE("a second welcome") {
-      frame = lab.welcome(Welcome::Way::cut, 2);
+      frame = lab.welcome(Welcome::Method::cut, 2);
     }
     SUBCASE("a snapshot") {
       frame = SnapshotBegin{};
@@ -218,7 +218,7 @@ TEST_CASE("a frame that does not belong to the phase ends the link and changes n
   }
   SUBCASE("while it takes a snapshot") {
     (void)lab.connect();
-    lab.take(lab.welcome(Welcome::Way::snapshot, 2));
+    lab.take(lab.welcome(Welcome::Method::snapshot, 2));
     (void)lab.standby->take_actions();
     SUBCASE("records") {
       frame = lab.log.frame(4, 6, 6);
@@ -291,13 +291,13 @@ TEST_CASE("a standby is in sync when the primary says so, and until it says othe
   SUBCASE("a new welcome means that it may have gone on alone meanwhile") {
     lab.standby->disconnected();
     (void)lab.connect();
-    lab.take(lab.welcome(Welcome::Way::stream, 4));
+    lab.take(lab.welcome(Welcome::Method::stream, 4));
     CHECK_FALSE(lab.standby->in_sync());
   }
   SUBCASE("not by one whose term is over") {
     lab.standby->disconnected();
     (void)lab.connect();
-    Welcome old = lab.welcome(Welcome::Way::stream, 4);
+    Welcome old = lab.welcome(Welcome::Method::stream, 4);
     old.term = {1, 1};
     lab.take(old);
     CHECK(lab.standby->in_sync());
@@ -400,6 +400,6 @@ TEST_CASE("nothing is acknowledged to nobody, and the next primary learns of it"
   CHECK(hello.end == lab.log.position(5));
   CHECK(hello.history == TermHistory{{{1, 1}, 1}, {{2, 1}, 5}});
   CHECK(hello.term_seen == Term{2, 1});
-  lab.take(lab.welcome(Welcome::Way::stream, 6));
+  lab.take(lab.welcome(Welcome::Method::stream, 6));
   CHECK(lab.answers() == std::vector{Durable{5, 5, 5}});
 }

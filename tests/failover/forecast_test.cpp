@@ -16,10 +16,10 @@ constexpr Settings kManual{FailoverPolicy::manual, false, 500ms, 2s};
 
 Facts following() {
   Facts facts;
-  facts.standing.follows = true;
-  facts.standing.in_sync = true;
-  facts.standing.term_seen = Term{1, 1};
-  facts.standing.end = {Term{1, 1}, 10, 0};
+  facts.eligibility.follows = true;
+  facts.eligibility.in_sync = true;
+  facts.eligibility.term_seen = Term{1, 1};
+  facts.eligibility.end = {Term{1, 1}, 10, 0};
   return facts;
 }
 
@@ -39,7 +39,7 @@ TEST_CASE("a standby in sync takes over at once, or after the silence that the p
 TEST_CASE(
     "a standby whose listeners cannot be opened does not take over, with a witness or without") {
   Facts facts = following();
-  facts.standing.can_serve = false;
+  facts.eligibility.can_serve = false;
   for (const bool witness : {false, true}) {
     Settings settings = kHeartbeat;
     settings.witness = witness;
@@ -85,8 +85,8 @@ TEST_CASE("with the policy manual a standby waits for the operator and a primary
 
 TEST_CASE("a standby that may lack something does not take over, and says why") {
   Facts outdated = following();
-  outdated.standing.outdated = true;
-  outdated.standing.in_sync = false;
+  outdated.eligibility.outdated = true;
+  outdated.eligibility.in_sync = false;
   for (const Role role : {Role::reconciling, Role::syncing, Role::insync}) {
     const Forecast forecast = forecast_of(role, outdated, kHeartbeat, kNow);
     CHECK_FALSE(forecast.serves);
@@ -102,9 +102,9 @@ TEST_CASE("the forecast of a standby in sync is that which the rules then follow
   for (const Settings& settings : {kHeartbeat, kManual}) {
     Facts facts = following();
     const bool serves = forecast_of(Role::insync, facts, settings, kNow).serves;
-    facts.standing.follows = false;
+    facts.eligibility.follows = false;
     facts.refused = true;
-    facts.heard_at = now - 1ms;
+    facts.contact_at = now - 1ms;
     CHECK((classify(Role::insync, facts, settings, now) == Event::primary_gone) == serves);
   }
 }
@@ -112,7 +112,7 @@ TEST_CASE("the forecast of a standby in sync is that which the rules then follow
 TEST_CASE("a node that follows nobody leads by itself no sooner than somebody says so") {
   Facts facts = following();
   CHECK(says(forecast_of(Role::reconciling, facts, kHeartbeat, kNow), "has no primary"));
-  facts.standing.in_sync = false;
+  facts.eligibility.in_sync = false;
   CHECK(says(forecast_of(Role::reconciling, facts, kHeartbeat, kNow), "was not in sync"));
   CHECK_FALSE(forecast_of(Role::demoting, facts, kHeartbeat, kNow).serves);
   CHECK_FALSE(forecast_of(Role::handover, facts, kHeartbeat, kNow).serves);
@@ -129,7 +129,7 @@ TEST_CASE("with a witness the forecast is what the witness makes possible") {
   Facts facts = following();
   CHECK(says(forecast_of(Role::insync, facts, settings, kNow), "the witness does not answer"));
   CHECK_FALSE(forecast_of(Role::paired, facts, settings, kNow).serves);
-  facts.witness.answers = true;
+  facts.witness.responds = true;
   CHECK(says(forecast_of(Role::insync, facts, settings, kNow), "does not list it"));
   CHECK(forecast_of(Role::paired, facts, settings, kNow).serves);
   facts.witness.may_claim = true;
@@ -144,34 +144,34 @@ TEST_CASE("a standby that has lost both its primary and the witness says so") {
   settings.witness = true;
   for (const Role role : {Role::insync, Role::claiming}) {
     Facts facts = following();
-    CHECK(waits_for(role, facts, settings, kNow).empty());
-    facts.standing.follows = false;
-    CHECK(waits_for(role, facts, settings, kNow).find("witness does not answer") !=
+    CHECK(wait_reason(role, facts, settings, kNow).empty());
+    facts.eligibility.follows = false;
+    CHECK(wait_reason(role, facts, settings, kNow).find("witness does not answer") !=
           std::string::npos);
-    facts.witness.answers = true;
-    CHECK(waits_for(role, facts, settings, kNow).empty());
+    facts.witness.responds = true;
+    CHECK(wait_reason(role, facts, settings, kNow).empty());
   }
 }
 
 TEST_CASE("a node that comes back alone says what may be missing, and which command decides") {
   const auto says = [&](const Facts& facts, const std::string& words) {
-    return waits_for(Role::reconciling, facts, kHeartbeat, kNow).find(words) != std::string::npos;
+    return wait_reason(Role::reconciling, facts, kHeartbeat, kNow).find(words) != std::string::npos;
   };
   Facts facts = following();
-  CHECK(waits_for(Role::insync, facts, kHeartbeat, kNow).empty());
+  CHECK(wait_reason(Role::insync, facts, kHeartbeat, kNow).empty());
   // After a power cut of both.
-  facts.standing.follows = facts.standing.in_sync = false;
-  facts.standing.was = NodeState::Role::primary;
-  CHECK(waits_for(Role::reconciling, facts, kHeartbeat, kNow).empty());  // It has not looked yet.
-  facts.tried_peer = true;
+  facts.eligibility.follows = facts.eligibility.in_sync = false;
+  facts.eligibility.was = NodeState::Role::primary;
+  CHECK(wait_reason(Role::reconciling, facts, kHeartbeat, kNow).empty());  // It has not looked yet.
+  facts.peer_dialled = true;
   CHECK(says(facts, "last acknowledged messages may be missing here"));
   CHECK(says(facts, "'tandemqctl promote --force'"));
-  facts.standing.peer_end = Position{Term{1, 1}, 11, 0};
+  facts.eligibility.peer_end = Position{Term{1, 1}, 11, 0};
   CHECK(says(facts, "'tandemqctl promote' there"));
-  facts.standing.peer_end = facts.standing.end;
+  facts.eligibility.peer_end = facts.eligibility.end;
   CHECK(says(facts, "run 'tandemqctl promote' here"));
-  facts.standing = {};
+  facts.eligibility = {};
   CHECK(says(facts, "has no data"));
-  facts.standing.restored = true;
+  facts.eligibility.restored = true;
   CHECK(says(facts, "'tandemqctl demote' discards it"));
 }

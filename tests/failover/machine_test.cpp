@@ -18,10 +18,10 @@ constexpr Settings kGateway{FailoverPolicy::gateway, false, 500ms, 2s};
 // A standby in sync whose link has ended `silence` ago.
 Facts orphan(Milliseconds silence) {
   Facts facts;
-  facts.standing.in_sync = true;
-  facts.standing.term_seen = Term{1, 1};
-  facts.standing.end = {Term{1, 1}, 10, 0};
-  facts.heard_at = kNow - silence;
+  facts.eligibility.in_sync = true;
+  facts.eligibility.term_seen = Term{1, 1};
+  facts.eligibility.end = {Term{1, 1}, 10, 0};
+  facts.contact_at = kNow - silence;
   return facts;
 }
 
@@ -33,8 +33,8 @@ Facts with_gateway(Facts facts, Milliseconds answered_for) {
 
 Facts following(bool in_sync) {
   Facts facts = orphan(0ms);
-  facts.standing.follows = true;
-  facts.standing.in_sync = in_sync;
+  facts.eligibility.follows = true;
+  facts.eligibility.in_sync = in_sync;
   return facts;
 }
 
@@ -52,7 +52,7 @@ TEST_CASE("a node follows, and is in sync when the primary says so, until it say
   CHECK(seen(Role::insync, following(false)) == Event::outdated);
   CHECK(seen(Role::claiming, following(true)) == Event::following);
   Facts lost = following(false);
-  lost.standing.follows = false;
+  lost.eligibility.follows = false;
   CHECK(seen(Role::syncing, lost) == Event::link_lost);
 }
 
@@ -68,7 +68,7 @@ TEST_CASE("a primary is gone when it is silent, or at once when its process is d
 
 TEST_CASE("of a host that is lost nobody closes the connection") {
   Facts facts = orphan(500ms);
-  facts.standing.follows = true;
+  facts.eligibility.follows = true;
   CHECK(seen(Role::insync, facts) == Event::primary_gone);
   CHECK_FALSE(seen(Role::insync, facts, kManual));
 }
@@ -80,31 +80,31 @@ TEST_CASE("nobody takes over when the primary may have gone on alone, however de
   facts.refused = true;
   CHECK(seen(Role::insync, facts) == Event::outdated);
   facts = orphan(600ms);
-  facts.standing.outdated = true;
+  facts.eligibility.outdated = true;
   CHECK(seen(Role::insync, facts) == Event::outdated);
 }
 
 TEST_CASE("nobody takes over who has let the peer lead again, or who is not whole") {
   Facts facts = orphan(600ms);
-  facts.standing.in_sync = false;
+  facts.eligibility.in_sync = false;
   CHECK(seen(Role::insync, facts) == Event::outdated);
   CHECK(seen(Role::claiming, facts) == Event::outdated);
   facts = orphan(600ms);
-  facts.standing.whole = false;
+  facts.eligibility.complete = false;
   CHECK_FALSE(seen(Role::insync, facts));
   facts = orphan(600ms);
-  facts.standing.peer_end = Position{Term{2, 1}, 1, 0};
+  facts.eligibility.peer_end = Position{Term{2, 1}, 1, 0};
   CHECK_FALSE(seen(Role::insync, facts));
 }
 
 TEST_CASE("who led before leads again, when the peer was asked") {
   Facts facts = orphan(10ms);
-  facts.standing.was = NodeState::Role::solo;
+  facts.eligibility.was = NodeState::Role::solo;
   CHECK_FALSE(seen(Role::reconciling, facts));
-  facts.tried_peer = true;
+  facts.peer_dialled = true;
   CHECK(seen(Role::reconciling, facts) == Event::was_primary);
   CHECK(seen(Role::reconciling, facts, kManual) == Event::was_primary);
-  facts.standing.follows = true;
+  facts.eligibility.follows = true;
   CHECK(seen(Role::reconciling, facts) == Event::following);
 }
 
@@ -130,7 +130,7 @@ TEST_CASE("a leader's events are its feed's wishes, and a newer term is before a
 
 TEST_CASE("a leader goes on alone when its standby cannot have taken over") {
   Facts facts;
-  facts.heard_at = kNow - 1'999ms;
+  facts.contact_at = kNow - 1'999ms;
   const auto may = [&](const Settings& settings) {
     return may_prove(Role::stalled, facts, settings, kNow);
   };
@@ -139,10 +139,10 @@ TEST_CASE("a leader goes on alone when its standby cannot have taken over") {
   facts.refused = true;
   CHECK(may(kHeartbeat));
   facts.refused = false;
-  facts.standby_answers = true;
+  facts.standby_follows = true;
   CHECK(may(kHeartbeat));
-  facts.standby_answers = false;
-  facts.heard_at = kNow - 2'000ms;
+  facts.standby_follows = false;
+  facts.contact_at = kNow - 2'000ms;
   CHECK(may(kHeartbeat));
   CHECK(may_prove(Role::claiming, Facts{}, kHeartbeat, kNow));
   CHECK_FALSE(may_prove(Role::paired, facts, kHeartbeat, kNow));
@@ -151,7 +151,7 @@ TEST_CASE("a leader goes on alone when its standby cannot have taken over") {
 TEST_CASE("a leader whose process stood still listens anew before it goes on alone") {
   Machine machine(kHeartbeat);
   Facts facts;
-  facts.heard_at = kNow - 5'000ms;
+  facts.contact_at = kNow - 5'000ms;
   const auto may = [&](Instant now) {
     machine.wake(now);
     facts.awake_since = machine.awake_since();
@@ -168,14 +168,14 @@ TEST_CASE("a leader whose process stood still listens anew before it goes on alo
 
 TEST_CASE("a standby that hears its primary on the second path does not take over") {
   Facts facts = orphan(1'000ms);
-  facts.seen_at = kNow - 499ms;
+  facts.input_at = kNow - 499ms;
   CHECK_FALSE(seen(Role::insync, facts));
   CHECK(seen(Role::claiming, facts) == Event::denied);
-  facts.seen_at = kNow - 500ms;
+  facts.input_at = kNow - 500ms;
   CHECK(seen(Role::insync, facts) == Event::primary_gone);
   // One that does not hear us may have gone on alone all the same.
   facts = orphan(2'000ms);
-  facts.seen_at = kNow;
+  facts.input_at = kNow;
   CHECK(seen(Role::insync, facts) == Event::outdated);
 }
 
@@ -183,9 +183,9 @@ TEST_CASE("a standby that has noted that it is outdated is waited for no longer,
   constexpr Settings kFence{FailoverPolicy::fence, false, 500ms, 2s};
   for (const Settings& settings : {kHeartbeat, kGateway, kFence}) {
     Facts facts;
-    facts.heard_at = facts.seen_at = kNow;
+    facts.contact_at = facts.input_at = kNow;
     CHECK_FALSE(may_prove(Role::stalled, facts, settings, kNow));
-    facts.standby_noted = true;
+    facts.standby_outdated = true;
     CHECK(may_prove(Role::stalled, facts, settings, kNow));
     CHECK_FALSE(needs_fence(Role::stalled, facts, settings));
   }
@@ -225,7 +225,7 @@ TEST_CASE("a primary that reaches neither its standby nor a gateway steps aside 
     CHECK_FALSE(seen(role, with_gateway(orphan(500ms), 10'000ms), kGateway));
     CHECK_FALSE(seen(role, orphan(500ms), kHeartbeat));
     Facts facts = orphan(500ms);
-    facts.seen_at = kNow - 400ms;
+    facts.input_at = kNow - 400ms;
     CHECK_FALSE(seen(role, facts, kGateway));
     facts = orphan(500ms);
     facts.refused = true;
@@ -247,32 +247,32 @@ TEST_CASE("by gateway a primary goes on alone if it has had a network since it l
   CHECK_FALSE(may(broken));
   CHECK(seen(Role::stalled, broken, kGateway) == Event::isolated);
   Facts facts = broken;
-  facts.standby_noted = true;
+  facts.standby_outdated = true;
   CHECK(may(facts));
   CHECK_FALSE(seen(Role::stalled, facts, kGateway));
 }
 
 TEST_CASE("each loss of a standby has a number of its own") {
   Machine machine(kHeartbeat);
-  for (const Event event : {Event::promote, Event::serving}) machine.take(event, kNow);
+  for (const Event event : {Event::promote, Event::serving}) machine.on_event(event, kNow);
   CHECK(machine.losses() == 0);
   for (std::uint64_t loss = 1; loss <= 3; ++loss) {
-    machine.take(Event::standby_caught_up, kNow);
-    machine.take(Event::standby_lost, kNow);
-    machine.take(Event::standby_lost, kNow);
+    machine.on_event(Event::standby_caught_up, kNow);
+    machine.on_event(Event::standby_lost, kNow);
+    machine.on_event(Event::standby_lost, kNow);
     CHECK(machine.losses() == loss);
-    machine.take(Event::confirmed, kNow);
+    machine.on_event(Event::confirmed, kNow);
   }
 }
 
 TEST_CASE("a machine remembers its changes, and why") {
   Machine machine(kHeartbeat);
   CHECK(machine.role() == Role::reconciling);
-  CHECK(machine.take(Event::following, kNow) == Action::none);
-  CHECK(machine.take(Event::in_sync, kNow) == Action::none);
-  CHECK(machine.take(Event::in_sync, kNow) == Action::none);
-  CHECK(machine.take(Event::primary_gone, kNow) == Action::prove);
-  CHECK(machine.take(Event::confirmed, kNow + 3ms) == Action::lead);
+  CHECK(machine.on_event(Event::following, kNow) == Action::none);
+  CHECK(machine.on_event(Event::in_sync, kNow) == Action::none);
+  CHECK(machine.on_event(Event::in_sync, kNow) == Action::none);
+  CHECK(machine.on_event(Event::primary_gone, kNow) == Action::prove);
+  CHECK(machine.on_event(Event::confirmed, kNow + 3ms) == Action::lead);
   REQUIRE(machine.changes().size() == 4);
   CHECK(machine.changes().back().from == Role::claiming);
   CHECK(machine.changes().back().to == Role::promoting);
@@ -283,8 +283,8 @@ TEST_CASE("a machine remembers its changes, and why") {
 TEST_CASE("of many changes the last hundred are remembered") {
   Machine machine(kHeartbeat);
   for (int i = 0; i < 200; ++i) {
-    machine.take(Event::following, kNow + Milliseconds(i));
-    machine.take(Event::link_lost, kNow + Milliseconds(i));
+    machine.on_event(Event::following, kNow + Milliseconds(i));
+    machine.on_event(Event::link_lost, kNow + Milliseconds(i));
   }
   CHECK(machine.changes().size() == Machine::kChangesKept);
   CHECK(machine.changes().back().at == kNow + 199ms);
@@ -295,18 +295,18 @@ TEST_CASE("whatever the facts are, events come to an end") {
   const auto coin = [&random] { return random() % 2 == 0; };
   for (int run = 0; run < 20'000; ++run) {
     Facts facts = orphan(Milliseconds(random() % 3'000));
-    Standing& standing = facts.standing;
-    standing.was = static_cast<NodeState::Role>(random() % 3);
-    standing.outdated = coin();
-    standing.whole = coin();
-    standing.follows = coin();
-    standing.in_sync = coin();
-    if (coin()) standing.peer_end = Position{Term{random() % 3, 1}, random() % 20, 0};
-    facts.tried_peer = coin();
+    Eligibility& eligibility = facts.eligibility;
+    eligibility.was = static_cast<NodeState::Role>(random() % 3);
+    eligibility.outdated = coin();
+    eligibility.complete = coin();
+    eligibility.follows = coin();
+    eligibility.in_sync = coin();
+    if (coin()) eligibility.peer_end = Position{Term{random() % 3, 1}, random() % 20, 0};
+    facts.peer_dialled = coin();
     facts.refused = coin();
-    facts.seen_at = kNow - Milliseconds(random() % 3'000);
+    facts.input_at = kNow - Milliseconds(random() % 3'000);
     if (coin()) facts = with_gateway(facts, Milliseconds(random() % 3'000));
-    facts.standby_noted = coin();
+    facts.standby_outdated = coin();
     facts.serves = coin();
     facts.wants_pair = coin();
     facts.wants_alone = !facts.wants_pair && coin();
@@ -329,7 +329,7 @@ TEST_CASE("a standby that is here is not fenced; a primary that is silent or dea
   CHECK(needs_fence(Role::claiming, facts, kFence));
   facts.refused = true;
   CHECK(needs_fence(Role::stalled, facts, kFence));
-  facts.standby_answers = true;
+  facts.standby_follows = true;
   CHECK_FALSE(needs_fence(Role::stalled, facts, kFence));
   CHECK_FALSE(needs_fence(Role::claiming, facts, kHeartbeat));
 }
@@ -351,7 +351,7 @@ constexpr Settings kWitness{FailoverPolicy::heartbeat, true, 500ms, 2s};
 Facts listed_orphan(Milliseconds silence) {
   Facts facts = orphan(silence);
   facts.witness.may_claim = true;
-  facts.witness.unmoved_since = facts.heard_at;
+  facts.witness.unchanged_since = facts.contact_at;
   return facts;
 }
 
@@ -365,17 +365,17 @@ TEST_CASE(
   CHECK(seen(Role::insync, listed_orphan(60'000ms), kWitness) == Event::primary_gone);
   Facts renewed = listed_orphan(5'000ms);
   Facts unrenewed = listed_orphan(899ms);  // A primary that is heard renews nothing.
-  unrenewed.witness.unmoved_since = kNow - 60'000ms;
+  unrenewed.witness.unchanged_since = kNow - 60'000ms;
   CHECK_FALSE(seen(Role::insync, unrenewed, kWitness));
   for (const Milliseconds silence : {2'899ms, 2'900ms}) {  // Nor can it where the witness is full.
     Facts full = listed_orphan(silence);
     full.witness.full = true;
     CHECK(seen(Role::insync, full, kWitness).has_value() == (silence == 2'900ms));
   }
-  renewed.witness.unmoved_since = kNow - 899ms;
+  renewed.witness.unchanged_since = kNow - 899ms;
   CHECK_FALSE(seen(Role::insync, renewed, kWitness));
   Facts heard = listed_orphan(499ms);
-  heard.witness.unmoved_since = kNow - 5'000ms;
+  heard.witness.unchanged_since = kNow - 5'000ms;
   CHECK_FALSE(seen(Role::insync, heard, kWitness));
   Facts refused = listed_orphan(1ms);
   refused.refused = true;
@@ -399,9 +399,9 @@ TEST_CASE("with a witness a node that comes back claims if it is listed, its own
   manual.policy = FailoverPolicy::manual;
   CHECK_FALSE(seen(Role::reconciling, listed_orphan(900ms), manual));
   CHECK(seen(Role::reconciling, own, manual) == Event::witness_allows);
-  own.tried_peer = true;
+  own.peer_dialled = true;
   own.witness.may_claim = false;
-  own.standing.was = NodeState::Role::solo;
+  own.eligibility.was = NodeState::Role::solo;
   CHECK_FALSE(seen(Role::reconciling, own, kWitness));
 }
 
@@ -425,12 +425,12 @@ TEST_CASE("a primary that has neither a promise nor a renewal stops, unless it l
 TEST_CASE("the witness is needed as soon as one node misses the other, and not by one alone") {
   Facts facts;
   const auto misses = [&](Role role) { return misses_peer(role, facts, kWitness, kNow); };
-  facts.promised_at = facts.heard_at = kNow - 249ms;
+  facts.promised_at = facts.contact_at = kNow - 249ms;
   CHECK_FALSE(misses(Role::paired));
   CHECK(misses(Role::insync));  // It has no connection.
-  facts.standing.follows = true;
+  facts.eligibility.follows = true;
   CHECK_FALSE(misses(Role::insync));
-  facts.promised_at = facts.heard_at = kNow - 250ms;
+  facts.promised_at = facts.contact_at = kNow - 250ms;
   CHECK(misses(Role::paired));
   CHECK(misses(Role::stalled));
   CHECK(misses(Role::insync));
@@ -442,7 +442,7 @@ TEST_CASE(
   Facts facts;
   facts.wants_pair = true;
   CHECK_FALSE(seen(Role::solo, facts, kWitness));
-  facts.witness.answers = true;
+  facts.witness.responds = true;
   CHECK(seen(Role::solo, facts, kWitness) == Event::standby_caught_up);
   CHECK(may_prove(Role::stalled, facts, kWitness, kNow));
   Settings fence = kWitness;
@@ -477,24 +477,24 @@ TEST_CASE("a planned move follows what the feed says, and the answer counts befo
 
 TEST_CASE("an operator needs force when the primary may have gone on alone since it was heard") {
   Facts facts = orphan(1'999ms);
-  CHECK(objection_to_promote(facts, kHeartbeat, kNow) == Objection::none);
+  CHECK(operator_promotion_blocker(facts, kHeartbeat, kNow) == PromotionBlocker::none);
   facts = orphan(2'000ms);
-  CHECK(objection_to_promote(facts, kHeartbeat, kNow) == Objection::alone);
-  CHECK(objection_to_promote(facts, kManual, kNow) == Objection::none);
+  CHECK(operator_promotion_blocker(facts, kHeartbeat, kNow) == PromotionBlocker::alone);
+  CHECK(operator_promotion_blocker(facts, kManual, kNow) == PromotionBlocker::none);
   // It is back, does not lead, and has no more.
-  facts.standing.peer_end = facts.standing.end;
-  CHECK(objection_to_promote(facts, kHeartbeat, kNow) == Objection::none);
+  facts.eligibility.peer_end = facts.eligibility.end;
+  CHECK(operator_promotion_blocker(facts, kHeartbeat, kNow) == PromotionBlocker::none);
 }
 
 TEST_CASE("with a witness its record decides, and a node whose data are older does not lead") {
   const Settings settings{FailoverPolicy::heartbeat, true, 500ms, 2s};
   Facts facts = orphan(60'000ms);
-  facts.standing.in_sync = false;
-  CHECK(objection_to_promote(facts, settings, kNow) == Objection::unknown);
+  facts.eligibility.in_sync = false;
+  CHECK(operator_promotion_blocker(facts, settings, kNow) == PromotionBlocker::unknown);
   facts.witness.may_claim = true;
-  CHECK(objection_to_promote(facts, settings, kNow) == Objection::none);
+  CHECK(operator_promotion_blocker(facts, settings, kNow) == PromotionBlocker::none);
   facts.witness = {};
   facts.witness.newer = true;
-  facts.standing.peer_end = facts.standing.end;
-  CHECK(objection_to_promote(facts, settings, kNow) == Objection::older);
+  facts.eligibility.peer_end = facts.eligibility.end;
+  CHECK(operator_promotion_blocker(facts, settings, kNow) == PromotionBlocker::older);
 }

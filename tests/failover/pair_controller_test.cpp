@@ -28,10 +28,10 @@ class Node {
     view.now = Instant{1'000'000};
     view.end = view.standby.end = {kTerm, 100, 0};
     view.standby.in_sync = follows;
-    view.standby.heard_at = view.now;
+    view.standby.last_frame_at = view.now;
     view.has_link = follows;
-    controller.look();
-    controller.look();
+    controller.poll();
+    controller.poll();
   }
 
   std::vector<PairAction> actions() {
@@ -44,7 +44,7 @@ class Node {
   void lose_primary() {
     view.has_link = false;
     view.now += 1ms;
-    controller.unreachable(true);
+    controller.on_unreachable(true);
   }
   [[nodiscard]] Role role() const { return controller.machine().role(); }
 
@@ -78,10 +78,10 @@ TEST_CASE("a standby in sync begins a new term when the process of the primary i
   node.actions();
   node.lose_primary();
   CHECK(node.role() == Role::promoting);
-  CHECK_FALSE(node.controller.may_call());
+  CHECK_FALSE(node.controller.may_dial());
   Hello hello;  // Of a peer that would lead if this node did not.
   hello.end = node.view.end;
-  CHECK(node.controller.take_call("a", hello)->term == Term{4, kUs});
+  CHECK(node.controller.on_hello("a", hello)->term == Term{4, kUs});
   CHECK(has<BeginTerm>(node.actions()));
   const auto term = node.controller.begin_term();
   REQUIRE(term);
@@ -93,27 +93,27 @@ TEST_CASE("a standby in sync begins a new term when the process of the primary i
 TEST_CASE("a standby takes over from a primary that dies right after it has said 'in sync'") {
   Node node(Was::standby, false);
   node.view.has_link = true;
-  node.controller.look();
+  node.controller.poll();
   REQUIRE(node.role() == Role::syncing);
   node.view.standby.in_sync = true;
-  REQUIRE(node.controller.in_sync());
+  REQUIRE(node.controller.record_in_sync());
   node.lose_primary();
   CHECK(node.role() == Role::promoting);
 }
 
 TEST_CASE("a standby takes over only when no input from the primary waits or arrives") {
   Node node;
-  node.view.now = node.view.input_at = node.view.now + Settings{}.silent_after;
-  node.controller.look();
+  node.view.now = node.view.input_at = node.view.now + Settings{}.heartbeat_timeout;
+  node.controller.poll();
   CHECK(node.role() == Role::insync);
-  node.view.now += Settings{}.silent_after;
-  node.controller.look();
+  node.view.now += Settings{}.heartbeat_timeout;
+  node.controller.poll();
   CHECK(node.role() == Role::promoting);
 }
 
 TEST_CASE("a standby that has let its peer lead again does not take over") {
   Node node;
-  CHECK_FALSE(node.controller.greet("a").is_primary);
+  CHECK_FALSE(node.controller.make_hello("a").is_primary);
   node.lose_primary();
   CHECK(node.role() == Role::reconciling);
   CHECK_FALSE(has<BeginTerm>(node.actions()));
@@ -122,13 +122,13 @@ TEST_CASE("a standby that has let its peer lead again does not take over") {
 TEST_CASE("a standby accepts the lead only after a probe of its disk that follows the offer") {
   Node node;
   node.view.disk_proved_at = node.view.now - 1ms;
-  node.controller.offered(std::string(kDiskFailed));
+  node.controller.on_offer(std::string(kDiskFailed));
   CHECK(node.role() == Role::insync);
   CHECK_FALSE(has<DeclineOffer>(node.actions()));
   const Instant offered_at = node.view.now;
   const auto pass = [&node](Milliseconds time) {
-    node.view.standby.heard_at = node.view.now = node.view.now + time;
-    node.controller.look();
+    node.view.standby.last_frame_at = node.view.now = node.view.now + time;
+    node.controller.poll();
   };
   SUBCASE("the probe returns") {
     node.view.disk_proved_at = offered_at;
@@ -155,10 +155,10 @@ TEST_CASE("a standby declines the lead if its disk is damaged or stalled, or has
   for (const Disk disk : {Disk::damaged, Disk::stalled}) {
     Node node;
     node.view.disk = disk;
-    node.controller.offered(std::string(kDiskFailed));
+    node.controller.on_offer(std::string(kDiskFailed));
     CHECK(has<DeclineOffer>(node.actions()));
     node.view.disk = Disk::sound;
-    node.controller.offered("");
+    node.controller.on_offer("");
     CHECK(has<DeclineOffer>(node.actions()) == (disk == Disk::stalled));
   }
 }
@@ -180,7 +180,7 @@ TEST_CASE("a standby whose listeners cannot be opened does not take over") {
   node.view.blocker = "port 1883 is in use";
   node.lose_primary();
   CHECK(node.role() == Role::insync);
-  CHECK(node.controller.objection() == Objection::cannot_serve);
+  CHECK(node.controller.promotion_blocker() == PromotionBlocker::cannot_serve);
 }
 
 TEST_CASE(
@@ -188,7 +188,7 @@ TEST_CASE(
   Node node(Was::standby, true, {.witness = true});
   const auto logged_after = [&](const WitnessOutcome& outcome) {
     node.actions();
-    node.controller.witness_answered(outcome);
+    node.controller.on_witness_response(outcome);
     std::string text;
     while (const auto action = node.controller.next())
       if (const auto* line = std::get_if<LogLine>(&*action)) text += line->text;
@@ -216,7 +216,7 @@ TEST_CASE("a node that cannot write down its term does not lead, and restarts") 
   const auto term = node.controller.begin_term();
   REQUIRE_FALSE(term);
   CHECK(node.file.state().term_seen == kTerm);
-  node.controller.led(tl::unexpected(term.error()));
+  node.controller.on_term_begun(tl::unexpected(term.error()));
   CHECK(node.role() == Role::demoting);
   CHECK(has<Restart>(node.actions()));
 }
@@ -224,28 +224,28 @@ TEST_CASE("a node that cannot write down its term does not lead, and restarts") 
 // It would lead again although the operator, or a newer term, has ended that.
 TEST_CASE("a node says that it led last only until it follows another one") {
   Node node(Was::primary);
-  CHECK(node.controller.greet("a").led_paired);
-  REQUIRE(node.controller.follows(Term{4, 1}));
-  const Hello hello = node.controller.greet("a");
+  CHECK(node.controller.make_hello("a").led_paired);
+  REQUIRE(node.controller.record_following(Term{4, 1}));
+  const Hello hello = node.controller.make_hello("a");
   CHECK_FALSE(hello.led_paired);
   CHECK(hello.term_seen == Term{4, 1});
 }
 
 // After `promote --force` on the peer, its call can arrive before the answer to this node's call.
 TEST_CASE("a node that led alone does not lead again if a primary of a newer term calls") {
-  const auto role_after_call = [](Term term, Objection objection) {
+  const auto role_after_call = [](Term term, PromotionBlocker blocker) {
     Node node(Was::solo, false);
     Hello hello;
     hello.is_primary = true;
     hello.term_seen = term;
     hello.end = {term, 90, 0};
-    CHECK(node.controller.take_call("a", hello).has_value());
-    node.controller.unreachable(true);  // The loss of that primary changes nothing.
-    CHECK(node.controller.objection() == objection);
+    CHECK(node.controller.on_hello("a", hello).has_value());
+    node.controller.on_unreachable(true);  // The loss of that primary changes nothing.
+    CHECK(node.controller.promotion_blocker() == blocker);
     return node.role();
   };
-  CHECK(role_after_call(Term{1'002, 1}, Objection::outdated) == Role::reconciling);
-  CHECK(role_after_call(Term{2, 1}, Objection::none) == Role::promoting);
+  CHECK(role_after_call(Term{1'002, 1}, PromotionBlocker::outdated) == Role::reconciling);
+  CHECK(role_after_call(Term{2, 1}, PromotionBlocker::none) == Role::promoting);
 }
 
 TEST_CASE("a node that led alone does not lead again between a Welcome and following it") {
@@ -253,10 +253,10 @@ TEST_CASE("a node that led alone does not lead again between a Welcome and follo
   Hello hello;
   hello.is_primary = true;
   hello.term_seen = Term{1'002, 1};
-  CHECK(node.controller.take_call("a", hello).has_value());
+  CHECK(node.controller.on_hello("a", hello).has_value());
   Welcome welcome;
   welcome.term = hello.term_seen;
-  node.controller.take_answer(welcome);
+  node.controller.on_response(welcome);
   CHECK(node.role() == Role::reconciling);
   CHECK_FALSE(has<BeginTerm>(node.actions()));
 }
@@ -266,13 +266,13 @@ TEST_CASE("a former primary that calls during a promotion does not lead, whateve
     for (const Term term : {kTerm, Term{5'000, 1}}) {
       if (!forced && term != kTerm) continue;
       Node former(Was::solo, false);
-      REQUIRE(note_lead(former.file, term));
+      REQUIRE(record_lead(former.file, term));
       former.view.end = {term, 200, 0};
       Node promoted(Was::standby, false);
       REQUIRE(promoted.controller.promote(forced));
-      const auto refused = promoted.controller.take_call("a", former.controller.greet("b"));
+      const auto refused = promoted.controller.on_hello("a", former.controller.make_hello("b"));
       REQUIRE(refused);
-      former.controller.take_answer(*refused);
+      former.controller.on_response(*refused);
       CHECK(former.role() == Role::reconciling);
       CHECK(has<BeginTerm>(promoted.actions()));
       CHECK(promoted.controller.begin_term().value() == refused->term);
@@ -284,15 +284,15 @@ TEST_CASE("a node that is about to lead again does not outbid a term that began 
   const Term forced{1'003, 1};
   for (const bool by_call : {false, true}) {
     Node node(Was::solo, false);
-    node.controller.unreachable(true);
+    node.controller.on_unreachable(true);
     REQUIRE(node.role() == Role::promoting);
     if (by_call) {
       Hello hello;
       hello.is_primary = true;
       hello.term_seen = forced;
-      CHECK(node.controller.take_call("a", hello)->why == Refused::Why::not_primary);
+      CHECK(node.controller.on_hello("a", hello)->why == Refused::Why::not_primary);
     } else {
-      node.controller.take_answer(Refused{Refused::Why::not_primary, forced, {forced, 91, 0}, ""});
+      node.controller.on_response(Refused{Refused::Why::not_primary, forced, {forced, 91, 0}, ""});
     }
     const auto actions = node.actions();
     CHECK_FALSE(has<BeginTerm>(actions));
@@ -305,7 +305,7 @@ TEST_CASE("a peer that calls and does not lead gets to know how far the log here
   Hello hello;
   hello.term_seen = kTerm;
   hello.end = {kTerm, 90, 0};
-  const auto refused = node.controller.take_call("a", hello);
+  const auto refused = node.controller.on_hello("a", hello);
   REQUIRE(refused);
   CHECK(refused->why == Refused::Why::not_primary);
   CHECK(refused->end == node.view.end);
@@ -317,17 +317,17 @@ TEST_CASE("an offer is declined with its reason, or accepted with a term") {
   Node node;
   node.actions();
   node.view.blocker = "port 1883 is in use";
-  node.controller.offered("");
+  node.controller.on_offer("");
   auto actions = node.actions();
   REQUIRE(has<DeclineOffer>(actions));
   node.view.blocker.clear();
-  node.controller.offered("no carrier");  // Clients reach this node.
+  node.controller.on_offer("no carrier");  // Clients reach this node.
   actions = node.actions();
   REQUIRE(has<BeginTerm>(actions));
   CHECK(std::get<BeginTerm>(actions.back()).offered);
   const Term seen = node.file.state().term_seen;
   REQUIRE(node.controller.begin_term());
-  CHECK(node.controller.answer_to_offer(seen, {})->say == HandOver::Say::taken);
+  CHECK(node.controller.response_to_offer(seen, {})->kind == HandOver::Kind::taken);
 }
 
 TEST_CASE("a standby whose keepalived starts asks to lead if the primary has no virtual IP") {
@@ -335,16 +335,16 @@ TEST_CASE("a standby whose keepalived starts asks to lead if the primary has no 
     Node node;
     node.view.peer_has_address = false;
     node.view.address_gone_at = node.view.now;  // keepalived runs on neither node.
-    node.controller.look();
+    node.controller.poll();
     node.view.address_gone_at = Instant::never();
-    node.controller.look();
+    node.controller.poll();
     CHECK_FALSE(has<AskForLead>(node.actions()));  // That of the primary may start as well.
     node.view.peer_has_address = primary_has_it;
-    node.view.now = node.view.standby.heard_at = node.view.now + 2'000ms;
-    node.controller.look();
+    node.view.now = node.view.standby.last_frame_at = node.view.now + 2'000ms;
+    node.controller.poll();
     CHECK(has<AskForLead>(node.actions()) == !primary_has_it);
-    node.view.now = node.view.standby.heard_at = node.view.now + 2'000ms;
-    node.controller.look();
+    node.view.now = node.view.standby.last_frame_at = node.view.now + 2'000ms;
+    node.controller.poll();
     CHECK_FALSE(has<AskForLead>(node.actions()));
   }
 }
@@ -353,19 +353,19 @@ TEST_CASE("a standby without the virtual IP does not ask to lead while its keepa
   Node node;
   node.view.peer_has_address = false;
   for (int i = 0; i < 5; ++i) {
-    node.view.now = node.view.standby.heard_at = node.view.now + 2'000ms;
-    node.controller.look();
+    node.view.now = node.view.standby.last_frame_at = node.view.now + 2'000ms;
+    node.controller.poll();
   }
   CHECK_FALSE(has<AskForLead>(node.actions()));
 }
 
 TEST_CASE("a second path asks a standby to write down that it is outdated, once it counts") {
   Node node;
-  CHECK_FALSE(node.controller.must_note());
-  CHECK_FALSE(node.controller.beat().leads);
-  CHECK(node.controller.beat().in_sync);
-  REQUIRE(node.controller.outdated());
-  CHECK(node.controller.beat().outdated);
+  CHECK_FALSE(node.controller.must_record_outdated());
+  CHECK_FALSE(node.controller.own_beat().leads);
+  CHECK(node.controller.own_beat().in_sync);
+  REQUIRE(node.controller.record_outdated());
+  CHECK(node.controller.own_beat().outdated);
 }
 
 TEST_CASE("the fence command runs once at a time, whoever wants it") {
@@ -374,6 +374,6 @@ TEST_CASE("the fence command runs once at a time, whoever wants it") {
   REQUIRE(node.controller.fence());
   CHECK(has<RunFence>(node.actions()));
   CHECK_FALSE(node.controller.fence());
-  node.controller.fence_ended(false, "it ended with exit code 1");
+  node.controller.on_fence_ended(false, "it ended with exit code 1");
   CHECK(node.controller.fence());
 }

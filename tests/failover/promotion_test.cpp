@@ -32,8 +32,8 @@ TEST_CASE("a promotion begins once, and is done when the node serves clients") {
 
 TEST_CASE("what speaks against a promotion is refused, unless it is forced") {
   PromotionView view;
-  view.objection = Objection::outdated;
-  CHECK(refusal_of(view) == sentence_of(Objection::outdated));
+  view.promotion_blocker = PromotionBlocker::outdated;
+  CHECK(refusal_of(view) == describe(PromotionBlocker::outdated));
   CHECK(next_step(view).by_force);
   view.forced = true;
   CHECK(next_step(view).kind == Kind::begin);
@@ -42,12 +42,12 @@ TEST_CASE("what speaks against a promotion is refused, unless it is forced") {
 
 TEST_CASE("a promotion waits for a node that may answer in a moment") {
   PromotionView view;
-  for (const Objection objection : {Objection::empty, Objection::peer_returns}) {
-    view.objection = objection;
+  for (const PromotionBlocker blocker : {PromotionBlocker::empty, PromotionBlocker::peer_returns}) {
+    view.promotion_blocker = blocker;
     view.has_time = true;
     CHECK(next_step(view).kind == Kind::wait);
     view.has_time = false;
-    CHECK(refusal_of(view) == sentence_of(objection));
+    CHECK(refusal_of(view) == describe(blocker));
   }
 }
 
@@ -63,8 +63,8 @@ TEST_CASE("no force opens the listeners or mends the data in memory") {
 
 TEST_CASE("a connected standby is referred to switchover, and not to --force") {
   PromotionView view;
-  view.objection = Objection::follows;
-  CHECK(refusal_of(view) == sentence_of(Objection::follows));
+  view.promotion_blocker = PromotionBlocker::follows;
+  CHECK(refusal_of(view) == describe(PromotionBlocker::follows));
   CHECK_FALSE(next_step(view).by_force);
 }
 
@@ -73,7 +73,7 @@ TEST_CASE("a follower leads beside the other site only by force, as a drill") {
   view.is_follower = true;
   CHECK(next_step(view).forced);  // Above the terms that it has not seen.
   CHECK_FALSE(next_step(view).drill);
-  view.objection = Objection::follows;
+  view.promotion_blocker = PromotionBlocker::follows;
   CHECK(refusal_of(view).find("For a drill beside it, run 'promote --force'") != std::string::npos);
   view.forced = true;
   CHECK(next_step(view).kind == Kind::begin);

@@ -17,9 +17,9 @@ constexpr Settings kWitness{FailoverPolicy::heartbeat, true, 500ms, 2s};
 
 Facts following() {
   Facts facts;
-  facts.standing.follows = facts.standing.in_sync = true;
-  facts.standing.term_seen = Term{1, 1};
-  facts.standing.end = {Term{1, 1}, 10, 0};
+  facts.eligibility.follows = facts.eligibility.in_sync = true;
+  facts.eligibility.term_seen = Term{1, 1};
+  facts.eligibility.end = {Term{1, 1}, 10, 0};
   return facts;
 }
 
@@ -59,10 +59,10 @@ TEST_CASE("a blocker names the fault, and only one that counts in the role") {
   CHECK(blocker(Role::solo, facts, {"", "", false, true}).empty());
   CHECK(blocker(Role::insync, facts, {}, kWitness).starts_with("the witness does not answer"));
   CHECK(blocker(Role::paired, facts, {}, kWitness).empty());
-  facts.witness.answers = true;
+  facts.witness.responds = true;
   CHECK(blocker(Role::insync, facts, {}, kWitness).starts_with("the witness does not list"));
   CHECK(blocker(Role::syncing, facts, {}, kWitness).empty());
-  facts.standing.whole = false;
+  facts.eligibility.complete = false;
   CHECK(blocker(Role::insync, facts).find("needs a full sync. Run") != std::string::npos);
   facts.address_gone_at = kNow;
   CHECK(blocker(Role::insync, facts).starts_with("keepalived does not run"));
@@ -72,7 +72,7 @@ TEST_CASE("a blocker names the fault, and only one that counts in the role") {
 }
 
 TEST_CASE("a blocker counts when it has lasted for 2 s, and ends at once") {
-  LastingBlocker lasting;
+  DebouncedBlocker lasting;
   CHECK_FALSE(lasting.update("fault", false, false, kNow));
   CHECK_FALSE(lasting.update("fault", false, false, kNow + 1'999ms));
   CHECK(lasting.update("fault", false, false, kNow + 2'000ms));

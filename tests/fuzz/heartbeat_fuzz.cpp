@@ -18,17 +18,17 @@ constexpr std::uint64_t kNonce = 0x0102030405060708;
 void check_stranger(ByteView input) {
   Heartbeat us("another secret", {7, 1, 100});
   us.beat({}, kNow);
-  const auto taken = us.take(input, kNow);
+  const auto taken = us.on_datagram(input, kNow);
   ENSURE(!taken, "nobody makes a heartbeat without the secret");
   ENSURE(!taken.error().text.empty(), "a refusal says why");
-  ENSURE(us.peer() == nullptr && us.heard_at() == Instant{}, "what is refused leaves no trace");
+  ENSURE(us.peer() == nullptr && us.received_at() == Instant{}, "what is refused leaves no trace");
 }
 
 // Each two bytes of the input: what to change of the next one, and how far the next one is.
 void check_changed(ByteView input) {
   Heartbeat us("a secret", {7, 1, 100});
   Heartbeat peer("a secret", {7, 2, 200});
-  ENSURE(peer.take(us.beat({}, kNow), kNow), "who has the secret is no stranger");
+  ENSURE(peer.on_datagram(us.beat({}, kNow), kNow), "who has the secret is no stranger");
   const std::string whole = peer.beat({}, kNow);
   std::string changed = whole;
   std::size_t at = 0;
@@ -36,7 +36,7 @@ void check_changed(ByteView input) {
     changed[at] = static_cast<char>(changed[at] ^ static_cast<char>(reader.u8()));
     at += reader.u8();
   }
-  const auto taken = us.take(changed, kNow);
+  const auto taken = us.on_datagram(changed, kNow);
   ENSURE((taken && taken->counts) == (changed == whole), "no change remains unseen");
 }
 

@@ -57,7 +57,7 @@ TEST_CASE("no further part is sent while a window of bytes is unconfirmed") {
   parts.put(1, split_into_parts(numbered_text(1U << 20U)));
   CHECK(parts.due().size() == 2);
   CHECK(parts.due().empty());
-  parts.take({1, CommandPart::Say::taken, {}});
+  parts.take({1, CommandPart::Kind::taken, {}});
   CHECK(parts.due().size() == 1);
 }
 

@@ -11,7 +11,7 @@ constexpr Instant kNow{1'700'000'000'000};
 ReceiverView standby() {
   ReceiverView view;
   view.standby.end = {Term{3, 1}, 90, 0};
-  view.standby.heard_at = kNow - 20ms;
+  view.standby.last_frame_at = kNow - 20ms;
   view.primary_end = 100;
   view.connected = true;
   return view;

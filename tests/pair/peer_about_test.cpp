@@ -16,20 +16,20 @@ struct Lab {
   Readiness ours;
   std::vector<std::string> complaints;
   Milliseconds log_ahead{};
-  ConsoleNews taken;
+  ConsoleUpdate taken;
   DoctorFindings findings;
   PeerAbout about{{[this] { return here; }, [this] { return ours; }, [](Readiness&) {},
                    [](const Readiness&) {}, [this](Milliseconds ahead) { log_ahead = ahead; },
                    [this](const std::string& text) { complaints.push_back(text); },
                    [] {
-                     return ConsoleNews{"", 7, {8}};
+                     return ConsoleUpdate{"", 7, {8}};
                    },
-                   [this](const ConsoleNews& news) { taken = news; },
+                   [this](const ConsoleUpdate& news) { taken = news; },
                    [] { return DoctorFindings{"{}"}; },
                    [this](const DoctorFindings& theirs) { findings = theirs; }}};
 
-  void hear(Milliseconds offset, About::Address address = About::Address::unknown) {
-    about.take(About{static_cast<std::uint64_t>((kNow + offset).ms), address, "1"}, "b", kNow);
+  void hear(Milliseconds offset, NodeInfo::Address address = NodeInfo::Address::unknown) {
+    about.take(NodeInfo{static_cast<std::uint64_t>((kNow + offset).ms), address, "1"}, "b", kNow);
   }
 };
 
@@ -41,9 +41,9 @@ TEST_CASE("a node says what it is when it has met the other one, and again after
   lab.about.renew();
   const auto frames = lab.about.due(kNow);
   REQUIRE(frames.size() == 4);
-  const About& said = std::get<About>(frames[0]);
+  const NodeInfo& said = std::get<NodeInfo>(frames[0]);
   CHECK(said.at_ms == 1'700'000'000'000);
-  CHECK(said.address == About::Address::absent);
+  CHECK(said.address == NodeInfo::Address::absent);
   CHECK_FALSE(said.version.empty());
   CHECK(lab.about.due(kNow + 9'999ms).empty());
   CHECK(lab.about.due(kNow + 10'000ms).size() == 4);
@@ -56,7 +56,7 @@ TEST_CASE("sessions that have ended and codes that were used are known to both n
   const auto frames = lab.about.due(kNow);
   REQUIRE(frames.size() == 4);
   CHECK(lab.about.take(frames[2], "b", kNow));
-  CHECK(lab.taken == ConsoleNews{"", 7, {8}});
+  CHECK(lab.taken == ConsoleUpdate{"", 7, {8}});
 }
 
 TEST_CASE("the findings of the doctor go to the other node") {
@@ -90,7 +90,7 @@ TEST_CASE("an address that stays on both machines is logged once") {
     lab.about.due(now);
   };
   lab.here = true;
-  lab.hear(0ms, About::Address::here);
+  lab.hear(0ms, NodeInfo::Address::here);
   pass(0ms);
   pass(11'999ms);
   CHECK(lab.complaints == std::vector<std::string>{});
@@ -98,9 +98,9 @@ TEST_CASE("an address that stays on both machines is logged once") {
   pass(20'000ms);
   REQUIRE(lab.complaints.size() == 1);
   CHECK(lab.complaints[0].starts_with("vip.address is on this machine and on that of b"));
-  lab.hear(0ms, About::Address::absent);
+  lab.hear(0ms, NodeInfo::Address::absent);
   pass(0ms);
-  lab.hear(0ms, About::Address::here);
+  lab.hear(0ms, NodeInfo::Address::here);
   pass(0ms);
   pass(12'000ms);
   CHECK(lab.complaints.size() == 2);
@@ -114,7 +114,7 @@ TEST_CASE("a node says at once that the address has come or gone") {
   lab.here = true;
   const auto frames = lab.about.due(kNow);
   REQUIRE_FALSE(frames.empty());
-  CHECK(std::get<About>(frames[0]).address == About::Address::here);
+  CHECK(std::get<NodeInfo>(frames[0]).address == NodeInfo::Address::here);
 }
 
 TEST_CASE("settings that differ from those of the other node are told once; its blocker is kept") {

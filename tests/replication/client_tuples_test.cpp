@@ -23,7 +23,7 @@ std::set<std::uint16_t> ports_of(const ClientMirror& mirror) {
 
 std::size_t tell(ClientTuples& tuples, ClientMirror& mirror) {
   std::size_t pieces = 0;
-  for (; const auto piece = tuples.take_piece(); ++pieces) mirror.take(*piece);
+  for (; const auto piece = tuples.take_piece(); ++pieces) mirror.apply(*piece);
   return pieces;
 }
 
@@ -66,7 +66,7 @@ TEST_CASE("a connection begins with all clients, and ends nobody's knowledge") {
 TEST_CASE("a primary without clients says so") {
   ClientTuples tuples;
   ClientMirror mirror;
-  mirror.take({true, {{7, from_port(1'007)}}, {}});
+  mirror.apply({true, {{7, from_port(1'007)}}, {}});
   tuples.begin();
   CHECK(tell(tuples, mirror) == 1);
   CHECK(mirror.size() == 0);

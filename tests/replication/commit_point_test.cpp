@@ -169,16 +169,16 @@ TEST_CASE("without the standby a record waits for the disk of this node again") 
 }
 
 TEST_CASE("how far the standby is as the mode asks") {
-  const auto of_standby = [](Mode mode) {
+  const auto standby_lsn = [](Mode mode) {
     CommitPoint point(mode, false, kBefore);
     point.admit(kBefore);
     point.standby({30, 20, 15});
-    return point.of_standby();
+    return point.standby_lsn();
   };
-  CHECK(of_standby(Mode::async) == UINT64_MAX);
-  CHECK(of_standby(Mode::received) == 30);
-  CHECK(of_standby(Mode::written) == 20);
-  CHECK(of_standby(Mode::flushed) == 15);
+  CHECK(standby_lsn(Mode::async) == UINT64_MAX);
+  CHECK(standby_lsn(Mode::received) == 30);
+  CHECK(standby_lsn(Mode::written) == 20);
+  CHECK(standby_lsn(Mode::flushed) == 15);
 }
 
 TEST_CASE("a record is committed at a level when those have it that the level names") {

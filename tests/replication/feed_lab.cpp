@@ -70,8 +70,8 @@ void FeedLab::pair() {
   frames();
 }
 
-void FeedLab::answer(FeedAnswer::What what) {
-  feed.answer({link, std::move(what)}, now);
+void FeedLab::answer(FeedResponse::What what) {
+  feed.on_response({link, std::move(what)}, now);
 }
 
 void FeedLab::answer_log(Lsn from, Lsn last) {

@@ -36,7 +36,7 @@ class FeedLab {
   // Connects, is admitted and called in sync.
   void pair();
   // The answer to the request that is under way.
-  void answer(FeedAnswer::What what);
+  void answer(FeedResponse::What what);
   void answer_log(Lsn from, Lsn last);
 
   std::vector<Frame> frames() { return feed.take_frames(); }

@@ -123,7 +123,7 @@ TEST_CASE("the log behind a snapshot is kept for the node that has taken it") {
   CHECK(lab.feed.needed_from() == 4);
   SUBCASE("who comes back behind it is streamed to, and the snapshot is let go") {
     lab.connect(lab.hello(3));
-    CHECK(lab.welcome().way == Welcome::Way::stream);
+    CHECK(lab.welcome().method == Welcome::Method::stream);
     CHECK(std::holds_alternative<DropSnapshot>(lab.request().what));
     lab.feed.disconnected(lab.now);
     CHECK(lab.feed.needed_from() == UINT64_MAX);
@@ -253,7 +253,7 @@ TEST_CASE("pieces of a snapshot for an earlier link are ignored") {
   lab.connect(lab.hello(1), 3);
   (void)lab.request();
   lab.frames();
-  lab.feed.answer({old, rows_of(10, 100)}, lab.now);
+  lab.feed.on_response({old, rows_of(10, 100)}, lab.now);
   CHECK(lab.frames<SnapshotRows>().empty());
   CHECK_FALSE(lab.asks());
 }

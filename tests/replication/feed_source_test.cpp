@@ -34,7 +34,7 @@ struct Lab {
     store.sync();
     log.state.tables_written();
   }
-  FeedAnswer::What read(std::variant<ReadLog, OpenSnapshot, ReadSnapshot, DropSnapshot> what) {
+  FeedResponse::What read(std::variant<ReadLog, OpenSnapshot, ReadSnapshot, DropSnapshot> what) {
     auto answer = source.read({7, std::move(what)});
     REQUIRE(answer.has_value());
     CHECK(answer->link == 7);
@@ -51,7 +51,7 @@ struct Lab {
   std::vector<SnapshotRows> pieces(std::size_t most) {
     std::vector<SnapshotRows> found;
     while (found.size() < most) {
-      FeedAnswer::What answer = read(ReadSnapshot{500});
+      FeedResponse::What answer = read(ReadSnapshot{500});
       if (std::holds_alternative<SnapshotEnd>(answer)) break;
       found.push_back(std::get<SnapshotRows>(std::move(answer)));
     }
@@ -100,7 +100,7 @@ TEST_CASE("a snapshot is the tables as they stood when it was opened") {
   lab.write_tables();
   MemoryStore copy;
   SnapshotTarget target(copy, begin);
-  for (const SnapshotRows& piece : lab.pieces(1'000)) CHECK(target.take(piece).has_value());
+  for (const SnapshotRows& piece : lab.pieces(1'000)) CHECK(target.write(piece).has_value());
   const auto end = std::get<SnapshotEnd>(lab.read(ReadSnapshot{500}));
   CHECK(target.finish(end).has_value());
   std::size_t sessions = 0;
@@ -119,8 +119,8 @@ TEST_CASE("a snapshot goes on behind what was taken of it") {
   CHECK(again.at == begin.at);
   MemoryStore copy;
   SnapshotTarget target(copy, begin);
-  for (const SnapshotRows& piece : taken) REQUIRE(target.take(piece).has_value());
-  for (const SnapshotRows& piece : lab.pieces(1'000)) CHECK(target.take(piece).has_value());
+  for (const SnapshotRows& piece : taken) REQUIRE(target.write(piece).has_value());
+  for (const SnapshotRows& piece : lab.pieces(1'000)) CHECK(target.write(piece).has_value());
   CHECK(target.finish(std::get<SnapshotEnd>(lab.read(ReadSnapshot{500}))).has_value());
 }
 

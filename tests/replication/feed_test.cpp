@@ -10,7 +10,7 @@
 using namespace tandemq;
 using namespace tandemq::tests;
 using Phase = Feed::Phase;
-using Way = Welcome::Way;
+using Method = Welcome::Method;
 
 namespace {
 
@@ -29,7 +29,7 @@ Hello diverged(const FeedLab& lab, Lsn fork, Lsn tail, Lsn tables_at) {
 
 void check_snapshot(FeedLab& lab, Lsn fork) {
   const Welcome welcome = lab.welcome();
-  CHECK(welcome.way == Way::snapshot);
+  CHECK(welcome.method == Method::snapshot);
   CHECK(welcome.lsn == fork);
   CHECK(lab.feed.status(lab.now).phase == Phase::snapshot);
   CHECK(std::holds_alternative<OpenSnapshot>(lab.request().what));
@@ -41,7 +41,7 @@ TEST_CASE("a standby whose log ends where ours does is streamed to") {
   FeedLab lab;
   lab.connect();
   const Welcome welcome = lab.welcome();
-  CHECK(welcome.way == Way::stream);
+  CHECK(welcome.method == Method::stream);
   CHECK(welcome.lsn == 5);
   CHECK(welcome.term == Term{2, 1});
   CHECK(welcome.end == lab.log.end());
@@ -75,7 +75,7 @@ TEST_CASE("a standby that is behind gets the records behind its own, which prove
     CHECK(lab.feed.status(lab.now).phase == Phase::probing);
     lab.answer_log(2, 2);
     const Welcome welcome = lab.welcome();
-    CHECK(welcome.way == Way::stream);
+    CHECK(welcome.method == Method::stream);
     CHECK(welcome.lsn == 2);
   }
 }
@@ -85,7 +85,7 @@ TEST_CASE("a standby without a log is streamed to from the first record, while t
   lab.connect(Hello{});
   CHECK(std::get<ReadLog>(lab.request().what).from == 1);
   lab.answer_log(1, 1);
-  CHECK(lab.welcome().way == Way::stream);
+  CHECK(lab.welcome().method == Method::stream);
 }
 
 TEST_CASE("a standby that needs what the log has lost gets a snapshot") {
@@ -116,7 +116,7 @@ TEST_CASE("a tail that is not in our log is to be cut off") {
   FeedLab lab;
   lab.connect(diverged(lab, 3, 2, 3));
   const Welcome welcome = lab.welcome();
-  CHECK(welcome.way == Way::cut);
+  CHECK(welcome.method == Method::cut);
   CHECK(welcome.lsn == 3);
   CHECK(lab.feed.take_requests().empty());
   CHECK(lab.frames<Records>().empty());
@@ -147,7 +147,7 @@ TEST_CASE("a standby of an older term that led in it is cut to where the terms p
   hello.term_seen = {1, 2};
   lab.connect(hello);
   const Welcome welcome = lab.welcome();
-  CHECK(welcome.way == Way::cut);
+  CHECK(welcome.method == Method::cut);
   CHECK(welcome.lsn == 3);
 }
 
@@ -255,7 +255,7 @@ TEST_CASE("a standby of a lower feature level is refused with a sentence, a newe
   CHECK(lab.feed.take_hang_up().has_value());
   hello.feature_level = kFeatureLevel + 1;
   lab.connect(hello);
-  CHECK(lab.welcome().way == Way::stream);
+  CHECK(lab.welcome().method == Method::stream);
 }
 
 TEST_CASE("what comes behind a refusal is not looked at") {

@@ -77,7 +77,7 @@ TEST_CASE("a damaged node passes on the records that continue the log of its pee
   SUBCASE("a peer with a tail of the older term") {
     hello.end.lsn = 6;
     const Welcome cut = frames_of<Welcome>(rescue_of(log, 0).frames_for(hello, term)).at(0);
-    CHECK(cut.way == Welcome::Way::cut);
+    CHECK(cut.method == Welcome::Method::cut);
     CHECK(cut.lsn == 4);
   }
 }

@@ -158,7 +158,7 @@ TEST_CASE("records that have left the memory are read from the log, a piece at a
     REQUIRE(lab.feed.take_alarms().size() == 1);
     lab.frames();
     lab.connect(lab.hello(4));
-    CHECK(lab.welcome().way == Welcome::Way::snapshot);
+    CHECK(lab.welcome().method == Welcome::Method::snapshot);
   }
 }
 
@@ -169,7 +169,7 @@ TEST_CASE("a standby whose first missing record cannot be read gets a snapshot a
   lab.answer(ReadFailed{"a bad block"});
   CHECK_FALSE(lab.feed.take_hang_up().has_value());
   const Welcome welcome = lab.welcome();
-  CHECK(welcome.way == Welcome::Way::snapshot);
+  CHECK(welcome.method == Welcome::Method::snapshot);
   CHECK(welcome.lsn == 1);
   CHECK(lab.feed.take_alarms().size() == 1);
 }
@@ -189,7 +189,7 @@ TEST_CASE("answers to the question of an earlier link are ignored") {
     lab.connect(lab.hello(2));
     (void)lab.request();
     CHECK(lab.link != old);
-    lab.feed.answer({old, LogPiece{2, lab.log.bytes(2, 2)}}, lab.now);
+    lab.feed.on_response({old, LogPiece{2, lab.log.bytes(2, 2)}}, lab.now);
     CHECK(lab.frames<Welcome>().empty());
     lab.answer_log(3, 3);
     CHECK(lab.welcome().lsn == 3);

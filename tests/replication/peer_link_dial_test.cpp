@@ -108,7 +108,7 @@ TEST_CASE("a numeric address does not wait for the resolver's thread") {
   TwoNodes nodes;
   nodes.dialler_calls.dial("127.0.0.1:" + std::to_string(nodes.listener.port()), 20s,
                            [](Result<tcp::socket>) {});
-  CHECK(nodes.dialler_calls.has_found(asio::ip::address_v4::loopback()));
+  CHECK(nodes.dialler_calls.has_resolved_to(asio::ip::address_v4::loopback()));
 }
 
 TEST_CASE("a dial that was cancelled or replaced is not heard of again") {

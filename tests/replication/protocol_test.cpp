@@ -18,10 +18,12 @@ using tests::bytes_of;
 using tests::sample_frames;
 
 constexpr const char* kNames[] = {
-    "Hello",         "Welcome",      "Refused",       "Records",        "Durable",     "Ping",
-    "SnapshotBegin", "SnapshotRows", "SnapshotTaken", "SnapshotEnd",    "StateDigest", "Differs",
-    "Outdated",      "About",        "HandOver",      "Ephemeral",      "KnownLogins", "Readiness",
-    "Observed",      "ConsoleNews",  "BridgeTrials",  "DoctorFindings", "CommandPart"};
+    "Hello",         "Welcome",        "Refused",         "Records",
+    "Durable",       "Ping",           "SnapshotBegin",   "SnapshotRows",
+    "SnapshotTaken", "SnapshotEnd",    "StateDigest",     "Differs",
+    "Outdated",      "NodeInfo",       "HandOver",        "ClientEndpoints",
+    "KnownLogins",   "Readiness",      "ClientTelemetry", "ConsoleUpdate",
+    "BridgeProbes",  "DoctorFindings", "CommandPart"};
 
 template <std::size_t index = 0>
 void add_empty_frames(std::vector<Frame>& frames) {
@@ -91,7 +93,7 @@ TEST_CASE("frames have the bytes that the README draws") {
                                                                   "c",
                                                                   10));
   CHECK(bytes_of(Outdated{{2, 0xB2}, 9}) == std::string("\x0D\x02\0\0\0\0\0\0\0\xB2\x09", 11));
-  CHECK(bytes_of(HandOver{HandOver::Say::declined, {{2, 0xB2}, 9, 0xC1}, "no"}) ==
+  CHECK(bytes_of(HandOver{HandOver::Kind::declined, {{2, 0xB2}, 9, 0xC1}, "no"}) ==
         std::string("\x0F\x04\x02\0\0\0\0\0\0\0\xB2\x09\0\0\0\0\0\0\0\xC1\x02no", 23));
 }
 

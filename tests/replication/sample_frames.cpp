@@ -3,8 +3,8 @@
 namespace tandemq::tests {
 namespace {
 
-Ephemeral sample_clients() {
-  Ephemeral clients;
+ClientEndpoints sample_clients() {
+  ClientEndpoints clients;
   clients.begins = true;
   FourTuple v4;
   v4.ours = {{false, {192, 0, 2, 10}}, 1'883};
@@ -37,7 +37,7 @@ std::vector<Frame> sample_frames() {
   const Term term{8, 0xB2};
   return {
       hello,
-      Welcome{2, term, Welcome::Way::cut, 65'536, end, 69'999},
+      Welcome{2, term, Welcome::Method::cut, 65'536, end, 69'999},
       Refused{Refused::Why::superseded, term, end, "a newer primary is known"},
       Records{70'001, 70'000, true, {"one", std::string(300, 'r'), "three"}},
       Durable{70'003, 70'002, 70'001, 70'011},
@@ -49,16 +49,16 @@ std::vector<Frame> sample_frames() {
       StateDigest{70'005, 100, 200, 0x0123456789ABCDEF},
       Differs{70'005, "sessions 100 to 200"},
       Outdated{term, 70'006},
-      About{1'700'000'000'123, About::Address::here, "1.2.3"},
-      HandOver{HandOver::Say::offered, end, "why not"},
+      NodeInfo{1'700'000'000'123, NodeInfo::Address::here, "1.2.3"},
+      HandOver{HandOver::Kind::offered, end, "why not"},
       sample_clients(),
       KnownLogins{true, std::string(32, 's'), std::string(48, 'd')},
       Readiness{"its port is taken", {{"auth.acl_file", "12345678"}, {"limits.accept_rate", ""}}},
-      Observed{std::string(20, 'p'), std::string(200, 'v')},
-      ConsoleNews{std::string(56, 's'), 1'700'000'000'123, {1, 0xFEDCBA9876543210}},
-      BridgeTrials{7, 6, {{"west", "mqtts://w", "TLS", false, "its certificate is refused"}}},
+      ClientTelemetry{std::string(20, 'p'), std::string(200, 'v')},
+      ConsoleUpdate{std::string(56, 's'), 1'700'000'000'123, {1, 0xFEDCBA9876543210}},
+      BridgeProbes{7, 6, {{"west", "mqtts://w", "TLS", false, "its certificate is refused"}}},
       DoctorFindings{"{}"},
-      CommandPart{8, CommandPart::Say::last, R"({"command":"clients"})"},
+      CommandPart{8, CommandPart::Kind::last, R"({"command":"clients"})"},
   };
 }
 

@@ -60,7 +60,7 @@ TEST_CASE("a follower at another site gets what is committed, and nothing else")
   const auto frames = lab.feed.take_frames();
   const auto welcomes = frames_of<Welcome>(frames);
   REQUIRE(welcomes.size() == 1);
-  CHECK(welcomes[0].way == Welcome::Way::stream);
+  CHECK(welcomes[0].method == Welcome::Method::stream);
   CHECK(welcomes[0].lsn == 3);
   CHECK(frames_of<Records>(frames) == std::vector{lab.log.frame(3, 7, 7)});
   lab.feed.advance(7, lab.now + 20ms);
@@ -75,9 +75,9 @@ TEST_CASE("a follower may be promoted once it has had all that was committed whe
   lab.connect(lab.hello(0), 10);
   CHECK(lab.feed.lag(lab.now).records == 10);
   CHECK(lab.feed.lag(lab.now).age == lab.now - Instant{1});
-  lab.feed.take(Durable{9, 9, 9, 0}, lab.now);
+  lab.feed.on_frame(Durable{9, 9, 9, 0}, lab.now);
   CHECK_FALSE(lab.feed.status().in_sync);
-  lab.feed.take(Durable{10, 10, 10, 0}, lab.now);
+  lab.feed.on_frame(Durable{10, 10, 10, 0}, lab.now);
   CHECK(lab.feed.status().in_sync);
   CHECK(lab.feed.lag(lab.now).records == 0);
   static_cast<void>(lab.feed.take_frames());
@@ -97,7 +97,7 @@ TEST_CASE("a slow follower gets no more than a window before it answers") {
   CHECK(sent < 60);
   lab.feed.advance(105, lab.now + 20ms);
   CHECK(lab.frames<Records>().empty());
-  lab.feed.take(Durable{5 + sent, 0, 0, 0}, lab.now);
+  lab.feed.on_frame(Durable{5 + sent, 0, 0, 0}, lab.now);
   lab.feed.advance(105, lab.now + 40ms);
   CHECK_FALSE(lab.frames<Records>().empty());
 }
@@ -114,7 +114,7 @@ TEST_CASE("a follower that does not answer is given up after a while") {
 TEST_CASE("a follower that sends a command is disconnected") {
   Lab lab;
   lab.connect(lab.hello(5), 5);
-  lab.feed.take(CommandPart{1, CommandPart::Say::last, "{}"}, lab.now);
+  lab.feed.on_frame(CommandPart{1, CommandPart::Kind::last, "{}"}, lab.now);
   CHECK(lab.feed.take_hang_up() == "it has sent a frame that a follower does not send");
 }
 
@@ -126,7 +126,7 @@ TEST_CASE("what a follower has and the pair has lost is cut off there") {
   lab.connect(ahead, 5);
   const auto welcomes = lab.frames<Welcome>();
   REQUIRE(welcomes.size() == 1);
-  CHECK(welcomes[0].way == Welcome::Way::cut);
+  CHECK(welcomes[0].method == Welcome::Method::cut);
   CHECK(welcomes[0].lsn == 4);
 }
 
@@ -170,7 +170,7 @@ TEST_CASE("a follower that needs a damaged record gets one snapshot, and follows
   lab.connect(lab.hello(2), 5);
   const auto welcomes = lab.frames<Welcome>();
   REQUIRE(welcomes.size() == 1);
-  CHECK(welcomes[0].way == Welcome::Way::snapshot);
+  CHECK(welcomes[0].method == Welcome::Method::snapshot);
   CHECK(welcomes[0].lsn == 2);
   lab.feed.disconnected(lab.now);
   lab.connect(lab.hello(5), 5);
@@ -215,24 +215,25 @@ TEST_CASE("of two sites that lead neither follows, and the older one knows of th
 TEST_CASE(
     "the request of a follower for the lead counts only on its link, and when it is in sync") {
   Lab lab;
-  const HandOver asked{HandOver::Say::asked, {}, {}};
-  const HandOver offered{HandOver::Say::offered, lab.log.end(), {}};
+  const HandOver asked{HandOver::Kind::asked, {}, {}};
+  const HandOver offered{HandOver::Kind::offered, lab.log.end(), {}};
   lab.connect(lab.hello(2), 5);
-  lab.feed.take(asked, lab.now);
-  CHECK(lab.frames<HandOver>().at(0).say == HandOver::Say::refused);
-  lab.feed.take(Durable{5, 5, 5, 0}, lab.now);
-  CHECK(lab.feed.take_news().empty());
+  lab.feed.on_frame(asked, lab.now);
+  CHECK(lab.frames<HandOver>().at(0).kind == HandOver::Kind::refused);
+  lab.feed.on_frame(Durable{5, 5, 5, 0}, lab.now);
+  CHECK(lab.feed.take_updates().empty());
 
-  lab.feed.take(asked, lab.now);
-  lab.feed.take(Durable{5, 5, 5, 0}, lab.now);
+  lab.feed.on_frame(asked, lab.now);
+  lab.feed.on_frame(Durable{5, 5, 5, 0}, lab.now);
   lab.feed.send(offered);
   CHECK(lab.frames<HandOver>() == std::vector{offered});
   lab.feed.disconnected(lab.now);
-  CHECK(lab.feed.take_news() == std::vector<HandoverNews>{{asked, 5}, {{}, 5}, {{}, 5, false}});
+  CHECK(lab.feed.take_updates() ==
+        std::vector<HandoverUpdate>{{asked, 5}, {{}, 5}, {{}, 5, false}});
 
   lab.connect(lab.hello(5), 5);
   lab.feed.send(offered);
   CHECK(lab.frames<HandOver>().empty());
-  lab.feed.take(HandOver{HandOver::Say::taken, {}, {}}, lab.now);
+  lab.feed.on_frame(HandOver{HandOver::Kind::taken, {}, {}}, lab.now);
   CHECK(lab.feed.take_hang_up().has_value());
 }

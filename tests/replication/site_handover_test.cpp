@@ -8,7 +8,7 @@
 namespace tandemq {
 namespace {
 
-using Say = HandOver::Say;
+using Kind = HandOver::Kind;
 constexpr Position kEnd{{1001, 3}, 20, 77};
 
 // A promoted follower whose log ends at kEnd.
@@ -19,20 +19,20 @@ struct Site {
       state.is_follower = is_follower;
     }));
   }
-  void get(Say say, Lsn received, const std::string& node = "a") {
-    handover.on_news(node, {HandOver{say, {{1002, 1}, 21, 0}, "no port"}, received}, view.now);
+  void get(Kind kind, Lsn received, const std::string& node = "a") {
+    handover.on_update(node, {HandOver{kind, {{1002, 1}, 21, 0}, "no port"}, received}, view.now);
   }
   // Polls, and returns the kinds of the messages that leave.
-  std::vector<Say> poll() {
+  std::vector<Kind> poll() {
     handover.poll(view);
     output = handover.take_output();
-    std::vector<Say> kinds;
-    for (const auto& message : output.messages) kinds.push_back(message.frame.say);
+    std::vector<Kind> kinds;
+    for (const auto& message : output.messages) kinds.push_back(message.frame.kind);
     return kinds;
   }
   void offer() {
-    get(Say::asked, kEnd.lsn);
-    REQUIRE(poll() == std::vector{Say::offered});
+    get(Kind::asked, kEnd.lsn);
+    REQUIRE(poll() == std::vector{Kind::offered});
   }
   [[nodiscard]] bool serves() const {
     return !switchover.is_under_way() && !handover.is_under_way() && output.step_down.empty() &&
@@ -53,41 +53,41 @@ struct Site {
 
 TEST_CASE("a site offers the lead when the follower has the whole log and nothing waits") {
   Site site;
-  site.get(Say::asked, 18);
+  site.get(Kind::asked, 18);
   CHECK(site.poll().empty());
   CHECK(site.switchover.phase() == Switchover::Phase::draining);
-  site.handover.on_news("a", {{}, kEnd.lsn}, site.view.now);
+  site.handover.on_update("a", {{}, kEnd.lsn}, site.view.now);
   site.view.settled = false;
   CHECK(site.poll().empty());
   CHECK(site.file.state().role == NodeState::Role::solo);
   site.view.settled = true;
-  REQUIRE(site.poll() == std::vector{Say::offered});
+  REQUIRE(site.poll() == std::vector{Kind::offered});
   CHECK(site.output.messages[0].node == "a");
   CHECK(site.output.messages[0].frame.end == kEnd);
   CHECK(site.file.state().role == NodeState::Role::standby);
-  site.get(Say::taken, kEnd.lsn);
+  site.get(Kind::taken, kEnd.lsn);
   CHECK(site.poll().empty());
   CHECK(site.output.step_down == "a leads at the other site, in term 1002");
 }
 
 TEST_CASE("a site keeps serving after each failure before the offer") {
   Site site;
-  site.get(Say::asked, 18);
+  site.get(Kind::asked, 18);
   SUBCASE("the follower is slow") {
     site.view.now += SiteHandover::kDrainTimeout;
   }
   SUBCASE("the link is lost") {
-    site.handover.on_news("a", {{}, kEnd.lsn, false}, site.view.now);
+    site.handover.on_update("a", {{}, kEnd.lsn, false}, site.view.now);
   }
   SUBCASE("the node stops") {
-    site.get(Say::asked, kEnd.lsn);
+    site.get(Kind::asked, kEnd.lsn);
     site.view.stops = true;
   }
   SUBCASE("node.state cannot be written") {
-    site.get(Say::asked, kEnd.lsn);
+    site.get(Kind::asked, kEnd.lsn);
     site.disk_fails = true;
   }
-  CHECK(site.poll() == std::vector{Say::refused});
+  CHECK(site.poll() == std::vector{Kind::refused});
   CHECK(site.serves());
   site.disk_fails = site.view.stops = false;
   site.offer();
@@ -96,7 +96,7 @@ TEST_CASE("a site keeps serving after each failure before the offer") {
 TEST_CASE("a site serves again when the follower declines, also after a restart") {
   Site site;
   site.offer();
-  site.get(Say::declined, kEnd.lsn);
+  site.get(Kind::declined, kEnd.lsn);
   CHECK(site.poll().empty());
   CHECK(site.serves());
 }
@@ -111,11 +111,11 @@ TEST_CASE("a site steps down when its offer gets no response, and ignores a late
     site.view.now += 1ms;
   }
   SUBCASE("the link is lost") {
-    site.handover.on_news("a", {{}, kEnd.lsn, false}, site.view.now);
+    site.handover.on_update("a", {{}, kEnd.lsn, false}, site.view.now);
   }
   CHECK(site.poll().empty());
   CHECK(site.output.step_down.find("promote --force") != std::string::npos);
-  site.get(Say::declined, kEnd.lsn);
+  site.get(Kind::declined, kEnd.lsn);
   CHECK(site.switchover.has_offered_lead());
   CHECK(site.file.state().role == NodeState::Role::standby);
 }
@@ -123,17 +123,17 @@ TEST_CASE("a site steps down when its offer gets no response, and ignores a late
 TEST_CASE("a site hands over to one node only") {
   Site site;
   site.offer();
-  site.get(Say::asked, kEnd.lsn, "b");
-  site.get(Say::declined, kEnd.lsn, "b");
-  REQUIRE(site.poll() == std::vector{Say::refused});
+  site.get(Kind::asked, kEnd.lsn, "b");
+  site.get(Kind::declined, kEnd.lsn, "b");
+  REQUIRE(site.poll() == std::vector{Kind::refused});
   CHECK(site.output.messages[0].node == "b");
   CHECK(site.switchover.has_offered_lead());
 }
 
 TEST_CASE("a pair never hands over to a follower") {
   Site site(false);
-  site.get(Say::asked, kEnd.lsn);
-  CHECK(site.poll() == std::vector{Say::refused});
+  site.get(Kind::asked, kEnd.lsn);
+  CHECK(site.poll() == std::vector{Kind::refused});
   CHECK(site.serves());
 }
 

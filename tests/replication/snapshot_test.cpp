@@ -98,7 +98,7 @@ TEST_CASE(
     MemoryStore store;
     SnapshotTarget target(store, source.begin());
     const std::vector<SnapshotRows> pieces = all_pieces(source, bytes_max);
-    for (const SnapshotRows& piece : pieces) CHECK(error_of(target.take(piece)).empty());
+    for (const SnapshotRows& piece : pieces) CHECK(error_of(target.write(piece)).empty());
     CHECK(source.end().rows == rows_of(pieces));
     CHECK(table_of(store, Table::meta).empty());  // It is not whole yet.
     CHECK(error_of(target.finish(source.end())).empty());
@@ -139,7 +139,7 @@ TEST_CASE("a snapshot of its moment and the log behind it lead to the State of t
   MemoryStore standby;
   SnapshotTarget target(standby, source.begin());
   for (const SnapshotRows& piece : all_pieces(source, 2'000))
-    CHECK(error_of(target.take(piece)).empty());
+    CHECK(error_of(target.write(piece)).empty());
   CHECK(error_of(target.finish(source.end())).empty());
   standby.append(records);
   check_recovers(standby, primary.state, end.lsn);
@@ -156,14 +156,14 @@ TEST_CASE("after any piece another target over the same store goes on where the 
     MemoryStore store;
     SnapshotTarget first(store, source.begin());
     for (std::size_t i = 0; i < taken; ++i)
-      CHECK(error_of(first.take(*next(source, 2'000))).empty());
+      CHECK(error_of(first.write(*next(source, 2'000))).empty());
     if (taken < count) next(source, 2'000);  // Sent, and lost with the link.
     REQUIRE(source.resume(first.progress()));
     CHECK(source.begin().resumed);
     SnapshotTarget second(store, source.begin());
     CHECK(second.progress() == first.progress());
     for (const SnapshotRows& piece : all_pieces(source, 700))
-      CHECK(error_of(second.take(piece)).empty());
+      CHECK(error_of(second.write(piece)).empty());
     CHECK(source.end().rows == whole.end().rows);
     CHECK(source.end().checksum == whole.end().checksum);
     CHECK(error_of(second.finish(source.end())).empty());
@@ -177,12 +177,12 @@ TEST_CASE("the same target goes on too, also when it had the last row already") 
   MemoryStore store;
   SnapshotTarget target(store, source.begin());
   for (const SnapshotRows& piece : all_pieces(source, 5'000))
-    CHECK(error_of(target.take(piece)).empty());
+    CHECK(error_of(target.write(piece)).empty());
   REQUIRE(source.resume(target.progress()));
   const std::vector<SnapshotRows> again = all_pieces(source, 5'000);
   REQUIRE(again.size() == 1);
   CHECK(again[0].table == Table::meta);
-  CHECK(error_of(target.take(again[0])).empty());
+  CHECK(error_of(target.write(again[0])).empty());
   CHECK(error_of(target.finish(source.end())).empty());
   check_same_tables(store, original.store);
 }
@@ -193,7 +193,7 @@ TEST_CASE("a source does not go on behind what it has not sent") {
   MemoryStore store;
   SnapshotTarget target(store, source.begin());
   const SnapshotProgress nothing = target.progress();
-  CHECK(error_of(target.take(*next(source, 500))).empty());
+  CHECK(error_of(target.write(*next(source, 500))).empty());
   SnapshotProgress progress = target.progress();
   progress.snapshot = kSnapshot + 1;
   CHECK_FALSE(source.resume(progress));
@@ -219,28 +219,29 @@ TEST_CASE("rows that are out of order are refused, and nothing of them is writte
   MemoryStore store;
   SnapshotTarget target(store, source.begin());
   std::vector<SnapshotRows> pieces = all_pieces(source, 200);
-  CHECK(error_of(target.take(pieces[0])).empty());
+  CHECK(error_of(target.write(pieces[0])).empty());
   const SnapshotProgress before = target.progress();
-  CHECK(error_of(target.take(pieces[0])) ==
+  CHECK(error_of(target.write(pieces[0])) ==
         "the snapshot cannot be taken: rows of table sessions out of order");
   SnapshotRows swapped = pieces[1];
   REQUIRE(swapped.rows.size() > 1);
   std::swap(swapped.rows[0], swapped.rows[1]);
-  CHECK(error_of(target.take(swapped)).ends_with("out of order"));
+  CHECK(error_of(target.write(swapped)).ends_with("out of order"));
   SnapshotRows twice = pieces[1];
   twice.rows.push_back(twice.rows.back());
-  CHECK(error_of(target.take(twice)).ends_with("out of order"));
-  CHECK(error_of(target.take({Table::sessions, {}})).ends_with("a piece has no rows"));
-  CHECK(error_of(target.take({Table::count, pieces[1].rows})).ends_with("tables are not in order"));
+  CHECK(error_of(target.write(twice)).ends_with("out of order"));
+  CHECK(error_of(target.write({Table::sessions, {}})).ends_with("a piece has no rows"));
+  CHECK(
+      error_of(target.write({Table::count, pieces[1].rows})).ends_with("tables are not in order"));
   CHECK(target.progress() == before);
   CHECK(rows_of({pieces[0]}) == table_of(store, Table::sessions).size());
   const auto later = std::find_if(pieces.begin(), pieces.end(), [](const SnapshotRows& piece) {
     return piece.table == Table::messages;
   });
-  CHECK(error_of(target.take(*later)).empty());
-  CHECK(error_of(target.take(pieces[1])).ends_with("tables are not in order"));
-  CHECK(error_of(target.take(pieces.back())).empty());  // The row of meta.
-  CHECK(error_of(target.take(*later)).ends_with("rows follow the last one"));
+  CHECK(error_of(target.write(*later)).empty());
+  CHECK(error_of(target.write(pieces[1])).ends_with("tables are not in order"));
+  CHECK(error_of(target.write(pieces.back())).empty());  // The row of meta.
+  CHECK(error_of(target.write(*later)).ends_with("rows follow the last one"));
 }
 
 TEST_CASE("a snapshot that lacks a piece, or its end, is not whole") {
@@ -252,7 +253,7 @@ TEST_CASE("a snapshot that lacks a piece, or its end, is not whole") {
     MemoryStore store;
     SnapshotTarget target(store, source.begin());
     for (std::size_t i = 0; i < pieces.size(); ++i)
-      if (i != missing) CHECK(error_of(target.take(pieces[i])).empty());
+      if (i != missing) CHECK(error_of(target.write(pieces[i])).empty());
     CHECK(error_of(target.finish(source.end())).starts_with("the snapshot is not whole: of "));
     CHECK(table_of(store, Table::meta).empty());
   }
@@ -269,12 +270,12 @@ TEST_CASE("an altered row is refused, and a row that was made up is found at the
   SnapshotTarget target(store, source.begin());
   SnapshotRows damaged = pieces[0];
   damaged.rows[0].second[3] = static_cast<char>(damaged.rows[0].second[3] ^ 1);
-  CHECK(error_of(target.take(damaged)) ==
+  CHECK(error_of(target.write(damaged)) ==
         "the snapshot cannot be taken: a row of table sessions: checksum does not match");
   CHECK(target.progress().rows == 0);
   auto& [key, value] = pieces[1].rows.front();
   value = seal_row(pieces[1].table, key, "something else");
-  for (const SnapshotRows& piece : pieces) CHECK(error_of(target.take(piece)).empty());
+  for (const SnapshotRows& piece : pieces) CHECK(error_of(target.write(piece)).empty());
   CHECK(error_of(target.finish(source.end())) ==
         "the snapshot is not the one that was sent: its checksum differs");
   CHECK(table_of(store, Table::meta).empty());
@@ -288,11 +289,12 @@ TEST_CASE("the last row has to say the position that the snapshot began with") {
   MemoryStore store;
   SnapshotTarget target(store, begin);
   const std::vector<SnapshotRows> pieces = all_pieces(source, 20'000);
-  CHECK(error_of(target.take(pieces.back())).ends_with("its last row is not that of its position"));
+  CHECK(
+      error_of(target.write(pieces.back())).ends_with("its last row is not that of its position"));
   SnapshotTarget other(store, source.begin());
   SnapshotRows two = pieces.back();
   two.rows.emplace_back("stateless", seal_row(Table::meta, "stateless", "x"));
-  CHECK(error_of(other.take(two)).ends_with("its last row is not that of its position"));
+  CHECK(error_of(other.write(two)).ends_with("its last row is not that of its position"));
 }
 
 TEST_CASE("there is no snapshot of a store without tables, nor of damaged ones") {
@@ -316,7 +318,7 @@ TEST_CASE("a snapshot of a broker that holds nothing has one row") {
   SnapshotTarget target(copy, source->begin());
   const std::vector<SnapshotRows> pieces = all_pieces(*source, 1);
   REQUIRE(pieces.size() == 1);
-  CHECK(error_of(target.take(pieces[0])).empty());
+  CHECK(error_of(target.write(pieces[0])).empty());
   CHECK(error_of(target.finish(source->end())).empty());
   check_recovers(copy, state, 1);
 }

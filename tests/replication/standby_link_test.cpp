@@ -25,15 +25,15 @@ TEST_CASE("the answer to a Ping is a promise from the time when that was sent") 
     CHECK(link.ping(7, true, kNow + Milliseconds(i)) ==
           Ping{7, true, static_cast<std::uint64_t>(i)});
   CHECK(link.promised_at() == Instant{});
-  link.answered(0);
+  link.on_ping_response(0);
   CHECK(link.promised_at() == Instant{});
-  link.answered(2);
+  link.on_ping_response(2);
   CHECK(link.promised_at() == kNow + 2ms);
   CHECK(link.has_sent(3));
   CHECK_FALSE(link.has_sent(4));
   link.begin(Hello{}, kNow + 9ms);
   CHECK_FALSE(link.has_sent(1));
-  link.answered(3);  // Nothing was asked on this connection.
+  link.on_ping_response(3);  // Nothing was asked on this connection.
   CHECK(link.promised_at() == kNow + 2ms);
 }
 

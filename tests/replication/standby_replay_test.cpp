@@ -166,7 +166,7 @@ TEST_CASE("a digest of this State at its end is the same, any other is told") {
   Pair pair;
   REQUIRE(pair.take(1, 4));
   const StateDigest right{4, 0, 10, pair.log.state.digest(0, 10)};
-  CHECK(pair.follower.digest_like(right).value() == right);
+  CHECK(pair.follower.matching_digest(right).value() == right);
   StateDigest wrong = right;
   SUBCASE("of another State") {
     ++wrong.digest;
@@ -177,7 +177,7 @@ TEST_CASE("a digest of this State at its end is the same, any other is told") {
   SUBCASE("of other sessions") {
     wrong.first_session = 2;
   }
-  const auto ours = pair.follower.digest_like(wrong);
+  const auto ours = pair.follower.matching_digest(wrong);
   CHECK_FALSE((ours && *ours == wrong));
 }
 
@@ -186,7 +186,7 @@ TEST_CASE("a State that was changed behind the log's back has another digest") {
   REQUIRE(pair.take(1, 4));
   const StateDigest right{4, 0, 10, pair.log.state.digest(0, 10)};
   pair.state.apply(IncomingAccepted{kAnn, 9});
-  CHECK(pair.follower.digest_like(right).value().digest != right.digest);
+  CHECK(pair.follower.matching_digest(right).value().digest != right.digest);
 }
 
 TEST_CASE("settled is what is committed and written here, and never falls") {
@@ -232,7 +232,7 @@ TEST_CASE("a follower of a long random life has the primary's State at each reco
       if (from > log.end().lsn) continue;
       REQUIRE(follower.receive(log.frame(from, log.end().lsn)).has_value());
       const StateDigest theirs{log.end().lsn, 0, 100, log.state.digest(0, 100)};
-      CHECK(follower.digest_like(theirs).value() == theirs);
+      CHECK(follower.matching_digest(theirs).value() == theirs);
     }
     CHECK(state.digest() == log.state.digest());
   }

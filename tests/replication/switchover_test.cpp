@@ -9,7 +9,7 @@
 using namespace tandemq;
 using namespace tandemq::tests;
 using Phase = Switchover::Phase;
-using Say = HandOver::Say;
+using Kind = HandOver::Kind;
 
 namespace {
 
@@ -68,7 +68,7 @@ TEST_CASE("the standby is offered the lead when it has all records and no output
   CHECK(lab.feed.switchover().has_offered_lead());
   const auto offers = lab.frames<HandOver>();
   REQUIRE(offers.size() == 1);
-  CHECK(offers[0].say == Say::offered);
+  CHECK(offers[0].kind == Kind::offered);
   CHECK(offers[0].end == lab.log.end());
 }
 
@@ -83,7 +83,7 @@ TEST_CASE("what is sealed meanwhile goes to the standby too before it is asked")
 TEST_CASE("a standby that takes over says where it begins") {
   Offered lab;
   const Position begin{{3, 2}, 6, 77};
-  lab.feed.receive(HandOver{Say::taken, begin, {}}, lab.now);
+  lab.feed.receive(HandOver{Kind::taken, begin, {}}, lab.now);
   CHECK(lab.feed.switchover_phase() == Phase::accepted);
   CHECK(lab.feed.switchover().successor_begin() == begin);
   lab.feed.disconnected(lab.now);
@@ -93,7 +93,7 @@ TEST_CASE("a standby that takes over says where it begins") {
 
 TEST_CASE("a standby that declines leaves all as it was") {
   Offered lab;
-  lab.feed.receive(HandOver{Say::declined, lab.log.end(), "it is busy"}, lab.now);
+  lab.feed.receive(HandOver{Kind::declined, lab.log.end(), "it is busy"}, lab.now);
   CHECK_FALSE(lab.feed.switchover().is_under_way());
   CHECK(lab.feed.switchover().take_failure() == "The standby does not lead: it is busy");
   CHECK_FALSE(lab.feed.switchover().take_failure());
@@ -138,33 +138,33 @@ TEST_CASE("the standby's operator may ask, and learns why not") {
   FeedLab lab;
   lab.connect();
   lab.frames();
-  lab.feed.receive(HandOver{Say::asked, lab.log.end(), {}}, lab.now);
+  lab.feed.receive(HandOver{Kind::asked, lab.log.end(), {}}, lab.now);
   CHECK(lab.feed.switchover().take_request());
   CHECK_FALSE(lab.feed.switchover().take_request());
   lab.feed.refuse_switchover("not now");
   const auto refusals = lab.frames<HandOver>();
   REQUIRE(refusals.size() == 1);
-  CHECK(refusals[0].say == Say::refused);
+  CHECK(refusals[0].kind == Kind::refused);
   CHECK(refusals[0].text == "not now");
 }
 
 TEST_CASE("an answer to no offer ends the link") {
   FeedLab lab;
   lab.pair();
-  lab.feed.receive(HandOver{Say::taken, lab.log.end(), {}}, lab.now);
+  lab.feed.receive(HandOver{Kind::taken, lab.log.end(), {}}, lab.now);
   CHECK(lab.feed.take_hang_up());
   CHECK_FALSE(lab.feed.switchover().is_under_way());
 }
 
 TEST_CASE("only an offer is accepted or declined") {
   Switchover switchover;
-  const HandOver taken{Say::taken, {}, {}};
+  const HandOver taken{Kind::taken, {}, {}};
   CHECK_FALSE(switchover.receive(taken));
   switchover.begin(Instant{1});
   CHECK_FALSE(switchover.receive(taken));
-  CHECK_FALSE(switchover.receive({Say::declined, {}, {}}));
+  CHECK_FALSE(switchover.receive({Kind::declined, {}, {}}));
   switchover.offer();
-  CHECK_FALSE(switchover.receive({Say::offered, {}, {}}));
+  CHECK_FALSE(switchover.receive({Kind::offered, {}, {}}));
   CHECK(switchover.receive(taken));
   CHECK_FALSE(switchover.receive(taken));
   CHECK(switchover.phase() == Phase::accepted);

@@ -22,22 +22,23 @@ failover::Facts FaultyController::facts() const {
     facts.gateway_at = view.now;
     facts.gateway_since = Instant{};
   }
-  if (fault_ == PairFault::claims_anyway) facts.standing.in_sync = view.standby.in_sync;
+  if (fault_ == PairFault::claims_anyway) facts.eligibility.in_sync = view.standby.in_sync;
   if (fault_ == PairFault::forgets_its_pause) facts.paused = false;
-  if (fault_ == PairFault::claims_deaf) facts.standing.can_serve = true;
-  if (fault_ == PairFault::leads_empty && facts.standing.end.lsn == 0) facts.standing.end.lsn = 1;
+  if (fault_ == PairFault::claims_deaf) facts.eligibility.can_serve = true;
+  if (fault_ == PairFault::leads_empty && facts.eligibility.end.lsn == 0)
+    facts.eligibility.end.lsn = 1;
   if (fault_ == PairFault::keeps_clients_out)
     facts.carrier_gone_at = facts.address_gone_at = Instant::never();
   if (fault_ == PairFault::believes_the_witness && witness() != nullptr) {
     facts.witness.newer = false;
     facts.witness.may_claim =
-        witness()->claimed(claim_of(*witness(), facts.standing, term_number_)).has_value();
+        witness()->claimed(claim_of(*witness(), facts.eligibility, term_number_)).has_value();
   }
   return facts;
 }
 
 void FaultyController::prove_blindly() {
-  if (machine().role() == failover::Role::stalled) take(failover::Event::confirmed);
+  if (machine().role() == failover::Role::stalled) on_event(failover::Event::confirmed);
 }
 
 }  // namespace tandemq::sim

@@ -55,10 +55,10 @@ PairView PairNode::see() const {
 
 void PairNode::look() {
   Life& life = *life_;
-  life.look_at = world_.now + PairController::kLookEvery;
-  if (store_->damage().found()) static_cast<void>(failover::note_damage(*life.file));
+  life.look_at = world_.now + PairController::kPollInterval;
+  if (store_->damage().found()) static_cast<void>(failover::record_damage(*life.file));
   if (life.feed) life.feed->set_disk_late(is_frozen_for(kDiskLate), world_.now);
-  life.controller->look();
+  life.controller->poll();
   if (has(PairFault::alone_unproven)) life.controller->prove_blindly();
   act_soon();
   report();
@@ -85,16 +85,16 @@ void PairNode::execute(const failover::BeginTerm& order) {
   const WireId link = order.offered ? std::exchange(life.link, 0) : 0;
   const Result<void> led = lead();
   if (!led) tell("does not lead: " + led.error().text);
-  life.controller->led(led);
+  life.controller->on_term_begun(led);
   if (!order.offered) return;
   world_.judge.moved();
-  const auto answer = life.controller->answer_to_offer(seen, led);
+  const auto answer = life.controller->response_to_offer(seen, led);
   if (link == 0) return;
   if (answer) world_.net->send(link, index_, *answer, world_.now);
   world_.net->close(link, index_, world_.now);
 }
 
-void PairNode::execute(const failover::GrantWish&) {
+void PairNode::execute(const failover::ApplyQuorumChange&) {
   if (leads()) finish_batch();
 }
 
@@ -162,7 +162,7 @@ void PairNode::end_fence() {
   const bool ended = !world_.luck.once_in(8) || !may_fail;
   life_->fence_failed = !ended;
   if (ended) world_.fence(other(index_));
-  life_->controller->fence_ended(ended, ended ? "it has ended the other one" : "it has failed");
+  life_->controller->on_fence_ended(ended, ended ? "it has ended the other one" : "it has failed");
   act_soon();
 }
 
@@ -171,7 +171,7 @@ void PairNode::end_fence() {
 void PairNode::execute(const failover::AskWitness& order) {
   Question& question = life_->question;
   order.request.send(*question.way, [this](const WitnessOutcome& outcome) {
-    life_->controller->witness_answered(outcome);
+    life_->controller->on_witness_response(outcome);
     act_soon();
   });
   question.arrived = false;
@@ -208,14 +208,14 @@ bool PairNode::is_about_to_lead() const {
 
 bool PairNode::stands_back() const {
   return follows() && file_.role == NodeState::Role::primary &&
-         promotion_blocker(life_->controller->facts().standing) ==
-             failover::Objection::peer_has_more;
+         promotion_blocker(life_->controller->facts().eligibility) ==
+             failover::PromotionBlocker::peer_has_more;
 }
 
 bool PairNode::may_lead() const {
   if (!follows()) return false;
   return has(PairFault::promotes_behind) ||
-         life_->controller->objection() == failover::Objection::none;
+         life_->controller->promotion_blocker() == failover::PromotionBlocker::none;
 }
 
 void PairNode::promote(bool forced) {

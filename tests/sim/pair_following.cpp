@@ -50,12 +50,12 @@ void PairNode::drain() {
 void PairNode::obey(StandbyAction&& demand) {
   Life& life = *life_;
   if (const auto* term = std::get_if<PersistTerm>(&demand)) {
-    require(life.controller->follows(term->term));
+    require(life.controller->record_following(term->term));
   } else if (std::holds_alternative<PersistOutdated>(demand)) {
-    if (!disk_is_frozen()) require(life.controller->outdated());
+    if (!disk_is_frozen()) require(life.controller->record_outdated());
   } else if (std::holds_alternative<PersistInSync>(demand)) {
     tell("is in sync");
-    require(life.controller->in_sync());
+    require(life.controller->record_in_sync());
   } else if (const auto* cut = std::get_if<CutTail>(&demand)) {
     cut_tail(cut->lsn);
   } else if (const auto* start = std::get_if<StartSnapshot>(&demand)) {
@@ -66,7 +66,7 @@ void PairNode::obey(StandbyAction&& demand) {
   } else if (const auto* end = std::get_if<SnapshotEnd>(&demand)) {
     life.snapshot_work.push_back({*end, world_.now});
   } else if (const auto* offer = std::get_if<TakeOver>(&demand)) {
-    life.controller->offered(offer->reach);
+    life.controller->on_offer(offer->reach);
     act_soon();
   } else if (const auto* kept = std::get_if<SwitchoverRefused>(&demand)) {
     tell("is not to lead: " + kept->reason);
@@ -133,7 +133,7 @@ void PairNode::work_on_snapshot() {
   if (const auto* begin = std::get_if<SnapshotBegin>(&work)) return open_snapshot(*begin);
   if (!life.target) return;
   if (const auto* rows = std::get_if<SnapshotRows>(&work)) {
-    if (const auto taken = life.target->take(*rows); !taken)
+    if (const auto taken = life.target->write(*rows); !taken)
       return snapshot_failed(taken.error().text);
     life.snapshot->progress = life.target->progress();
     life.standby->snapshot_taken(life.snapshot->progress.rows);

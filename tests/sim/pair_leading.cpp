@@ -135,7 +135,7 @@ void PairNode::replicate() {
     drop_link();
   }
   if (life.feed->superseded_by() && !std::exchange(life.refuted, true)) {
-    life.controller->superseded("the peer has seen a newer term");
+    life.controller->on_superseded("the peer has seen a newer term");
     act_soon();
   }
 }
@@ -144,7 +144,7 @@ void PairNode::fulfil() {
   Feed& feed = *life_->feed;
   const QuorumChange wish = feed.quorum().wanted_change();
   if (wish == QuorumChange::none) return;
-  const auto granted = life_->controller->grants(wish);
+  const auto granted = life_->controller->record_quorum_change(wish);
   if (!granted) return tell("holds acknowledgements: " + granted.error().text);
   if (!*granted) {
     life_->look_at = world_.now;
@@ -166,7 +166,7 @@ void PairNode::watch_move() {
   life_->moved = move;
   if (const auto why = feed.switchover().take_failure()) {
     tell(*why);
-    life_->controller->handover_failed();
+    life_->controller->on_handover_failed();
     act_soon();
   }
 }
@@ -183,19 +183,19 @@ void PairNode::answer_question() {
   auto answer = life.source->read(request);
   if (!answer) return;
   tamper_answer(*answer);
-  life.feed->answer(std::move(*answer), world_.now);
+  life.feed->on_response(std::move(*answer), world_.now);
   finish_batch();
 }
 
 // ---------------------------------------------------------------- the peer
 
 void PairNode::take_call(WireId wire, Hello&& hello) {
-  const auto refused = life_->controller->take_call(world_.name_of(other(index_)), hello);
+  const auto refused = life_->controller->on_hello(world_.name_of(other(index_)), hello);
   act_soon();
   if (!refused) return take_standby(wire, std::move(hello));
   tell("refuses a call, in term " + std::to_string(refused->term.counter) + ", at " +
        std::to_string(refused->end.lsn));
-  if (file_.damage == NodeState::Damage::incomplete && life_->controller->may_call())
+  if (file_.damage == NodeState::Damage::incomplete && life_->controller->may_dial())
     for (const Frame& frame : rescue_->frames_for(hello, file_.term_seen))
       world_.net->send(wire, index_, frame, world_.now);
   world_.net->send(wire, index_, *refused, world_.now);
@@ -217,7 +217,7 @@ void PairNode::on_call_answered(const Frame& frame) {
   world_.net->close(std::exchange(life_->call, 0), index_, world_.now);
   const auto* refused = std::get_if<Refused>(&frame);
   if (refused == nullptr || refused->why != Refused::Why::superseded) return;
-  life_->controller->superseded("the peer leads in a newer term");
+  life_->controller->on_superseded("the peer leads in a newer term");
   act_soon();
 }
 

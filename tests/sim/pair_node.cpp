@@ -67,7 +67,7 @@ void PairNode::place_snapshot() {
   } else if (file_.sync == NodeState::Sync::installing) {
     store_ = std::move(snapshot_store_);
     ++snapshots_;
-    note_installed(file_);
+    mark_installed(file_);
   }
 }
 
@@ -253,7 +253,7 @@ PeerNet::Handlers PairNode::handlers() {
   handlers.unreachable = [this] {
     if (!runs()) return;
     const NodeIndex peer = other(index_);
-    life_->controller->unreachable(!world_.runs(peer) && !world_.net->is_dark(peer));
+    life_->controller->on_unreachable(!world_.runs(peer) && !world_.net->is_dark(peer));
     look();
   };
   handlers.frame = [this](WireId wire, Frame&& frame) {
@@ -269,14 +269,14 @@ PeerNet::Handlers PairNode::handlers() {
 
 bool PairNode::wants_to_dial() const {
   const Life& life = *life_;
-  return life.again_at.is_never() && life.link == 0 && life.controller->may_call() &&
+  return life.again_at.is_never() && life.link == 0 && life.controller->may_dial() &&
          (life.primary || (!life.stopped && !disk_is_frozen()));
 }
 
 void PairNode::on_dialled(WireId wire) {
-  const bool calls = life_->controller->may_call() && (life_->primary || !life_->stopped);
+  const bool calls = life_->controller->may_dial() && (life_->primary || !life_->stopped);
   if (!calls) return world_.net->close(wire, index_, world_.now);
-  Hello hello = life_->controller->greet(world_.name_of(other(index_)));
+  Hello hello = life_->controller->make_hello(world_.name_of(other(index_)));
   if (!life_->primary) return greet(wire, std::move(hello));
   if (life_->call != 0) world_.net->close(life_->call, index_, world_.now);
   life_->call = wire;
@@ -296,8 +296,8 @@ void PairNode::on_frame(WireId wire, Frame&& frame) {
   if (wire == life.link) {
     const auto* const welcome = std::get_if<Welcome>(&frame);
     const auto* const refused = std::get_if<Refused>(&frame);
-    if (welcome != nullptr) life.controller->take_answer(*welcome);
-    if (refused != nullptr) life.controller->take_answer(*refused);
+    if (welcome != nullptr) life.controller->on_response(*welcome);
+    if (refused != nullptr) life.controller->on_response(*refused);
     if (welcome != nullptr || refused != nullptr) look();
     if (life.stopped) return;
     if (store_->damage().found()) life.standby->store_damaged();

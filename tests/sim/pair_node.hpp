@@ -186,7 +186,7 @@ class PairNode {
     WireId call = 0;  // By which a primary has called.
     Instant dial_at;
     WireId reported_on = 0;  // The link on which the peer has got the current Readiness.
-    failover::LastingBlocker blocker;
+    failover::DebouncedBlocker blocker;
     bool peer_lacks_gateway = false;
     bool stopped = false;  // It has ceased to follow.
     bool flushing = false;
@@ -248,7 +248,7 @@ class PairNode {
   void execute_all();
   void execute(const failover::RoleChanged&) {}
   void execute(const failover::BeginTerm& order);
-  void execute(const failover::GrantWish&);
+  void execute(const failover::ApplyQuorumChange&);
   void execute(const failover::BeginHandover& order);
   void execute(const failover::OfferLead& order);
   void execute(const failover::DeclineOffer& order);
@@ -290,8 +290,8 @@ class PairNode {
   // pair_tamper.cpp: the deliberate faults.
   void apply_twice(const Record& record);
   void tamper(Frame& frame);
-  void tamper_answer(FeedAnswer& answer);
-  void tamper_snapshot(FeedAnswer& answer);
+  void tamper_answer(FeedResponse& answer);
+  void tamper_snapshot(FeedResponse& answer);
   static void tamper_record(Record& record);
 
   void on_frame(WireId wire, Frame&& frame);

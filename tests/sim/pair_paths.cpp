@@ -22,26 +22,26 @@ void PairNode::open_paths() {
   }
   const failover::Settings& settings = life.controller->settings();
   if (settings.policy != FailoverPolicy::gateway) return;
-  life.gateway.emplace(settings.silent_after / kGapOfTimeout);
+  life.gateway.emplace(settings.heartbeat_timeout / kGapOfTimeout);
   life.ask_at = world_.now;
 }
 
 void PairNode::ask_gateway() {
   life_->ask_at =
-      world_.now + std::max(1ms, life_->controller->settings().silent_after / kAsksOfTimeout);
-  if (world_.off_until[index_] <= world_.now) life_->gateway->answered(world_.now);
+      world_.now + std::max(1ms, life_->controller->settings().heartbeat_timeout / kAsksOfTimeout);
+  if (world_.off_until[index_] <= world_.now) life_->gateway->on_response(world_.now);
 }
 
 void PairNode::send_beat() {
   Life& life = *life_;
   if (!life.heartbeat) return;
-  life.said = life.controller->beat();
+  life.said = life.controller->own_beat();
   life.beat_at = world_.now + config_.replication.heartbeat_interval;
   world_.beats->send(index_, life.heartbeat->beat(life.said, world_.now), world_.now);
 }
 
 void PairNode::tell_news() {
-  if (life_->heartbeat && life_->said != life_->controller->beat()) send_beat();
+  if (life_->heartbeat && life_->said != life_->controller->own_beat()) send_beat();
 }
 
 // As pair/peer_about: the first Readiness follows the Welcome.
@@ -61,21 +61,21 @@ void PairNode::report() {
 
 void PairNode::take_report(const Readiness& readiness) {
   life_->peer_lacks_gateway = failover::is_gateway_blocker(readiness.blocker);
-  life_->controller->take_rules(readiness);
+  life_->controller->on_peer_rules(readiness);
 }
 
 void PairNode::take_beat(const std::string& bytes) {
   if (!runs() || !life_->heartbeat) return;
   Life& life = *life_;
-  const auto taken = life.heartbeat->take(bytes, world_.now);
+  const auto taken = life.heartbeat->on_datagram(bytes, world_.now);
   if (!taken) return world_.judge.find("node " + file_.node + ": " + taken.error().text);
-  if (taken->answers) send_beat();
+  if (taken->needs_reply) send_beat();
   if (!taken->counts) return;
-  const bool noted =
-      follows() && life.controller->must_note() && (has(PairFault::notes_nothing) || outdate());
+  const bool noted = follows() && life.controller->must_record_outdated() &&
+                     (has(PairFault::notes_nothing) || outdate());
   if (noted) {
     tell("notes that it is outdated");
-    life.heartbeat->note();
+    life.heartbeat->confirm_outdated();
   }
   look();
   if (noted) send_beat();

@@ -174,7 +174,7 @@ void row_57(PairStage& stage) {
                                    FailoverPolicy::fence, FailoverPolicy::manual};
   failover::Settings rules = current_rules(stage);
   const FailoverPolicy policy = kChoices[stage.below(kChoices.size())];
-  if (std::exchange(rules.policy, policy) == policy) rules.silent_after *= 2;
+  if (std::exchange(rules.policy, policy) == policy) rules.heartbeat_timeout *= 2;
   change_rules(stage, rules);
 }
 

@@ -41,9 +41,10 @@ void PairNode::tamper_record(Record& record) {
 
 void PairNode::tamper(Frame& frame) {
   if (auto* welcome = std::get_if<Welcome>(&frame)) {
-    if (welcome->way == Welcome::Way::stream) world_.judge.welcomed(index_, welcome->term, file_);
+    if (welcome->method == Welcome::Method::stream)
+      world_.judge.welcomed(index_, welcome->term, file_);
     if (has(PairFault::ignores_the_term)) welcome->term = std::max(welcome->term, file_.term_seen);
-    if (has(PairFault::wrong_fork) && welcome->way != Welcome::Way::snapshot) ++welcome->lsn;
+    if (has(PairFault::wrong_fork) && welcome->method != Welcome::Method::snapshot) ++welcome->lsn;
   } else if (auto* hello = std::get_if<Hello>(&frame)) {
     if (has(PairFault::ignores_the_term)) hello->term_seen = Term{};
   } else if (auto* records = std::get_if<Records>(&frame)) {
@@ -53,7 +54,7 @@ void PairNode::tamper(Frame& frame) {
   }
 }
 
-void PairNode::tamper_answer(FeedAnswer& answer) {
+void PairNode::tamper_answer(FeedResponse& answer) {
   auto* const piece = std::get_if<LogPiece>(&answer.what);
   if (piece == nullptr) return tamper_snapshot(answer);
   if (!has(PairFault::trims_too_early) || !piece->records.empty()) return;
@@ -64,7 +65,7 @@ void PairNode::tamper_answer(FeedAnswer& answer) {
 }
 
 // Its sum is made to fit what is left.
-void PairNode::tamper_snapshot(FeedAnswer& answer) {
+void PairNode::tamper_snapshot(FeedResponse& answer) {
   if (!has(PairFault::loses_incoming) && !has(PairFault::skips_a_row)) return;
   if (const auto* begin = std::get_if<SnapshotBegin>(&answer.what)) {
     if (!begin->resumed) wrong_snapshot_ = {};

@@ -1,7 +1,7 @@
 #include "cli/data/offline_broker.hpp"
 
 #include "config/files.hpp"
-#include "failover/standing.hpp"
+#include "failover/eligibility.hpp"
 #include "os/files.hpp"
 #include "recovery/recover.hpp"
 #include "recovery/restore.hpp"

@@ -151,7 +151,7 @@ bool responds_to_ping(const std::string& address) {
   if (!probe.start()) return false;
   io.run_for(kNeighbourTimeout);
   probe.stop();
-  return probe.record().answered_at() > Instant{};
+  return probe.record().responded_at() > Instant{};
 }
 
 bool is_address_taken(const std::string& address) {

@@ -13,13 +13,13 @@ HeartbeatFrame frame_with_all() {
   frame.cluster = 1;
   frame.node = 2;
   frame.number = {3, 4};
-  frame.answers = {5, 6};
+  frame.replies_to = {5, 6};
   frame.term = {7, 8};
   frame.leads = true;
   frame.in_sync = true;
   frame.outdated = true;
-  frame.asks = 9;
-  frame.noted = 10;
+  frame.outdate_request = 9;
+  frame.outdate_ack = 10;
   return frame;
 }
 

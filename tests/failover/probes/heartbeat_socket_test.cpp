@@ -25,13 +25,13 @@ struct Side {
     port = std::make_unique<HeartbeatSocket>(
         io, HeartbeatSocket::Config{address(listen), address(peer), interval},
         Heartbeat("secret", {7, node, 100 + node}),
-        HeartbeatSocket::Callbacks{[this] { return Instant{++ms}; }, [this] { return about_us; },
+        HeartbeatSocket::Callbacks{[this] { return Instant{++ms}; }, [this] { return own_state; },
                                    [this] { ++heard; },
                                    [this](const std::string& text) { warnings.push_back(text); }});
   }
 
   std::int64_t ms = 0;
-  Beat about_us;
+  Beat own_state;
   int heard = 0;
   std::vector<std::string> warnings;
   std::unique_ptr<HeartbeatSocket> port;
@@ -55,8 +55,8 @@ TEST_CASE("two nodes hear each other over UDP, and what changes is said at once"
   REQUIRE(b.port->start());
   run_until(io, [&] { return a.heard > 0 && b.heard > 0; });
   CHECK(b.port->heartbeat().peer()->node == 1);
-  b.about_us.outdated = true;
-  b.port->tell();
+  b.own_state.outdated = true;
+  b.port->send_if_changed();
   run_until(io, [&] { return a.port->heartbeat().peer()->outdated; });
   CHECK(a.warnings.empty());
   a.port->stop();

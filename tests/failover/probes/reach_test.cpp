@@ -83,7 +83,7 @@ TEST_CASE("a standby takes the lead only from a primary that is worse off") {
 
 TEST_CASE("a standby whose gateway has just come back does not count it") {
   Facts facts = asked(0ms);
-  facts.gateway_since = kNow + (1ms - kSteady);
+  facts.gateway_since = kNow + (1ms - kSteadyTime);
   CHECK_FALSE(takes(facts, Reach::carrier));
   CHECK(takes(facts, Reach::none));
 }
@@ -91,7 +91,7 @@ TEST_CASE("a standby whose gateway has just come back does not count it") {
 TEST_CASE("a primary keeps the lead if its standby has reported no gateway either") {
   constexpr Settings kGateway{FailoverPolicy::gateway, false, 500ms, 2s};
   Facts facts = asked(10'000ms);
-  facts.heard_at = kNow - 2'000ms;
+  facts.contact_at = kNow - 2'000ms;
   CHECK(classify(Role::stalled, facts, kGateway, kNow) == Event::isolated);
   facts.standby_lacks_gateway = true;
   CHECK_FALSE(classify(Role::paired, facts, kGateway, kNow));  // It makes no offer.

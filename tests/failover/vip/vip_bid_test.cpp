@@ -9,7 +9,7 @@ constexpr Instant kStart{1'000'000};
 
 VipBid led() {
   VipBid bid;
-  for (const Role role : {Role::promoting, Role::solo, Role::paired}) bid.take(role);
+  for (const Role role : {Role::promoting, Role::solo, Role::paired}) bid.on_role_changed(role);
   return bid;
 }
 
@@ -20,13 +20,13 @@ TEST_CASE(
   VipBid bid;
   bid.begin(false, kStart);
   CHECK_FALSE(bid.may_hold());
-  bid.take(Role::promoting);
+  bid.on_role_changed(Role::promoting);
   CHECK((!bid.may_hold() && bid.claim() == 50));
-  bid.take(Role::solo);
+  bid.on_role_changed(Role::solo);
   CHECK((bid.may_hold() && bid.claim() == 50));
-  bid.take(Role::paired);
+  bid.on_role_changed(Role::paired);
   CHECK((bid.may_hold() && bid.claim() == 0));
-  bid.take(Role::stalled);
+  bid.on_role_changed(Role::stalled);
   CHECK((bid.may_hold() && bid.claim() == 0));
 }
 
@@ -42,25 +42,25 @@ TEST_CASE("a node that stops keeps the address only for a node that takes it") {
 TEST_CASE("an address that an earlier run held is kept until it is gone, or for a second") {
   VipBid bid;
   bid.begin(true, kStart);
-  bid.take(Role::reconciling);
-  bid.look(true, kStart + (VipBid::kYieldTime - 1ms));
+  bid.on_role_changed(Role::reconciling);
+  bid.on_presence(true, kStart + (VipBid::kYieldTime - 1ms));
   CHECK(bid.may_hold());
   VipBid other = bid;
-  bid.look(false, kStart + 10ms);
+  bid.on_presence(false, kStart + 10ms);
   CHECK_FALSE(bid.may_hold());
-  other.look(std::nullopt, kStart + 10ms);
+  other.on_presence(std::nullopt, kStart + 10ms);
   CHECK(other.may_hold());
-  other.look(true, kStart + VipBid::kYieldTime);
+  other.on_presence(true, kStart + VipBid::kYieldTime);
   CHECK_FALSE(other.may_hold());
 }
 
 TEST_CASE("a node that restarts and leads again never lets the address go") {
   VipBid bid;
   bid.begin(true, kStart);
-  bid.take(Role::promoting);
-  bid.look(true, kStart + 10 * VipBid::kYieldTime);
+  bid.on_role_changed(Role::promoting);
+  bid.on_presence(true, kStart + 10 * VipBid::kYieldTime);
   CHECK((bid.may_hold() && bid.claim() == 50));
-  bid.take(Role::solo);
+  bid.on_role_changed(Role::solo);
   CHECK((bid.may_hold() && !bid.yields()));
 }
 

@@ -15,7 +15,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-using Deed = VipCommand::Deed;
+using Verb = VipCommand::Verb;
 using tests::TempDirectory;
 
 // A script that says what it was told; told to fail, it fails.
@@ -33,12 +33,12 @@ TEST_CASE("vip.command is told take or release, and the address") {
   asio::io_context io;
   std::vector<std::string> said;
   VipCommand command(io, script_in(directory), {"192.0.2.10"},
-                     [&](Deed deed, const CommandEnd& end) {
+                     [&](Verb verb, const CommandExit& end) {
                        CHECK(end.succeeded);
-                       said.push_back(std::string(name_of(deed)) + ": " + end.output);
-                       if (deed == Deed::take) command.run(Deed::release);
+                       said.push_back(std::string(name_of(verb)) + ": " + end.output);
+                       if (verb == Verb::take) command.run(Verb::release);
                      });
-  command.run(Deed::take);
+  command.run(Verb::take);
   CHECK(command.is_busy());
   io.run();
   CHECK_FALSE(command.is_busy());
@@ -49,18 +49,18 @@ TEST_CASE("vip.command is told take or release, and the address") {
 TEST_CASE("what is asked for while vip.command runs comes after it, and only the last of it") {
   const TempDirectory directory;
   asio::io_context io;
-  std::vector<Deed> done;
+  std::vector<Verb> done;
   std::vector<bool> busy;
-  VipCommand command(io, script_in(directory), {"192.0.2.10"}, [&](Deed deed, const CommandEnd&) {
-    done.push_back(deed);
+  VipCommand command(io, script_in(directory), {"192.0.2.10"}, [&](Verb verb, const CommandExit&) {
+    done.push_back(verb);
     busy.push_back(command.is_busy());
   });
-  command.run(Deed::take);
-  command.run(Deed::release);
-  command.run(Deed::take);
-  command.run(Deed::release);
+  command.run(Verb::take);
+  command.run(Verb::release);
+  command.run(Verb::take);
+  command.run(Verb::release);
   io.run();
-  CHECK(done == std::vector<Deed>{Deed::take, Deed::release});
+  CHECK(done == std::vector<Verb>{Verb::take, Verb::release});
   CHECK(busy == std::vector<bool>{true, false});
 }
 
@@ -70,12 +70,12 @@ TEST_CASE("a vip.command that fails is told, and the next one runs all the same"
   std::vector<std::string> words = script_in(directory);
   words.emplace_back("fail");
   std::vector<std::string> ends;
-  VipCommand command(io, words, {"192.0.2.10"}, [&](Deed, const CommandEnd& end) {
+  VipCommand command(io, words, {"192.0.2.10"}, [&](Verb, const CommandExit& end) {
     CHECK_FALSE(end.succeeded);
-    ends.push_back(end.what + ": " + end.output);
+    ends.push_back(end.description + ": " + end.output);
   });
-  command.run(Deed::take);
-  command.run(Deed::release);
+  command.run(Verb::take);
+  command.run(Verb::release);
   io.run();
   REQUIRE(ends.size() == 2);
   CHECK(ends[0] == "it ended with exit code 1: fail take 192.0.2.10\n");
@@ -89,8 +89,8 @@ TEST_CASE("a take that fails is repeated until it succeeds") {
   asio::io_context io;
   std::vector<bool> results;
   VipCommand command(io, words, {"192.0.2.10"},
-                     [&](Deed, const CommandEnd& end) { results.push_back(end.succeeded); });
-  command.run(Deed::take);
+                     [&](Verb, const CommandExit& end) { results.push_back(end.succeeded); });
+  command.run(Verb::take);
   io.run();
   CHECK(results == std::vector<bool>{false, false, true});
 }
@@ -100,14 +100,14 @@ TEST_CASE("a release ends the repeats of a take, and is not repeated itself") {
   std::vector<std::string> words = script_in(directory);
   words.emplace_back("fail");
   asio::io_context io;
-  std::vector<Deed> done;
-  VipCommand command(io, words, {"192.0.2.10"}, [&](Deed deed, const CommandEnd&) {
-    done.push_back(deed);
-    if (done.size() == 2) command.run(Deed::release);
+  std::vector<Verb> done;
+  VipCommand command(io, words, {"192.0.2.10"}, [&](Verb verb, const CommandExit&) {
+    done.push_back(verb);
+    if (done.size() == 2) command.run(Verb::release);
   });
-  command.run(Deed::take);
+  command.run(Verb::take);
   io.run();
-  CHECK(done == std::vector<Deed>{Deed::take, Deed::take, Deed::release});
+  CHECK(done == std::vector<Verb>{Verb::take, Verb::take, Verb::release});
 }
 
 TEST_CASE("who hears of the end of vip.command may let go of it") {
@@ -117,12 +117,12 @@ TEST_CASE("who hears of the end of vip.command may let go of it") {
   int ends = 0;
   command =
       std::make_unique<VipCommand>(io, script_in(directory), std::vector<std::string>{"192.0.2.10"},
-                                   [&](Deed, const CommandEnd&) {
+                                   [&](Verb, const CommandExit&) {
                                      ++ends;
                                      command.reset();
                                    });
-  command->run(Deed::take);
-  command->run(Deed::release);
+  command->run(Verb::take);
+  command->run(Verb::release);
   io.run();
   CHECK(ends == 1);
 }

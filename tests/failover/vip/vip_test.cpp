@@ -37,7 +37,7 @@ std::string error_of(const VipConfig& config) {
 }
 
 bool is_here(const std::string& address) {
-  return Vip::open({"", "", address}).value().look().value().all;
+  return Vip::open({"", "", address}).value().observe().value().all;
 }
 
 }  // namespace
@@ -47,12 +47,12 @@ TEST_CASE("who opens a Vip takes its claim back, and leaves an address that is h
   const VipConfig config = files_in(directory);
   std::ofstream(config.role_file) << "1\n";
   std::ofstream(config.claim_file) << "50\n";
-  CHECK(Vip::open(config).value().says_held());
+  CHECK(Vip::open(config).value().was_held());
   CHECK(content_of(config.role_file) == "1\n");
   CHECK(content_of(config.claim_file) == "-50\n");
   for (const char* text : {"", "0\n", "10\n", "yes\n"}) {
     std::ofstream(config.role_file) << text;
-    CHECK_FALSE(Vip::open(config).value().says_held());
+    CHECK_FALSE(Vip::open(config).value().was_held());
     CHECK(content_of(config.role_file) == "0\n");
     CHECK(content_of(config.claim_file) == "0\n");
   }
@@ -120,7 +120,7 @@ TEST_CASE("a Vip without files says nothing and is content") {
   Vip vip = Vip::open({}).value();
   CHECK(vip.set_role(true).has_value());
   CHECK(vip.set_claim(50).has_value());
-  CHECK_FALSE(vip.look().has_value());
+  CHECK_FALSE(vip.observe().has_value());
 }
 
 TEST_CASE("a wrong vip setting is named in one line that says what to do") {
@@ -156,9 +156,9 @@ TEST_CASE("an address of this machine is here, with or without a prefix, and ano
 }
 
 TEST_CASE("of several addresses it is known whether one or all are here") {
-  const auto sight = Vip::open({"", "", "127.0.0.1/8 2001:db8::10/64"}).value().look();
-  REQUIRE(sight.has_value());
-  CHECK((sight->any && !sight->all && sight->carrier));
+  const auto presence = Vip::open({"", "", "127.0.0.1/8 2001:db8::10/64"}).value().observe();
+  REQUIRE(presence.has_value());
+  CHECK((presence->any && !presence->all && presence->carrier));
   CHECK(error_of({"", "", "127.0.0.1 broker"}).starts_with("vip.address = 'broker'"));
 }
 

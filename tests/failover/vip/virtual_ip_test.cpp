@@ -42,22 +42,22 @@ class Bed {
 TEST_CASE("keepalived gets the role of a node that serves, and a claim until a standby follows") {
   Bed bed;
   CHECK(bed.files() == "0 0");
-  bed.ip.take(Role::insync);
+  bed.ip.on_role_changed(Role::insync);
   CHECK(bed.files() == "0 0");
-  bed.ip.take(Role::promoting);
+  bed.ip.on_role_changed(Role::promoting);
   CHECK(bed.files() == "0 50");
-  bed.ip.take(Role::solo);
+  bed.ip.on_role_changed(Role::solo);
   CHECK(bed.files() == "1 50");
-  bed.ip.take(Role::paired);
+  bed.ip.on_role_changed(Role::paired);
   CHECK(bed.files() == "1 0");
   CHECK(bed.lines.empty());
 }
 
 TEST_CASE("a node that stops leading keeps the address until its clients are gone") {
   Bed bed;
-  bed.ip.take(Role::solo);
-  bed.ip.take(Role::paired);
-  bed.ip.take(Role::demoting);
+  bed.ip.on_role_changed(Role::solo);
+  bed.ip.on_role_changed(Role::paired);
+  bed.ip.on_role_changed(Role::demoting);
   CHECK(bed.files() == "1 0");
   bed.ip.release(false);
   CHECK(bed.files() == "0 0");
@@ -65,14 +65,14 @@ TEST_CASE("a node that stops leading keeps the address until its clients are gon
 
 TEST_CASE("if the other node takes over, the address stays until that one has it") {
   Bed bed;
-  bed.ip.take(Role::solo);
+  bed.ip.on_role_changed(Role::solo);
   bed.ip.release(true);
   CHECK(bed.files() == "1 -50");
 }
 
 TEST_CASE("without vip.address nothing is known of it, and nothing is missed") {
   Bed bed;
-  bed.ip.take(Role::solo);
+  bed.ip.on_role_changed(Role::solo);
   bed.ip.watch();
   CHECK_FALSE(bed.ip.is_here());
   CHECK(bed.ip.address_gone_at().is_never());

@@ -68,7 +68,7 @@ TEST_CASE("the requests to etcd are those that its gateway documents") {
             encode_base64(witness_text(sample())) + R"("}},{"request_put":{"key":")" + heir +
             R"(","value":")" + encode_base64(witness_text(heir_of(sample()))) +
             R"("}}],"failure":)" + ranges + "}");
-  CHECK(strike_request(kKey, 41 << 2U, Struck::heir)
+  CHECK(delete_request(kKey, 41 << 2U, WitnessKey::heir)
             .body.find(R"("success":[{"request_delete_range":{"key":")" + heir + "\"}}") !=
         std::string::npos);
   CHECK(authenticate_request("us\"er", "pa\\ss").body ==

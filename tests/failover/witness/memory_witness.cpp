@@ -22,10 +22,10 @@ class MemoryWitness::Port final : public Witness {
     request.record = record;
     send(std::move(request), std::move(callback));
   }
-  void strike(std::uint64_t expected_revision, Struck struck, Callback callback) override {
+  void remove_key(std::uint64_t expected_revision, WitnessKey removed, Callback callback) override {
     Request request;
     request.expects = expected_revision;
-    request.struck = struck;
+    request.removed = removed;
     send(std::move(request), std::move(callback));
   }
 
@@ -66,7 +66,7 @@ void MemoryWitness::clean() {
 
 WitnessOutcome MemoryWitness::execute(const Request& request) {
   if (!request.expects) return WitnessDone{entry_};
-  if (request.struck) return execute_strike(request);
+  if (request.removed) return execute_strike(request);
   if (full_) return WitnessUnknown{"it is full", 0, true};
   if (*request.expects != entry_.revision) return WitnessConflict{entry_};
   entry_ = {request.record, ++revision_};
@@ -76,7 +76,7 @@ WitnessOutcome MemoryWitness::execute(const Request& request) {
 
 WitnessOutcome MemoryWitness::execute_strike(const Request& request) {
   if (!has_heir_ || *request.expects != entry_.revision) return WitnessConflict{entry_};
-  entry_ = {without(*request.struck, *entry_.record), ++revision_};
+  entry_ = {without(*request.removed, *entry_.record), ++revision_};
   has_heir_ = false;
   return WitnessDone{entry_};
 }

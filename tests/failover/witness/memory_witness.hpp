@@ -51,7 +51,7 @@ class MemoryWitness {
     bool lost = false;                     // It never arrives.
     std::optional<std::uint64_t> expects;  // Nothing: a read.
     WitnessRecord record;
-    std::optional<Struck> struck;           // Instead of a record.
+    std::optional<WitnessKey> removed;      // Instead of a record.
     Witness::Callback callback;             // Null: cancelled.
     std::optional<WitnessOutcome> outcome;  // Nothing: it has not arrived.
   };

@@ -26,7 +26,9 @@ struct Speaker {
     const auto request = protocol.due(now);
     if (!request) return false;
     swapped = request->expects.has_value();
-    const auto done = [this, now](const WitnessOutcome& outcome) { protocol.take(outcome, now); };
+    const auto done = [this, now](const WitnessOutcome& outcome) {
+      protocol.on_outcome(outcome, now);
+    };
     request->send(*way, done);
     return true;
   }

@@ -56,7 +56,7 @@ TEST_CASE("a leader that hears its standby looks at the record, and writes nothi
     lab.witness.deliver();
   }
   CHECK(lab.witness.entry().revision == revision);
-  CHECK(lab.a.protocol.answered_at() == lab.now);
+  CHECK(lab.a.protocol.responded_at() == lab.now);
 }
 
 TEST_CASE("a leader writes anew what a witness that was restored from a backup has forgotten") {
@@ -88,7 +88,7 @@ TEST_CASE("a leader writes anew what a witness that was restored from a backup h
   lab.talk(lab.a);
   CHECK(lab.record().insync.size() == listed);
   CHECK(lab.record().term == lab.a.protocol.ours());
-  CHECK(lab.a.protocol.trouble().empty());
+  CHECK(lab.a.protocol.error().empty());
 }
 
 TEST_CASE("by a record that is older than what a node knows only the operator has it lead") {
@@ -97,7 +97,7 @@ TEST_CASE("by a record that is older than what a node knows only the operator ha
   lab.b.protocol.set_seen(Term{2, 1});
   lab.pass(1'000ms);
   lab.talk(lab.b);
-  CHECK(lab.b.protocol.trouble().find("backup") != std::string::npos);
+  CHECK(lab.b.protocol.error().find("backup") != std::string::npos);
   WitnessProtocol::Claim claim{Term{3, 2}};
   claim.peer_dead = true;
   lab.b.protocol.claim(claim);
@@ -177,7 +177,7 @@ TEST_CASE("whether the witness takes writes is known before any is needed, and c
     }
     CHECK(lab.a.protocol.full() == full);
     CHECK(lab.b.protocol.full() == full);
-    CHECK(lab.now - lab.b.protocol.answered_at() <= 1'000ms);
+    CHECK(lab.now - lab.b.protocol.responded_at() <= 1'000ms);
   }
   CHECK(lab.witness.entry().revision == revision);
 }
@@ -252,7 +252,7 @@ TEST_CASE("a swap whose outcome is unknown is asked again until one is done, als
     if (arrives) lab.witness.arrive("a");
     lab.witness.time_out("a");
     CHECK(lab.a.protocol.verdict() == Verdict::pending);
-    CHECK_FALSE(lab.a.protocol.trouble().empty());
+    CHECK_FALSE(lab.a.protocol.error().empty());
     CHECK_FALSE(lab.a.ask(lab.now));  // Not at once.
     lab.pass(100ms);
     lab.talk(lab.a);
@@ -336,12 +336,12 @@ TEST_CASE("a witness that has lost its data is told anew by the leader, and only
   lab.pass(300ms);
   lab.talk(lab.a);
   CHECK_FALSE(lab.witness.entry().record);
-  CHECK(lab.a.protocol.trouble().find("witness repair") != std::string::npos);
+  CHECK(lab.a.protocol.error().find("witness repair") != std::string::npos);
   WitnessRecord record = first_record(lab.a.protocol.us(), lab.a.protocol.ours(), kMode);
   lab.a.protocol.establish(record);
   lab.talk(lab.a);
   CHECK(lab.a.protocol.verdict() == Verdict::done);
-  CHECK(lab.a.protocol.trouble().empty());
+  CHECK(lab.a.protocol.error().empty());
   lab.a.protocol.set_urgent(true);
   lab.pass(300ms);
   lab.talk(lab.a);
@@ -425,7 +425,7 @@ TEST_CASE("a primary adopts the witness over an old record of its pair, but over
     return protocol.verdict() == Verdict::done;
   };
   CHECK_FALSE(adopts(Term{5, 2}, "c"));
-  CHECK(protocol.trouble() == kForeignRecord);
+  CHECK(protocol.error() == kForeignRecord);
   CHECK_FALSE(adopts(Term{0, 2}, "a"));
   CHECK(lab.record().primary == "a");
   CHECK(adopts(Term{5, 2}, "a"));

@@ -14,7 +14,7 @@ namespace {
 struct StandbyAtWitness {
   StandbyAtWitness() {
     lab.make_pair();
-    facts.standing.term_seen = facts.standing.end.term = Term{1, 1};
+    facts.eligibility.term_seen = facts.eligibility.end.term = Term{1, 1};
     facts.refused = true;
     talk();
   }

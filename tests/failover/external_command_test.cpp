@@ -1,4 +1,4 @@
-#include "failover/outside_command.hpp"
+#include "failover/external_command.hpp"
 
 #include "tests/store/samples.hpp"
 
@@ -24,11 +24,11 @@ std::vector<std::string> shell(const std::string& script) {
   return {"/bin/sh", "-c", script};
 }
 
-CommandEnd end_of(const std::vector<std::string>& words) {
+CommandExit end_of(const std::vector<std::string>& words) {
   asio::io_context io;
-  OutsideCommand command(io);
-  std::optional<CommandEnd> end;
-  command.run(words, kTimeout, [&](const CommandEnd& told) { end = told; });
+  ExternalCommand command(io);
+  std::optional<CommandExit> end;
+  command.run(words, kTimeout, [&](const CommandExit& told) { end = told; });
   CHECK(command.is_running());
   io.run();
   CHECK_FALSE(command.is_running());
@@ -39,22 +39,22 @@ CommandEnd end_of(const std::vector<std::string>& words) {
 }  // namespace
 
 TEST_CASE("a command that ends with 0 has succeeded, and what it said is kept") {
-  const CommandEnd end = end_of(shell("echo out; echo err >&2"));
+  const CommandExit end = end_of(shell("echo out; echo err >&2"));
   CHECK(end.succeeded);
-  CHECK(end.what == "it ended with exit code 0");
+  CHECK(end.description == "it ended with exit code 0");
   CHECK(end.output == "out\nerr\n");
 }
 
 TEST_CASE("another exit code, a signal, and a program that is not there are failures") {
-  const CommandEnd code = end_of(shell("exit 3"));
+  const CommandExit code = end_of(shell("exit 3"));
   CHECK_FALSE(code.succeeded);
-  CHECK(code.what == "it ended with exit code 3");
-  const CommandEnd signal = end_of(shell("kill -9 $$"));
+  CHECK(code.description == "it ended with exit code 3");
+  const CommandExit signal = end_of(shell("kill -9 $$"));
   CHECK_FALSE(signal.succeeded);
-  CHECK(signal.what == "it was ended by signal 9");
-  const CommandEnd nothing = end_of({"/nowhere/program"});
+  CHECK(signal.description == "it was ended by signal 9");
+  const CommandExit nothing = end_of({"/nowhere/program"});
   CHECK_FALSE(nothing.succeeded);
-  CHECK(nothing.what == "it could not be started: No such file or directory");
+  CHECK(nothing.description == "it could not be started: No such file or directory");
 }
 
 TEST_CASE("a command that takes too long is killed, and what it has started too") {
@@ -63,11 +63,11 @@ TEST_CASE("a command that takes too long is killed, and what it has started too"
   REQUIRE(::mkfifo(pipe.c_str(), 0600) == 0);
   const int reader = ::open(pipe.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
   asio::io_context io;
-  OutsideCommand command(io);
-  std::optional<CommandEnd> end;
+  ExternalCommand command(io);
+  std::optional<CommandExit> end;
   // The child of the command outlasts the test, and holds the pipe open as long as it lives.
   command.run(shell("exec 3>" + pipe + "; (echo >&3; exec sleep 120) & wait"), 200ms,
-              [&](const CommandEnd& told) { end = told; });
+              [&](const CommandExit& told) { end = told; });
   // The timeout can only strike once the loop runs, so wait for the child first.
   pollfd started{reader, POLLIN, 0};
   REQUIRE(::poll(&started, 1, static_cast<int>(kTimeout.count())) == 1);
@@ -75,7 +75,7 @@ TEST_CASE("a command that takes too long is killed, and what it has started too"
   CHECK_FALSE(command.is_running());
   REQUIRE(end.has_value());
   CHECK_FALSE(end->succeeded);
-  CHECK(end->what == "it did not end within 200 ms and was killed");
+  CHECK(end->description == "it did not end within 200 ms and was killed");
   pollfd hang_up{reader, 0, 0};
   CHECK(::poll(&hang_up, 1, static_cast<int>(kTimeout.count())) == 1);
   CHECK((hang_up.revents & POLLHUP) != 0);
@@ -83,14 +83,14 @@ TEST_CASE("a command that takes too long is killed, and what it has started too"
 }
 
 TEST_CASE("a command's words are handed over as they are, and no shell reads them") {
-  const CommandEnd end = end_of({"/bin/echo", "a b", "$HOME", "*"});
+  const CommandExit end = end_of({"/bin/echo", "a b", "$HOME", "*"});
   CHECK(end.output == "a b $HOME *\n");
 }
 
 TEST_CASE("a command that says more than is kept is not held up") {
-  const CommandEnd end = end_of(shell("head -c 1000000 /dev/zero | tr '\\0' x; exit 7"));
-  CHECK(end.what == "it ended with exit code 7");
-  CHECK(end.output == std::string(OutsideCommand::kOutputBytesMax, 'x'));
+  const CommandExit end = end_of(shell("head -c 1000000 /dev/zero | tr '\\0' x; exit 7"));
+  CHECK(end.description == "it ended with exit code 7");
+  CHECK(end.output == std::string(ExternalCommand::kOutputBytesMax, 'x'));
 }
 
 TEST_CASE("a command gets none of our descriptors, an empty input and its own process group") {
@@ -98,7 +98,7 @@ TEST_CASE("a command gets none of our descriptors, an empty input and its own pr
   REQUIRE(ours > 2);
   const std::string leads_group =
       "read pid name state parent group rest </proc/self/stat; [ $group = $pid ] && echo leader";
-  const CommandEnd end = end_of(
+  const CommandExit end = end_of(
       shell("[ -e /dev/fd/" + std::to_string(ours) + " ] && echo leaked; cat; " + leads_group));
   CHECK(end.output.find("leaked") == std::string::npos);
   CHECK(end.output.find("leader") != std::string::npos);
@@ -107,12 +107,12 @@ TEST_CASE("a command gets none of our descriptors, an empty input and its own pr
 
 TEST_CASE("nobody hears of a command that was cancelled, and it is gone") {
   asio::io_context io;
-  auto command = std::make_unique<OutsideCommand>(io);
+  auto command = std::make_unique<ExternalCommand>(io);
   bool told = false;
-  command->run(shell("read x < /dev/zero"), kTimeout, [&](const CommandEnd&) { told = true; });
+  command->run(shell("read x < /dev/zero"), kTimeout, [&](const CommandExit&) { told = true; });
   command->cancel();
   CHECK_FALSE(command->is_running());
-  command->run(shell("read x < /dev/zero"), kTimeout, [&](const CommandEnd&) { told = true; });
+  command->run(shell("read x < /dev/zero"), kTimeout, [&](const CommandExit&) { told = true; });
   command.reset();
   io.run();  // Returns when both processes have ended.
   CHECK_FALSE(told);
@@ -121,18 +121,18 @@ TEST_CASE("nobody hears of a command that was cancelled, and it is gone") {
 TEST_CASE("an io_context that goes before a command has ended takes it along") {
   bool told = false;
   asio::io_context io;
-  OutsideCommand command(io);
-  command.run(shell("read x < /dev/zero"), kTimeout, [&](const CommandEnd&) { told = true; });
+  ExternalCommand command(io);
+  command.run(shell("read x < /dev/zero"), kTimeout, [&](const CommandExit&) { told = true; });
   CHECK_FALSE(told);
 }
 
 TEST_CASE("who hears of the end of a command may start the next or let go of it") {
   asio::io_context io;
-  auto command = std::make_unique<OutsideCommand>(io);
+  auto command = std::make_unique<ExternalCommand>(io);
   int ends = 0;
-  command->run(shell("exit 0"), kTimeout, [&](const CommandEnd&) {
+  command->run(shell("exit 0"), kTimeout, [&](const CommandExit&) {
     ++ends;
-    command->run(shell("exit 1"), kTimeout, [&](const CommandEnd&) {
+    command->run(shell("exit 1"), kTimeout, [&](const CommandExit&) {
       ++ends;
       command.reset();
     });

@@ -11,11 +11,11 @@
 
 namespace tandemq::failover {
 
-struct Standing {
+struct Eligibility {
   NodeState::Role was{};  // When it noted its role last.
   bool outdated = false;  // The primary has gone on without it.
   bool restored = false;  // Its data come from a backup, and the operator has not decided yet.
-  bool whole = true;      // No full sync is under way, no difference was found.
+  bool complete = true;   // No full sync is under way, no difference was found.
   bool can_serve = true;  // Its listeners can be opened.
   bool follows = false;   // A primary is connected.
   bool in_sync = false;   // The last primary has said so last.
@@ -30,12 +30,12 @@ struct Standing {
   bool peer_damaged = false;  // The peer has said that it needs a full sync, and does not lead.
 };
 
-enum class Objection : std::uint8_t {
+enum class PromotionBlocker : std::uint8_t {
   none,
   follows,
   cannot_serve,
   damaged,
-  not_whole,
+  incomplete,
   restored,
   outdated,
   peer_has_more,
@@ -50,19 +50,19 @@ enum class Objection : std::uint8_t {
 // Whether the log that ends at `one` may hold what the other does not.
 bool is_ahead(const Position& one, const Position& other);
 // Whether the peer is damaged, and this node has all that the peer may have acknowledged.
-bool replaces_damaged_peer(const Standing& standing);
+bool replaces_damaged_peer(const Eligibility& eligibility);
 // Why it must not lead: acknowledged messages may be missing here, or another node leads.
-Objection promotion_blocker(const Standing& standing);
+PromotionBlocker promotion_blocker(const Eligibility& eligibility);
 // Why it must not write the first record at the witness, which would let it lead: acknowledged
 // messages are known to be missing here, or may be.
-Objection establish_blocker(const Standing& standing);
+PromotionBlocker establish_blocker(const Eligibility& eligibility);
 // Whether it goes on leading after a restart: it led last, and no other node can have led since. A
 // node without data never does.
-bool leads_again(const Standing& standing);
+bool leads_again(const Eligibility& eligibility);
 // Of a new leader: above all that it has seen. By force by far, so that it also outlasts terms that
 // the other node has begun unseen: the operator's word counts, not the name of the node.
 Term next_term(Term seen, std::uint64_t number, bool forced);
 // A sentence for the operator.
-std::string_view sentence_of(Objection objection);
+std::string_view describe(PromotionBlocker blocker);
 
 }  // namespace tandemq::failover

@@ -1,4 +1,4 @@
-#include "failover/outside_command.hpp"
+#include "failover/external_command.hpp"
 
 #include "base/ensure.hpp"
 #include "os/descriptor.hpp"
@@ -73,7 +73,7 @@ int open_pidfd(pid_t pid) {
   return static_cast<int>(::syscall(SYS_pidfd_open, pid, 0));
 }
 
-std::string what_happened(int status) {
+std::string describe_exit(int status) {
   if (WIFEXITED(status)) return fmt::format("it ended with exit code {}", WEXITSTATUS(status));
   return fmt::format("it was ended by signal {}", WTERMSIG(status));
 }
@@ -81,7 +81,7 @@ std::string what_happened(int status) {
 }  // namespace
 
 // Its end is what the kernel says through a pidfd; nothing here waits for a signal.
-struct OutsideCommand::Process : std::enable_shared_from_this<Process> {
+struct ExternalCommand::Process : std::enable_shared_from_this<Process> {
   explicit Process(asio::io_context& io) : output(io), end(io), timer(io) {}
   ~Process();
   Process(const Process&) = delete;
@@ -94,7 +94,7 @@ struct OutsideCommand::Process : std::enable_shared_from_this<Process> {
   void read_rest();
   void reap();
   void kill() const;
-  void finish(bool succeeded, std::string what);
+  void finish(bool succeeded, std::string description);
 
   asio::posix::stream_descriptor output;  // Our end of the pipe.
   asio::posix::stream_descriptor end;     // A pidfd: readable when the process has ended.
@@ -106,14 +106,14 @@ struct OutsideCommand::Process : std::enable_shared_from_this<Process> {
 };
 
 // The io_context has gone before the process.
-OutsideCommand::Process::~Process() {
+ExternalCommand::Process::~Process() {
   if (pid == 0) return;
   kill();
   ::waitpid(pid, nullptr, 0);
 }
 
 // Empty, or why there is no process.
-std::string OutsideCommand::Process::start(const std::vector<std::string>& words) {
+std::string ExternalCommand::Process::start(const std::vector<std::string>& words) {
   std::array<int, 2> pipe{};
   if (::pipe2(pipe.data(), O_CLOEXEC) != 0) return std::strerror(errno);
   output.assign(pipe[0]);
@@ -126,7 +126,7 @@ std::string OutsideCommand::Process::start(const std::vector<std::string>& words
   return {};
 }
 
-void OutsideCommand::Process::watch(Milliseconds timeout) {
+void ExternalCommand::Process::watch(Milliseconds timeout) {
   const auto self = shared_from_this();
   end.async_wait(asio::posix::stream_descriptor::wait_read, [self](const asio::error_code& error) {
     if (!error) self->reap();
@@ -141,7 +141,7 @@ void OutsideCommand::Process::watch(Milliseconds timeout) {
 }
 
 // All along, or a program that says much would wait for us.
-void OutsideCommand::Process::read() {
+void ExternalCommand::Process::read() {
   output.async_read_some(
       asio::buffer(incoming),
       [self = shared_from_this()](const asio::error_code& error, std::size_t size) {
@@ -150,46 +150,46 @@ void OutsideCommand::Process::read() {
       });
 }
 
-void OutsideCommand::Process::keep(std::size_t size) {
+void ExternalCommand::Process::keep(std::size_t size) {
   text.append(incoming.data(), std::min(size, kOutputBytesMax - text.size()));
 }
 
 // Not until its end: a process that it has left behind may hold the pipe for ever.
-void OutsideCommand::Process::read_rest() {
+void ExternalCommand::Process::read_rest() {
   asio::error_code error;
   output.non_blocking(true, error);
   while (!error && text.size() < kOutputBytesMax)
     keep(output.read_some(asio::buffer(incoming), error));
 }
 
-void OutsideCommand::Process::reap() {
+void ExternalCommand::Process::reap() {
   int status = 0;
   const bool known = ::waitpid(pid, &status, 0) == pid;
   pid = 0;
   read_rest();
   if (!known) return finish(false, "it ended, and its exit code is lost");
-  finish(WIFEXITED(status) && WEXITSTATUS(status) == 0, what_happened(status));
+  finish(WIFEXITED(status) && WEXITSTATUS(status) == 0, describe_exit(status));
 }
 
-void OutsideCommand::Process::kill() const {
+void ExternalCommand::Process::kill() const {
   if (pid != 0) ::kill(-pid, SIGKILL);
 }
 
-void OutsideCommand::Process::finish(bool succeeded, std::string what) {
+void ExternalCommand::Process::finish(bool succeeded, std::string description) {
   asio::error_code ignored;
   output.close(ignored);
   timer.cancel();
   const Done last = std::exchange(done, nullptr);
-  if (last) last({succeeded, std::move(what), std::move(text)});
+  if (last) last({succeeded, std::move(description), std::move(text)});
 }
 
-OutsideCommand::OutsideCommand(asio::io_context& io) : io_(io) {}
+ExternalCommand::ExternalCommand(asio::io_context& io) : io_(io) {}
 
-OutsideCommand::~OutsideCommand() {
+ExternalCommand::~ExternalCommand() {
   cancel();
 }
 
-void OutsideCommand::run(const std::vector<std::string>& words, Milliseconds timeout, Done done) {
+void ExternalCommand::run(const std::vector<std::string>& words, Milliseconds timeout, Done done) {
   ENSURE(!words.empty() && !is_running(), "one command runs at a time, and it has a name");
   process_ = std::make_shared<Process>(io_);
   process_->done = std::move(done);
@@ -201,14 +201,14 @@ void OutsideCommand::run(const std::vector<std::string>& words, Milliseconds tim
   });
 }
 
-void OutsideCommand::cancel() {
+void ExternalCommand::cancel() {
   if (!is_running()) return;
   const Done last = std::exchange(process_->done, nullptr);  // It may own us.
   process_->kill();
   process_->finish(false, {});
 }
 
-bool OutsideCommand::is_running() const {
+bool ExternalCommand::is_running() const {
   return process_ && process_->done;
 }
 

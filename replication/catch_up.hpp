@@ -9,17 +9,17 @@
 
 namespace tandemq {
 
-struct FollowerRefusal {
+struct HelloRefusal {
   Refused::Why why{};
   std::string text;  // A sentence for the log.
 };
 // None: it can.
-std::optional<FollowerRefusal> follower_refusal(const Hello& hello);
+std::optional<HelloRefusal> hello_refusal(const Hello& hello);
 
 // `way` and `lsn` as in Welcome. Before a stream begins, compare the chains of both logs: only they
 // show that the logs are the same up to there.
 struct CatchUp {
-  Welcome::Way way{};
+  Welcome::Method method{};
   Lsn lsn = 0;
 };
 // Our log ends at `end`; its first record that is not deleted yet is `first_lsn`.

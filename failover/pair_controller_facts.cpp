@@ -10,8 +10,8 @@ namespace tandemq::failover {
 
 // ---------------------------------------------------------------- the peer
 
-Hello PairController::greet(const std::string& node) {
-  const PairView view = see_();
+Hello PairController::make_hello(const std::string& node) {
+  const PairView view = get_view_();
   const NodeState& state = file_.state();
   peer_.node = node;
   Hello hello;
@@ -31,18 +31,18 @@ Hello PairController::greet(const std::string& node) {
   return hello;
 }
 
-void PairController::take_answer(const Welcome& welcome) {
-  peer_.take(welcome);
-  look();
+void PairController::on_response(const Welcome& welcome) {
+  peer_.on_response(welcome);
+  poll();
 }
 
-void PairController::take_answer(const Refused& refused) {
-  peer_.take(refused);
-  look();
+void PairController::on_response(const Refused& refused) {
+  peer_.on_response(refused);
+  poll();
 }
 
-std::optional<Refused> PairController::take_call(const std::string& node, const Hello& hello) {
-  const PairView view = see_();
+std::optional<Refused> PairController::on_hello(const std::string& node, const Hello& hello) {
+  const PairView view = get_view_();
   const auto is_about_to_lead = [&] {
     return view.feed == nullptr && machine_.role() == Role::promoting;
   };
@@ -52,13 +52,13 @@ std::optional<Refused> PairController::take_call(const std::string& node, const 
     peer_.rules.reset();
     return std::nullopt;
   }
-  peer_.take(hello, seen, view.end, view.now);
+  peer_.on_hello(hello, seen, view.end, view.now);
   if (view.feed == nullptr) {
     if (!hello.is_primary) peer_.may_lead = true;  // From the answer it learns the same.
     peer_.tried = true;
-    look();
+    poll();
   } else if (seen < hello.term_seen) {
-    superseded(fmt::format("the node {} leads in a newer term", node));
+    on_superseded(fmt::format("the node {} leads in a newer term", node));
   }
   // A peer that calls between the decision to lead and the first record must not lead as well, even
   // if its log is longer. So the response already names the position of that record.
@@ -72,20 +72,20 @@ std::optional<Refused> PairController::take_call(const std::string& node, const 
                  is_old ? "a newer term has begun" : "this node does not lead"};
 }
 
-void PairController::unreachable(bool refused) {
+void PairController::on_unreachable(bool refused) {
   if (refused) peer_.refused_at = now();
   peer_.tried = true;
-  look();
+  poll();
 }
 
-void PairController::superseded(const std::string& why) {
+void PairController::on_superseded(const std::string& why) {
   actions_.emplace_back(Restart{why, false});
 }
 
 // ---------------------------------------------------------------- what a standby writes down
 
 // Another node leads now, so node.state must no longer let this node lead after a restart.
-Result<void> PairController::follows(Term term) {
+Result<void> PairController::record_following(Term term) {
   return file_.change([term](NodeState& state) {
     state.term_seen = term;
     state.role = NodeState::Role::standby;
@@ -94,26 +94,26 @@ Result<void> PairController::follows(Term term) {
   });
 }
 
-Result<void> PairController::outdated() {
+Result<void> PairController::record_outdated() {
   return file_.change([](NodeState& state) { state.outdated = true; });
 }
 
 // The role changes at once: a standby that loses its link while it is `syncing` does not take over.
-Result<void> PairController::in_sync() {
+Result<void> PairController::record_in_sync() {
   auto written = file_.change([](NodeState& state) {
     state.outdated = false;
     state.role = NodeState::Role::standby;
     state.sync = NodeState::Sync::none;
     if (state.damage == NodeState::Damage::refilled) state.damage = NodeState::Damage::none;
   });
-  if (written) look();
+  if (written) poll();
   return written;
 }
 
 // ---------------------------------------------------------------- the second path
 
-Beat PairController::beat() const {
-  const PairView view = see_();
+Beat PairController::own_beat() const {
+  const PairView view = get_view_();
   const Role role = machine_.role();
   Beat beat;
   beat.leads = !ended_ && traits_of(role).leads;
@@ -127,49 +127,50 @@ Beat PairController::beat() const {
   const Feed::Status status = view.feed->status(view.now);
   beat.in_sync = status.commit == CommitPoint::Phase::paired;
   const bool lacks_standby = role == Role::stalled || role == Role::solo;
-  if (lacks_standby && status.phase == Feed::Phase::absent) beat.asks = machine_.losses();
+  if (lacks_standby && status.phase == Feed::Phase::absent)
+    beat.outdate_request = machine_.losses();
   return beat;
 }
 
 // A node that leads, or is about to lead, must not write down that it is outdated.
-bool PairController::must_note() const {
-  const PairView view = see_();
+bool PairController::must_record_outdated() const {
+  const PairView view = get_view_();
   const bool leads = view.feed != nullptr || traits_of(machine_.role()).leads;
   return !ended_ && !leads && view.heartbeat != nullptr &&
-         view.heartbeat->is_asked(file_.state().term_seen);
+         view.heartbeat->is_outdate_requested(file_.state().term_seen);
 }
 
 // ---------------------------------------------------------------- facts
 
-Standing PairController::standing(const PairView& view) const {
-  Standing standing;
-  standing.was = file_.state().role;
-  standing.outdated = file_.state().outdated;
-  standing.restored = view.restored;
+Eligibility PairController::eligibility(const PairView& view) const {
+  Eligibility eligibility;
+  eligibility.was = file_.state().role;
+  eligibility.outdated = file_.state().outdated;
+  eligibility.restored = view.restored;
   // Records from a damaged peer count only on the disk: a claim at the witness outlasts a crash.
-  standing.whole =
+  eligibility.complete =
       !view.standby.differs && !view.takes_snapshot && (view.standby.flushed || !peer_.damaged);
-  standing.can_serve = view.blocker.empty();
-  standing.follows = view.has_link && !view.standby.greeting;
-  standing.in_sync = view.standby.in_sync && !peer_.may_lead;
-  standing.term_seen = file_.state().term_seen;
-  standing.end = view.end;
-  standing.peer_end = peer_.end;
-  standing.peer_term = peer_.term;
-  standing.damaged = file_.state().damage == NodeState::Damage::incomplete;
-  standing.refilled = file_.state().damage == NodeState::Damage::refilled;
-  standing.peer_damaged = peer_.damaged;
-  standing.peer_yields = peer_.yields;
-  standing.peer_returns =
-      peer_.returns_at.ms > 0 && view.now - peer_.returns_at < settings().alone_after;
-  return standing;
+  eligibility.can_serve = view.blocker.empty();
+  eligibility.follows = view.has_link && !view.standby.greeting;
+  eligibility.in_sync = view.standby.in_sync && !peer_.may_lead;
+  eligibility.term_seen = file_.state().term_seen;
+  eligibility.end = view.end;
+  eligibility.peer_end = peer_.end;
+  eligibility.peer_term = peer_.term;
+  eligibility.damaged = file_.state().damage == NodeState::Damage::incomplete;
+  eligibility.refilled = file_.state().damage == NodeState::Damage::refilled;
+  eligibility.peer_damaged = peer_.damaged;
+  eligibility.peer_yields = peer_.yields;
+  eligibility.peer_returns =
+      peer_.returns_at.ms > 0 && view.now - peer_.returns_at < settings().replication_timeout;
+  return eligibility;
 }
 
 void PairController::add_feed(const PairView& view, Facts& facts) const {
   const Feed& feed = *view.feed;
   const Feed::Status status = feed.status(view.now);
-  facts.heard_at = status.silent_since;
-  facts.seen_at = status.last_frame_at;
+  facts.contact_at = status.silent_since;
+  facts.input_at = status.last_frame_at;
   facts.serves = view.serves;
   // A wish that is about to be granted is wanted no more.
   facts.wants_pair =
@@ -178,7 +179,7 @@ void PairController::add_feed(const PairView& view, Facts& facts) const {
   const bool lost = feed.switchover().has_offered_lead() && !view.has_link;
   facts.wants_alone = (feed.quorum().wanted_change() == QuorumChange::alone || lost) &&
                       permitted_ != QuorumChange::alone;
-  facts.standby_answers = status.answers;
+  facts.standby_follows = status.follows;
   facts.standby_lacks_gateway = view.peer_lacks_gateway;
   facts.superseded = feed.superseded_by().has_value();
   facts.promised_at = status.promised_at;
@@ -192,7 +193,7 @@ void PairController::add_feed(const PairView& view, Facts& facts) const {
 void PairController::add_paths(const PairView& view, Facts& facts) const {
   facts.has_gateways = view.gateway != nullptr;
   if (view.gateway != nullptr) {
-    facts.gateway_at = view.gateway->answered_at();
+    facts.gateway_at = view.gateway->responded_at();
     facts.gateway_since = view.gateway->since();
   }
   const HeartbeatFrame* const peer = view.heartbeat == nullptr ? nullptr : view.heartbeat->peer();
@@ -200,17 +201,17 @@ void PairController::add_paths(const PairView& view, Facts& facts) const {
   // On a standby, only heartbeats from a primary count, and only if its term is not out of date.
   const bool leads = view.feed != nullptr;
   if (!leads && (!peer->leads || peer->term < file_.state().term_seen)) return;
-  facts.seen_at = std::max(facts.seen_at, view.heartbeat->heard_at());
-  facts.heard_at = std::max(facts.heard_at, view.heartbeat->met_at());
+  facts.input_at = std::max(facts.input_at, view.heartbeat->received_at());
+  facts.contact_at = std::max(facts.contact_at, view.heartbeat->round_trip_at());
   if (!leads) return;
-  facts.standby_noted = view.heartbeat->has_noted(machine_.losses());
+  facts.standby_outdated = view.heartbeat->has_confirmed_outdated(machine_.losses());
   facts.superseded = facts.superseded || view.end.term < peer->term;
 }
 
 Facts PairController::facts() const {
-  const PairView view = see_();
+  const PairView view = get_view_();
   Facts facts;
-  facts.tried_peer = peer_.tried;
+  facts.peer_dialled = peer_.tried;
   facts.awake_since = machine_.awake_since();
   facts.disk = view.disk;
   facts.carrier_gone_at = view.carrier_gone_at;
@@ -218,9 +219,9 @@ Facts PairController::facts() const {
   if (view.feed != nullptr) {
     add_feed(view, facts);
   } else {
-    facts.standing = standing(view);
-    facts.heard_at = view.standby.heard_at;
-    facts.seen_at = view.input_at;
+    facts.eligibility = eligibility(view);
+    facts.contact_at = view.standby.last_frame_at;
+    facts.input_at = view.input_at;
     facts.rules_differ = peer_.rules && !rules_agree(rules(), *peer_.rules);
     // The peer has begun a term since this node decided to lead. Only force may outbid that term.
     facts.superseded = machine_.role() == Role::promoting && !forced_ && !uses_witness() &&
@@ -229,16 +230,17 @@ Facts PairController::facts() const {
   add_paths(view, facts);
   // Equal times count, too: the last frame may come in the millisecond in which the process dies.
   facts.refused =
-      peer_.refused_at.ms > 0 && std::max(facts.heard_at, facts.seen_at) <= peer_.refused_at;
+      peer_.refused_at.ms > 0 && std::max(facts.contact_at, facts.input_at) <= peer_.refused_at;
   facts.may_offer = view.now >= offer_.again_at || offer_.disk < view.disk ||
                     reach_of(facts, settings(), view.now) < offer_.reach;
   if (uses_witness())
-    facts.witness = witnessed(witness_.protocol(), facts.standing, config_.term_number, view.now);
+    facts.witness =
+        witness_facts(witness_.protocol(), facts.eligibility, config_.term_number, view.now);
   return facts;
 }
 
 WitnessMember PairController::standby() const {
-  const Hello& hello = see_().feed->standby_hello();
+  const Hello& hello = get_view_().feed->standby_hello();
   return {peer_.node, hello.incarnation, hello.boot_id};
 }
 

@@ -1,15 +1,14 @@
-#include "replication/follower_check.hpp"
+#include "replication/catch_up.hpp"
 
 #include <fmt/core.h>
 
 namespace tandemq {
 
-std::optional<FollowerRefusal> follower_refusal(const Hello& hello) {
+std::optional<HelloRefusal> hello_refusal(const Hello& hello) {
   if (hello.is_primary)
-    return FollowerRefusal{Refused::Why::superseded,
-                           "your term is over: a newer one has begun here"};
+    return HelloRefusal{Refused::Why::superseded, "your term is over: a newer one has begun here"};
   if (hello.feature_level < kFeatureLevel)
-    return FollowerRefusal{
+    return HelloRefusal{
         Refused::Why::feature_level,
         fmt::format("this cluster is at feature level {}, yours is {}: upgrade that node",
                     kFeatureLevel, hello.feature_level)};
@@ -18,12 +17,12 @@ std::optional<FollowerRefusal> follower_refusal(const Hello& hello) {
 
 CatchUp catch_up_of(const Hello& hello, const TermHistory& terms, const Position& end,
                     Lsn first_lsn) {
-  using Way = Welcome::Way;
+  using Method = Welcome::Method;
   const Lsn fork = fork_of(terms, end, hello.history, hello.end);
-  if (hello.wants_snapshot || fork + 1 < first_lsn) return {Way::snapshot, fork};
-  if (fork == hello.end.lsn) return {Way::stream, fork + 1};
+  if (hello.wants_snapshot || fork + 1 < first_lsn) return {Method::snapshot, fork};
+  if (fork == hello.end.lsn) return {Method::stream, fork + 1};
   // What the follower's tables hold cannot be undone, so it is not cut off.
-  return {fork >= hello.tables_at ? Way::cut : Way::snapshot, fork};
+  return {fork >= hello.tables_at ? Method::cut : Method::snapshot, fork};
 }
 
 }  // namespace tandemq
