@@ -8,7 +8,7 @@ namespace tandemq::failover {
 namespace {
 
 constexpr const char* kGateway = "a failover.gateway answers";
-constexpr const char* kFence = "when failover.fence_command has ended the other node";
+constexpr const char* kFence = "when failover.fence_command has stopped the other node";
 
 // How soon, if it is the process that dies, and if it is the machine.
 std::string describe_delay(Milliseconds timeout, FailoverPolicy policy) {
@@ -31,7 +31,8 @@ constexpr const char* kNoWitness =
     "the witness does not answer: 'tandemqctl witness show' says why";
 
 Forecast forecast_listed_standby(const Facts& facts, const Settings& settings) {
-  if (!facts.witness.responds) return {false, std::string("does not take over, for ") + kNoWitness};
+  if (!facts.witness.responds)
+    return {false, std::string("does not take over, because ") + kNoWitness};
   if (!facts.witness.may_claim)
     return {false, "does not take over: the witness does not list it as in sync"};
   if (settings.policy == FailoverPolicy::manual)
@@ -43,15 +44,13 @@ Forecast forecast_listed_standby(const Facts& facts, const Settings& settings) {
 // Of a primary that has one.
 Forecast forecast_primary_with_witness(const Facts& facts) {
   if (facts.witness.responds) return {true, "goes on alone as soon as the witness agrees"};
-  return {false, std::string("stops, for ") + kNoWitness};
+  return {false, std::string("stops, because ") + kNoWitness};
 }
 
 // With the policy `gateway`, a node takes over or continues alone only while a gateway answers. A
 // standby that has just started has to wait for the first answer.
 bool lacks_gateway(const Facts& facts, const Settings& settings, Instant now) {
-  const bool answers =
-      !facts.gateway_since.is_never() && now - facts.gateway_at < settings.heartbeat_timeout;
-  return settings.policy == FailoverPolicy::gateway && !answers;
+  return settings.policy == FailoverPolicy::gateway && !gateway_responds(facts, settings, now);
 }
 
 constexpr const char* kNoGateway = "no failover.gateway answers it";
@@ -122,13 +121,15 @@ std::string wait_reason(Role role, const Facts& facts, const Settings& settings,
              "here with the data that could be read.";
     case PromotionBlocker::peer_damaged:
       return "The other node is damaged, and may have acknowledged messages that are missing here. "
-             "If this lasts, run 'tandemqctl promote --force' here; the other node then keeps the "
+             "If this persists, run 'tandemqctl promote --force' here; the other node then keeps "
+             "the "
              "readable ones in 'tandemqctl diverged list'.";
     case PromotionBlocker::peer_returns:
       return "The other node has started again and leads in a moment.";
     case PromotionBlocker::empty:
       return fmt::format(
-          "This node has no data, and the other one does not answer. {}begins here with nothing.",
+          "This node has no data, and the other one does not answer. {}starts this node without "
+          "data.",
           kOtherFirst);
     default:
       return fmt::format(
@@ -172,8 +173,9 @@ Forecast forecast_of(Role role, const Facts& facts, const Settings& settings, In
       return {true, "holds its acknowledgements already, and goes on alone: " +
                         describe_delay(settings.replication_timeout, settings.policy)};
     case Role::handover:
-      return {false,
-              "stops and waits for the other node, which may lead already: it was offered that"};
+      return {
+          false,
+          "stops and waits for the other node, which may lead already: it was offered the lead"};
     case Role::demoting:
       break;
   }

@@ -55,10 +55,6 @@ std::optional<Event> classify_witnessed(Role role, const Facts& facts, const Set
   return role == Role::insync ? Event::primary_gone : Event::witness_allows;
 }
 
-bool gateway_answers(const Facts& facts, const Settings& settings, Instant now) {
-  return !facts.gateway_since.is_never() && now - facts.gateway_at < settings.heartbeat_timeout;
-}
-
 // This node has had a network without a gap since the last contact with the peer.
 bool has_no_gap(const Facts& facts) {
   return facts.gateway_since < facts.contact_at;
@@ -129,7 +125,7 @@ bool is_isolated(Role role, const Facts& facts, const Settings& settings, Instan
   if (settings.policy != FailoverPolicy::gateway || facts.refused) return false;
   if ((role != Role::paired && role != Role::stalled) || facts.standby_lacks_gateway) return false;
   if (role == Role::stalled && (facts.standby_follows || facts.standby_outdated)) return false;
-  if (is_silent(facts, settings.heartbeat_timeout, now) && !gateway_answers(facts, settings, now))
+  if (is_silent(facts, settings.heartbeat_timeout, now) && !gateway_responds(facts, settings, now))
     return true;
   return role == Role::stalled && is_out_of_touch(facts, settings.replication_timeout, now) &&
          !has_no_gap(facts);
@@ -173,6 +169,10 @@ Settings settings_of(const Config& config) {
   return {policy, witness, config.failover.heartbeat_timeout, config.replication.timeout};
 }
 
+bool gateway_responds(const Facts& facts, const Settings& settings, Instant now) {
+  return !facts.gateway_since.is_never() && now - facts.gateway_at < settings.heartbeat_timeout;
+}
+
 std::optional<Event> classify(Role role, const Facts& facts, const Settings& settings,
                               Instant now) {
   if (role == Role::demoting) return std::nullopt;
@@ -186,7 +186,7 @@ bool may_prove(Role role, const Facts& facts, const Settings& settings, Instant 
     return !by_gateway ||
            has_stayed_online(facts, std::max(facts.contact_at, facts.input_at),
                              settings.heartbeat_timeout) ||
-           (facts.refused && gateway_answers(facts, settings, now));
+           (facts.refused && gateway_responds(facts, settings, now));
   if (role != Role::stalled || may_be_replaced(facts, settings)) return false;
   if (settings.witness || settings.policy == FailoverPolicy::manual || facts.refused) return true;
   if (facts.standby_follows || facts.standby_outdated) return true;

@@ -85,6 +85,9 @@ std::optional<Event> classify(Role role, const Facts& facts, const Settings& set
 // would have done so.
 bool may_prove(Role role, const Facts& facts, const Settings& settings, Instant now);
 
+// Returns whether a gateway has responded within heartbeat.timeout_ms.
+bool gateway_responds(const Facts& facts, const Settings& settings, Instant now);
+
 // Whether the standby may have taken over during a pause of this primary. Its silence or its death
 // then proves nothing: it may have acknowledged messages first.
 bool may_be_replaced(const Facts& facts, const Settings& settings);

@@ -10,10 +10,6 @@ namespace {
 
 constexpr Milliseconds kFenceRetryDelay = 500ms;
 
-std::string text(std::string_view view) {
-  return std::string(view);
-}
-
 }  // namespace
 
 PairController::PairController(Config config, NodeFile& file, std::function<PairView()> get_view)
@@ -98,9 +94,8 @@ Action PairController::transition(Event event) {
     }
     proof_.under_way = false;
     witness_.on_role_changed(before);
-    log(Severity::info,
-        fmt::format("failover: {} -> {} ({}): {}", text(name_of(before)), text(name_of(role)),
-                    text(name_of(event)), text(rule_for(before, event).why)));
+    log(Severity::info, fmt::format("failover: {} -> {} ({}): {}", name_of(before), name_of(role),
+                                    name_of(event), rule_for(before, event).why));
     actions_.emplace_back(RoleChanged{machine_.changes().back()});
   }
   if (role == Role::stalled || role == Role::handover || role == Role::demoting)
@@ -127,7 +122,7 @@ void PairController::execute(Action action) {
     case Action::step_down:
     case Action::step_aside:
       actions_.emplace_back(
-          Restart{text(machine_.changes().back().why), action == Action::step_aside});
+          Restart{std::string(machine_.changes().back().why), action == Action::step_aside});
       return;
   }
 }
@@ -148,7 +143,7 @@ void PairController::prove() {
   if (uses_witness() && !witness_.may_prove(now())) return;
   proof_ = {proof_.number + 1, true};
   if (uses_witness()) return witness_.prove(facts());
-  if (!fences) return on_proof(proof_.number, true, "nothing else is asked for");
+  if (!fences) return on_proof(proof_.number, true, "the policy requires no further proof");
   fence_to_prove(proof_.number);
 }
 
@@ -164,7 +159,7 @@ void PairController::fence_to_prove(std::uint64_t proof) {
 
 Result<void> PairController::fence() {
   if (ended_) return failure("This node is about to stop.");
-  if (fence_.runs) return failure("The fence command runs already: see the log.");
+  if (fence_.runs) return failure("The fence command is already running: see the log.");
   log(Severity::warning, "failover: the fence command runs, as the operator has ordered");
   run_fence(std::nullopt);
   return {};
@@ -187,8 +182,8 @@ void PairController::on_proof(std::uint64_t proof, bool holds, const std::string
   if (ended_ || proof != proof_.number || !proof_.under_way) return;
   proof_.under_way = false;
   if (!holds && machine_.role() == Role::stalled) return;
-  log(Severity::info, fmt::format("failover: {}: {}{}", text(name_of(settings().policy)),
-                                  holds ? "it may: " : "it may not: ", how));
+  log(Severity::info, fmt::format("failover: {}: {}{}", name_of(settings().policy),
+                                  holds ? "allowed: " : "not allowed: ", how));
   on_event(holds ? Event::confirmed : Event::denied);
 }
 

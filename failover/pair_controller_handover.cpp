@@ -31,7 +31,8 @@ Result<void> PairController::hand_over(std::string reach) {
   if (can_wait && uses_witness() && !witness.responds)
     return failure("The witness does not answer, and without it the standby could not lead.");
   if (witness.full)
-    return failure("The witness takes no writes, so this node could not be in sync afterwards.");
+    return failure(
+        "The witness accepts no writes, so this node could not get back in sync afterwards.");
   if (!view.feed->switchover().is_under_way()) reach_ = std::move(reach);
   return {};
 }
@@ -80,7 +81,7 @@ std::string PairController::reason_to_decline(const std::string& reach) const {
   const Facts current = facts();
   // The offer may have been under way for long, and the peer may have restarted and lead again.
   if (machine_.role() != Role::insync || !current.eligibility.in_sync)
-    return "it may lack something, or it has allowed its peer to lead";
+    return "it may lack records, or it has allowed its peer to lead";
   // A primary that uses the witness leads again unless the record names another node.
   if (peer_.rules && peer_.rules->uses_witness() != uses_witness())
     return "only one of the two nodes uses the witness at the moment";
@@ -96,8 +97,8 @@ std::string PairController::reason_to_decline(const std::string& reach) const {
     return "it had no virtual IP either when it led last";
   const bool gets_address = current.address_gone_at.is_never();
   if ((reach.empty() || for_disk) && !gets_address && view.peer_has_address == true)
-    return "keepalived does not work there, so vip.address would not come";
-  return witness_.open_claim() == Purpose::promotion ? "its operator has it promoted already" : "";
+    return "keepalived does not work there, so it would not get vip.address";
+  return witness_.open_claim() == Purpose::promotion ? "an operator is already promoting it" : "";
 }
 
 // Without keepalived on either node the virtual IP is on none, and the primary offers the lead

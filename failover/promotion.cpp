@@ -32,7 +32,7 @@ PromotionStep first_step(const PromotionView& view) {
     return refuse_promotion("This node could not serve clients: " + view.blocker);
   if (view.promotion_blocker != PromotionBlocker::none && !view.forced) return step_against(view);
   if (view.differs)
-    return refuse_promotion("What is in memory is not what the log says: restart this node first.");
+    return refuse_promotion("The state in memory does not match the log: restart this node first.");
   PromotionStep step{Kind::begin};
   // The pair that a follower has followed may have begun terms that it has not seen.
   step.forced = view.forced || view.is_follower;

@@ -38,7 +38,7 @@ void RoleHistory::read() {
   sound_ = false;  // Without a file it begins with its head.
   if (!std::filesystem::exists(path_, error)) return;
   const auto text = read_text_file(path_);
-  if (!text) return warn_(text.error().text + ": the role changes of before are not known");
+  if (!text) return warn_(text.error().text + ": earlier role changes are lost");
   RoleEventsRead found = read_role_events(*text);
   sound_ = found.damaged == 0 && !text->empty();
   lines_ = found.events.size();
@@ -92,7 +92,7 @@ void RoleHistory::rewrite(const std::string& text) {
 void RoleHistory::give_up(const Error& error) {
   sound_ = false;  // Lines may be missing in the file, or be incomplete.
   if (std::exchange(warned_, true)) return;
-  warn_(error.text + ": 'tandemqctl events' may lack something after a restart");
+  warn_(error.text + ": 'tandemqctl events' may be incomplete after a restart");
 }
 
 }  // namespace tandemq::failover

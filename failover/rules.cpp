@@ -69,7 +69,7 @@ constexpr Row kRows[] = {
        "the link to the primary is lost, and acknowledged messages may be missing here"),
     stay(set({R::insync, R::claiming}), E::link_lost,
          "it has every acknowledged message until the primary continues alone"),
-    stay(kAll & ~kStandbys, E::link_lost, "the link was of its earlier role"),
+    stay(kAll & ~kStandbys, E::link_lost, "the link belonged to its earlier role"),
 
     go(set({R::syncing, R::insync}), E::outdated, R::syncing, A::none,
        "acknowledged messages may be missing here from now on"),
@@ -96,7 +96,7 @@ constexpr Row kRows[] = {
     stay(kAll & ~set({R::reconciling}), E::was_primary, "a node leads, or is about to"),
 
     go(set({R::reconciling}), E::witness_allows, R::claiming, A::prove,
-       "it has every acknowledged message, the witness says"),
+       "the witness confirms that it has every acknowledged message"),
     stay(kAll & ~set({R::reconciling}), E::witness_allows, "a node leads, or is about to"),
 
     go(kStandbys, E::promote, R::promoting, A::lead, "an operator promoted it"),

@@ -28,8 +28,7 @@ constexpr std::string_view kRulesBlocker =
     "on the other node; 'tandemqctl doctor' names the settings";
 constexpr std::string_view kVipBlocker =
     "its vip.address lacks an address of the primary. Run the same 'tandemqctl vip' command on "
-    "both "
-    "nodes";
+    "both nodes";
 
 std::string with_remedy(const std::string& reason, std::string_view remedy) {
   return reason + std::string(kBeforeRemedy) + std::string(remedy);

@@ -82,18 +82,14 @@ bool is_node_id(ByteView id) {
          std::all_of(id.begin(), id.end(), [](char c) { return c > ' ' && c < 127; });
 }
 
-std::string versions(std::uint16_t oldest, std::uint16_t newest) {
-  return fmt::format("{} to {}", oldest, newest);
-}
-
 // What does not fit; empty if all does. `rest` is what stands behind the fields that we know: a
 // newer version may have added some, or even changed those behind its versions.
 std::string mismatch(const Greeting& theirs, const Reader& rest, Channel::Side side,
                      const Channel::Identity& us) {
   if (theirs.oldest > kProtocolNewest || theirs.newest < kProtocolOldest)
-    return fmt::format("speaks the versions {} of the replication protocol, we speak {}",
-                       versions(theirs.oldest, theirs.newest),
-                       versions(kProtocolOldest, kProtocolNewest));
+    return fmt::format(
+        "speaks the versions {} to {} of the replication protocol, we speak {} to {}",
+        theirs.oldest, theirs.newest, kProtocolOldest, kProtocolNewest);
   if (!rest.ok() || theirs.oldest > theirs.newest ||
       (rest.size() > 0 && theirs.newest <= kProtocolNewest))
     return "sent a greeting whose fields do not fit their length";
@@ -111,7 +107,7 @@ std::string mismatch(const Greeting& theirs, const Reader& rest, Channel::Side s
         "node's there; otherwise give the two nodes different ones",
         in_quotes(us.node));
   if (theirs.side != static_cast<std::uint8_t>(other(side)))
-    return fmt::format("takes itself for the {} of the connection, as we do", name(side));
+    return fmt::format("acts as the {} of the connection, and so does this node", name(side));
   return {};
 }
 
@@ -171,18 +167,6 @@ void Channel::send(const Frame& frame) {
   Writer(length).u32(static_cast<std::uint32_t>(size));
   output_.replace(begin, kLengthBytes, length);
   if (sent_) output_.append(view_of(sent_->next(ByteView(output_).substr(begin))));
-}
-
-bool Channel::is_open() const {
-  return phase_ == Phase::open;
-}
-
-const std::string& Channel::peer() const {
-  return peer_;
-}
-
-std::uint16_t Channel::version() const {
-  return version_;
 }
 
 Result<std::size_t> Channel::step_size(ByteView have) const {

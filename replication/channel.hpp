@@ -56,9 +56,11 @@ class Channel {
   Result<void> receive(ByteView bytes, const std::function<void(Frame&&)>& visit);
   void send(const Frame& frame);  // Only when it is open.
 
-  [[nodiscard]] bool is_open() const;             // The peer has proved itself.
-  [[nodiscard]] const std::string& peer() const;  // The node id that it claims.
-  [[nodiscard]] std::uint16_t version() const;    // The highest that both speak.
+  [[nodiscard]] bool is_open() const {
+    return phase_ == Phase::open;
+  }                                                                 // The peer has proved itself.
+  [[nodiscard]] const std::string& peer() const { return peer_; }   // The node id that it claims.
+  [[nodiscard]] std::uint16_t version() const { return version_; }  // The highest that both speak.
 
  private:
   enum class Phase : std::uint8_t {

@@ -38,8 +38,8 @@ void Comparison::receive(const StateDigest& theirs) {
   ours_ = chained(ours_, last_.digest);
   theirs_ = chained(theirs_, theirs.digest);
   if (theirs.digest != last_.digest) {
-    end(fmt::format("the sessions from {} to {}, or the counts of all else, differ",
-                    last_.first_session, last_.last_session),
+    end(fmt::format("the sessions from {} to {}, or the global counts, differ", last_.first_session,
+                    last_.last_session),
         true);
   } else if (is_last_) {
     phase_ = Phase::equal;

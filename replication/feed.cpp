@@ -96,14 +96,15 @@ void Feed::receive(Frame&& frame, Instant now) {
   } else if (const auto* digest = std::get_if<StateDigest>(&frame)) {
     comparison_.receive(*digest);
   } else if (const auto* message = std::get_if<HandOver>(&frame)) {
-    if (!switchover_.receive(*message)) hang_up("the standby answers what it was not asked", now);
+    if (!switchover_.receive(*message))
+      hang_up("the standby responded to an offer that was not made", now);
   } else if (const auto* differs = std::get_if<Differs>(&frame)) {
     comparison_.end("the standby differs: " + differs->text, true);
     output_.alarms.push_back(fmt::format(
         "the standby differs at position {}: {}: it gets a full sync; please report this",
         differs->lsn, differs->text));
   } else {
-    hang_up("the standby has sent a frame that is the primary's to send", now);
+    hang_up("the standby has sent a frame that only a primary may send", now);
   }
   set_due(now);
 }
@@ -190,7 +191,7 @@ void Feed::send_comparison() {
 // ---------------------------------------------------------------- a switchover
 
 Result<void> Feed::begin_switchover(Instant now) {
-  if (switchover_.is_under_way()) return failure("It is on its way already.");
+  if (switchover_.is_under_way()) return failure("A switchover is already in progress.");
   if (stream_.phase() == Phase::absent || stream_.phase() == Phase::probing)
     return failure("No standby is connected.");
   if (!quorum_.in_sync() || stream_.phase() != Phase::streaming)
@@ -223,22 +224,6 @@ void Feed::refuse_switchover(const std::string& why) {
 }
 
 // ---------------------------------------------------------------- what the shell carries out
-
-std::vector<Frame> Feed::take_frames() {
-  return std::exchange(output_.frames, {});
-}
-
-std::vector<FeedRequest> Feed::take_requests() {
-  return std::exchange(output_.requests, {});
-}
-
-std::optional<std::string> Feed::take_hang_up() {
-  return std::exchange(output_.hang_up, std::nullopt);
-}
-
-std::vector<std::string> Feed::take_alarms() {
-  return std::exchange(output_.alarms, {});
-}
 
 void Feed::confirm_change(Instant now) {
   if (quorum_.confirm_change(now))

@@ -19,6 +19,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace tandemq {
@@ -70,10 +71,14 @@ class Feed {
   [[nodiscard]] Switchover::Phase switchover_phase() const;
 
   // ---- What the shell carries out. See FeedOutput.
-  [[nodiscard]] std::vector<Frame> take_frames();
-  [[nodiscard]] std::vector<FeedRequest> take_requests();
-  [[nodiscard]] std::optional<std::string> take_hang_up();
-  [[nodiscard]] std::vector<std::string> take_alarms();
+  [[nodiscard]] std::vector<Frame> take_frames() { return std::exchange(output_.frames, {}); }
+  [[nodiscard]] std::vector<FeedRequest> take_requests() {
+    return std::exchange(output_.requests, {});
+  }
+  [[nodiscard]] std::optional<std::string> take_hang_up() {
+    return std::exchange(output_.hang_up, std::nullopt);
+  }
+  [[nodiscard]] std::vector<std::string> take_alarms() { return std::exchange(output_.alarms, {}); }
   // CommitQuorum::wanted_change() is durable.
   void confirm_change(Instant now);
 

@@ -97,7 +97,7 @@ Result<NodeState> decode_node_state(ByteView bytes) {
   const bool known =
       state.role <= NodeState::Role::solo && flags <= (kOutdatedFlag | kSuspendedFlag) &&
       state.sync <= NodeState::Sync::installed && state.damage <= NodeState::Damage::refilled;
-  if (!reader.done() || !known) return failure("its fields are not those of a node");
+  if (!reader.done() || !known) return failure("its fields are not valid");
   return state;
 }
 

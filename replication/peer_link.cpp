@@ -196,7 +196,7 @@ void PeerLink::Wire::wait(Milliseconds time, void (Wire::*then)()) {
 void PeerLink::Wire::time_out() {
   const std::string time = fmt::format(" within {} ms", timeout.count());
   if (phase == Phase::securing) {
-    end("the peer did not finish the handshake of TLS" + time, Phase::ended);
+    end("the peer did not finish the TLS handshake" + time, Phase::ended);
   } else if (phase == Phase::speaking && !opened) {
     const std::string what = received_bytes == 0 ? "said nothing" : "did not prove itself";
     end(fmt::format("the peer {}{}", what, time), Phase::flushing);
@@ -343,8 +343,8 @@ std::string PeerLink::Wire::describe_error(const asio::error_code& error) const 
   if (!is_hang_up(error)) return fmt::format("{} is lost: {}", the_peer(), error.message());
   if (opened) return the_peer() + " closed the connection";
   if (phase == Phase::securing)
-    return "the peer closed the connection during the handshake of TLS: are "
-           "replication.encrypt and replication.tls.* alike on both nodes?";
+    return "the peer closed the connection during the TLS handshake: are "
+           "replication.encrypt and replication.tls.* the same on both nodes?";
   return "the peer closed the connection before it had proved itself; its log may say why";
 }
 

@@ -36,8 +36,8 @@ Error explain(const std::string& address, const tcp::endpoint& endpoint,
                     start, at)};
   }
   if (error == asio::error::access_denied) {
-    return {fmt::format("{}no right to listen on {}; ports below 1024 need CAP_NET_BIND_SERVICE",
-                        start, at)};
+    return {fmt::format(
+        "{}no permission to listen on {}; ports below 1024 need CAP_NET_BIND_SERVICE", start, at)};
   }
   if (error.value() == EADDRNOTAVAIL) {
     return {fmt::format("{}no interface of this machine has the address {}", start,

@@ -34,7 +34,7 @@ Result<void> check_purposes(X509* certificate, const std::string& name) {
   for (const int purpose : {X509_PURPOSE_SSL_CLIENT, X509_PURPOSE_SSL_SERVER}) {
     if (X509_check_purpose(certificate, purpose, 0) == 1) continue;
     return failure(name +
-                   ": the certificate has to be good for servers and for clients (its extended "
+                   ": the certificate must be valid for both servers and clients (its extended "
                    "key usage has both serverAuth and clientAuth, or is not there)");
   }
   return {};
@@ -56,7 +56,7 @@ std::string certificate_failure(long verified) {
   switch (verified) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
     case X509_V_ERR_CERT_NOT_YET_VALID:
-      return "showed a certificate whose time is not now: " + reason;
+      return "showed a certificate that has expired or is not valid yet: " + reason;
     case X509_V_ERR_INVALID_PURPOSE:
       return "showed a certificate that is not for both servers and clients: " + reason;
     default:
@@ -89,7 +89,7 @@ std::string tls_failure(SSL* connection, unsigned long error) {
   if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED)
     return certificate_failure(SSL_get_verify_result(connection));
   if (reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE)
-    return "showed no certificate: has it replication.tls.cert?";
+    return "showed no certificate: is replication.tls.cert set there?";
   switch (reason - SSL_AD_REASON_OFFSET) {  // An alert that the peer has sent.
     case SSL_AD_BAD_CERTIFICATE:
     case SSL_AD_UNSUPPORTED_CERTIFICATE:
@@ -101,7 +101,8 @@ std::string tls_failure(SSL* connection, unsigned long error) {
       return fmt::format("refused our certificate, {}: {}", kCert, text);
     default:
       return fmt::format(
-          "does not agree on TLS 1.3 with this node: {}; has it replication.tls.* too?", text);
+          "does not agree on TLS 1.3 with this node: {}; is replication.tls.* set there too?",
+          text);
   }
 }
 

@@ -398,7 +398,7 @@ Result<Frame> read_fields(const std::string& name, Reader& reader) {
   visit(in, fields);
   if (in.wrong() != nullptr)
     return failure("{}: its field '{}' is cut short or out of bounds", name, in.wrong());
-  if (!reader.done()) return failure("{}: {} bytes behind its end", name, reader.size());
+  if (!reader.done()) return failure("{}: {} extra bytes at its end", name, reader.size());
   return Frame(std::move(fields));
 }
 
@@ -408,7 +408,7 @@ Result<Frame> read_kind(std::size_t kind, Reader& reader) {
     if (kind != frame_kind(index)) return read_kind<index + 1>(kind, reader);
     return read_fields<std::variant_alternative_t<index, Frame>>(kNames[index], reader);
   } else {
-    return failure("no frame is of kind {}", kind);
+    return failure("unknown frame kind {}", kind);
   }
 }
 
@@ -421,7 +421,7 @@ void write_frame(Writer& writer, const Frame& frame) {
 }
 
 Result<Frame> read_frame(ByteView bytes) {
-  if (bytes.empty()) return failure("a frame has a kind at least");
+  if (bytes.empty()) return failure("the frame is empty");
   Reader reader(bytes);
   const std::size_t kind = reader.u8();
   return read_kind(kind, reader);

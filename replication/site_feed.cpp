@@ -88,10 +88,6 @@ void SiteFeed::refuse(Refused::Why why, const std::string& text) {
   hang_up("refused: " + text);
 }
 
-void SiteFeed::hang_up(std::string why) {
-  hang_up_ = std::move(why);
-}
-
 void SiteFeed::disconnected(Instant now) {
   phase_ = Phase::absent;
   status_.connected = status_.takes_snapshot = false;
@@ -249,18 +245,6 @@ SiteFeed::Lag SiteFeed::lag(Instant now) const {
 
 bool SiteFeed::is_forgotten(Instant now) const {
   return !status_.connected && now - absent_since_ >= kSiteRetention;
-}
-
-std::vector<HandoverUpdate> SiteFeed::take_updates() {
-  return std::exchange(updates_, {});
-}
-
-std::vector<Frame> SiteFeed::take_frames() {
-  return std::exchange(frames_, {});
-}
-
-std::optional<std::string> SiteFeed::take_hang_up() {
-  return std::exchange(hang_up_, std::nullopt);
 }
 
 }  // namespace tandemq

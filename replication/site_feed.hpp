@@ -18,6 +18,7 @@
 #include <deque>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace tandemq {
@@ -58,10 +59,12 @@ class SiteFeed {
   // Sends a message of SiteHandover, unless the link on which the follower has asked is gone.
   void send(const HandOver& message);
 
-  [[nodiscard]] std::vector<HandoverUpdate> take_updates();
-  [[nodiscard]] std::vector<Frame> take_frames();
+  [[nodiscard]] std::vector<HandoverUpdate> take_updates() { return std::exchange(updates_, {}); }
+  [[nodiscard]] std::vector<Frame> take_frames() { return std::exchange(frames_, {}); }
   // The link is to be closed, after the frames: why, for the log.
-  [[nodiscard]] std::optional<std::string> take_hang_up();
+  [[nodiscard]] std::optional<std::string> take_hang_up() {
+    return std::exchange(hang_up_, std::nullopt);
+  }
 
   [[nodiscard]] const Status& status() const { return status_; }
   [[nodiscard]] Lag lag(Instant now) const;  // Reads a record.
@@ -88,7 +91,7 @@ class SiteFeed {
   void send_records();
   void on(const Durable& durable);
   void on(const HandOver& message);
-  void hang_up(std::string why);
+  void hang_up(std::string why) { hang_up_ = std::move(why); }
   void drop_snapshot();
 
   const Store& store_;

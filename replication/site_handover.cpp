@@ -84,8 +84,4 @@ Result<void> SiteHandover::record_role(NodeState::Role role) {
   return file_.change([role](NodeState& state) { state.role = role; });
 }
 
-SiteHandover::Output SiteHandover::take_output() {
-  return std::exchange(output_, {});
-}
-
 }  // namespace tandemq

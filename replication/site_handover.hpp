@@ -12,6 +12,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace tandemq {
@@ -51,7 +52,7 @@ class SiteHandover {
   void on_update(const std::string& node, const HandoverUpdate& update, Instant now);
   // Call it after on_update() when all changes are sealed, and periodically while is_under_way().
   void poll(const View& view);
-  [[nodiscard]] Output take_output();
+  [[nodiscard]] Output take_output() { return std::exchange(output_, {}); }
 
   [[nodiscard]] bool is_under_way() const { return !successor_.empty(); }
 

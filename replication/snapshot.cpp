@@ -23,8 +23,9 @@ bool in_order(Table before, Table table) {
   return table < Table::count && table != Table::meta && table >= before;
 }
 
-std::uint64_t checksum_of(std::uint64_t before, Table table, const SnapshotRows& piece) {
-  for (const auto& [key, value] : piece.rows) before = snapshot_checksum(before, table, key, value);
+std::uint64_t checksum_of(std::uint64_t before, const SnapshotRows& piece) {
+  for (const auto& [key, value] : piece.rows)
+    before = snapshot_checksum(before, piece.table, key, value);
   return before;
 }
 
@@ -53,7 +54,7 @@ Result<void> SnapshotSource::read_meta() {
   if (!read) return read;
   if (!any) return failure("there is no snapshot of a store whose tables were never written");
   const Result<TablesMeta> at = read_tables_meta(meta_.key, meta_.value);
-  if (!at) return failure("the row of meta cannot be read: " + at.error().text);
+  if (!at) return failure("the meta row cannot be read: " + at.error().text);
   at_ = at->position;
   return {};
 }
@@ -121,7 +122,7 @@ SnapshotRows SnapshotSource::last_piece() {
 
 void SnapshotSource::count(const SnapshotRows& piece) {
   rows_ += piece.rows.size();
-  checksum_ = checksum_of(checksum_, piece.table, piece);
+  checksum_ = checksum_of(checksum_, piece);
 }
 
 SnapshotEnd SnapshotSource::end() const {
@@ -152,7 +153,7 @@ void SnapshotTarget::count_rows_of_store() {
 Result<void> SnapshotTarget::write(const SnapshotRows& rows) {
   if (!readable_) return readable_;
   if (const std::string why = defect_in(rows); !why.empty())
-    return failure("the snapshot cannot be taken: " + why);
+    return failure("the snapshot cannot be stored: " + why);
   if (rows.table == Table::meta) return keep_meta(rows);
   TableChanges changes;
   changes.at = begin_.at;
@@ -161,7 +162,7 @@ Result<void> SnapshotTarget::write(const SnapshotRows& rows) {
   table_ = rows.table;
   last_key_ = rows.rows.back().first;
   rows_ += rows.rows.size();
-  checksum_ = checksum_of(checksum_, rows.table, rows);
+  checksum_ = checksum_of(checksum_, rows);
   return {};
 }
 
@@ -169,7 +170,7 @@ Result<void> SnapshotTarget::keep_meta(const SnapshotRows& rows) {
   const auto& [key, value] = rows.rows.front();
   const Result<TablesMeta> at = read_tables_meta(key, value);
   if (rows.rows.size() > 1 || !at || at->position != begin_.at)
-    return failure("the snapshot cannot be taken: its last row is not that of its position");
+    return failure("the snapshot cannot be stored: its last row does not match its position");
   meta_ = {Table::meta, key, value};
   return {};
 }
@@ -194,8 +195,8 @@ Result<void> SnapshotTarget::finish(const SnapshotEnd& end) {
   if (!readable_) return readable_;
   const std::uint64_t rows = rows_ + (meta_ ? 1 : 0);
   if (!meta_ || rows != end.rows)
-    return failure("the snapshot is not whole: of {} rows {} have come{}", end.rows, rows,
-                   meta_ ? "" : ", not the last one");
+    return failure("the snapshot is incomplete: expected {} rows, received {}{}", end.rows, rows,
+                   meta_ ? "" : ", without the last one");
   if (snapshot_checksum(checksum_, Table::meta, meta_->key, meta_->value) != end.checksum)
     return failure("the snapshot is not the one that was sent: its checksum differs");
   TableChanges changes;

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <fmt/core.h>
-
 namespace tandemq {
 
 StandbyReplay::StandbyReplay(State& state, const Position& end)
@@ -12,7 +10,7 @@ StandbyReplay::StandbyReplay(State& state, const Position& end)
 
 Result<void> StandbyReplay::receive(Records&& records) {
   if (records.first != end_.lsn + 1)
-    return failure("record {} came where {} is the next one", records.first, end_.lsn + 1);
+    return failure("received record {} but expected {}", records.first, end_.lsn + 1);
   wants_flush_ = records.flush;
   for (SharedText& bytes : records.records)
     if (auto applied = apply(std::move(bytes)); !applied) return applied;
@@ -23,13 +21,13 @@ Result<void> StandbyReplay::receive(Records&& records) {
 Result<void> StandbyReplay::apply(SharedText&& bytes) {
   const auto record = open_record(bytes, end_);
   if (!record) return tl::unexpected(record.error());
-  const std::string where = fmt::format("record {}", record->position.lsn);
+  const Lsn lsn = record->position.lsn;
   if (record->position.term < end_.term || leader_ < record->position.term)
-    return failure(where + " is of a term that it cannot be of");
+    return failure("record {} has an impossible term", lsn);
   for (const Mutation& mutation : record->mutations) {
     // A whole log has none; and a standby should not end because of it.
     if (const std::string_view why = state_.validation_error(mutation); !why.empty())
-      return failure("{} does not fit this State: {}", where, why);
+      return failure("record {} does not fit this State: {}", lsn, why);
     state_.apply(mutation);
   }
   end_ = record->position;
@@ -39,7 +37,7 @@ Result<void> StandbyReplay::apply(SharedText&& bytes) {
 }
 
 Result<StateDigest> StandbyReplay::matching_digest(const StateDigest& theirs) const {
-  if (theirs.lsn != end_.lsn) return failure("a digest came where it does not belong");
+  if (theirs.lsn != end_.lsn) return failure("a digest arrived for a different log position");
   StateDigest ours = theirs;
   ours.digest = state_.digest(ours.first_session, ours.last_session);
   return ours;
@@ -52,10 +50,6 @@ void StandbyReplay::receive(const Ping& ping) {
 void StandbyReplay::local(Lsn written, Lsn flushed) {
   progress_.written = std::max(progress_.written, written);
   progress_.flushed = std::max(progress_.flushed, flushed);
-}
-
-std::vector<Record> StandbyReplay::take_records() {
-  return std::exchange(records_, {});
 }
 
 Lsn StandbyReplay::settled() const {

@@ -11,6 +11,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace tandemq {
@@ -31,7 +32,7 @@ class StandbyReplay {
   void local(Lsn written, Lsn flushed);
 
   // To be appended, in order.
-  [[nodiscard]] std::vector<Record> take_records();
+  [[nodiscard]] std::vector<Record> take_records() { return std::exchange(records_, {}); }
   [[nodiscard]] Durable progress() const { return progress_; }
   [[nodiscard]] const Position& end() const { return end_; }
   // What no primary will ever take back: the tables may hold it.

@@ -1,7 +1,5 @@
 #include "replication/switchover.hpp"
 
-#include <utility>
-
 #include <fmt/core.h>
 
 namespace tandemq {
@@ -34,16 +32,9 @@ void Switchover::fail(const std::string& why) {
     phase_ = Phase::none;
     failure_ = fmt::format("This node leads as before: {}.", why);
   } else if (phase_ == Phase::offered) {
-    failure_ = fmt::format("Whether the standby leads now is not known, so it is asked: {}.", why);
+    failure_ = fmt::format(
+        "It is not known whether the standby leads now, so this node asks it: {}.", why);
   }
-}
-
-bool Switchover::take_request() {
-  return std::exchange(is_requested_, false);
-}
-
-std::optional<std::string> Switchover::take_failure() {
-  return std::exchange(failure_, std::nullopt);
 }
 
 }  // namespace tandemq

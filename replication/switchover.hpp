@@ -8,6 +8,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 
 namespace tandemq {
 
@@ -39,9 +40,11 @@ class Switchover {
   [[nodiscard]] const Position& successor_begin() const { return successor_begin_; }
 
   // Whether the standby's operator has asked for a switchover.
-  [[nodiscard]] bool take_request();
+  [[nodiscard]] bool take_request() { return std::exchange(is_requested_, false); }
   // A sentence: why the switchover has failed, or may have.
-  [[nodiscard]] std::optional<std::string> take_failure();
+  [[nodiscard]] std::optional<std::string> take_failure() {
+    return std::exchange(failure_, std::nullopt);
+  }
 
  private:
   Phase phase_ = Phase::none;

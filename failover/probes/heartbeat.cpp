@@ -36,9 +36,9 @@ Result<Heartbeat::Receipt> Heartbeat::on_datagram(ByteView bytes, Instant now) {
   for (std::size_t i = 0; !frame && i < codecs_.size(); ++i)
     if (i != signs_with_ && (frame = codecs_[i].decode(bytes))) signs_with_ = i;
   if (!frame) return tl::unexpected(frame.error());
-  if (frame->cluster != us_.cluster) return failure("it is of another cluster (cluster.id)");
+  if (frame->cluster != us_.cluster) return failure("it belongs to another cluster (cluster.id)");
   if (frame->node == us_.node)
-    return failure("it bears the node.id of this node: does heartbeat.peer name this node itself?");
+    return failure("it has the node.id of this node: does heartbeat.peer name this node itself?");
   const bool known = peer_ && peer_->number.incarnation == frame->number.incarnation;
   if (known && frame->number.sequence <= peer_->number.sequence) return Receipt{};
   const Number& replies_to = frame->replies_to;

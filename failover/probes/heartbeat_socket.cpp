@@ -119,7 +119,7 @@ void HeartbeatSocket::receive() {
 void HeartbeatSocket::on_datagram(ByteView bytes) {
   const auto receipt = heartbeat_.on_datagram(bytes, callbacks_.now());
   if (!receipt)
-    return warn(fmt::format("heartbeat: a datagram from {} is not taken: {}",
+    return warn(fmt::format("heartbeat: a datagram from {} was rejected: {}",
                             sender_.address().to_string(), receipt.error().text));
   if (receipt->needs_reply) send();
   if (receipt->counts) callbacks_.received();

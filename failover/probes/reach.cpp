@@ -18,9 +18,7 @@ bool is_gone(Instant since, Milliseconds limit, Instant now) {
 Reach reach_of(const Facts& facts, const Settings& settings, Instant now) {
   if (is_gone(facts.carrier_gone_at, kCarrierGone, now)) return Reach::none;
   if (is_gone(facts.address_gone_at, kAddressGone, now)) return Reach::lost;
-  const bool answers =
-      !facts.gateway_since.is_never() && now - facts.gateway_at < settings.heartbeat_timeout;
-  return answers ? Reach::gateway : Reach::carrier;
+  return gateway_responds(facts, settings, now) ? Reach::gateway : Reach::carrier;
 }
 
 // A process that stood still has missed answers: it listens again first.

@@ -20,15 +20,15 @@ constexpr std::string_view kText =
 # See docs/OPERATIONS.md.
 
 global_defs {
-    # What keepalived calls this node in its log.
+    # The name of this node in keepalived's log.
     router_id %node%
     # Version 3 of VRRP has intervals below a second.
     vrrp_version 3
-    # Before all others when the machine is busy: it works with tenths of a second.
+    # Run at high priority, because the timers are tenths of a second.
     vrrp_priority -20
 
-    # Where the directory of the role file does not exist when keepalived starts, keepalived forgets
-    # the file and takes the virtual IP whatever tandemqd says. So it makes the directory.
+    # If the directory of the role file does not exist when keepalived starts, keepalived ignores
+    # the file and takes the virtual IP whatever tandemqd says. So create the directory first.
     script_user root
     enable_script_security
     startup_script "/usr/bin/mkdir -p -m 0755 %directories%"
@@ -80,7 +80,7 @@ vrrp_instance tandemq {
         tandemq_claim
     }
 
-    # What the clients connect to; vip.address of tandemqd.
+    # The addresses that clients connect to: vip.address of tandemqd.
     virtual_ipaddress {
         %vip%
     }
@@ -89,7 +89,7 @@ vrrp_instance tandemq {
 
 // keepalived ignores an address of the other family in the block above.
 constexpr std::string_view kExcluded = R"(
-    # Those of the other family than the addresses of the nodes; they move with the others.
+    # Addresses in a different family from the nodes' own. They move with the others.
     virtual_ipaddress_excluded {
         )";
 constexpr std::string_view kNextAddress = "\n        ";
@@ -130,13 +130,13 @@ std::string excluded_of(const KeepalivedConfig& config) {
 
 Result<void> check_word(const char* field, const std::string& value) {
   if (is_word(value)) return {};
-  return failure("{} = '{}': expected a text without blanks, quotes, braces, # and !", field,
+  return failure("{} = '{}': expected a value without spaces, quotes, braces, # or !", field,
                  value);
 }
 
 Result<void> check_path(const char* field, const std::string& path) {
   if (is_word(path) && path.starts_with('/') && !path.ends_with('/')) return {};
-  return failure("{} = '{}': expected the whole path of a file, without blanks and quotes", field,
+  return failure("{} = '{}': expected the absolute path of a file, without spaces or quotes", field,
                  path);
 }
 
@@ -150,8 +150,8 @@ Result<void> check_addresses(const KeepalivedConfig& config) {
   const bool v6 = is_v6(config.own_address);
   if (is_v6(config.peer_address) == v6 && !vips_of(config, v6).empty()) return {};
   return failure(
-      "vip.address = '{}' with nodes at {} and {}: keepalived wants both nodes and one virtual "
-      "address at least to be IPv4, or all IPv6",
+      "vip.address = '{}' with nodes at {} and {}: keepalived requires both nodes and at least one "
+      "virtual address to be IPv4, or all IPv6",
       config.vip, config.own_address, config.peer_address);
 }
 

@@ -92,7 +92,7 @@ void Tickler::await_address() {
   } else if (!std::all_of(clients_.begin(), clients_.end(), is_here)) {
     if (std::chrono::steady_clock::now() < deadline_)
       return later(kAddressEvery, &Tickler::await_address);
-    log_("failover: idle clients are not woken: this node has not got vip.address");
+    log_("failover: idle clients are not woken: this node does not have vip.address");
     return clients_.clear();
   }
   log_(fmt::format("failover: {} idle clients of the old primary are woken", clients_.size()));

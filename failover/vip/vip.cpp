@@ -54,7 +54,7 @@ bool allows_vip(const std::string& path) {
 Result<void> check_file(const char* key, const std::string& path) {
   if (path.empty()) return {};
   if (!path.starts_with('/'))
-    return failure(named(key, path) + "expected a whole path, the same as in keepalived.conf");
+    return failure(named(key, path) + "expected an absolute path, the same as in keepalived.conf");
   const std::string directory = fs::path(path).parent_path().string();
   std::error_code ignored;  // An inaccessible directory counts as missing.
   if (fs::is_directory(directory, ignored)) return {};

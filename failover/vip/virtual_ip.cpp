@@ -117,7 +117,7 @@ void VirtualIp::log_mismatch() {
     callbacks_.log({Severity::error,
                     fmt::format("failover: this node leads, and vip.address {} is not on this "
                                 "machine, so no client reaches it: is keepalived running, and does "
-                                "it read vip.role_file? 'tandemqctl doctor' looks",
+                                "it read vip.role_file? 'tandemqctl doctor' checks both",
                                 config_.address)});
 }
 

@@ -64,11 +64,11 @@ Reply parse_reply(const HttpResponse& reply) {
   }
   const Json* header = find(json, "header", Json::value_t::object);
   if (header == nullptr || revision_in(*header, "revision") == 0)
-    return refusal("it answers, but not as etcd does");
+    return refusal("it responds, but is not an etcd server");
   return json;
 }
 
-constexpr const char* kNotUnderstood = "its answer is not as etcd's are";
+constexpr const char* kNotUnderstood = "its response is not in etcd's format";
 
 // What stands there is known by the revision of the record that holds, and by which of the two keys
 // exist; WitnessEntry::revision is both in one number.
@@ -229,7 +229,7 @@ tl::expected<std::string, EtcdRefusal> parse_token(const HttpResponse& reply) {
   const std::string token = string_in(*json, "token");
   const bool plain =
       std::all_of(token.begin(), token.end(), [](char c) { return c > ' ' && c <= '~'; });
-  if (token.empty() || !plain) return refusal("it gives no token");  // It becomes a header.
+  if (token.empty() || !plain) return refusal("it returned no token");  // It becomes a header.
   return token;
 }
 

@@ -107,10 +107,7 @@ Result<WitnessRecord> WitnessProtocol::claimed(const Claim& claim) const {
   if (!claim.forced && !inherits) return tandemq::claim(record, us_, claim.term, claim.pair_here);
   if (claim.term.counter <= record.term.counter)
     return failure("node '{}' has claimed a newer term meanwhile", record.primary);
-  WitnessRecord next = first_record(us_, claim.term, mode_);
-  next.renew = record.renew + 1;
-  next.settled = false;
-  return next;
+  return claimed_record(record, us_, claim.term, mode_);
 }
 
 Result<WitnessRecord> WitnessProtocol::wanted() const {

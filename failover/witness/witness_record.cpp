@@ -175,13 +175,18 @@ WitnessRecord first_record(const WitnessMember& us, Term term, ReplicationMode m
   return record;
 }
 
-WitnessRecord heir_of(const WitnessRecord& record) {
-  const WitnessMember& heir = record.insync.back();
-  const Term term{record.term.counter + 1, term_number_of(heir.node)};
-  WitnessRecord next = first_record(heir, term, record.mode);
+WitnessRecord claimed_record(const WitnessRecord& record, const WitnessMember& leader, Term term,
+                             ReplicationMode mode) {
+  WitnessRecord next = first_record(leader, term, mode);
   next.renew = record.renew + 1;
   next.settled = false;
   return next;
+}
+
+WitnessRecord heir_of(const WitnessRecord& record) {
+  const WitnessMember& heir = record.insync.back();
+  const Term term{record.term.counter + 1, term_number_of(heir.node)};
+  return claimed_record(record, heir, term, record.mode);
 }
 
 std::optional<WitnessKey> key_to_remove(const WitnessRecord& record, const WitnessRecord& wanted) {
@@ -212,10 +217,7 @@ Result<WitnessRecord> claim(const WitnessRecord& record, const WitnessMember& us
     return tl::unexpected(kept.error());
   if (term <= record.term)
     return failure("term {} is not above the witness's, {}", term.counter, record.term.counter);
-  WitnessRecord next = first_record(us, term, record.mode);
-  next.renew = record.renew + 1;
-  next.settled = false;
-  return next;
+  return claimed_record(record, us, term, record.mode);
 }
 
 Result<WitnessRecord> go_alone(const WitnessRecord& record, Term ours) {

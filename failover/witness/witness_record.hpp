@@ -53,6 +53,9 @@ Result<WitnessRecord> parse_witness_record(std::string_view text);
 
 // Of a cluster that has none yet.
 WitnessRecord first_record(const WitnessMember& us, Term term, ReplicationMode mode);
+// Returns the record that replaces `record` when `leader` begins `term`. Checks nothing.
+WitnessRecord claimed_record(const WitnessRecord& record, const WitnessMember& leader, Term term,
+                             ReplicationMode mode);
 
 // The one of those in sync that claims next if all goes well: the standby, or a primary without one
 // after its restart. Its record if it does.

@@ -136,7 +136,7 @@ WitnessRequests::Decision WitnessRequests::take_decision(Instant now) {
     // A refusal is final: nothing was claimed, and no request under way can still claim the lead.
     Decision refusal{purpose, false, protocol_.why()};
     if (purpose == Purpose::promotion && goal != Goal::claim)
-      refusal.why = "something else was asked of it meanwhile";
+      refusal.why = "another request replaced the claim";
     protocol_.watch();
     return refusal;
   }

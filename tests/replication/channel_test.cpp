@@ -289,7 +289,7 @@ TEST_CASE("a greeting that does not fit is refused with a sentence that says wha
   expect_refused(greeting(Side::dialler, identity("", 'A')), "has a node.id that is not valid: ''");
   expect_refused(greeting(Side::dialler, identity("a\nb", 'A')),
                  "has a node.id that is not valid: 'a?b'");
-  expect_refused(greeting(Side::acceptor, identity("a", 'A')), "takes itself for the acceptor");
+  expect_refused(greeting(Side::acceptor, identity("a", 'A')), "acts as the acceptor");
   expect_refused(greeting(kProtocolNewest + 1, 99, Side::dialler, identity("a", 'A')),
                  " to 99 of the replication protocol, we speak 9 to ");
   expect_refused(greeting(1, 8, Side::dialler, identity("a", 'A')), "speaks the versions 1 to 8");

@@ -119,7 +119,7 @@ TEST_CASE("a certificate whose time is over, or that is for servers alone, is re
     nodes.acceptor.tls = context_of(files.authority.issue("b"));
     expect_refusals(nodes);
     expect_text(nodes.acceptor.why,
-                expired ? "whose time is not now" : "not for both servers and clients");
+                expired ? "has expired or is not valid yet" : "not for both servers and clients");
     expect_text(nodes.dialler.why, "refused our certificate");
   }
 }
@@ -162,7 +162,7 @@ TEST_CASE("the time for the proof covers TLS") {
   nodes.acceptor.timeout = 50ms;
   const tcp::socket client = nodes.start_acceptor();
   REQUIRE(nodes.run_until([&] { return nodes.acceptor.why.has_value(); }));
-  expect_text(nodes.acceptor.why, "did not finish the handshake of TLS within 50 ms");
+  expect_text(nodes.acceptor.why, "did not finish the TLS handshake within 50 ms");
   CHECK(nodes.acceptor.refused);
 }
 
@@ -262,7 +262,8 @@ TEST_CASE("a certificate of our own that the peer would refuse is refused at the
   expect_text(error_of(files.authority.issue("old", {-7'200, -3'600})), "has expired");
   expect_text(error_of(files.authority.issue("new", {3'600, 7'200})), "is not valid before");
   for (const char* usage : {"serverAuth", "clientAuth"})
-    expect_text(error_of(files.authority.issue("half", {}, usage)), "for servers and for clients");
+    expect_text(error_of(files.authority.issue("half", {}, usage)),
+                "valid for both servers and clients");
 }
 
 TEST_CASE("a proof holds for one connection of TLS only, so nobody can pass it on to another") {

@@ -128,10 +128,10 @@ TEST_CASE("a frame that ends early or late is an error that names its kind") {
     const std::string bytes = bytes_of(frame);
     const std::string kind = std::string(kNames[frame.index()]) + ": ";
     INFO(kind);
-    CHECK(error_of("") == "a frame has a kind at least");
+    CHECK(error_of("") == "the frame is empty");
     for (std::size_t size = 1; size < bytes.size(); ++size)
       CHECK(error_of(ByteView(bytes).substr(0, size)).starts_with(kind + "its field '"));
-    CHECK(error_of(bytes + "xy") == kind + "2 bytes behind its end");
+    CHECK(error_of(bytes + "xy") == kind + "2 extra bytes at its end");
   }
 }
 
@@ -153,7 +153,7 @@ TEST_CASE("whatever bit is changed, what is read can be written and read again")
 TEST_CASE("a kind that does not exist is an error that says its number") {
   for (const int kind : {0, 19, 20, 26, 255})
     CHECK(error_of(std::string(5, static_cast<char>(kind))) ==
-          "no frame is of kind " + std::to_string(kind));
+          "unknown frame kind " + std::to_string(kind));
 }
 
 TEST_CASE("a count that the frame cannot hold is an error before room is taken for it") {

@@ -222,7 +222,7 @@ TEST_CASE("rows that are out of order are refused, and nothing of them is writte
   CHECK(error_of(target.write(pieces[0])).empty());
   const SnapshotProgress before = target.progress();
   CHECK(error_of(target.write(pieces[0])) ==
-        "the snapshot cannot be taken: rows of table sessions out of order");
+        "the snapshot cannot be stored: rows of table sessions out of order");
   SnapshotRows swapped = pieces[1];
   REQUIRE(swapped.rows.size() > 1);
   std::swap(swapped.rows[0], swapped.rows[1]);
@@ -254,12 +254,13 @@ TEST_CASE("a snapshot that lacks a piece, or its end, is not whole") {
     SnapshotTarget target(store, source.begin());
     for (std::size_t i = 0; i < pieces.size(); ++i)
       if (i != missing) CHECK(error_of(target.write(pieces[i])).empty());
-    CHECK(error_of(target.finish(source.end())).starts_with("the snapshot is not whole: of "));
+    CHECK(
+        error_of(target.finish(source.end())).starts_with("the snapshot is incomplete: expected "));
     CHECK(table_of(store, Table::meta).empty());
   }
   MemoryStore store;
   SnapshotTarget empty(store, source.begin());
-  CHECK(error_of(empty.finish(source.end())).ends_with(" rows 0 have come, not the last one"));
+  CHECK(error_of(empty.finish(source.end())).ends_with(" rows, received 0, without the last one"));
 }
 
 TEST_CASE("an altered row is refused, and a row that was made up is found at the end") {
@@ -271,7 +272,7 @@ TEST_CASE("an altered row is refused, and a row that was made up is found at the
   SnapshotRows damaged = pieces[0];
   damaged.rows[0].second[3] = static_cast<char>(damaged.rows[0].second[3] ^ 1);
   CHECK(error_of(target.write(damaged)) ==
-        "the snapshot cannot be taken: a row of table sessions: checksum does not match");
+        "the snapshot cannot be stored: a row of table sessions: checksum does not match");
   CHECK(target.progress().rows == 0);
   auto& [key, value] = pieces[1].rows.front();
   value = seal_row(pieces[1].table, key, "something else");
@@ -290,11 +291,11 @@ TEST_CASE("the last row has to say the position that the snapshot began with") {
   SnapshotTarget target(store, begin);
   const std::vector<SnapshotRows> pieces = all_pieces(source, 20'000);
   CHECK(
-      error_of(target.write(pieces.back())).ends_with("its last row is not that of its position"));
+      error_of(target.write(pieces.back())).ends_with("its last row does not match its position"));
   SnapshotTarget other(store, source.begin());
   SnapshotRows two = pieces.back();
   two.rows.emplace_back("stateless", seal_row(Table::meta, "stateless", "x"));
-  CHECK(error_of(other.write(two)).ends_with("its last row is not that of its position"));
+  CHECK(error_of(other.write(two)).ends_with("its last row does not match its position"));
 }
 
 TEST_CASE("there is no snapshot of a store without tables, nor of damaged ones") {
@@ -305,7 +306,7 @@ TEST_CASE("there is no snapshot of a store without tables, nor of damaged ones")
   store.write_tables(tests::put(Table::meta, "state", "nonsense"));
   const auto damaged = SnapshotSource::open(kSnapshot, store.snapshot());
   REQUIRE_FALSE(damaged.has_value());
-  CHECK(damaged.error().text == "the row of meta cannot be read: checksum does not match");
+  CHECK(damaged.error().text == "the meta row cannot be read: checksum does not match");
 }
 
 TEST_CASE("a snapshot of a broker that holds nothing has one row") {

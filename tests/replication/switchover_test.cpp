@@ -51,7 +51,7 @@ TEST_CASE("a switchover needs a standby in sync") {
   CHECK(lab.feed.begin_switchover(lab.now));
   const auto again = lab.feed.begin_switchover(lab.now);
   REQUIRE_FALSE(again);
-  CHECK(again.error().text == "It is on its way already.");
+  CHECK(again.error().text == "A switchover is already in progress.");
 }
 
 TEST_CASE("the standby is offered the lead when it has all records and no output waits") {
@@ -113,7 +113,7 @@ TEST_CASE("an offer stands when the standby is lost, because it may have been ta
   CHECK(lab.feed.switchover().has_offered_lead());
   CHECK(lab.feed.quorum().wanted_change() == QuorumChange::alone);
   CHECK(lab.feed.switchover().take_failure().value_or("").starts_with(
-      "Whether the standby leads now"));
+      "It is not known whether the standby leads now"));
 }
 
 TEST_CASE("a switchover without an offer ends with its standby, or when it takes too long") {

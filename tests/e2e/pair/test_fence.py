@@ -92,7 +92,7 @@ def test_two_fences_never_run_at_once(pair, fence):
     with subprocess.Popen(words, stdout=subprocess.PIPE, text=True) as first:
         one.until(lambda: one.primary.says("as the operator has ordered"), "the command to run")
         second = one.primary.ctl("fence", "--force")
-        assert second.returncode == 1 and "runs already" in second.stderr
+        assert second.returncode == 1 and "already running" in second.stderr
         fence.gate.unlink()
         shown, _ = first.communicate(timeout=PATIENCE_S)
     assert first.returncode == 0 and "ending peer" in shown

@@ -28,7 +28,7 @@ STRANGERS = {
     "no node.id": (greeting(b""), "has a node.id that is not valid"),
     "another cluster": (greeting(b"x", b"other"), "belongs to the cluster 'other'"),
     "a version of the future": (greeting(b"x", versions=(99, 99)), "speaks the versions 99 to 99"),
-    "an acceptor": (greeting(b"x", side=1), "takes itself for the acceptor"),
+    "an acceptor": (greeting(b"x", side=1), "acts as the acceptor"),
 }
 
 # What somebody says who knows the secret, and what the log says of it.

@@ -134,7 +134,7 @@ TEST_CASE("a wrong vip setting is named in one line that says what to do") {
   says({missing + "/role", "", ""},
        "vip.role_file = '" + missing + "/role': there is no directory " + missing + "; make it");
   says({"", missing + "/claim", ""}, "vip.claim_file = '" + missing);
-  says({"role", "", ""}, "vip.role_file = 'role': expected a whole path");
+  says({"role", "", ""}, "vip.role_file = 'role': expected an absolute path");
   says({directory.path() + "/role", directory.path() + "/role", ""},
        "vip.role_file is the same file");
   const std::string taken = directory.path() + "/taken";
