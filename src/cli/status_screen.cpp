@@ -152,11 +152,11 @@ std::string node_problems_of(const Json& status) {
   } else if (verdict == "behind" || verdict == "blocked") {
     add(text, "the standby could not take over: " + text_at(status, "/failover/verdict/reason"));
   }
-  add(text, text_at(status, "/failover/waits"));
+  add(text, text_at(status, "/failover/waiting_for"));
   if (!text_at(status, "/failover/unreachable").empty())
     add(text, "clients cannot reach the primary");
   if (status.contains("disk_stalled_ms")) add(text, "its disk is stalled");
-  add(text, text_at(status, "/witness/trouble"));
+  add(text, text_at(status, "/witness/problem"));
   if (status.contains("store_damage")) add(text, "stored data are damaged");
   const std::string pressure = text_at(status, "/memory/pressure");
   if (!pressure.empty() && pressure != "none") add(text, "memory is short");

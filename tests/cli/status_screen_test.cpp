@@ -52,6 +52,14 @@ TEST_CASE("status says that clients need both addresses where there is no virtua
         std::string::npos);
 }
 
+TEST_CASE("the health line shows what a node waits for, and a problem of the witness") {
+  Json status = pair_status();
+  status["failover"]["waiting_for"] = "no data";
+  status["witness"] = {{"problem", "etcd is down"}};
+  CHECK(status_screen(status, {}, {}).find("health:      no data, etcd is down\n") !=
+        std::string::npos);
+}
+
 TEST_CASE("status has the reason and the remedy of a blocked standby") {
   Json status = pair_status();
   status["failover"]["verdict"] = {
