@@ -17,7 +17,7 @@ namespace {
 
 constexpr int kAnyPort = 1;           // A unix socket has none.
 constexpr uid_t kOverflowId = 65534;  // The user and group that own nothing.
-constexpr Seconds kLive = Days(3650);
+constexpr Milliseconds kLiveTimeout = Days(3650);
 
 std::string path_of(std::string_view command) {
   std::string path = "/v1/" + std::string(command);
@@ -70,11 +70,7 @@ Result<void> AdminClient::run(std::string_view command, const Json& arguments, b
   constexpr int kHttpOk = 200;
   httplib::Client client(socket_path_, kAnyPort);
   client.set_address_family(AF_UNIX);
-  if (live) {
-    client.set_read_timeout(kLive);
-  } else {
-    client.set_read_timeout(timeout_);
-  }
+  client.set_read_timeout(live ? kLiveTimeout : timeout_);
   int status = 0;
   bool stopped = false;  // By the reader.
   std::string text;

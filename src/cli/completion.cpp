@@ -3,7 +3,6 @@
 #include "admin/commands/command.hpp"
 
 #include <algorithm>
-#include <string_view>
 
 namespace tandemq {
 namespace {

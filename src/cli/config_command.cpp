@@ -13,7 +13,6 @@
 #include "os/path_owner.hpp"
 #include "settings/config_history.hpp"
 
-#include <algorithm>
 #include <filesystem>
 #include <iostream>
 #include <set>
@@ -69,20 +68,19 @@ Result<std::vector<Json>> write_items(const std::vector<Json>& items, const std:
     const std::string name = text_of(item, "name");
     const ItemKind kind = kind_of_item(name);
     const ItemContent content = make_content(get_payload(item, "payload").value_or(""));
+    const std::string path = fmt::format("{}/{}", directory, name);
     std::error_code error;
     if (is_setting(kind)) {
       settings += setting_lines(name, *content);
     } else if (kind == ItemKind::unknown) {
       rows.push_back({{"change", name + ": left out; this tandemqctl is older than the broker"}});
     } else if (!item.value("set", false)) {
-      std::filesystem::remove(fmt::format("{}/{}", directory, name),
-                              error);  // Left by an earlier export.
+      std::filesystem::remove(path, error);  // Left by an earlier export.
       if (error) return failure("'{}' cannot be deleted: {}", name, error.message());
-    } else if (is_secret(name, content) && !with_secrets &&
-               !std::filesystem::exists(fmt::format("{}/{}", directory, name), error)) {
+    } else if (is_secret(name, content) && !with_secrets && !std::filesystem::exists(path, error)) {
       rows.push_back({{"change", name + ": left out; it needs --secrets"}});
     } else {
-      if (auto done = replace_file(fmt::format("{}/{}", directory, name), *content); !done)
+      if (auto done = replace_file(path, *content); !done)
         return tl::unexpected(std::move(done.error()));
       rows.push_back({{"change", name + ": written"}});
     }
@@ -90,9 +88,7 @@ Result<std::vector<Json>> write_items(const std::vector<Json>& items, const std:
   const std::uint64_t version = items.empty() ? 0 : items.front().value("version", 0U);
   rows.push_back({{"change", std::string(kSettingsFile) + ": written"}});
   rows.push_back({{"change", fmt::format("exported version {}", version)}, {"version", version}});
-  return replace_file(fmt::format("{}/{}", directory, kSettingsFile), settings).map([&] {
-    return rows;
-  });
+  return replace_file(directory + "/" + kSettingsFile, settings).map([&] { return rows; });
 }
 
 Result<void> add_settings(const std::string& text, const std::string& path,
@@ -184,9 +180,8 @@ Result<std::vector<ItemEdit>> certificate_edits(const Config& config, const Json
   }
   if (by_path.empty())
     return failure(
-        "{}{}. For another listener, replace its files and run 'tandemqctl config reload'.",
-        "No listener with a certificate is on a wildcard address or the "
-        "virtual IP",
+        "No listener with a certificate is on a wildcard address or the virtual IP{}. For another "
+        "listener, replace its files and run 'tandemqctl config reload'.",
         arguments.contains("port") ? ", and on this port" : "");
   std::vector<ItemEdit> edits;
   for (const ItemFile& file : item_files(config))

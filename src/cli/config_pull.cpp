@@ -57,7 +57,7 @@ Result<UnixUser> writer_of(const std::string& name, const std::string& path,
   // Even as its own user, the broker of the package must not reach beyond the sandbox of its unit.
   if (std::error_code error; std::filesystem::exists(kConfigFile, error) &&
                              own.config.admin_socket == client.socket_path())
-    return failure(std::string(kConfigFile) + " does not name this file.");
+    return failure("{} does not name this file.", kConfigFile);
   return client.broker_user();
 }
 

@@ -22,7 +22,6 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <functional>
 #include <iostream>
 #include <iterator>
 #include <string>
@@ -103,7 +102,7 @@ int run_bridge_apply(const AdminClient& client, const Request& request) {
 }
 
 // Returns a function that prints the steps of a command once that command has run for a second.
-std::function<void(const std::string&)> late_progress() {
+OnProgress late_progress() {
   return [begin = std::chrono::steady_clock::now()](const std::string& text) {
     if (std::chrono::steady_clock::now() - begin >= 1s) print_note(text);
   };

@@ -1,7 +1,6 @@
 #include "cli/drill.hpp"
 
 #include "base/text.hpp"
-#include "cli/setup/network.hpp"
 #include "config/config.hpp"
 #include "config/host_port.hpp"
 #include "config/vip_addresses.hpp"
@@ -158,7 +157,7 @@ std::string drill_failure_advice(const std::string& began_as, const std::optiona
   const bool other_leads = text_of(part_of(*status, "peer"), "role") == "primary";
   if (snapshot.is_primary)
     return fmt::format("The node {} leads now{}, and serves the clients; {}", snapshot.node,
-                       snapshot.node == began_as ? ", as before" : std::string(),
+                       snapshot.node == began_as ? ", as before" : "",
                        snapshot.in_sync
                            ? "its standby is in sync."
                            : "its standby is not in sync yet: 'tandemqctl wait --in-sync'.");
@@ -176,9 +175,8 @@ Result<std::vector<DrillTarget>> drill_targets(const Config& config, const std::
   if (!named.empty()) return named_targets(named);
   const std::string missing = "--probe=HOST:PORT names the address that clients use.";
   if (config.listeners.empty()) return failure("No listener is known here: " + missing);
-  const auto listener =
-      std::max_element(config.listeners.begin(), config.listeners.end(),
-                       [](const auto& one, const auto& other) { return rank(one) < rank(other); });
+  const auto listener = std::ranges::max_element(
+      config.listeners, [](const auto& one, const auto& other) { return rank(one) < rank(other); });
   if (is_closed_here(*listener)) return failure("No listener can be tried from here: " + missing);
   if (listener->port == 0) return failure("The listener has no fixed port: " + missing);
   const bool plain = listener->scheme == kPlain;

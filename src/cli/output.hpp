@@ -6,6 +6,7 @@
 #include "base/result.hpp"
 #include "cli/command_line.hpp"
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,6 +16,9 @@ namespace tandemq {
 inline constexpr int kExitOk = 0;
 inline constexpr int kExitFailure = 1;  // The broker refused the command, or the command failed.
 inline constexpr int kExitUsage = 2;    // The command line is wrong, or no broker responds.
+
+// Receives a description of each step of a long command.
+using OnProgress = std::function<void(const std::string&)>;
 
 // Writes text to the standard output at once, without escaping it.
 void print_text(std::string_view text);

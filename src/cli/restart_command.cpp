@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <optional>
 #include <thread>
 #include <utility>
 
@@ -80,17 +79,14 @@ class RestartRun {
       return failure(
           "Not restarted: the broker is not running. To start it, run 'systemctl start {}'.",
           kBrokerUnit);
-    if (auto done = systemctl({"try-restart", kBrokerUnit}); !done)
-      return tl::unexpected(done.error());
-    return std::string("restarted");
+    return systemctl({"try-restart", kBrokerUnit}).map([] { return std::string("restarted"); });
   }
 
   Result<std::string> restart() {
-    if (auto done = before_ ? before_() : Result<void>(); !done)
-      return tl::unexpected(done.error());
-    if (auto done = systemctl({"try-restart", kBrokerUnit}); !done)
-      return tl::unexpected(done.error());
-    return await_pair(client_, timeout_ - waited()).map([this] {
+    Result<void> done = before_ ? before_() : Result<void>();
+    if (done) done = systemctl({"try-restart", kBrokerUnit});
+    if (done) done = await_pair(client_, timeout_ - waited());
+    return done.map([this] {
       return std::string(switchovers_ > 0 ? "restarted, after the other node took over"
                                           : "restarted");
     });

@@ -1,5 +1,6 @@
 #include "cli/service.hpp"
 
+#include "base/text.hpp"
 #include "cli/settings_source.hpp"
 
 #include <cerrno>
@@ -27,7 +28,7 @@ Result<void> run_program(std::vector<std::string> words) {
   const int error =
       ::posix_spawnp(&process, arguments[0], nullptr, &attributes, arguments.data(), ::environ);
   ::posix_spawnattr_destroy(&attributes);
-  if (error != 0) return failure(std::string("cannot be run: ") + std::strerror(error));
+  if (error != 0) return failure("cannot be run: {}", std::strerror(error));
   int status = 0;
   while (::waitpid(process, &status, 0) < 0)
     if (errno != EINTR) return failure("has an unknown result");
@@ -38,13 +39,11 @@ Result<void> run_program(std::vector<std::string> words) {
 }  // namespace
 
 Result<void> systemctl(std::vector<std::string> words) {
-  std::string command = "systemctl";
-  for (const std::string& word : words) command += " " + word;
-  const std::string unit = words.back();
   words.insert(words.begin(), "systemctl");
-  const Result<void> done = run_program(std::move(words));
+  const Result<void> done = run_program(words);
   if (done) return done;
-  return failure("'{}' {}; 'journalctl -u {}' says why.", command, done.error().text, unit);
+  return failure("'{}' {}; 'journalctl -u {}' says why.", join(words, " "), done.error().text,
+                 words.back());
 }
 
 Result<void> check_config() {

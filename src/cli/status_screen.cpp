@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <string_view>
-#include <utility>
 
 #include <fmt/core.h>
 
@@ -108,15 +107,13 @@ std::string failover_text(const Json& status) {
   const std::string verdict = text_at(status, "/failover/verdict/state");
   const bool manual = verdict == "manual";
   const bool ready = manual || verdict == "ready";
-  return fmt::format("{}{}{}. I{}", other,
-                     !ready   ? " cannot take over now"
-                     : manual ? " takes over after 'tandemqctl promote'"
-                              : " takes over if this node fails",
-                     !ready || status.contains("vip")
-                         ? ""
-                         : "; clients need the addresses of both nodes, because "
-                           "vip.address is not set",
-                     then);
+  const char* const readiness = !ready   ? "cannot take over now"
+                                : manual ? "takes over after 'tandemqctl promote'"
+                                         : "takes over if this node fails";
+  constexpr const char* kNoVip =
+      "; clients need the addresses of both nodes, because vip.address is not set";
+  return fmt::format("{} {}{}. I{}", other, readiness,
+                     ready && !status.contains("vip") ? kNoVip : "", then);
 }
 
 // "far, 12 records (0.3 s) behind"

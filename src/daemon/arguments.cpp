@@ -60,13 +60,12 @@ std::string help_line(std::string name, std::string_view description) {
 
 std::string help_text() {
   std::string text =
-      "Usage: tandemqd [--config=FILE] [--KEY=VALUE ...]\nRuns the tandemq MQTT broker.\n\n";
-  text +=
+      "Usage: tandemqd [--config=FILE] [--KEY=VALUE ...]\nRuns the tandemq MQTT broker.\n\n" +
       help_line("--config=FILE", "read the configuration from FILE; by default no file is read");
   for (const Switch& row : kSwitches)
     text += help_line("--" + std::string(row.name), row.description);
-  text += "\nSettings, with their defaults. On the command line they override FILE:\n" + key_list();
-  return text;
+  return text + "\nSettings, with their defaults. On the command line they override FILE:\n" +
+         key_list();
 }
 
 // What the parts of the daemon would refuse when they are built.
@@ -119,8 +118,8 @@ void apply_switch(const Setting& used, Arguments& arguments) {
     arguments.verbose = true;
     return;
   }
-  const auto row = std::find_if(kSwitches.begin(), kSwitches.end(),
-                                [&](const Switch& each) { return each.name == used.key; });
+  const auto row =
+      std::ranges::find_if(kSwitches, [&](const Switch& each) { return each.name == used.key; });
   if (row == kSwitches.end()) {  // --config
     if (used.value.empty() || !arguments.config_path.empty())
       add_error(" must name exactly one file");

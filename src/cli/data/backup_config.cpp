@@ -145,7 +145,7 @@ std::vector<std::string> differing_files(const SavedFiles& one, const SavedFiles
 }
 
 Result<std::string> replace_config_directory(const SavedFiles& files, Instant now) {
-  const std::string beside = kConfigDirectory + (fmt::format(".before-restore-{}", now.ms));
+  const std::string beside = fmt::format("{}.before-restore-{}", kConfigDirectory, now.ms);
   Result<void> done = build_directory(beside, files);
   if (done) done = exchange_config(beside);
   if (!done) {

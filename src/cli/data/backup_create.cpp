@@ -59,8 +59,7 @@ class UnfinishedBackup {
 // Passes the rows of `backup stream` to the writer.
 class StoreReceiver {
  public:
-  StoreReceiver(BackupWriter& writer, Instant now,
-                const std::function<void(const std::string&)>& progress)
+  StoreReceiver(BackupWriter& writer, Instant now, const OnProgress& progress)
       : writer_(writer), now_(now), progress_(progress) {}
 
   Result<void> on_line(std::string_view line) {
@@ -94,7 +93,7 @@ class StoreReceiver {
 
   BackupWriter& writer_;
   const Instant now_;
-  const std::function<void(const std::string&)>& progress_;
+  const OnProgress& progress_;
   bool is_complete_ = false;
 };
 
@@ -136,8 +135,7 @@ Result<void> check_backup_path(const std::string& path) {
 }
 
 Result<Json> create_backup_file(const AdminClient& client, const std::string& path,
-                                bool with_config, Instant now,
-                                const std::function<void(const std::string&)>& progress) {
+                                bool with_config, Instant now, const OnProgress& progress) {
   const OwnedPath directory(parent_directory(path));
   const auto refused = [&](const Error& error) {
     std::string text = fmt::format("No backup was written to {}: {}", path,

@@ -5,8 +5,8 @@
 
 #include "base/time.hpp"
 #include "cli/client.hpp"
+#include "cli/output.hpp"
 
-#include <functional>
 #include <string>
 
 namespace tandemq {
@@ -17,7 +17,6 @@ Result<void> check_backup_path(const std::string& path);
 // Returns the record of `backup create`. The file has mode 0600, and gets its name only when it is
 // synced and has been read back. `path` is absolute and must not exist.
 Result<Json> create_backup_file(const AdminClient& client, const std::string& path,
-                                bool with_config, Instant now,
-                                const std::function<void(const std::string&)>& progress);
+                                bool with_config, Instant now, const OnProgress& progress);
 
 }  // namespace tandemq

@@ -14,7 +14,6 @@
 #include "recovery/restore.hpp"
 #include "replication/node_state.hpp"
 
-#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -112,8 +111,7 @@ Result<void> check_own_address(const Config& config) {
     return {};
   const auto addresses = network_addresses();
   if (!addresses) return tl::unexpected(addresses.error());
-  for (const NetworkAddress& one : *addresses)
-    if (same_address(one.address, listen->host)) return {};
+  if (is_among(*addresses, listen->host)) return {};
   return failure(
       "Node {} has the address {}, which this machine lacks. Give the machine that address, or "
       "restore with --config=current and then run 'tandemqctl pair create'.",
@@ -137,7 +135,7 @@ Result<void> forget_other_node(const Config& config, bool was_unused) {
 class MachineRestore {
  public:
   MachineRestore(const OpenedBackup& backup, RestoreOrder order, std::string choice,
-                 const std::function<void(const std::string&)>& progress)
+                 const OnProgress& progress)
       : backup_(backup),
         order_(std::move(order)),
         choice_(std::move(choice)),
@@ -254,7 +252,7 @@ class MachineRestore {
   const OpenedBackup& backup_;
   RestoreOrder order_;
   const std::string choice_;  // The value of --config; may be empty.
-  const std::function<void(const std::string&)>& progress_;
+  const OnProgress& progress_;
   UnixUser broker_;
   SavedFiles saved_;
   bool keeps_old_ = false;  // The replaced configuration has content that the backup lacks.
@@ -265,7 +263,7 @@ class MachineRestore {
 }  // namespace
 
 Result<Json> restore_from_backup(const AdminClient& client, const Json& arguments, Instant now,
-                                 const std::function<void(const std::string&)>& progress) {
+                                 const OnProgress& progress) {
   const auto backup = open_backup(text_of(arguments, "file"));
   if (!backup) return tl::unexpected(backup.error());
   const auto order = restore_order_of(arguments, *backup, now);

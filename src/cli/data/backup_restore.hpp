@@ -5,14 +5,12 @@
 
 #include "base/time.hpp"
 #include "cli/client.hpp"
-
-#include <functional>
-#include <string>
+#include "cli/output.hpp"
 
 namespace tandemq {
 
 // Returns the record of the command. If the store cannot be restored, the machine stays as it was.
 Result<Json> restore_from_backup(const AdminClient& client, const Json& arguments, Instant now,
-                                 const std::function<void(const std::string&)>& progress);
+                                 const OnProgress& progress);
 
 }  // namespace tandemq

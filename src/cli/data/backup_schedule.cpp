@@ -40,8 +40,7 @@ Result<Json> read_schedule() {
   const Json schedule = parse_json(*text).value_or(Json());
   for (const char* const key : {"directory", "keep"})
     if (!schedule.contains(key) || !schedule[key].is_string())
-      return failure(std::string(kScheduleFile) +
-                     " is damaged: run 'tandemqctl backup schedule DIR' again.");
+      return failure("{} is damaged: run 'tandemqctl backup schedule DIR' again.", kScheduleFile);
   return schedule;
 }
 
@@ -87,11 +86,8 @@ Result<void> set_schedule(const Json& arguments, const std::string& data_dir, In
 Result<void> check_current(const AdminClient& client) {
   const auto status = client.ask("status");
   if (!status) return failure(status.error().text);
-  const auto is = [&](const char* pointer, const Json& value) {
-    const Json::json_pointer at(pointer);
-    return status->contains(at) && status->at(at) == value;
-  };
-  if (is("/role", "primary") || is("/peer/in_sync", true)) return {};
+  if (text_of(*status, "role") == "primary" || part_of(*status, "peer").value("in_sync", false))
+    return {};
   return failure("This node is neither the primary nor in sync, so its data may be outdated.");
 }
 
@@ -115,12 +111,11 @@ Result<std::size_t> prune(const std::string& path, const std::string& node,
 }
 
 Result<Json> back_up_and_prune(const AdminClient& client, const Json& schedule,
-                               const std::string& node, Instant now,
-                               const std::function<void(const std::string&)>& progress) {
+                               const std::string& node, Instant now, const OnProgress& progress) {
   const auto retention = parse_retention(text_of(schedule, "keep"));
   if (!retention) return tl::unexpected(retention.error());
   const std::string directory = text_of(schedule, "directory");
-  if (::access((fmt::format("{}/{}", directory, kBackupMarker)).c_str(), F_OK) != 0)
+  if (::access(fmt::format("{}/{}", directory, kBackupMarker).c_str(), F_OK) != 0)
     return failure(
         "{} lacks the file {}: mount the directory, or run 'tandemqctl backup schedule' with it "
         "again.",
@@ -156,7 +151,7 @@ Result<Json> schedule_backups(const Json& arguments, Instant now) {
 }
 
 Result<Json> run_scheduled_backup(const AdminClient& client, Instant now,
-                                  const std::function<void(const std::string&)>& progress) {
+                                  const OnProgress& progress) {
   if (!has_schedule()) return read_schedule();
   // A mistake in another setting must not prevent the backup.
   const Config config = read_settings(kConfigFile).config;

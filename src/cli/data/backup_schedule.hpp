@@ -5,8 +5,8 @@
 
 #include "base/time.hpp"
 #include "cli/client.hpp"
+#include "cli/output.hpp"
 
-#include <functional>
 #include <string>
 
 namespace tandemq {
@@ -15,7 +15,7 @@ namespace tandemq {
 Result<Json> schedule_backups(const Json& arguments, Instant now);
 // Makes one backup, deletes the expired ones, and leaves the result for `problems`.
 Result<Json> run_scheduled_backup(const AdminClient& client, Instant now,
-                                  const std::function<void(const std::string&)>& progress);
+                                  const OnProgress& progress);
 // Starts the timer if the configuration has a schedule, and lets the broker expect backups or not.
 Result<void> apply_backup_schedule(const std::string& data_dir, Instant now);
 

@@ -7,7 +7,6 @@
 #include "base/result.hpp"
 #include "migrate/import.hpp"
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <string>

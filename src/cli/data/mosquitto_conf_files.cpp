@@ -7,7 +7,6 @@
 #include "config/files.hpp"
 #include "os/files.hpp"
 
-#include <algorithm>
 #include <array>
 #include <filesystem>
 #include <system_error>

@@ -29,6 +29,7 @@
 namespace tandemq {
 namespace {
 
+constexpr std::uint64_t kRefusalsShownMax = 20;
 constexpr std::uint64_t kReleaseEvery = 10'000;  // Lines.
 
 // The file as it is on the disk: of any size, and without a copy in memory.
@@ -135,28 +136,11 @@ class ImportTarget {
   UnixUser user_;  // The broker's.
 };
 
-// Prints the first refusals in full, and counts the others.
-class Refusals {
- public:
-  void add(const std::string& reason) {
-    constexpr std::uint64_t kShown = 20;
-    if (++count_ <= kShown) print_note("refused: " + reason);
-    if (count_ == kShown + 1) std::cerr << "More lines were refused; the summary counts them.\n";
-  }
-
- private:
-  std::uint64_t count_ = 0;
-};
-
-void print_report(const std::vector<std::string>& report) {
-  for (const std::string& note : report) print_note(note);
-}
-
 int check_db(const std::string& path, const MosquittoFile& info) {
   std::uint64_t count = 0;
   const auto report = read_db(path, info, {[&](Line&&) { ++count; }, [](Line&&) {}});
   if (!report) return print_error(report.error());
-  print_report(*report);
+  for (const std::string& note : *report) print_note(note);
   std::cerr << count << " lines would be imported.\n";
   return kExitOk;
 }
@@ -169,10 +153,15 @@ int import_mosquitto_db(const AdminClient& client, const Request& request, const
   if (request.arguments.value("dry_run", false)) return check_db(path, info);
   auto target = ImportTarget::find(client, request.arguments.value("config", std::string()));
   if (!target) return print_error(target.error());
-  Refusals refusals;
+  const auto on_refused = [count = std::uint64_t{0}](std::uint64_t,
+                                                     const std::string& reason) mutable {
+    if (++count <= kRefusalsShownMax) print_note("refused: " + reason);
+    if (count == kRefusalsShownMax + 1)
+      print_note("More lines were refused; the summary counts them.");
+  };
   const bool replace = request.arguments.value("replace", false);
   ImportSender sender(target->send(), replace ? SessionHere::replace : SessionHere::merge,
-                      [&](std::uint64_t, const std::string& reason) { refusals.add(reason); });
+                      on_refused);
   Progress progress("lines sent");
   Result<void> sent;
   const auto to_broker = [&](Line&& line) {
@@ -191,7 +180,7 @@ int import_mosquitto_db(const AdminClient& client, const Request& request, const
   if (bridges.is_open() ? !bridges.flush() : bridges.fail())
     return print_error(fmt::format("'{}' cannot be written.", target->bridges_path()));
   if (const auto kept = target->keep(); !kept) return print_error(kept.error());
-  print_report(*report);
+  for (const std::string& note : *report) print_note(note);
   if (bridges.is_open())
     std::cerr << "The sessions of bridges are in " << target->bridges_path() << ".\n";
   Printer printer(*request.command, request.json, false, stdout_screen());

@@ -13,8 +13,6 @@
 namespace tandemq {
 namespace {
 
-using Say = std::function<void(const std::string&)>;
-
 Result<StoreReport> show_store(const std::string& directory) {
   RocksOptions options;
   options.directory = directory;
@@ -29,7 +27,7 @@ Result<StoreReport> show_store(const std::string& directory) {
   return report;
 }
 
-Result<StoreReport> verify(const std::string& directory, const Say& progress) {
+Result<StoreReport> verify(const std::string& directory, const OnProgress& progress) {
   const auto verified = verify_directory(directory, progress);
   if (!verified) return tl::unexpected(verified.error());
   StoreReport report{to_json(*verified), {}};
@@ -42,7 +40,8 @@ Result<StoreReport> verify(const std::string& directory, const Say& progress) {
 
 }  // namespace
 
-Result<StoreReport> inspect_store(const std::string& data_dir, bool verifies, const Say& progress) {
+Result<StoreReport> inspect_store(const std::string& data_dir, bool verifies,
+                                  const OnProgress& progress) {
   // RocksDB writes to a store when it opens it.
   const OwnedPath store(data_dir + "/store");
   const std::string directory = store.for_owner();

@@ -4,8 +4,8 @@
 
 #include "base/json.hpp"
 #include "base/result.hpp"
+#include "cli/output.hpp"
 
-#include <functional>
 #include <string>
 #include <vector>
 
@@ -18,6 +18,6 @@ struct StoreReport {
 
 // Returns the sizes of the store, or with `verifies` checks all of it and reports its progress.
 Result<StoreReport> inspect_store(const std::string& data_dir, bool verifies,
-                                  const std::function<void(const std::string&)>& progress);
+                                  const OnProgress& progress);
 
 }  // namespace tandemq

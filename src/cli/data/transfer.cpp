@@ -11,7 +11,6 @@
 #include <filesystem>
 #include <fstream>
 #include <iostream>
-#include <utility>
 #include <variant>
 
 #include <fmt/core.h>

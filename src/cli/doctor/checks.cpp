@@ -8,7 +8,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstdlib>
 #include <utility>
 
 #include <fmt/core.h>
@@ -112,7 +111,7 @@ void check_kernel(const Facts& facts, Report& report) {
         fmt::format("the firewall tracks {} of at most {} connections, and then drops new ones: "
                     "raise net.netfilter.nf_conntrack_max",
                     *kernel.conntrack_count, *kernel.conntrack_max));
-  if (kernel.conntrack_tcp_loose == 0U && facts.config && !facts.config->replication.peer.empty())
+  if (kernel.conntrack_tcp_loose == 0U && has_peer(facts))
     report.warning(
         "net.netfilter.nf_conntrack_tcp_loose is 0: if the firewall drops invalid packets, idle "
         "clients do not notice a failover before their next message. Set it to 1");
@@ -238,13 +237,10 @@ void check_peer(const Facts& facts, Report& report) {
     return report.ok(fmt::format("the other node at {} is connected", peer));
   if (facts.phase == kNoPrimaryPhase)
     return report.ok(fmt::format("the other node at {} answers", peer));
-  const bool has_problem = !facts.peer_problem.empty();
-  report.error(fmt::format(
-      "the other node at {} is not connected{}", peer,
-      has_problem
-          ? ": " + facts.peer_problem
-          : std::string(": check that tandemqd is running there, and that its firewall allows " +
-                        peer)));
+  const std::string advice =
+      "check that tandemqd is running there, and that its firewall allows " + peer;
+  report.error(fmt::format("the other node at {} is not connected: {}", peer,
+                           facts.peer_problem.empty() ? advice : facts.peer_problem));
 }
 
 void check_pair(const Facts& facts, Report& report) {
@@ -416,7 +412,7 @@ void check_cold_start(const Facts& facts, Report& report) {
 void check_anonymous(const Facts& facts, Report& report) {
   if (!facts.config || facts.config->auth.anonymous != "loopback") return;
   const auto& listeners = facts.config->listeners;
-  const auto open = std::find_if(listeners.begin(), listeners.end(), [](const auto& listener) {
+  const auto open = std::ranges::find_if(listeners, [](const auto& listener) {
     return listener.unix_path.empty() && is_local(listener);
   });
   if (open == listeners.end()) return;

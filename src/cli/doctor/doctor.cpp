@@ -1,21 +1,19 @@
 #include "cli/doctor/doctor.hpp"
-#include "base/ip_address.hpp"
-#include "cli/config_command.hpp"
 
 #include "access/argon2.hpp"
 #include "access/digest.hpp"
 #include "base/c_ptr.hpp"
+#include "base/ip_address.hpp"
 #include "base/version.hpp"
 #include "bridge/bridge_files.hpp"
 #include "broker/telemetry/problems.hpp"
-#include "cli/doctor/checks.hpp"
+#include "cli/config_command.hpp"
 #include "cli/output.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/setup/network.hpp"
 #include "cli/terminal.hpp"
 #include "config/admin_address.hpp"
 #include "config/files.hpp"
-#include "config/listeners/listener_url.hpp"
 #include "config/tls/listener_tls.hpp"
 #include "os/files.hpp"
 #include "os/path_owner.hpp"
@@ -92,9 +90,8 @@ bool is_self(const ReplicationConfig& config) {
   });
   for (const std::string& address : addresses_of(peer->host)) {
     const auto is_it = [&](const auto& one) { return same_address(one, address); };
-    const auto is_here = [&](const NetworkAddress& one) { return is_it(one.address); };
     if (std::any_of(ours.begin(), ours.end(), is_it)) return true;
-    if (everywhere && std::any_of(here->begin(), here->end(), is_here)) return true;
+    if (everywhere && is_among(*here, address)) return true;
   }
   return false;
 }
@@ -412,11 +409,12 @@ int run_doctor(const AdminClient& client, const Request& request) {
   // Only root's findings are stored, because other users see less.
   if (::geteuid() == 0 && !request.arguments.contains("config"))
     static_cast<void>(client.ask("findings store", Json{{"findings", json_text(all)}}));
-  const std::string count = std::to_string(all.size() - shown.size());
-  const std::string rest = shown.empty()
-                               ? fmt::format("All {} checks are in order. To list them, run", count)
-                               : count + " more checks are in order. To list them, run";
-  if (shown.size() < all.size()) shown.push_back({{"note", rest + ": tandemqctl doctor --all"}});
+  const std::size_t hidden = all.size() - shown.size();
+  const std::string count =
+      shown.empty() ? fmt::format("All {}", hidden) : fmt::format("{} more", hidden);
+  if (hidden > 0)
+    shown.push_back(
+        {{"note", count + " checks are in order. To list them, run: tandemqctl doctor --all"}});
   print_rows(request, shown);
   return good ? kExitOk : kExitFailure;
 }

@@ -3,7 +3,6 @@
 #include "config/vip_addresses.hpp"
 
 #include <algorithm>
-#include <utility>
 
 #include <fmt/core.h>
 
@@ -36,9 +35,9 @@ void check_vip_location(const Facts& facts, Report& report) {
                         " is on neither node, so no client reaches the pair: on the primary, check "
                         "that keepalived is running and reads vip.role_file");
   if (facts.is_primary && !here)
-    return report.error(fmt::format("{}{}{} on both nodes", vip,
-                                    there ? " is on the other node, which does not lead: "
-                                          : " is not here although this node leads: ",
+    return report.error(fmt::format("{} {}: {} on both nodes", vip,
+                                    there ? "is on the other node, which does not lead"
+                                          : "is not here although this node leads",
                                     kRestart));
   if (!facts.is_primary && here)
     return report.error(fmt::format(
@@ -47,17 +46,16 @@ void check_vip_location(const Facts& facts, Report& report) {
 }
 
 bool tracks(const KeepalivedFile::Instance& instance, const std::string& name) {
-  return std::any_of(instance.tracked.begin(), instance.tracked.end(),
-                     [&](const auto& one) { return one.name == name; });
+  return std::ranges::any_of(instance.tracked, [&](const auto& one) { return one.name == name; });
 }
 
 // All of vip.address.
 bool has_addresses(const KeepalivedFile::Instance& instance, const std::string& vip) {
   const std::vector<std::string> wanted = vip_addresses(vip);
-  return std::all_of(wanted.begin(), wanted.end(), [&](const std::string& address) {
-    return std::any_of(
-        instance.addresses.begin(), instance.addresses.end(),
-        [&](const std::string& one) { return without_prefix(one) == without_prefix(address); });
+  return std::ranges::all_of(wanted, [&](const std::string& address) {
+    return std::ranges::any_of(instance.addresses, [&](const std::string& one) {
+      return without_prefix(one) == without_prefix(address);
+    });
   });
 }
 
@@ -72,8 +70,8 @@ struct KeepalivedCheck {
   }
 
   [[nodiscard]] const KeepalivedFile::TrackFile* find(const std::string& role_file) const {
-    const auto found = std::find_if(file.track_files.begin(), file.track_files.end(),
-                                    [&](const auto& one) { return one.file == role_file; });
+    const auto found = std::ranges::find_if(file.track_files,
+                                            [&](const auto& one) { return one.file == role_file; });
     return found == file.track_files.end() ? nullptr : &*found;
   }
 };
@@ -116,19 +114,14 @@ void check_instance(const FailoverConfig& config, const KeepalivedCheck& conf,
 }
 
 // Earlier examples made the directory of the role file so.
-void check_startup_script(const KeepalivedCheck& conf) {
+void check_file(const FailoverConfig& config, const KeepalivedCheck& conf) {
   if (conf.file.startup_script.starts_with("/bin/"))
     conf.error(
         "startup_script: write /usr/bin/mkdir for /bin/mkdir; keepalived 2.3 does not run a "
         "program through a symbolic link, and takes the address at boot before tandemqd allows it");
-}
-
-void check_file(const FailoverConfig& config, const KeepalivedCheck& conf) {
-  check_startup_script(conf);
   const auto& all = conf.file.instances;
-  const auto ours = std::find_if(all.begin(), all.end(), [&](const auto& instance) {
-    return has_addresses(instance, config.vip_address);
-  });
+  const auto ours = std::ranges::find_if(
+      all, [&](const auto& instance) { return has_addresses(instance, config.vip_address); });
   if (ours != all.end()) return check_instance(config, conf, *ours);
   if (conf.file.includes)
     return conf.report.warning(conf.path +

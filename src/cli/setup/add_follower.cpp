@@ -3,7 +3,6 @@
 #include "base/ip_address.hpp"
 #include "cli/handlers.hpp"
 #include "cli/output.hpp"
-#include "cli/service.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/setup/follower_wait.hpp"
 #include "cli/setup/invitation.hpp"

@@ -3,7 +3,6 @@
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "config/config.hpp"
-#include "config/host_port.hpp"
 #include "config/vip_addresses.hpp"
 #include "failover/vip/keepalived_file.hpp"
 
@@ -12,30 +11,25 @@
 namespace tandemq {
 namespace {
 
-std::string configured_host(const std::string& address) {
-  const auto parsed = parse_host_port(address);
-  return parsed ? parsed->host : std::string();
-}
-
 // Where the clients are: beside the virtual IP; or else where the other node is.
 const NetworkAddress* find_own(const Config& config, const KeepalivedOptions& options,
                                const std::vector<NetworkAddress>& here) {
   const std::vector<std::string> vips = vip_addresses(config.failover.vip_address);
   const std::string vip = without_prefix(vips.front());
-  const std::string listen = configured_host(config.replication.listen);
+  const std::string listen = host_in(config.replication.listen);
   const auto matches = [&](const NetworkAddress& one) {
     return (options.interface.empty() || one.interface == options.interface) &&
            (options.local_ip.empty() || same_address(one.address, options.local_ip)) &&
-           std::none_of(vips.begin(), vips.end(), [&one](const std::string& other) {
+           std::ranges::none_of(vips, [&one](const std::string& other) {
              return same_address(one.address, without_prefix(other));
            });
   };
   const auto is_in_vip_network = [&](const NetworkAddress& one) {
     return matches(one) && same_network(one.address, vip, one.prefix);
   };
-  auto found = std::find_if(here.begin(), here.end(), is_in_vip_network);
+  auto found = std::ranges::find_if(here, is_in_vip_network);
   if (found == here.end())
-    found = std::find_if(here.begin(), here.end(), [&](const NetworkAddress& one) {
+    found = std::ranges::find_if(here, [&](const NetworkAddress& one) {
       const bool is_named = !options.local_ip.empty() || same_address(one.address, listen);
       return matches(one) && is_named && same_network(one.address, vip, 0);
     });
@@ -98,7 +92,7 @@ Result<KeepalivedConfig> choose_keepalived_config(const Config& config,
         "network with --interface and --local-ip",
         choice.vip);
   choice.peer_address = options.peer_ip;
-  const std::string peer = configured_host(config.replication.peer);
+  const std::string peer = host_in(config.replication.peer);
   const bool is_near = own == nullptr || same_network(peer, own->address, own->prefix);
   if (choice.peer_address.empty() && is_near && same_network(peer, choice.own_address, 0))
     choice.peer_address = peer;

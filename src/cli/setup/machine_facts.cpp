@@ -69,8 +69,8 @@ bool listens(const Config& config, std::uint16_t port) {
     return true;
   if (const auto own = parse_host_port(config.replication.listen); own && own->port == port)
     return true;
-  return std::any_of(config.listeners.begin(), config.listeners.end(),
-                     [&](const ListenerConfig& one) { return one.port == port; });
+  return std::ranges::any_of(config.listeners,
+                             [&](const ListenerConfig& one) { return one.port == port; });
 }
 
 void add_broker_facts(const AdminClient& client, const std::vector<std::uint16_t>& ports,
@@ -121,8 +121,7 @@ Result<MachineFacts> parse_machine_facts(const Json& object) {
     object.at("keepalived").get_to(facts.has_keepalived);
     return facts;
   } catch (const Json::exception& error) {
-    return failure(std::string("The other machine has another version of tandemqctl: ") +
-                   error.what());
+    return failure("The other machine has another version of tandemqctl: {}", error.what());
   }
 }
 

@@ -1,8 +1,10 @@
 #include "cli/setup/network.hpp"
 
 #include "base/ip_address.hpp"
+#include "config/host_port.hpp"
 #include "os/socket_address.hpp"
 
+#include <algorithm>
 #include <cstdint>
 
 namespace tandemq {
@@ -25,6 +27,14 @@ bool same_network(const std::string& one, const std::string& other, unsigned pre
 bool same_address(const std::string& one, const std::string& other) {
   const auto first = parse_ip_address(one);
   return first && first == parse_ip_address(other);
+}
+
+std::string host_in(const std::string& address) {
+  return parse_host_port(address).value_or(HostPort{}).host;
+}
+
+bool is_among(const std::vector<NetworkAddress>& addresses, const std::string& host) {
+  return std::ranges::any_of(addresses, [&](auto& one) { return same_address(one.address, host); });
 }
 
 bool is_host_address(const std::string& address, unsigned prefix) {

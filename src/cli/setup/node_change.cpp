@@ -22,15 +22,15 @@ Result<NodeBefore> inspect_node(const AdminClient& client) {
   if (!pair_conf || !keepalived_conf)
     return failure((pair_conf ? keepalived_conf : pair_conf).error().text +
                    ". This command is for a pair that 'tandemqctl pair create' has set up.");
-  LoadedConfig loaded = load_config(kConfigFile, {});
-  if (any_error(loaded.findings)) return failure("\n" + report_of(loaded.findings));
-  if (loaded.config.replication.peer.empty())
+  auto config = valid_config(load_config(kConfigFile, {}));
+  if (!config) return tl::unexpected(config.error());
+  if (config->replication.peer.empty())
     return failure("This machine is not a node of a pair: replication.peer is not set.");
-  if (loaded.config.node_id.empty()) loaded.config.node_id = node_id_of_host();
+  if (config->node_id.empty()) config->node_id = node_id_of_host();
   auto addresses = network_addresses();
   if (!addresses) return tl::unexpected(addresses.error());
   NodeBefore before{{std::move(*pair_conf), std::move(*keepalived_conf)},
-                    std::move(loaded.config),
+                    std::move(*config),
                     std::move(*addresses),
                     std::nullopt};
   if (!systemctl({"is-active", "--quiet", kBrokerUnit})) return before;

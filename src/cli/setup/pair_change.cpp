@@ -2,8 +2,6 @@
 
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
-#include "cli/setup/pair_plan.hpp"
-#include "cli/setup/vip_change.hpp"
 #include "config/host_port.hpp"
 #include "config/options/options.hpp"
 #include "config/vip_addresses.hpp"
@@ -18,18 +16,8 @@
 namespace tandemq {
 namespace {
 
-// Empty: the text is not HOST:PORT.
-std::string host_in(const std::string& address) {
-  return parse_host_port(address).value_or(HostPort{}).host;
-}
-
 std::string with_host(const std::string& address, const std::string& host) {
   return format_host_port(host, parse_host_port(address).value_or(HostPort{}).port);
-}
-
-bool is_among(const std::vector<NetworkAddress>& here, const std::string& host) {
-  return std::ranges::any_of(
-      here, [&](const NetworkAddress& one) { return same_address(one.address, host); });
 }
 
 std::string key_of_line(const std::string& line) {

@@ -12,13 +12,9 @@
 #include "cli/setup/pair_plan.hpp"
 #include "cli/setup/pair_wire.hpp"
 #include "config/files.hpp"
-#include "config/listeners/listener_url.hpp"
-#include "config/shared_settings.hpp"
 #include "config/text_files.hpp"
 #include "config/vip_addresses.hpp"
 #include "replication/follower_key.hpp"
-
-#include <algorithm>
 
 #include <fmt/core.h>
 
@@ -213,9 +209,8 @@ int run_pair_join(const AdminClient& client, const Request& request) {
         fmt::format("This machine is a node of a pair already, with {}. To "
                     "take it out, run 'tandemqctl pair leave'.",
                     peer));
-  for (const NetworkAddress& own : network_addresses().value_or(std::vector<NetworkAddress>()))
-    if (same_address(own.address, to.host))
-      return print_error(host + " is this machine. Type the command on the other one.");
+  if (is_among(network_addresses().value_or(std::vector<NetworkAddress>()), to.host))
+    return print_error(host + " is this machine. Type the command on the other one.");
   auto connected = connect_to_inviter(to.host, to.port);
   if (!connected) return print_error(connected.error());
   auto wire = PairWire::open(std::move(*connected), *code);

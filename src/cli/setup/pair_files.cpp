@@ -95,8 +95,7 @@ Result<std::vector<ConfigFile>> common_files(const Config& config,
   keep(kPairUsers, std::string());
   keep(kPairRules, std::string(kRules));
   for (const std::string& path : shared_files(config)) {
-    const auto is_it = [&](const ConfigFile& one) { return one.path == path; };
-    if (std::any_of(files.begin(), files.end(), is_it)) continue;
+    if (std::ranges::find(files, path, &ConfigFile::path) != files.end()) continue;
     auto text = read_text_file(path);
     if (!text) return tl::unexpected(text.error());
     files.push_back({path, std::move(*text)});

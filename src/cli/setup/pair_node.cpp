@@ -13,8 +13,6 @@
 #include <system_error>
 #include <thread>
 
-#include <fmt/core.h>
-
 namespace tandemq {
 namespace {
 
@@ -67,8 +65,8 @@ Result<void> PairNode::set_data_aside() {
   std::error_code error;
   fs::create_directory(aside, error);
   for (const char* const name : kData)
-    if (!error && fs::exists(fmt::format("{}/{}", data_dir_, name)))
-      fs::rename(fmt::format("{}/{}", data_dir_, name), aside + name, error);
+    if (!error && fs::exists(fs::path(data_dir_) / name))
+      fs::rename(fs::path(data_dir_) / name, aside + name, error);
   if (error) return failure("The data of {} cannot be moved: {}", data_dir_, error.message());
   return {};
 }
@@ -78,8 +76,8 @@ void PairNode::put_data_back() {
   const ActingAs acting(owner_of(data_dir_));
   std::error_code ignored;  // Each is tried.
   for (const char* const name : kData) {
-    if (restarted_) fs::remove_all(fmt::format("{}/{}", data_dir_, name), ignored);  // Of the pair.
-    fs::rename(data_dir_ + kDataAside + name, fmt::format("{}/{}", data_dir_, name), ignored);
+    if (restarted_) fs::remove_all(fs::path(data_dir_) / name, ignored);  // Of the pair.
+    fs::rename(data_dir_ + kDataAside + name, fs::path(data_dir_) / name, ignored);
   }
   fs::remove(data_dir_ + kDataAside, ignored);
 }

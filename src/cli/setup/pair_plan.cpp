@@ -3,7 +3,6 @@
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "cli/setup/keepalived_choice.hpp"
-#include "cli/setup/vip_change.hpp"
 #include "config/listeners/listener_url.hpp"
 #include "config/options/options.hpp"
 #include "config/settings.hpp"
@@ -37,11 +36,10 @@ unsigned prefix_of(const std::string& vip) {
 // That of the machine in the network of the virtual one; null: it has none.
 const NetworkAddress* find_in_vip_network(const std::string& vip, const MachineFacts& machine) {
   const std::string address = without_prefix(vip);
-  const auto found = std::find_if(
-      machine.addresses.begin(), machine.addresses.end(), [&](const NetworkAddress& one) {
-        const unsigned bits = prefix_of(vip) == 0 ? one.prefix : prefix_of(vip);
-        return !lists_vip(vip, one.address) && same_network(one.address, address, bits);
-      });
+  const auto found = std::ranges::find_if(machine.addresses, [&](const NetworkAddress& one) {
+    const unsigned bits = prefix_of(vip) == 0 ? one.prefix : prefix_of(vip);
+    return !lists_vip(vip, one.address) && same_network(one.address, address, bits);
+  });
   return found == machine.addresses.end() ? nullptr : &*found;
 }
 
@@ -69,10 +67,9 @@ std::pair<std::string, std::string> second_path(const NetworkAddress& first_own,
 }
 
 bool has_public_listener(const Config& config, bool secure) {
-  return std::any_of(config.listeners.begin(), config.listeners.end(),
-                     [&](const ListenerConfig& one) {
-                       return !is_local(one) && !one.websocket && one.tls.has_value() == secure;
-                     });
+  return std::ranges::any_of(config.listeners, [&](const ListenerConfig& one) {
+    return !is_local(one) && !one.websocket && one.tls.has_value() == secure;
+  });
 }
 
 std::string line_of(std::string_view key, const std::string& value) {
@@ -126,8 +123,8 @@ std::string lines_with(std::string_view text, bool wanted, std::span<const std::
   std::string kept;
   while (!text.empty()) {
     const std::string_view line = text.substr(0, std::min(text.find('\n'), text.size() - 1) + 1);
-    const bool has_key = std::any_of(keys.begin(), keys.end(),
-                                     [&](std::string_view key) { return line.starts_with(key); });
+    const bool has_key =
+        std::ranges::any_of(keys, [&](std::string_view key) { return line.starts_with(key); });
     if (has_key == wanted) kept += line;
     text.remove_prefix(line.size());
   }
@@ -198,7 +195,7 @@ Result<PairPlan::Node> node_of(const std::string& vip, const Side& own, const Si
 bool is_copyable_path(const std::string& path) {
   const auto has = [&](const char* part) { return path.find(part) != std::string::npos; };
   if (!path.starts_with(kDirectory) || has("//") || has("/./") || has("/../") ||
-      std::any_of(path.begin(), path.end(), [](unsigned char c) { return c < ' '; }))
+      std::ranges::any_of(path, [](unsigned char c) { return c < ' '; }))
     return false;
   const std::string name = path.substr(std::string_view(kDirectory).size());
   return name != "tandemq.conf" && name != "keepalived.conf" && name != "sink-postgresql.conf" &&
@@ -314,9 +311,7 @@ std::vector<std::string> machine_blockers(const std::string& vip, const MachineF
                   ": keepalived is missing: install it, such as with 'apt install keepalived'.");
   const std::string address = without_prefix(vip);
   const NetworkAddress* const own = find_in_vip_network(vip, machine);
-  const auto has = [&](const NetworkAddress& one) { return same_address(one.address, address); };
-  if (machine.peer.empty() &&
-      std::any_of(machine.addresses.begin(), machine.addresses.end(), has)) {
+  if (machine.peer.empty() && is_among(machine.addresses, address)) {
     all.push_back(
         fmt::format("{} is an address of {} itself. The virtual address must be an unused one.",
                     address, machine.node));
@@ -385,13 +380,10 @@ Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
 std::vector<std::string> followed_addresses(const std::string& host, std::uint16_t port,
                                             const MachineFacts& first, const Config& config) {
   std::vector<std::string> all = {format_host_port(host, port)};
-  const std::vector<std::string> vips = vip_addresses(config.failover.vip_address);
-  const auto is_host = [&](const std::string& one) {
-    return same_address(without_prefix(one), host);
-  };
-  const bool is_virtual = std::any_of(vips.begin(), vips.end(), is_host);
-  const bool is_own = std::any_of(first.addresses.begin(), first.addresses.end(),
-                                  [&](const NetworkAddress& one) { return is_host(one.address); });
+  const bool is_virtual = std::ranges::any_of(
+      vip_addresses(config.failover.vip_address),
+      [&](const std::string& one) { return same_address(without_prefix(one), host); });
+  const bool is_own = is_among(first.addresses, host);
   const auto other = parse_host_port(config.replication.peer);
   if (is_own && !is_virtual && other) all.push_back(format_host_port(other->host, port));
   return all;

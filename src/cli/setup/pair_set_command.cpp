@@ -4,14 +4,11 @@
 #include "cli/setup/machine_facts.hpp"
 #include "cli/setup/node_change.hpp"
 #include "cli/setup/remote_probes.hpp"
-#include "config/host_port.hpp"
 #include "config/options/options.hpp"
 #include "failover/witness/witness_protocol.hpp"
 
 #include <algorithm>
 #include <array>
-#include <chrono>
-#include <functional>
 #include <utility>
 
 #include <fmt/core.h>
@@ -92,8 +89,8 @@ Result<void> check_new_witness(const NodeBefore& before, const SettingValues& se
 // the primary from the witness.
 Result<void> release_primary(const AdminClient& client) {
   const auto is_released = [&] {
-    const auto left = client.ask("witness suspend");
-    return left && !left->value("primary_uses_witness", true);
+    const auto suspended = client.ask("witness suspend");
+    return suspended && !suspended->value("primary_uses_witness", true);
   };
   if (poll_until(kLeaveTimeout, is_released)) return {};
   return failure(
@@ -133,7 +130,7 @@ Result<NodeChange> plan_set_address(const AdminClient&, const Request& request,
   change.is_complete = [is_own] { return is_own ? std::nullopt : std::optional(true); };
   if (is_own || is_without_peer(request.arguments, before)) return change;
   change.check = [node, address, link = change.settings.at("replication.peer").front()] {
-    const bool has_link = same_address(parse_host_port(link).value_or(HostPort{}).host, address);
+    const bool has_link = same_address(host_in(link), address);
     return has_link ? check_connects(link, node) : check_pings(address);
   };
   return change;
@@ -150,7 +147,7 @@ Result<NodeChange> plan_set_network(const AdminClient&, const Request& request,
                     std::move(*plan)};
   change.is_complete = [] { return std::nullopt; };
   if (!is_without_peer(request.arguments, before))
-    change.check = [peer] { return check_pings(parse_host_port(peer).value_or(HostPort{}).host); };
+    change.check = [peer] { return check_pings(host_in(peer)); };
   return change;
 }
 
@@ -190,8 +187,8 @@ Result<NodeChange> plan_witness_add(const AdminClient& client, const Request& re
   if (!before.status) return failure("The broker is not running. Run 'systemctl start tandemq'.");
   // Otherwise a node that restarts without its peer would wait for a record that no node writes.
   change.before_install = [&client]() -> Result<void> {
-    const auto left = client.ask("witness suspend");
-    return left ? Result<void>() : failure(left.error().text);
+    const auto suspended = client.ask("witness suspend");
+    return suspended ? Result<void>() : failure(suspended.error().text);
   };
   return change;
 }

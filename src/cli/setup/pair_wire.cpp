@@ -15,7 +15,6 @@
 #include <utility>
 #include <vector>
 
-#include <fmt/core.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <openssl/err.h>
@@ -35,10 +34,6 @@ constexpr std::size_t kHandshakesMax = 128;
 
 volatile std::sig_atomic_t interrupted = 0;
 
-std::string system_text() {
-  return std::strerror(errno);
-}
-
 // False: the time is over, or a signal came.
 bool wait_for(int socket, short events, Milliseconds timeout, bool interruptible = true) {
   const Clock::time_point end = Clock::now() + timeout;
@@ -47,8 +42,7 @@ bool wait_for(int socket, short events, Milliseconds timeout, bool interruptible
     pollfd one{socket, events, 0};
     const int ready = ::poll(&one, 1, static_cast<int>(std::max(left, 0ms).count()));
     if (ready > 0) return true;
-    if (ready == 0) return false;
-    if (errno != EINTR) return false;
+    if (ready == 0 || errno != EINTR) return false;
   }
   return false;
 }
@@ -119,10 +113,10 @@ void evict_handshake(std::vector<JoinHandshake>& handshakes) {
   const auto rank = [&](const JoinHandshake& one) {
     return std::pair(SSL_session_reused(one.tls.get()) == 0, counts[one.address]);
   };
-  handshakes.erase(std::max_element(handshakes.begin(), handshakes.end(),
-                                    [&](const JoinHandshake& one, const JoinHandshake& other) {
-                                      return rank(one) < rank(other);
-                                    }));
+  handshakes.erase(std::ranges::max_element(
+      handshakes, [&](const JoinHandshake& one, const JoinHandshake& other) {
+        return rank(one) < rank(other);
+      }));
 }
 
 void accept_handshake(const Descriptor& listener, const TlsSettings& context,
@@ -248,14 +242,14 @@ Result<Descriptor> listen_for_join(std::uint16_t port) {
   if (::bind(socket.number(), address.get(), address.size()) == 0 &&
       ::listen(socket.number(), SOMAXCONN) == 0)
     return socket;
-  return failure("Port {} cannot be opened: {}.", port, system_text());
+  return failure("Port {} cannot be opened: {}.", port, std::strerror(errno));
 }
 
 Result<Descriptor> connect_to_inviter(const std::string& host, std::uint16_t port) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* list = nullptr;
-  const std::string place = fmt::format("{}, port {}", host, port);
+
   if (const int error = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &list);
       error != 0)
     return failure("'{}' has no address: {}.", host, ::gai_strerror(error));
@@ -264,7 +258,7 @@ Result<Descriptor> connect_to_inviter(const std::string& host, std::uint16_t por
   for (const addrinfo* one = list; one != nullptr; one = one->ai_next) {
     Descriptor socket(::socket(one->ai_family, one->ai_socktype | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     if (::connect(socket.number(), one->ai_addr, one->ai_addrlen) != 0 && errno != EINPROGRESS) {
-      reason = system_text();
+      reason = std::strerror(errno);
       continue;
     }
     if (!wait_for(socket.number(), POLLOUT, kHandshakeTimeout)) continue;
@@ -275,9 +269,10 @@ Result<Descriptor> connect_to_inviter(const std::string& host, std::uint16_t por
     reason = std::strerror(error);
   }
   return failure(
-      "No connection to {}: {}. Is the command that showed the code waiting there, and does a "
+      "No connection to {}, port {}: {}. Is the command that showed the code waiting there, and "
+      "does a "
       "firewall let the port through?",
-      place, reason);
+      host, port, reason);
 }
 
 }  // namespace tandemq

@@ -6,7 +6,6 @@
 #include "replication/follower_key.hpp"
 #include "replication/peer_link.hpp"
 
-#include <optional>
 #include <utility>
 
 #include <asio/io_context.hpp>

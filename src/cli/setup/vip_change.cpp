@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::string_view kVipKey = "\nvip.address = ";
 constexpr const char* kEditByHand =
-    " Set vip.address by hand, and see 'tandemqctl keepalived-config --help'.";
+    "Set vip.address by hand, and see 'tandemqctl keepalived-config --help'.";
 
 struct TextRange {
   std::size_t begin = 0;
@@ -27,7 +27,7 @@ struct TextRange {
 Result<TextRange> vip_value_in(const std::string& pair_conf) {
   const std::size_t key = pair_conf.find(kVipKey);
   if (key == std::string::npos)
-    return failure(std::string("50-pair.conf has no line 'vip.address = ...'.") + kEditByHand);
+    return failure("50-pair.conf has no line 'vip.address = ...'. {}", kEditByHand);
   const std::size_t begin = key + kVipKey.size();
   return TextRange{begin, std::min(pair_conf.find('\n', begin), pair_conf.size()) - begin};
 }
@@ -58,8 +58,7 @@ Result<std::string> with_own_prefix(const std::string& address, const std::strin
   const std::string bare = without_prefix(address);
   const doctor::KeepalivedFile file = doctor::read_keepalived_file(keepalived_conf);
   if (file.instances.size() != 1)
-    return failure(std::string("keepalived.conf does not have exactly one instance.") +
-                   kEditByHand);
+    return failure("keepalived.conf does not have exactly one instance. {}", kEditByHand);
   const std::string& interface = file.instances.front().interface;
   for (const NetworkAddress& own : here) {
     if (own.interface != interface || !same_network(own.address, bare, own.prefix)) continue;
@@ -90,8 +89,7 @@ Result<NodeFiles> with_vip(const NodeFiles& files, const std::string& address,
   if (vip_line_in(files.keepalived_conf, address)) return next;
   const auto beside = vip_line_in(files.keepalived_conf, other_vip_of_family(before, address));
   if (!beside)
-    return failure(std::string("keepalived.conf has no virtual address of this family.") +
-                   kEditByHand);
+    return failure("keepalived.conf has no virtual address of this family. {}", kEditByHand);
   const std::string line = files.keepalived_conf.substr(beside->begin, beside->size);
   next.keepalived_conf.insert(
       beside->begin + beside->size,

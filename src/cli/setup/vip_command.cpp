@@ -6,8 +6,6 @@
 #include "cli/setup/vip_change.hpp"
 #include "config/vip_addresses.hpp"
 
-#include <algorithm>
-
 #include <fmt/core.h>
 
 namespace tandemq {
@@ -18,8 +16,7 @@ Result<void> check_free(const std::string& address, const std::vector<Json>& on_
                         const std::vector<NetworkAddress>& here) {
   for (const Json& row : on_primary)
     if (lists_vip(text_of(row, "address"), address)) return {};  // The other node came first.
-  const auto is_it = [&](const NetworkAddress& own) { return same_address(own.address, address); };
-  if (std::ranges::none_of(here, is_it) && !is_address_taken(address)) return {};
+  if (!is_among(here, address) && !is_address_taken(address)) return {};
   return failure("A machine already has the address {}.", address);
 }
 
