@@ -14,7 +14,7 @@ namespace tandemq::failover {
 
 // A node's faults that are not in its Facts. Each text is a clause; empty: there is no such fault.
 struct LocalFaults {
-  std::string listeners;    // See ListenerTrial.
+  std::string listeners;    // See ListenerProbe.
   std::string keepalived;   // See KeepalivedWatch.
   bool take_fails = false;  // See VirtualIp.
   bool lacks_vip = false;   // The peer's vip.address has an address that this node's has not.

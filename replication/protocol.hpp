@@ -226,7 +226,7 @@ struct ConsoleUpdate {
   bool operator==(const ConsoleUpdate&) const = default;
 };
 
-// Whether a standby reaches the other sites of the bridges, see pair/bridge_reach.hpp. In no log
+// Whether a standby reaches the other sites of the bridges, see pair/bridge_probe.hpp. In no log
 // either.
 struct BridgeProbes {
   struct Step {

@@ -31,7 +31,7 @@ AdminService::AdminService(AdminParts parts, AdminSocket& socket)
       console_(
           parts_.io, parts_.clock, config_,
           [this] {
-            if (parts_.pair != nullptr) parts_.pair->renew_about();
+            if (parts_.pair != nullptr) parts_.pair->resend_status();
           },
           [this] { return parts_.pair != nullptr && parts_.pair->status().peer.connected; }) {}
 

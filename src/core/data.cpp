@@ -161,7 +161,7 @@ class Opener {
     {
       auto fresh = RocksStore::open(options_of("store.new"));
       if (!fresh) return tl::unexpected(std::move(fresh.error()));
-      write_whole(**fresh, *data.state, recovery.position);
+      write_full_state(**fresh, *data.state, recovery.position);
     }
     data.store.reset();
     fs::rename(directory("store"), aside + "/store", error);
@@ -435,7 +435,7 @@ Result<void> save_bridge_file(Data& data, const std::string& directory, const st
 
 Result<void> end_restore(Data& data, const std::string& directory) {
   if (!data.restored) return {};
-  auto done = forget_restored(directory);
+  auto done = clear_restored_mark(directory);
   if (done) data.restored = false;
   return done;
 }

@@ -24,7 +24,7 @@ class Page {
   Page(const State& state, const ExportScope& scope, ExportCursor& cursor)
       : state_(state), scope_(scope), cursor_(cursor) {}
 
-  std::vector<ExportedLine> take();
+  std::vector<ExportedLine> fill();
 
  private:
   [[nodiscard]] bool has_room() const {
@@ -34,14 +34,14 @@ class Page {
     lines_.push_back({std::move(line), std::move(message)});
     bytes_ += size;
   }
-  void take_stage();
-  void take_next_session();
-  void take_session(const Session& session);
-  void take_filters(const Session& session);
-  void take_deliveries(const Session& session);
-  void take_delivery(const Session& session, const Delivery& delivery);
-  void take_retained();
-  void take_wills();
+  void fill_stage();
+  void add_next_session();
+  void add_session(const Session& session);
+  void add_filters(const Session& session);
+  void add_deliveries(const Session& session);
+  void add_delivery(const Session& session, const Delivery& delivery);
+  void add_retained();
+  void add_wills();
 
   const State& state_;
   const ExportScope& scope_;
@@ -51,33 +51,33 @@ class Page {
   std::size_t visits_ = 0;
 };
 
-std::vector<ExportedLine> Page::take() {
+std::vector<ExportedLine> Page::fill() {
   if (cursor_.stage == Stage::sessions && !scope_.sessions) cursor_.stage = Stage::retained;
-  while (cursor_.stage != Stage::done && has_room()) take_stage();
+  while (cursor_.stage != Stage::done && has_room()) fill_stage();
   return std::move(lines_);
 }
 
-void Page::take_stage() {
+void Page::fill_stage() {
   const bool all = scope_.client.empty();
   switch (cursor_.stage) {
     case Stage::sessions:
-      take_next_session();
+      add_next_session();
       if (cursor_.slot >= state_.session_slots())
         cursor_.stage = scope_.retained && all ? Stage::retained : Stage::wills;
       break;
     case Stage::retained:
-      take_retained();
+      add_retained();
       if (cursor_.topic.done) cursor_.stage = scope_.sessions ? Stage::wills : Stage::done;
       break;
     case Stage::wills:
-      take_wills();
+      add_wills();
       break;
     case Stage::done:
       break;
   }
 }
 
-void Page::take_next_session() {
+void Page::add_next_session() {
   if (!scope_.client.empty()) {
     const Session* session = state_.find_session(scope_.client);
     cursor_.slot = session == nullptr ? static_cast<std::uint32_t>(state_.session_slots())
@@ -88,9 +88,9 @@ void Page::take_next_session() {
   if (session != nullptr && session->persistent) {
     const bool begun =
         cursor_.client == session->client_id && cursor_.opened_at == session->opened_at;
-    if (!begun) take_session(*session);
-    if (!cursor_.has_filters) take_filters(*session);
-    if (cursor_.has_filters) take_deliveries(*session);
+    if (!begun) add_session(*session);
+    if (!cursor_.has_filters) add_filters(*session);
+    if (cursor_.has_filters) add_deliveries(*session);
     if (!has_room()) return;  // Perhaps it has more.
   }
   cursor_.client.clear();
@@ -98,10 +98,10 @@ void Page::take_next_session() {
   if (!scope_.client.empty()) cursor_.slot = static_cast<std::uint32_t>(state_.session_slots());
 }
 
-void Page::take_session(const Session& session) {
+void Page::add_session(const Session& session) {
   cursor_.client = session.client_id;
   cursor_.opened_at = session.opened_at;
-  cursor_.has_filters = cursor_.waits = false;
+  cursor_.has_filters = cursor_.has_queued = false;
   cursor_.sequence = 0;
   cursor_.after.clear();
   SessionLine line{session.client_id, session.user_name,    session.expiry_s,
@@ -113,7 +113,7 @@ void Page::take_session(const Session& session) {
   put(std::move(line));
 }
 
-void Page::take_filters(const Session& session) {
+void Page::add_filters(const Session& session) {
   auto filter = session.filters.upper_bound(cursor_.after);
   for (; filter != session.filters.end() && has_room(); ++filter) {
     const Subscription* subscription = state_.subscriptions().find(*filter, session.id);
@@ -128,33 +128,33 @@ void Page::take_filters(const Session& session) {
   if (cursor_.has_filters) cursor_.after.clear();
 }
 
-void Page::take_deliveries(const Session& session) {
+void Page::add_deliveries(const Session& session) {
   const Outgoing& outgoing = session.outgoing;
   for (std::size_t i = outgoing.first_from(cursor_.sequence); i < outgoing.size() && has_room();
        ++i) {
     const Delivery delivery = outgoing[i];
-    take_delivery(session, delivery);
+    add_delivery(session, delivery);
     cursor_.sequence = delivery.sequence + 1;
   }
 }
 
-void Page::take_delivery(const Session& session, const Delivery& delivery) {
-  cursor_.waits = cursor_.waits || delivery.phase == DeliveryPhase::queued;
+void Page::add_delivery(const Session& session, const Delivery& delivery) {
+  cursor_.has_queued = cursor_.has_queued || delivery.phase == DeliveryPhase::queued;
   QueuedLine line;
   line.client = session.client_id;
   line.message = delivery.message_id();
   line.qos = delivery.qos;
   line.retain = delivery.retain;
   line.released = delivery.phase == DeliveryPhase::released;
-  if (line.released && cursor_.waits) return;  // Its receiver has it.
-  if (!cursor_.waits) line.packet_id = delivery.packet_id;
+  if (line.released && cursor_.has_queued) return;  // Its receiver has it.
+  if (!cursor_.has_queued) line.packet_id = delivery.packet_id;
   if (delivery.subscription_ids) line.identifiers = *delivery.subscription_ids;
   line.share = delivery.share;
   const std::size_t size = line.released ? 0 : delivery.size();
   put(std::move(line), delivery.message(), size);
 }
 
-void Page::take_retained() {
+void Page::add_retained() {
   std::vector<TopicTree::Found> found;
   state_.retained_topics().walk(cursor_.topic, kPageLines / 10, found);
   visits_ += kPageLines / 10;
@@ -164,7 +164,7 @@ void Page::take_retained() {
   }
 }
 
-void Page::take_wills() {
+void Page::add_wills() {
   const auto& wills = state_.wills();
   const bool one = !scope_.client.empty();
   auto will = one ? wills.find(scope_.client) : wills.upper_bound(cursor_.after);
@@ -180,10 +180,10 @@ void Page::take_wills() {
 
 std::vector<ExportedLine> export_page(const State& state, const ExportScope& scope,
                                       ExportCursor& cursor) {
-  return Page(state, scope, cursor).take();
+  return Page(state, scope, cursor).fill();
 }
 
-std::vector<MessageId> ExportText::wanted(const std::vector<ExportedLine>& page) const {
+std::vector<MessageId> ExportText::missing_bodies(const std::vector<ExportedLine>& page) const {
   std::vector<MessageId> ids;
   for (const ExportedLine& exported : page) {
     const MessageId id = message_named_by(exported.line);

@@ -30,7 +30,7 @@ struct ExportCursor {
   std::string client;          // It has been begun; empty: not yet.
   Instant opened_at;           // The same client may have another session by now.
   bool has_filters = false;    // All of its subscriptions are written.
-  bool waits = false;          // A delivery of it is written that waits.
+  bool has_queued = false;     // A delivery of it is written that waits.
   std::uint64_t sequence = 0;  // Of its next delivery.
   std::string after;           // The last filter of it, or the client id of the last will.
   TopicCursor topic;
@@ -48,7 +48,7 @@ std::vector<ExportedLine> export_page(const State& state, const ExportScope& sco
 class ExportText {
  public:
   // What has to be read from the disk for this page.
-  [[nodiscard]] std::vector<MessageId> wanted(const std::vector<ExportedLine>& page) const;
+  [[nodiscard]] std::vector<MessageId> missing_bodies(const std::vector<ExportedLine>& page) const;
   // The lines of the page, each message once and before the first line that names it.
   std::vector<Line> lines(std::vector<ExportedLine> page, const std::vector<MessageRef>& bodies);
   // Deliveries whose message was gone when it was to be read.

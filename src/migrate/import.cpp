@@ -29,7 +29,7 @@ bool is_connected(const Step& step, const Session& session) {
 }
 
 // Why these settings do not grant the subscription; empty if they do.
-std::string objection_to(const Step& step, const Session& session, const SubscriptionLine& line) {
+std::string rejection_of(const Step& step, const Session& session, const SubscriptionLine& line) {
   const LimitsConfig& limits = step.context.policy.config.limits;
   const auto shared = split_shared(line.filter);
   const std::string_view inner = shared ? shared->filter : std::string_view(line.filter);
@@ -40,7 +40,7 @@ std::string objection_to(const Step& step, const Session& session, const Subscri
   return {};
 }
 
-std::string objection_to(const Step& step, const Session& session, const QueuedLine& line) {
+std::string rejection_of(const Step& step, const Session& session, const QueuedLine& line) {
   const Outgoing& outgoing = session.outgoing;
   if (static_cast<std::uint8_t>(line.qos) > step.context.policy.config.limits.max_qos)
     return "mqtt.max_qos does not allow its QoS.";
@@ -54,11 +54,11 @@ std::string objection_to(const Step& step, const Session& session, const QueuedL
 }
 
 bool has_newer(const Step& step, const Message& retained) {
-  const MessageRef here = step.state.find_retained(retained.topic);
-  return here && here->published_at > retained.published_at;
+  const MessageRef existing = step.state.find_retained(retained.topic);
+  return existing && existing->published_at > retained.published_at;
 }
 
-std::string objection_to(const Step& step, const Message& message) {
+std::string rejection_of(const Step& step, const Message& message) {
   const Config& config = step.context.policy.config;
   if (!config.mqtt.retain_available) return "mqtt.retain_available is off.";
   if (message.payload.empty()) return "An empty message cannot be a retained one.";
@@ -71,7 +71,7 @@ std::string objection_to(const Step& step, const Message& message) {
 }
 
 // A delivery that its receiver has already needs no message, but has to have had one.
-void put_released(Step& step, Queued queued) {
+void add_released(Step& step, Queued queued) {
   Message message;
   message.id = step.state.next_message_id();
   message.qos = mqtt::QoS::exactly_once;
@@ -84,19 +84,20 @@ void put_released(Step& step, Queued queued) {
 
 }  // namespace
 
-Result<ImportReport> Importer::take(Step& step, const std::vector<Line>& page) {
+Result<ImportReport> Importer::apply(Step& step, const std::vector<Line>& page) {
   if (step.context.backpressure.disk_low) return failure("The disk of the broker is nearly full.");
   ImportReport report;
   for (std::size_t i = 0; i < page.size(); ++i) {
-    const auto taken = std::visit([&](const auto& line) { return take_line(step, line); }, page[i]);
-    if (!taken) {
-      report.refused.push_back({i, taken.error().text});
-    } else if (*taken == Taken::expired) {
+    const auto outcome =
+        std::visit([&](const auto& line) { return import_line(step, line); }, page[i]);
+    if (!outcome) {
+      report.refused.push_back({i, outcome.error().text});
+    } else if (*outcome == Outcome::expired) {
       ++report.expired;
-    } else if (*taken == Taken::kept) {
+    } else if (*outcome == Outcome::kept) {
       ++report.kept;
     } else {
-      ++report.taken[page[i].index()];
+      ++report.imported[page[i].index()];
     }
   }
   return report;
@@ -104,15 +105,15 @@ Result<ImportReport> Importer::take(Step& step, const std::vector<Line>& page) {
 
 // What follows has ids of its own. Sessions of an imported file were opened when it was written, so
 // a second import of it is noticed and repeats no message.
-Result<Importer::Taken> Importer::take_line(Step& step, const HeaderLine& line) {
+Result<Importer::Outcome> Importer::import_line(Step& step, const HeaderLine& line) {
   messages_.clear();
-  kept_.clear();
-  kept_bytes_ = 0;
-  if (here_ == SessionHere::merge)
+  cached_.clear();
+  cached_bytes_ = 0;
+  if (on_existing_ == ExistingSession::merge)
     step.state.for_each_session([&](const Session& session) {
       imported_before_ = imported_before_ || session.opened_at == line.exported_at;
     });
-  return Taken::yes;
+  return Outcome::imported;
 }
 
 bool Importer::is_imported(const Session& session) const {
@@ -125,31 +126,32 @@ bool Importer::is_merged(const Step& step, const Session& session) const {
 }
 
 // A session that ends with its connection has ended the old one.
-Importer::Taken Importer::merge(const Session& session) {
-  if (imported_before_ || !session.persistent || is_imported(session)) return Taken::kept;
+Importer::Outcome Importer::merge(const Session& session) {
+  if (imported_before_ || !session.persistent || is_imported(session)) return Outcome::kept;
   sessions_[session.id] = session.opened_at;
   merged_.insert(session.id);
-  return Taken::yes;
+  return Outcome::imported;
 }
 
-Result<void> Importer::make_room(Step& step, const SessionLine& line) {
+Result<void> Importer::remove_existing(Step& step, const SessionLine& line) {
   const Session* session = step.state.find_session(line.client);
   if (session == nullptr) return {};
   if (is_connected(step, *session))
     return failure(client_of(line.client) + std::string(kConnected));
   if (is_imported(*session)) return failure(client_of(line.client) + " has two session lines.");
-  if (here_ != SessionHere::replace)
+  if (on_existing_ != ExistingSession::replace)
     return failure("{} has a session here.{}", client_of(line.client), kReplace);
   end_session_at_once(step, session->id, DropReason::session_ended);
   return {};
 }
 
-Result<Importer::Taken> Importer::take_line(Step& step, const SessionLine& line) {
+Result<Importer::Outcome> Importer::import_line(Step& step, const SessionLine& line) {
   if (line.expiry_s == 0)
     return failure("The session of {} ends with its connection.", tandemq::in_quotes(line.client));
-  const Session* here = step.state.find_session(line.client);
-  if (here != nullptr && here_ == SessionHere::merge) return merge(*here);
-  if (auto made = make_room(step, line); !made) return tl::unexpected(std::move(made.error()));
+  const Session* existing = step.state.find_session(line.client);
+  if (existing != nullptr && on_existing_ == ExistingSession::merge) return merge(*existing);
+  if (auto made = remove_existing(step, line); !made)
+    return tl::unexpected(std::move(made.error()));
   const SessionId id = step.state.free_session_id();
   // The log cannot hold a time before 1 ms: the standby would read another one.
   const bool has_time = !line.opened_at.is_never() && line.opened_at.ms > 0;
@@ -162,37 +164,37 @@ Result<Importer::Taken> Importer::take_line(Step& step, const SessionLine& line)
   step.apply(SessionSuspended{id, expiry_s, step.now});
   step.watch(step.state.session(id)->expires_at(), {Due::Kind::session, index(id), {}});
   sessions_[id] = opened_at;
-  return Taken::yes;
+  return Outcome::imported;
 }
 
 Result<const Session*> Importer::session_of(const Step& step, std::string_view client) const {
   const Session* session = step.state.find_session(client);
   if (session == nullptr)
     return failure(client_of(client) + " has no session; its line stands before what names it.");
-  if (here_ == SessionHere::merge) return is_imported(*session) ? session : nullptr;
+  if (on_existing_ == ExistingSession::merge) return is_imported(*session) ? session : nullptr;
   if (is_connected(step, *session)) return failure(client_of(client) + std::string(kConnected));
   if (!is_imported(*session))
     return failure(client_of(client) + " has a session here that is not of this import.");
   return session;
 }
 
-Result<Importer::Taken> Importer::take_line(Step& step, const SubscriptionLine& line) {
+Result<Importer::Outcome> Importer::import_line(Step& step, const SubscriptionLine& line) {
   const auto session = session_of(step, line.client);
   if (!session) return tl::unexpected(session.error());
   if (*session == nullptr ||
       (merged_.contains((*session)->id) && (*session)->filters.contains(line.filter)))
-    return Taken::kept;
-  const std::string objection = objection_to(step, **session, line);
-  if (!objection.empty()) return failure(objection);
+    return Outcome::kept;
+  const std::string rejection = rejection_of(step, **session, line);
+  if (!rejection.empty()) return failure(rejection);
   SubscriptionOptions options = line.options;
   options.qos = std::min(options.qos, step.context.policy.config.limits.max_qos);
   step.apply(Subscribed{(*session)->id, line.filter, encode_options(options), line.identifier});
   if (line.retained_from && !is_shared(line.filter))
     step.apply(RetainedProgress{(*session)->id, line.filter, *line.retained_from, false});
-  return Taken::yes;
+  return Outcome::imported;
 }
 
-Result<Importer::Taken> Importer::take_line(Step& step, const MessageLine& line) {
+Result<Importer::Outcome> Importer::import_line(Step& step, const MessageLine& line) {
   const std::string& topic = line.message->topic;
   if (!is_valid_name(topic, {step.context.policy.config.limits.max_topic_levels, UINT16_MAX}))
     return failure("The topic has more levels than limits.max_topic_levels.");
@@ -200,29 +202,29 @@ Result<Importer::Taken> Importer::take_line(Step& step, const MessageLine& line)
     return failure(std::string(kReservedTopicError) + ".");
   if (messages_.contains(line.message->id))
     return failure("The message {} has two lines.", number(line.message->id));
-  keep(line.message);
-  return Taken::yes;
+  cache(line.message);
+  return Outcome::imported;
 }
 
-void Importer::keep(const MessageRef& message) {
+void Importer::cache(const MessageRef& message) {
   messages_[message->id] = {MessageId::none, message->expires_at, message->size(), message};
-  kept_.push_back(message->id);
-  kept_bytes_ += message->size();
-  while (kept_bytes_ > kKeptBytes && kept_.size() > 1) {
-    const auto oldest = messages_.find(kept_.front());
-    kept_bytes_ -= oldest->second.body->size();
+  cached_.push_back(message->id);
+  cached_bytes_ += message->size();
+  while (cached_bytes_ > kCachedBytesMax && cached_.size() > 1) {
+    const auto oldest = messages_.find(cached_.front());
+    cached_bytes_ -= oldest->second.body->size();
     oldest->second.body.reset();
-    kept_.pop_front();
+    cached_.pop_front();
   }
 }
 
-Result<Importer::Known*> Importer::find(MessageId id) {
+Result<Importer::KnownMessage*> Importer::find(MessageId id) {
   const auto found = messages_.find(id);
   if (found != messages_.end()) return &found->second;
   return failure("The message {} has no line before this one, or it was refused.", number(id));
 }
 
-Result<MessageId> Importer::store(Step& step, Known& known, bool with_body) {
+Result<MessageId> Importer::store(Step& step, KnownMessage& known, bool with_body) {
   if (with_body ? step.state.body(known.stored) != nullptr : step.state.holds(known.stored))
     return known.stored;
   // It is new, or all its receivers have acknowledged it since.
@@ -234,24 +236,25 @@ Result<MessageId> Importer::store(Step& step, Known& known, bool with_body) {
   return known.stored;
 }
 
-std::string Importer::limit_reached(const Step& step, const Session& session, const Known& known) {
+std::string Importer::limit_reached(const Step& step, const Session& session,
+                                    const KnownMessage& known) {
   if (!is_full(step.context, session, known.size)) return {};
   return fmt::format(
       "The queue of {} is full, see limits.max_queued_messages and limits.max_queued_bytes.",
       tandemq::in_quotes(session.client_id));
 }
 
-Result<Importer::Taken> Importer::take_line(Step& step, const QueuedLine& of_file) {
-  const auto session = session_of(step, of_file.client);
+Result<Importer::Outcome> Importer::import_line(Step& step, const QueuedLine& original) {
+  const auto session = session_of(step, original.client);
   if (!session) return tl::unexpected(session.error());
-  if (*session == nullptr) return Taken::kept;
-  QueuedLine line = of_file;
-  if (here_ == SessionHere::merge && is_merged(step, **session)) {
-    if (line.released) return Taken::kept;
+  if (*session == nullptr) return Outcome::kept;
+  QueuedLine line = original;
+  if (on_existing_ == ExistingSession::merge && is_merged(step, **session)) {
+    if (line.released) return Outcome::kept;
     line.packet_id = 0;
   }
-  if (std::string objection = objection_to(step, **session, line); !objection.empty())
-    return failure(std::move(objection));
+  if (std::string rejection = rejection_of(step, **session, line); !rejection.empty())
+    return failure(std::move(rejection));
   Queued queued;
   queued.session = (*session)->id;
   queued.sequence = (*session)->outgoing.next_sequence();
@@ -261,12 +264,12 @@ Result<Importer::Taken> Importer::take_line(Step& step, const QueuedLine& of_fil
   queued.share = line.share;
   queued.subscription_ids = line.identifiers;
   if (line.released) {
-    put_released(step, std::move(queued));
-    return Taken::yes;
+    add_released(step, std::move(queued));
+    return Outcome::imported;
   }
   const auto known = find(line.message);
   if (!known) return tl::unexpected(known.error());
-  if (line.packet_id == 0 && (*known)->expires_at <= step.now) return Taken::expired;
+  if (line.packet_id == 0 && (*known)->expires_at <= step.now) return Outcome::expired;
   if (std::string full = limit_reached(step, **session, **known);
       line.packet_id == 0 && !full.empty())
     return failure(std::move(full));
@@ -277,39 +280,39 @@ Result<Importer::Taken> Importer::take_line(Step& step, const QueuedLine& of_fil
   if (Connection* connection = step.context.clients.connections.of((*session)->id);
       connection != nullptr)
     pump(step, *connection);
-  return Taken::yes;
+  return Outcome::imported;
 }
 
-Result<Importer::Taken> Importer::take_line(Step& step, const RetainedLine& line) {
+Result<Importer::Outcome> Importer::import_line(Step& step, const RetainedLine& line) {
   const auto known = find(line.message);
   if (!known) return tl::unexpected(known.error());
-  if ((*known)->expires_at <= step.now) return Taken::expired;
+  if ((*known)->expires_at <= step.now) return Outcome::expired;
   const MessageRef body = (*known)->body ? (*known)->body : step.state.body((*known)->stored);
   if (body) {
-    if (here_ == SessionHere::merge && has_newer(step, *body)) return Taken::kept;
-    std::string objection = objection_to(step, *body);
-    if (!objection.empty()) return failure(std::move(objection));
+    if (on_existing_ == ExistingSession::merge && has_newer(step, *body)) return Outcome::kept;
+    std::string rejection = rejection_of(step, *body);
+    if (!rejection.empty()) return failure(std::move(rejection));
   }
   const auto stored = store(step, **known, true);
   if (!stored) return tl::unexpected(stored.error());
   step.apply(RetainedSet{*stored});
   const MessageRef retained = step.state.body(*stored);
   step.watch(retained->expires_at, {Due::Kind::retained, 0, retained->topic});
-  return Taken::yes;
+  return Outcome::imported;
 }
 
-Result<Importer::Taken> Importer::take_line(Step& step, const WillLine& line) {
+Result<Importer::Outcome> Importer::import_line(Step& step, const WillLine& line) {
   const std::string& client = line.will.client_id;
   const Session* session = step.state.find_session(client);
-  if (here_ == SessionHere::merge &&
+  if (on_existing_ == ExistingSession::merge &&
       (step.state.wills().contains(client) ||
        (session != nullptr && (!is_imported(*session) || is_merged(step, *session)))))
-    return Taken::kept;
+    return Outcome::kept;
   if (session != nullptr && is_connected(step, *session))
     return failure(client_of(client) + std::string(kConnected));
   if (session != nullptr && !is_imported(*session))
     return failure(client_of(client) + " has a session here that is not of this import.");
-  if (step.state.wills().contains(client) && here_ != SessionHere::replace)
+  if (step.state.wills().contains(client) && on_existing_ != ExistingSession::replace)
     return failure("{} has a will here.{}", client_of(client), kReplace);
   mqtt::Will will;
   will.topic = line.will.message->topic;
@@ -324,7 +327,7 @@ Result<Importer::Taken> Importer::take_line(Step& step, const WillLine& line) {
   // Connected clients have lost the connection now, as after a crash.
   const Instant delayed = session != nullptr ? step.now + Seconds(line.will.delay_s) : step.now;
   schedule_will(step, client, line.at.is_never() ? delayed : line.at);
-  return Taken::yes;
+  return Outcome::imported;
 }
 
 }  // namespace tandemq

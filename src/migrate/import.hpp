@@ -1,7 +1,7 @@
 // Import: loads lines (migrate/line.hpp) into a running broker. Every change goes through
 // Step::apply, so it is in the log and on the standby before it is answered. An imported session
 // waits for its client, and its expiry counts from the import. Lines that cannot be imported are
-// refused individually. SessionHere selects what happens to a session that this import did not
+// refused individually. ExistingSession selects what happens to a session that this import did not
 // create.
 // An Importer is for one import. Core thread.
 #pragma once
@@ -28,11 +28,11 @@ inline constexpr std::size_t kImportPageBytes = 1'000'000;  // Unless a line alo
 
 struct RefusedLine {
   std::size_t line = 0;  // Of the page, from 0.
-  std::string why;       // A sentence.
+  std::string reason;    // A sentence.
 };
 
 // What happens to a session that exists already when a line describes one of the same client.
-enum class SessionHere : std::uint8_t {
+enum class ExistingSession : std::uint8_t {
   keep,     // It is not touched; the lines of its client are refused.
   replace,  // If its client is away, the imported session takes its place.
   // It gets the subscriptions and messages that it lacks, also while its client is connected. For a
@@ -42,7 +42,7 @@ enum class SessionHere : std::uint8_t {
 };
 
 struct ImportReport {
-  std::array<std::uint64_t, std::variant_size_v<Line>> taken{};  // By Line::index().
+  std::array<std::uint64_t, std::variant_size_v<Line>> imported{};  // By Line::index().
   std::uint64_t kept = 0;     // Lines for which the broker has something newer; merge only.
   std::uint64_t expired = 0;  // Messages whose Message Expiry Interval has run out meanwhile.
   std::vector<RefusedLine> refused;
@@ -50,53 +50,53 @@ struct ImportReport {
 
 class Importer {
  public:
-  explicit Importer(SessionHere here) : here_(here) {}
+  explicit Importer(ExistingSession existing) : on_existing_(existing) {}
 
   // The error says why nothing of the page was taken.
-  Result<ImportReport> take(Step& step, const std::vector<Line>& page);
+  Result<ImportReport> apply(Step& step, const std::vector<Line>& page);
 
  private:
   // Bodies stay for lines that name them later, as many as fit into this.
-  static constexpr std::uint64_t kKeptBytes = 64'000'000;
+  static constexpr std::uint64_t kCachedBytesMax = 64'000'000;
 
-  enum class Taken : std::uint8_t { yes, expired, kept };
-  struct Known {
+  enum class Outcome : std::uint8_t { imported, expired, kept };
+  struct KnownMessage {
     MessageId stored = MessageId::none;  // Its id here; none until a line names it.
     Instant expires_at = Instant::never();
     std::size_t size = 0;
     MessageRef body;  // Null if it is not kept any more.
   };
 
-  Result<Taken> take_line(Step& step, const HeaderLine& line);
-  Result<Taken> take_line(Step& step, const SessionLine& line);
-  Result<Taken> take_line(Step& step, const SubscriptionLine& line);
-  Result<Taken> take_line(Step& step, const MessageLine& line);
-  Result<Taken> take_line(Step& step, const QueuedLine& line);
-  Result<Taken> take_line(Step& step, const RetainedLine& line);
-  Result<Taken> take_line(Step& step, const WillLine& line);
+  Result<Outcome> import_line(Step& step, const HeaderLine& line);
+  Result<Outcome> import_line(Step& step, const SessionLine& line);
+  Result<Outcome> import_line(Step& step, const SubscriptionLine& line);
+  Result<Outcome> import_line(Step& step, const MessageLine& line);
+  Result<Outcome> import_line(Step& step, const QueuedLine& line);
+  Result<Outcome> import_line(Step& step, const RetainedLine& line);
+  Result<Outcome> import_line(Step& step, const WillLine& line);
 
-  Result<void> make_room(Step& step, const SessionLine& line);
-  Taken merge(const Session& session);
+  Result<void> remove_existing(Step& step, const SessionLine& line);
+  Outcome merge(const Session& session);
   // Null: what the client has here stays as it is; merge only.
   Result<const Session*> session_of(const Step& step, std::string_view client) const;
   [[nodiscard]] bool is_imported(const Session& session) const;
   // Whether the client has begun this session here, and so knows nothing of old packet ids.
   [[nodiscard]] bool is_merged(const Step& step, const Session& session) const;
-  void keep(const MessageRef& message);
-  Result<Known*> find(MessageId id);
+  void cache(const MessageRef& message);
+  Result<KnownMessage*> find(MessageId id);
   // Why the message cannot wait for the session; empty if it can.
   [[nodiscard]] static std::string limit_reached(const Step& step, const Session& session,
-                                                 const Known& known);
+                                                 const KnownMessage& known);
   // What the log knows of the message, stored now if this is its first mention.
-  Result<MessageId> store(Step& step, Known& known, bool with_body);
+  Result<MessageId> store(Step& step, KnownMessage& known, bool with_body);
 
-  SessionHere here_;
-  bool imported_before_ = false;                     // A session of the same file is here.
-  std::unordered_map<SessionId, Instant> sessions_;  // Of this import; when each was opened.
-  std::unordered_set<SessionId> merged_;             // Those of them that were here before.
-  std::unordered_map<MessageId, Known> messages_;    // By the id of the lines.
-  std::deque<MessageId> kept_;                       // Those whose body is kept, oldest first.
-  std::uint64_t kept_bytes_ = 0;
+  ExistingSession on_existing_;
+  bool imported_before_ = false;                          // A session of the same file is here.
+  std::unordered_map<SessionId, Instant> sessions_;       // Of this import; when each was opened.
+  std::unordered_set<SessionId> merged_;                  // Those of them that were here before.
+  std::unordered_map<MessageId, KnownMessage> messages_;  // By the id of the lines.
+  std::deque<MessageId> cached_;                          // Those whose body is kept, oldest first.
+  std::uint64_t cached_bytes_ = 0;
 };
 
 }  // namespace tandemq

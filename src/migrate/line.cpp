@@ -31,7 +31,7 @@ void put_content(Json& json, const Message& message) {
   put_properties(json, message.forwarded);
 }
 
-void take_content(LineFields& fields, Message& message) {
+void read_content(LineFields& fields, Message& message) {
   message.topic = fields.topic("topic");
   message.payload = fields.bytes("payload");
   message.qos = fields.qos();
@@ -39,7 +39,7 @@ void take_content(LineFields& fields, Message& message) {
   message.forwarded = fields.properties();
 }
 
-MessageId take_id(LineFields& fields, std::string_view key, std::uint64_t min,
+MessageId read_id(LineFields& fields, std::string_view key, std::uint64_t min,
                   std::optional<std::uint64_t> fallback = std::nullopt) {
   return static_cast<MessageId>(fields.number(key, min, kIdMax, fallback));
 }
@@ -50,7 +50,7 @@ Json json_of(const HeaderLine& line) {
   return json;
 }
 
-Line header_of(LineFields& fields) {
+Line parse_header_line(LineFields& fields) {
   HeaderLine line;
   line.format = static_cast<std::uint32_t>(fields.number("format", kLineFormat, kLineFormat));
   line.source = fields.name("source");
@@ -72,7 +72,7 @@ Json json_of(const SessionLine& line) {
   return json;
 }
 
-Line session_of(LineFields& fields) {
+Line parse_session_line(LineFields& fields) {
   SessionLine line;
   line.client = fields.text("client");
   line.user = fields.name("user");
@@ -105,7 +105,7 @@ Json json_of(const SubscriptionLine& line) {
   return json;
 }
 
-Line subscription_of(LineFields& fields) {
+Line parse_subscription_line(LineFields& fields) {
   SubscriptionLine line;
   line.client = fields.text("client");
   line.filter = fields.filter("filter");
@@ -128,10 +128,10 @@ Json json_of(const MessageLine& line) {
   return json;
 }
 
-Line message_of(LineFields& fields) {
+Line parse_message_line(LineFields& fields) {
   Message message;
-  message.id = take_id(fields, "id", 1);
-  take_content(fields, message);
+  message.id = read_id(fields, "id", 1);
+  read_content(fields, message);
   message.published_at = fields.time("published_at");
   message.expires_at = fields.time("expires_at");
   message.publisher = fields.name("publisher");
@@ -150,10 +150,10 @@ Json json_of(const QueuedLine& line) {
   return json;
 }
 
-Line queued_of(LineFields& fields) {
+Line parse_queued_line(LineFields& fields) {
   QueuedLine line;
   line.client = fields.text("client");
-  line.message = take_id(fields, "message", 1, 0);
+  line.message = read_id(fields, "message", 1, 0);
   line.qos = fields.qos();
   line.retain = fields.flag("retain");
   line.packet_id = static_cast<std::uint16_t>(fields.number("packet_id", 0, UINT16_MAX, 0));
@@ -172,8 +172,8 @@ Json json_of(const RetainedLine& line) {
   return {{"type", "retained"}, {"message", number(line.message)}};
 }
 
-Line retained_of(LineFields& fields) {
-  return RetainedLine{take_id(fields, "message", 1)};
+Line parse_retained_line(LineFields& fields) {
+  return RetainedLine{read_id(fields, "message", 1)};
 }
 
 Json json_of(const WillLine& line) {
@@ -187,7 +187,7 @@ Json json_of(const WillLine& line) {
   return json;
 }
 
-Line will_of(LineFields& fields) {
+Line parse_will_line(LineFields& fields) {
   constexpr std::uint64_t kAbsent = UINT64_MAX;
   WillLine line;
   line.will.client_id = fields.text("client");
@@ -197,7 +197,7 @@ Line will_of(LineFields& fields) {
   if (expiry_s != kAbsent) line.will.message_expiry_s = static_cast<std::uint32_t>(expiry_s);
   line.at = fields.time("at");
   Message message;
-  take_content(fields, message);
+  read_content(fields, message);
   line.will.message = std::make_shared<const Message>(std::move(message));
   return line;
 }
@@ -209,9 +209,13 @@ struct LineType {
 
 // In the order of Line.
 constexpr LineType kLineTypes[] = {
-    {"header", header_of},   {"session", session_of}, {"subscription", subscription_of},
-    {"message", message_of}, {"queued", queued_of},   {"retained", retained_of},
-    {"will", will_of},
+    {"header", parse_header_line},
+    {"session", parse_session_line},
+    {"subscription", parse_subscription_line},
+    {"message", parse_message_line},
+    {"queued", parse_queued_line},
+    {"retained", parse_retained_line},
+    {"will", parse_will_line},
 };
 
 Result<Line> parse_object(const Json& json) {

@@ -6,8 +6,8 @@
 
 namespace tandemq {
 
-Result<void> LineCheck::take(const Line& line) {
-  return std::visit([this](const auto& kind) { return take_line(kind); }, line);
+Result<void> LineCheck::add(const Line& line) {
+  return std::visit([this](const auto& kind) { return check_line(kind); }, line);
 }
 
 Result<LineCheck::Queue*> LineCheck::queue_of(std::string_view client) {
@@ -21,50 +21,50 @@ Result<void> LineCheck::find(MessageId id) const {
   return failure("The message {} has no line before this one.", number(id));
 }
 
-Result<void> LineCheck::take_line(const HeaderLine&) {
+Result<void> LineCheck::check_line(const HeaderLine&) {
   messages_.clear();
   return {};
 }
 
-Result<void> LineCheck::take_line(const SessionLine& line) {
+Result<void> LineCheck::check_line(const SessionLine& line) {
   if (line.expiry_s == 0)
     return failure("The session of {} ends with its connection.", tandemq::in_quotes(line.client));
   if (queues_.try_emplace(line.client).second) return {};
   return failure("The client {} has two session lines.", tandemq::in_quotes(line.client));
 }
 
-Result<void> LineCheck::take_line(const SubscriptionLine& line) {
+Result<void> LineCheck::check_line(const SubscriptionLine& line) {
   const auto queue = queue_of(line.client);
   if (!queue) return tl::unexpected(queue.error());
   return {};
 }
 
-Result<void> LineCheck::take_line(const MessageLine& line) {
+Result<void> LineCheck::check_line(const MessageLine& line) {
   if (messages_.insert(line.message->id).second) return {};
   return failure("The message {} has two lines.", number(line.message->id));
 }
 
-Result<void> LineCheck::take_line(const QueuedLine& line) {
+Result<void> LineCheck::check_line(const QueuedLine& line) {
   const auto queue = queue_of(line.client);
   if (!queue) return tl::unexpected(queue.error());
   if (!line.released) {
     if (auto found = find(line.message); !found) return found;
   }
   if (line.packet_id == 0) {
-    (*queue)->waits = true;
+    (*queue)->has_queued = true;
     return {};
   }
-  if ((*queue)->waits) return failure("What is in flight stands before what waits.");
+  if ((*queue)->has_queued) return failure("What is in flight stands before what waits.");
   if ((*queue)->packet_ids.insert(line.packet_id).second) return {};
   return failure("The client {} has a delivery with this packet id already.",
                  tandemq::in_quotes(line.client));
 }
 
-Result<void> LineCheck::take_line(const RetainedLine& line) {
+Result<void> LineCheck::check_line(const RetainedLine& line) {
   return find(line.message);
 }
 
-Result<void> LineCheck::take_line(const WillLine&) {
+Result<void> LineCheck::check_line(const WillLine&) {
   return {};
 }
 

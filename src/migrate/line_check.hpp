@@ -18,21 +18,21 @@ namespace tandemq {
 class LineCheck {
  public:
   // The error describes the problem. Later lines are checked as if an invalid line were absent.
-  Result<void> take(const Line& line);
+  Result<void> add(const Line& line);
 
  private:
   struct Queue {
     std::set<std::uint16_t> packet_ids;
-    bool waits = false;  // A line of it waits.
+    bool has_queued = false;  // A line of it waits.
   };
 
-  Result<void> take_line(const HeaderLine& line);
-  Result<void> take_line(const SessionLine& line);
-  Result<void> take_line(const SubscriptionLine& line);
-  Result<void> take_line(const MessageLine& line);
-  Result<void> take_line(const QueuedLine& line);
-  Result<void> take_line(const RetainedLine& line);
-  Result<void> take_line(const WillLine& line);
+  Result<void> check_line(const HeaderLine& line);
+  Result<void> check_line(const SessionLine& line);
+  Result<void> check_line(const SubscriptionLine& line);
+  Result<void> check_line(const MessageLine& line);
+  Result<void> check_line(const QueuedLine& line);
+  Result<void> check_line(const RetainedLine& line);
+  Result<void> check_line(const WillLine& line);
   Result<Queue*> queue_of(std::string_view client);
   [[nodiscard]] Result<void> find(MessageId id) const;
 

@@ -24,7 +24,7 @@ std::string between(std::uint64_t min, std::uint64_t max) {
 }
 
 bool is_text(const Json& value) {
-  return value.is_string() && is_any_text(value.get_ref<const std::string&>());
+  return value.is_string() && is_importable_text(value.get_ref<const std::string&>());
 }
 
 // The list behind Message::forwarded; nothing if it is not one.
@@ -94,7 +94,7 @@ bool add_property(mqtt::Properties& properties, const std::string& key, const Js
     properties.add(PropertyId::content_type, text);
     return true;
   }
-  if (key != "response_topic" || !is_any_topic(text)) return false;
+  if (key != "response_topic" || !is_importable_topic(text)) return false;
   properties.add(PropertyId::response_topic, text);
   return true;
 }
@@ -110,16 +110,16 @@ std::optional<std::string> encode_forwarded(const Json& object) {
 
 }  // namespace
 
-bool is_any_text(std::string_view text) {
+bool is_importable_text(std::string_view text) {
   return text.size() <= kTextSizeMax && is_mqtt_utf8(text);
 }
 
-bool is_any_topic(std::string_view topic) {
+bool is_importable_topic(std::string_view topic) {
   return is_mqtt_utf8(topic) && is_valid_name(topic, kAnyLevels);
 }
 
-bool is_any_filter(std::string_view filter) {
-  if (!is_any_text(filter)) return false;
+bool is_importable_filter(std::string_view filter) {
+  if (!is_importable_text(filter)) return false;
   if (!is_shared(filter)) return is_valid_filter(filter, kAnyLevels);
   const auto shared = split_shared(filter);
   return shared && is_valid_filter(shared->filter, kAnyLevels);
@@ -137,7 +137,7 @@ void LineFields::fail(std::string_view key, std::string_view expected) {
 Result<void> LineFields::end() {
   if (error_.empty()) {
     for (const auto& item : object_.items()) {
-      if (std::ranges::find(taken_, item.key()) == taken_.end())
+      if (std::ranges::find(read_keys_, item.key()) == read_keys_.end())
         error_ = item.key() + ": a line of this type has no such key";
     }
   }
@@ -147,8 +147,8 @@ Result<void> LineFields::end() {
 
 const Json* LineFields::find(std::string_view key) {
   if (!error_.empty()) return nullptr;
-  taken_.emplace_back(key);
-  const auto found = object_.find(taken_.back());
+  read_keys_.emplace_back(key);
+  const auto found = object_.find(read_keys_.back());
   return found == object_.end() ? nullptr : &*found;
 }
 
@@ -220,13 +220,13 @@ std::string LineFields::name(std::string_view key) {
 
 std::string LineFields::topic(std::string_view key) {
   std::string topic = text(key);
-  if (!is_any_topic(topic)) fail(key, "a topic without wildcards");
+  if (!is_importable_topic(topic)) fail(key, "a topic without wildcards");
   return topic;
 }
 
 std::string LineFields::filter(std::string_view key) {
   std::string filter = text(key);
-  if (!is_any_filter(filter)) fail(key, "a topic filter");
+  if (!is_importable_filter(filter)) fail(key, "a topic filter");
   return filter;
 }
 

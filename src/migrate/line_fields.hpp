@@ -46,15 +46,15 @@ class LineFields {
   const std::string* find_text(std::string_view key, bool is_optional);
 
   const Json& object_;
-  std::vector<std::string> taken_;
+  std::vector<std::string> read_keys_;
   std::string error_;
 };
 
 // With any number of levels: how many are allowed is a setting of the broker that imports. A filter
 // may be a shared one.
-bool is_any_text(std::string_view text);  // UTF-8 of at most 65,535 bytes.
-bool is_any_topic(std::string_view topic);
-bool is_any_filter(std::string_view filter);
+bool is_importable_text(std::string_view text);  // UTF-8 of at most 65,535 bytes.
+bool is_importable_topic(std::string_view topic);
+bool is_importable_filter(std::string_view filter);
 
 void put_time(Json& object, std::string_view key, Instant at);
 void put_bytes(Json& object, std::string_view key, std::string_view bytes);

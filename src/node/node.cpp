@@ -73,7 +73,7 @@ Node::Node(Configuration& configuration, AdminSocket& admin_socket, Data data,
                   {[this](bool low) { on_disk_low(low); }, [this] { runner_.reclaim(); },
                    [this](bool stalled) { on_disk_stalled(stalled); },
                    [this] {
-                     if (pair_) pair_->look();
+                     if (pair_) pair_->poll();
                    }}),
       memory_guard_(config_.memory.max_bytes),
       scrubber_(*data_.on_disk, config_, *log_, clock_.now()),
@@ -228,7 +228,7 @@ void Node::check_as_standby() {
   } else {
     problems.end(ProblemKind::disk_full, config_.node_id);
   }
-  if (pair_) note_waiting(problems, config_.node_id, pair_->status().failover.waits, now);
+  if (pair_) note_waiting(problems, config_.node_id, pair_->status().failover.waiting_for, now);
   note_storage(problems, now);
   expire_http_problems(problems, now);
   skip_bridge_file();
@@ -257,7 +257,7 @@ void Node::note_storage(Problems& problems, Instant now) const {
   };
   note_damage(problems, config_, data_.store->damage().message(), now);
   note(ProblemKind::disk_stalled, disk_guard_.is_stalled() ? config_.data_dir : "");
-  note(ProblemKind::resyncing, pair_ ? pair_->status().replication.refill : "");
+  note(ProblemKind::resyncing, pair_ ? pair_->status().replication.resync : "");
   note(ProblemKind::config_refused, config_service_.problem());
   note(ProblemKind::archive_stalled, archiver_ ? archiver_->error() : "");
   note(ProblemKind::no_backup, problem_log_.backups().problem());
@@ -308,7 +308,7 @@ void Node::end_process(int signal) {
       std::exchange(after_run_, AfterRun::exit_by_signal) == AfterRun::exit_by_signal;
   stop();
   if (!is_repeated) return;
-  if (pair_) pair_->release_address();
+  if (pair_) pair_->release_vip();
   io_.stop();
 }
 
@@ -362,7 +362,7 @@ void Node::wait_for_clients() {
   const Instant at = clock_.now();
   const bool ends = !runner_.leads() || server_->connections() == 0 || at >= stop_at_;
   if (pair_ && (ends || at >= stop_at_ + (kAddressHoldMax - kShutdownTimeout)))
-    pair_->release_address();
+    pair_->release_vip();
   if (!runner_.leads()) return io_.stop();
   // Again and again, for clients that were being accepted meanwhile.
   runner_.run([](Primary& primary, Instant now) {
@@ -370,7 +370,7 @@ void Node::wait_for_clients() {
   });
   if (disk_guard_.is_stalled() || feed_->switchover().has_offered_lead())
     runner_.run([](Primary& primary, Instant) { primary.abandon_outputs(); });
-  const bool released = !pair_ || pair_->has_released() ||
+  const bool released = !pair_ || pair_->has_released_witness() ||
                         clock_.now() >= stop_at_ + (kWitnessReleaseMax - kShutdownTimeout);
   const bool gone = server_->connections() == 0 && released;
   if (gone || clock_.now() >= stop_at_) return wait_for_disk();
@@ -388,7 +388,7 @@ void Node::wait_for_disk() {
   if (after_run_ != AfterRun::restart || responds) return io_.stop();
   if (disk_guard_.is_late() && !runner_.is_retired()) {
     log_->warn("this node has stopped leading, and restarts when its disk responds");
-    pair_->release_address();
+    pair_->release_vip();
     pair_->stop();
     runner_.retire();
     data_.notes = ClientNotes();

@@ -73,7 +73,7 @@ class Node {
   Result<void> begin_role();
   void note_begin();
   Result<void> lead();
-  Result<PairService::Beginning> begin_lone_term();
+  Result<PairService::LeadPosition> begin_lone_term();
   void set_up_broker(BrokerContext& context);
   [[nodiscard]] std::function<Lsn()> archived() const;
   [[nodiscard]] NodeStatus status() const;

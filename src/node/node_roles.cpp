@@ -32,8 +32,8 @@ void Node::make_pair() {
     if (after_run_ == AfterRun::exit) after_run_ = AfterRun::restart;
     stop();
   };
-  callbacks.serves = [this] { return server_->serves(); };
-  callbacks.stops = [this] { return !stop_at_.is_never(); };
+  callbacks.is_serving = [this] { return server_->serves(); };
+  callbacks.is_stopping = [this] { return !stop_at_.is_never(); };
   callbacks.try_listeners = [this] {
     if (disk_guard_.is_stalled()) return std::string("its disk is stalled");
     return config_service_.blocker().empty() ? server_->try_to_open() : config_service_.blocker();
@@ -41,11 +41,11 @@ void Node::make_pair() {
   callbacks.archived = archived();
   callbacks.status = [this] { return status(); };
   callbacks.console = [this] { return admin_->console().news(); };
-  callbacks.take_console = [this](const ConsoleUpdate& news) {
+  callbacks.on_console = [this](const ConsoleUpdate& news) {
     admin_->console().on_peer_news(news);
   };
   callbacks.findings = [this] { return admin_->console().own_findings(); };
-  callbacks.take_findings = [this](const DoctorFindings& theirs) {
+  callbacks.on_findings = [this](const DoctorFindings& theirs) {
     admin_->console().on_peer_findings(theirs);
   };
   pair_ = std::make_unique<PairService>(
@@ -130,7 +130,7 @@ Result<void> Node::lead() {
   // A copy of a broker has the client ids of the original, and both would end each other's
   // connections.
   if (Step step(context, now, primary_->effects());
-      data_.restored || (pair_ && pair_->holds_bridges()))
+      data_.restored || (pair_ && pair_->must_pause_bridges()))
     for (const std::string& name : pause_bridges(step, config_.cluster_id))
       log_->warn(
           "bridge '{0}' is paused, because {1}. If it is not, run: tandemqctl bridge resume {2}",
@@ -155,7 +155,7 @@ Result<void> Node::lead() {
   log_->info("leading in term {}, from log position {}", term.counter, record->position.lsn);
   server_->serve();
   start_bridges();
-  if (pair_) pair_->wake_clients();
+  if (pair_) pair_->tickle_clients();
   supervisor_.ready("serving");
   return {};
 }
@@ -177,7 +177,7 @@ void Node::set_up_broker(BrokerContext& context) {
       audit.active());
 }
 
-Result<PairService::Beginning> Node::begin_lone_term() {
+Result<PairService::LeadPosition> Node::begin_lone_term() {
   const Term above = std::max(file_.state().term_seen, data_.position.term);
   const Term term = failover::next_term(above, term_number_of(config_.node_id), false);
   auto written = failover::record_lead(file_, term);
@@ -188,7 +188,7 @@ Result<PairService::Beginning> Node::begin_lone_term() {
       state.needed_end = {};
     });
   if (!written) return tl::unexpected(written.error());
-  return PairService::Beginning{term, data_.position, data_.tables_at};
+  return PairService::LeadPosition{term, data_.position, data_.tables_at};
 }
 
 NodeStatus Node::status() const {
@@ -198,7 +198,7 @@ NodeStatus Node::status() const {
   if (leads) end = primary_->position();
   NodeStatus status;
   // One that is about to end commits nothing any more.
-  status.leads = leads && stop_at_.is_never() && !(pair_ && pair_->steps_down());
+  status.leads = leads && stop_at_.is_never() && !(pair_ && pair_->is_stepping_down());
   status.node = config_.node_id;
   status.cluster = config_.cluster_id;
   status.term = (leads ? end.term : file_.state().term_seen).counter;

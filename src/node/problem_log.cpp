@@ -35,7 +35,7 @@ void note_followers(Problems& problems, const PairStatus& pair, Instant now) {
   bool connected = false;
   for (const FollowerStatus& one : pair.followers) {
     connected = connected || one.connected;
-    if (one.newer_term != 0) {
+    if (one.promoted_in_term != 0) {
       problems.record({ProblemKind::two_primary_sites, one.node, {}, one.address}, now);
     } else if (one.lag_time >= kFollowerBehind) {
       const std::string lacks =
@@ -43,10 +43,10 @@ void note_followers(Problems& problems, const PairStatus& pair, Instant now) {
       problems.record({ProblemKind::follower_lagging, one.node, {}, lacks}, now);
     }
   }
-  if (pair.followers_at.empty() || connected) return;
+  if (pair.follower_listen.empty() || connected) return;
   if (pair.followers.empty())
     return problems.record({ProblemKind::follower_disconnected,
-                            pair.followers_at,
+                            pair.follower_listen,
                             {},
                             "none has come since this node leads"},
                            now);
@@ -54,7 +54,7 @@ void note_followers(Problems& problems, const PairStatus& pair, Instant now) {
   problems.record({ProblemKind::follower_disconnected,
                    last.node,
                    {},
-                   fmt::format("it was here {} ago", format_duration(last.heard_ago))},
+                   fmt::format("it was here {} ago", format_duration(last.seen_ago))},
                   now);
 }
 
@@ -125,8 +125,9 @@ void note_nodes(Problems& problems, const std::string& node, const PairStatus& p
   for (const Problem& one : problems.open(ProblemKind::two_primary_sites))
     problems.resolve(ProblemKind::two_primary_sites,
                      one.subject);  // Unless it is seen again below.
-  if (pair.is_follower && !pair.other_site.empty())
-    problems.record({ProblemKind::two_primary_sites, pair.other_site, {}, pair.peer.address}, now);
+  if (pair.is_follower && !pair.other_primary.empty())
+    problems.record({ProblemKind::two_primary_sites, pair.other_primary, {}, pair.peer.address},
+                    now);
   note_followers(problems, pair, now);
   if (!pair.is_follower) note_standby(problems, pair.peer, now);
 }

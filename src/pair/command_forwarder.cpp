@@ -80,7 +80,7 @@ void CommandForwarder::send(std::uint64_t number, PartedText request,
                             std::shared_ptr<Waiter> waiter) {
   if (request.empty()) {
     if (!calls_.contains(number)) return waiter->page.set_value(unknown_outcome(kLinkLost));
-    parts_.ask_next(number);
+    parts_.request_next(number);
   } else {
     if (const auto linked = check_link(); !linked)
       return waiter->page.set_value(tl::unexpected(linked.error()));
@@ -90,7 +90,7 @@ void CommandForwarder::send(std::uint64_t number, PartedText request,
   flush();
 }
 
-bool CommandForwarder::take(Frame& frame, const std::shared_ptr<PeerLink>& link) {
+bool CommandForwarder::on_frame(Frame& frame, const std::shared_ptr<PeerLink>& link) {
   if (std::holds_alternative<Welcome>(frame) && link != link_.lock()) {
     disconnect();
     if (!is_follower_) link_ = link;
@@ -104,7 +104,7 @@ bool CommandForwarder::take(Frame& frame, const std::shared_ptr<PeerLink>& link)
   const bool is_stray = !is_awaited && part->kind == CommandPart::Kind::more;
   // The rest of an answer that was cancelled never comes, so its parts must not be kept.
   if (is_stray) *part = {part->number, CommandPart::Kind::last, {}};
-  if (auto page = parts_.take(std::move(*part)); page && is_awaited)
+  if (auto page = parts_.receive(std::move(*part)); page && is_awaited)
     std::exchange(call->second, nullptr)->page.set_value(std::move(*page));
   flush();
   return true;
@@ -113,7 +113,7 @@ bool CommandForwarder::take(Frame& frame, const std::shared_ptr<PeerLink>& link)
 void CommandForwarder::flush() {
   const auto link = link_.lock();
   if (!link || !link->is_open()) return disconnect();
-  for (CommandPart& part : parts_.due()) link->send(std::move(part));
+  for (CommandPart& part : parts_.take_frames()) link->send(std::move(part));
 }
 
 void CommandForwarder::disconnect() {
@@ -128,7 +128,7 @@ void CommandForwarder::disconnect() {
   link_.reset();
 }
 
-void CommandForwarder::retire() {
+void CommandForwarder::on_promoted() {
   leads_ = true;
   disconnect();
 }

@@ -52,9 +52,9 @@ class CommandForwarder {
 
   // ---- Core thread.
   // Sees each frame from the primary. True: the frame was for this object alone.
-  bool take(Frame& frame, const std::shared_ptr<PeerLink>& link);
-  void disconnect();  // Fails the commands under way.
-  void retire();      // This node leads.
+  bool on_frame(Frame& frame, const std::shared_ptr<PeerLink>& link);
+  void disconnect();   // Fails the commands under way.
+  void on_promoted();  // This node leads.
 
  private:
   // A thread that waits for a page.

@@ -24,7 +24,7 @@ void CommandParts::put(std::uint64_t number, PartedText message) {
   outgoing_.push_back({number, std::move(message)});
 }
 
-void CommandParts::ask_next(std::uint64_t number) {
+void CommandParts::request_next(std::uint64_t number) {
   signals_.push_back({number, CommandPart::Kind::next, {}});
 }
 
@@ -43,7 +43,7 @@ bool CommandParts::has_unsent(std::uint64_t number) const {
                      [number](const Outgoing& one) { return one.number == number; });
 }
 
-std::optional<PartedText> CommandParts::take(CommandPart&& part) {
+std::optional<PartedText> CommandParts::receive(CommandPart&& part) {
   using Kind = CommandPart::Kind;
   if (part.kind == Kind::cancel) forget(part.number);
   if (part.kind == Kind::taken && !unconfirmed_.empty()) {
@@ -60,7 +60,7 @@ std::optional<PartedText> CommandParts::take(CommandPart&& part) {
   return std::move(incoming_.extract(part.number).mapped().parts);
 }
 
-std::vector<CommandPart> CommandParts::due() {
+std::vector<CommandPart> CommandParts::take_frames() {
   std::vector<CommandPart> frames = std::exchange(signals_, {});
   while (!outgoing_.empty() && unconfirmed_bytes_ < kWindowBytes) {
     Outgoing message = std::move(outgoing_.front());

@@ -29,7 +29,7 @@ class CommandParts {
 
   // `number` names the command. `message` has at least one part.
   void put(std::uint64_t number, PartedText message);
-  void ask_next(std::uint64_t number);
+  void request_next(std::uint64_t number);
   // Forgets the command on both ends.
   void cancel(std::uint64_t number);
   // Whether the other end still lacks a part of the message.
@@ -37,9 +37,9 @@ class CommandParts {
 
   // Returns the message that this part completes. A message above kMessageBytesMax is returned
   // without parts.
-  std::optional<PartedText> take(CommandPart&& part);
+  std::optional<PartedText> receive(CommandPart&& part);
   // The frames to send now.
-  std::vector<CommandPart> due();
+  std::vector<CommandPart> take_frames();
 
  private:
   struct Outgoing {

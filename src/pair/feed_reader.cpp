@@ -6,12 +6,14 @@
 
 namespace tandemq {
 
-FeedReader::FeedReader(const Store& store, std::function<void(FeedResponse)> answer)
-    : source_(store), answer_(std::move(answer)), worker_(1, [] { name_thread("feed-reader"); }) {}
+FeedReader::FeedReader(const Store& store, std::function<void(FeedResponse)> on_response)
+    : source_(store),
+      on_response_(std::move(on_response)),
+      worker_(1, [] { name_thread("feed-reader"); }) {}
 
 void FeedReader::read(FeedRequest request) {
-  const auto job = [this, asked = std::move(request)] {
-    if (auto answer = source_.read(asked)) answer_(std::move(*answer));
+  const auto job = [this, request = std::move(request)] {
+    if (auto response = source_.read(request)) on_response_(std::move(*response));
   };
   if (!worker_.run(job)) job();  // No thread can be started, so the core thread has to wait.
 }

@@ -12,13 +12,13 @@ namespace tandemq {
 
 class FeedReader {
  public:
-  FeedReader(const Store& store, std::function<void(FeedResponse)> answer);
+  FeedReader(const Store& store, std::function<void(FeedResponse)> on_response);
 
   void read(FeedRequest request);
 
  private:
   FeedSource source_;
-  std::function<void(FeedResponse)> answer_;
+  std::function<void(FeedResponse)> on_response_;
   WorkerPool worker_;  // Declared last, because its thread uses the members above.
 };
 

@@ -24,35 +24,36 @@ Result<void> FenceCommand::start() {
 }
 
 // If the other node is in sync, this costs the pair its standby or its primary.
-void FenceCommand::ask(bool force, Answered answered) {
-  if (words_.empty()) return answered(failure("failover.fence_command is not set."));
+void FenceCommand::request(bool force, PairReply reply) {
+  if (words_.empty()) return reply(failure("failover.fence_command is not set."));
   if (pair_.links().is_in_sync() && !force)
-    return answered(
+    return reply(
         failure("The node {} is connected and in sync: 'tandemqctl switchover' moves the "
                 "leadership without ending it, 'fence --force' ends it.",
                 controller_.peer().node));
   const auto begun = controller_.fence();
-  pair_.act_later();
-  if (!begun) return answered(tl::unexpected(begun.error()));
-  answered_ = std::move(answered);
+  pair_.schedule_actions();
+  if (!begun) return reply(tl::unexpected(begun.error()));
+  reply_ = std::move(reply);
 }
 
 void FenceCommand::run() {
-  command_.run(words_, kFenceTimeout, [this](const CommandExit& ended) { end(ended); });
+  command_.run(words_, kFenceTimeout, [this](const CommandExit& ended) { on_exit(ended); });
 }
 
-void FenceCommand::end(const CommandExit& done) {
+void FenceCommand::on_exit(const CommandExit& done) {
   pair_.log({done.succeeded ? failover::Severity::info : failover::Severity::error,
              fmt::format("failover.fence_command: {} {}", done.description, done.output)});
-  if (const Answered answered = std::exchange(answered_, nullptr)) {
+  if (const PairReply reply = std::exchange(reply_, nullptr)) {
     const std::string role(name_of(controller_.machine().role()));
-    pair_.note_role(role, failover::kFenced, role, "the operator ordered it: " + done.description);
-    answered(Json{{"succeeded", done.succeeded},
-                  {"outcome", done.description},
-                  {"output", split_lines(done.output)}});
+    pair_.record_role_event(role, failover::kFenced, role,
+                            "the operator ordered it: " + done.description);
+    reply(Json{{"succeeded", done.succeeded},
+               {"outcome", done.description},
+               {"output", split_lines(done.output)}});
   }
   controller_.on_fence_ended(done.succeeded, done.description);
-  pair_.act_later();
+  pair_.schedule_actions();
 }
 
 }  // namespace tandemq

@@ -10,7 +10,6 @@
 #include "failover/pair_controller.hpp"
 #include "pair/node_parts.hpp"
 
-#include <functional>
 #include <string>
 #include <vector>
 
@@ -20,27 +19,25 @@ class PairService;
 
 class FenceCommand {
  public:
-  using Answered = std::function<void(Result<Json>)>;
-
   FenceCommand(const NodeParts& node, failover::PairController& controller, PairService& pair)
       : node_(node), controller_(controller), pair_(pair), command_(node.io) {}
 
   // Reads the setting. The error is for the operator.
   Result<void> start();
   // By an operator. `force`: although the other node is in sync.
-  void ask(bool force, Answered answered);
+  void request(bool force, PairReply reply);
   void run();  // See failover::RunFence.
   void cancel() { command_.cancel(); }
 
  private:
-  void end(const CommandExit& done);
+  void on_exit(const CommandExit& done);
 
   const NodeParts& node_;
   failover::PairController& controller_;
   PairService& pair_;
   std::vector<std::string> words_;
   ExternalCommand command_;
-  Answered answered_;  // Null: no operator waits.
+  PairReply reply_;  // Null: no operator waits.
 };
 
 }  // namespace tandemq

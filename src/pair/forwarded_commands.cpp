@@ -13,8 +13,8 @@ namespace {
 // More than the threads with which the socket and the console of the standby can wait.
 constexpr std::size_t kForwardedMax = 128;
 
-Json error_page(const std::string& why) {
-  return Json{{"error", why}};
+Json error_page(const std::string& error) {
+  return Json{{"error", error}};
 }
 
 }  // namespace
@@ -42,13 +42,13 @@ void ForwardedCommands::disconnect() {
   link_.reset();
 }
 
-bool ForwardedCommands::take(Frame& frame) {
+bool ForwardedCommands::on_frame(Frame& frame) {
   auto* const part = std::get_if<CommandPart>(&frame);
   if (part == nullptr) return false;
   const std::uint64_t number = part->number;
-  if (part->kind == CommandPart::Kind::next) continue_rows(number);
+  if (part->kind == CommandPart::Kind::next) send_next_page(number);
   if (part->kind == CommandPart::Kind::cancel) end(number);
-  if (auto request = parts_.take(std::move(*part))) begin(number, std::move(*request));
+  if (auto request = parts_.receive(std::move(*part))) begin(number, std::move(*request));
   flush();
   return true;
 }
@@ -67,7 +67,7 @@ void ForwardedCommands::begin(std::uint64_t number, PartedText request) {
       });
 }
 
-void ForwardedCommands::continue_rows(std::uint64_t number) {
+void ForwardedCommands::send_next_page(std::uint64_t number) {
   const auto found = jobs_.find(number);
   if (found == jobs_.end() || busy_.contains(found->second) || !found->second->source)
     return refuse(number, "The primary has no further rows of this command.");
@@ -116,14 +116,14 @@ void ForwardedCommands::run(std::uint64_t number, const std::shared_ptr<Job>& jo
   refuse(number, "The primary cannot start a thread for the command.");
 }
 
-void ForwardedCommands::refuse(std::uint64_t number, const std::string& why) {
-  parts_.put(number, split_into_parts(json_text(error_page(why))));
+void ForwardedCommands::refuse(std::uint64_t number, const std::string& error) {
+  parts_.put(number, split_into_parts(json_text(error_page(error))));
 }
 
 void ForwardedCommands::flush() {
   const auto link = link_.lock();
   if (!link || !link->is_open()) return disconnect();
-  for (CommandPart& part : parts_.due()) link->send(std::move(part));
+  for (CommandPart& part : parts_.take_frames()) link->send(std::move(part));
 }
 
 }  // namespace tandemq

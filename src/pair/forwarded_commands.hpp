@@ -42,7 +42,7 @@ class ForwardedCommands {
   void connect(const std::shared_ptr<PeerLink>& link);
   void disconnect();  // Ends the streams. A command that has begun runs to its end.
   // Sees each frame from the standby. True: the frame was for this object.
-  bool take(Frame& frame);
+  bool on_frame(Frame& frame);
 
  private:
   struct Job {
@@ -51,11 +51,11 @@ class ForwardedCommands {
   using Work = std::function<Json(Job&)>;
 
   void begin(std::uint64_t number, PartedText request);
-  void continue_rows(std::uint64_t number);
+  void send_next_page(std::uint64_t number);
   void end(std::uint64_t number);
   // Runs `work` on a worker, and sends the page that it returns.
   void run(std::uint64_t number, const std::shared_ptr<Job>& job, Work work);
-  void refuse(std::uint64_t number, const std::string& why);
+  void refuse(std::uint64_t number, const std::string& error);
   void flush();
 
   asio::io_context& core_;

@@ -100,7 +100,7 @@ std::string fault_of(const VrrpInstance& instance, const std::string& vip,
 }
 
 KeepalivedWatch::KeepalivedWatch(VipConfig config, std::function<Result<void>()> write_role)
-    : config_(std::move(config)), write_role_(std::move(write_role)) {}
+    : config_(std::move(config)), write_role_file_(std::move(write_role)) {}
 
 Result<void> KeepalivedWatch::start() {
   inotify_.reset(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC));
@@ -148,7 +148,7 @@ void KeepalivedWatch::read_config() {
 // The new file has no watch until it exists, so keepalived is made to read it a second time:
 // closing a file that was opened for writing has that effect.
 void KeepalivedWatch::probe() {
-  const Result<void> written = write_role_();
+  const Result<void> written = write_role_file_();
   write_error_ = written ? "" : written.error().text;
   const char* path = config_.role_file.c_str();
   if (!written || ::inotify_add_watch(inotify_.number(), path, IN_CLOSE_NOWRITE | IN_ONESHOT) < 0)

@@ -57,7 +57,7 @@ class KeepalivedWatch {
   [[nodiscard]] std::string find_fault() const;
 
   const VipConfig config_;
-  const std::function<Result<void>()> write_role_;
+  const std::function<Result<void>()> write_role_file_;
   Descriptor inotify_;
   Instant polled_at_;
   std::uint32_t polls_ = 0;

@@ -17,7 +17,7 @@
 namespace tandemq {
 namespace {
 
-constexpr Milliseconds kSyncAgain = 10s;
+constexpr Milliseconds kFullSyncRetry = 10s;
 
 bool is_incomplete(const NodeFile& file) {
   return file.state().damage == NodeState::Damage::incomplete;
@@ -75,7 +75,7 @@ bool LogReceiver::wants_link() const {
   return !link_ && !stopped_ && !disk_low_ && !disk_late_ && !is_paused();
 }
 
-void LogReceiver::take(PeerConnector::Link link, Hello&& hello) {
+void LogReceiver::attach_link(PeerConnector::Link link, Hello&& hello) {
   link_ = std::move(link);
   peer_ = link_->peer();
   PeerLink::Handlers handlers;
@@ -84,12 +84,12 @@ void LogReceiver::take(PeerConnector::Link link, Hello&& hello) {
     standby_.note_traffic(clock_.now());
     if (const auto* news = std::get_if<ConsoleUpdate>(&frame))
       data_.notes.samples.apply_shared(news->samples);
-    if (pair_.about().take(frame, peer_, clock_.now()) || pair_.reach().take(frame) ||
-        pair_.forwarder().take(frame, link_))
+    if (pair_.peer_status().on_frame(frame, peer_, clock_.now()) ||
+        pair_.bridge_probe().on_frame(frame) || pair_.forwarder().on_frame(frame, link_))
       return;
     if (const auto* piece = std::get_if<ClientEndpoints>(&frame)) return clients_.apply(*piece);
     if (std::holds_alternative<Refused>(frame) || std::holds_alternative<Welcome>(frame))
-      pair_.links().take_answer(frame);
+      pair_.links().on_hello_response(frame);
     if (stopped_) return;  // It has been promoted.
     if (const auto* logins = std::get_if<KnownLogins>(&frame)) {
       if (logins->begins) node_.logins.set_salt(logins->salt);
@@ -103,9 +103,9 @@ void LogReceiver::take(PeerConnector::Link link, Hello&& hello) {
     standby_.on_frame(std::move(frame), clock_.now());
     drain();
   };
-  handlers.closed = [this](const std::string& why, bool) {
+  handlers.closed = [this](const std::string& reason, bool) {
     const bool followed = standby_.phase() != Standby::Phase::greeting;
-    if (followed) log_->warn("replication: the link to {} has ended: {}", peer_, why);
+    if (followed) log_->warn("replication: the link to {} has ended: {}", peer_, reason);
     link_.reset();
     offered_ = false;
     standby_.disconnected();
@@ -116,22 +116,22 @@ void LogReceiver::take(PeerConnector::Link link, Hello&& hello) {
   if (snapshot_) hello.snapshot = snapshot_->progress;
   if (is_incomplete(file_)) hello.history = data_.rescue->terms();
   link_->send(standby_.connected(std::move(hello), clock_.now()));
-  pair_.about().renew();
+  pair_.peer_status().resend();
   drain();
 }
 
-void LogReceiver::drop_link(const std::string& why) {
+void LogReceiver::drop_link(const std::string& reason) {
   standby_.disconnected();
   offered_ = false;
   if (const PeerConnector::Link link = std::exchange(link_, nullptr)) {
     // Each of two standbys asks the other one again and again: that is logged once.
-    if (std::exchange(last_words_, why) != why)
-      log_->info("replication: the link to {} is closed: {}", peer_, why);
+    if (std::exchange(last_close_reason_, reason) != reason)
+      log_->info("replication: the link to {} is closed: {}", peer_, reason);
     link->close();
   }
 }
 
-Result<void> LogReceiver::ask_to_lead() {
+Result<void> LogReceiver::request_switchover() {
   if (!link_ || standby_.phase() != Standby::Phase::following)
     return failure("This node has no primary: see 'tandemqctl promote'.");
   standby_.ask_to_lead();
@@ -139,14 +139,14 @@ Result<void> LogReceiver::ask_to_lead() {
   return {};
 }
 
-void LogReceiver::decline(const std::string& why) {
+void LogReceiver::decline(const std::string& reason) {
   if (stopped_ || !std::exchange(offered_, false)) return;
-  log_->warn("replication: {} wants this node to lead, and it does not: {}", peer_, why);
-  standby_.decline(why);
+  log_->warn("replication: {} wants this node to lead, and it does not: {}", peer_, reason);
+  standby_.decline(reason);
   drain();
 }
 
-PeerConnector::Link LogReceiver::give_link() {
+PeerConnector::Link LogReceiver::release_link() {
   standby_.disconnected();
   PeerConnector::Link link = std::exchange(link_, nullptr);
   PeerLink::Handlers handlers;
@@ -164,14 +164,14 @@ void LogReceiver::set_disk_low(bool low) {
 
 void LogReceiver::set_disk_late(bool late) {
   disk_late_ = late;
-  if (owes_outdated_ && !stopped_) note_outdated();
+  if (outdated_unwritten_ && !stopped_) note_outdated();
 }
 
-bool LogReceiver::outdate() {
+bool LogReceiver::mark_outdated() {
   if (stopped_) return false;
   standby_.outdated();
   drain();
-  return file_.state().outdated || owes_outdated_;
+  return file_.state().outdated || outdated_unwritten_;
 }
 
 // ---------------------------------------------------------------- carry out
@@ -183,7 +183,7 @@ void LogReceiver::drain() {
   if (auto changes = standby_.take_tables()) committer_.write_tables(std::move(*changes));
   for (StandbyAction& demand : standby_.take_actions()) {
     if (stopped_) return;
-    obey(std::move(demand));
+    execute(std::move(demand));
   }
   set_timer();
   // What the disk does not keep up with is not acknowledged, so no more of it comes.
@@ -196,11 +196,11 @@ void LogReceiver::send_frames() {
   if (link_ && link_->is_open())
     for (const Frame& frame : frames) link_->send(frame);
   if (!link_ || !link_->is_open() || standby_.phase() == Standby::Phase::greeting) return;
-  for (const Frame& frame : pair_.about().due(clock_.now())) link_->send(frame);
-  for (const Frame& frame : pair_.reach().due(true)) link_->send(frame);
+  for (const Frame& frame : pair_.peer_status().frames_to_send(clock_.now())) link_->send(frame);
+  for (const Frame& frame : pair_.bridge_probe().frames_to_send(true)) link_->send(frame);
 }
 
-void LogReceiver::obey(StandbyAction&& demand) {
+void LogReceiver::execute(StandbyAction&& demand) {
   if (const auto* term = std::get_if<PersistTerm>(&demand)) {
     require(controller_.record_following(term->term));
   } else if (std::holds_alternative<PersistOutdated>(demand)) {
@@ -209,25 +209,25 @@ void LogReceiver::obey(StandbyAction&& demand) {
   } else if (std::holds_alternative<PersistInSync>(demand)) {
     note_in_sync();
   } else if (const auto* cut = std::get_if<CutTail>(&demand)) {
-    obey(*cut);
+    execute(*cut);
   } else if (const auto* start = std::get_if<StartSnapshot>(&demand)) {
-    obey(*start);
+    execute(*start);
   } else if (auto* rows = std::get_if<SnapshotRows>(&demand)) {
-    if (receiver_) receiver_->take(std::move(*rows));
+    if (receiver_) receiver_->write(std::move(*rows));
   } else if (const auto* end = std::get_if<SnapshotEnd>(&demand)) {
-    if (receiver_) receiver_->finish(*end, keeper());
+    if (receiver_) receiver_->finish(*end, store_saver());
   } else if (const auto* offer = std::get_if<TakeOver>(&demand)) {
     offered_ = true;
     // It ends this object's work.
     post([this, reach = offer->reach] {
       controller_.on_offer(reach);
       node_.disk.prove(clock_.now());
-      pair_.look();
+      pair_.poll();
     });
   } else if (const auto* refused = std::get_if<SwitchoverRefused>(&demand)) {
     pair_.switchover().fail(refused->reason);
   } else {
-    obey(std::get<HangUp>(demand));
+    execute(std::get<HangUp>(demand));
   }
 }
 
@@ -241,13 +241,13 @@ void LogReceiver::require(const Result<void>& written) {
 // The Standby no longer counts as in sync, and does not after a restart either. So this node cannot
 // take over before the write is done.
 void LogReceiver::note_outdated() {
-  owes_outdated_ = disk_late_;
+  outdated_unwritten_ = disk_late_;
   if (!disk_late_) require(controller_.record_outdated());
 }
 
 void LogReceiver::note_in_sync() {
-  trouble_.clear();
-  last_words_.clear();
+  sync_error_.clear();
+  last_close_reason_.clear();
   log_->info("replication: this node is in sync with {}", peer_);
   require(controller_.record_in_sync());
   std::error_code error;  // After an error or a crash, the next call removes the rest.
@@ -273,18 +273,18 @@ void LogReceiver::save_then(const std::function<Result<void>()>& save,
                             const std::function<void()>& discard) {
   const Result<void> saved = save();
   if (saved) return discard();
-  if (std::exchange(trouble_, saved.error().text) != saved.error().text)
-    log_->error("replication: {}. This node keeps its data, and tries again every {} s", trouble_,
-                kSyncAgain / 1s);
+  if (std::exchange(sync_error_, saved.error().text) != saved.error().text)
+    log_->error("replication: {}. This node keeps its data, and tries again every {} s",
+                sync_error_, kFullSyncRetry / 1s);
   snapshot_.reset();
-  sync_again_at_ = Instant::never();
-  timer_.expires_after(kSyncAgain);
+  retry_sync_at_ = Instant::never();
+  timer_.expires_after(kFullSyncRetry);
   timer_.async_wait([this, save, discard](const asio::error_code& error) {
     if (!error && is_paused()) save_then(save, discard);
   });
 }
 
-void LogReceiver::obey(const CutTail& cut) {
+void LogReceiver::execute(const CutTail& cut) {
   const Position end = standby_.end();
   const Lsn from = cut.lsn + 1;
   stop();
@@ -297,7 +297,7 @@ void LogReceiver::obey(const CutTail& cut) {
 }
 
 // What the snapshot replaces is kept whole if the primary lacks any of it. Null: it lacks nothing.
-std::function<Result<void>()> LogReceiver::keeper() const {
+std::function<Result<void>()> LogReceiver::store_saver() const {
   const Position end = standby_.end();
   if (data_.on_disk == nullptr || standby_.snapshot_fork() >= end.lsn) return nullptr;
   // A damaged store would fail the check of the copy: see keep_damaged_tail().
@@ -308,11 +308,11 @@ std::function<Result<void>()> LogReceiver::keeper() const {
     return nullptr;
   return [store = data_.on_disk, end, directory = config_.data_dir + "/diverged",
           node = config_.node_id,
-          now = clock_.now()] { return keep_data(*store, end, directory, node, now); };
+          now = clock_.now()] { return save_diverged_store(*store, end, directory, node, now); };
 }
 
 // Exports the readable records that the primary lacks. If it may lack more, the store is kept too.
-Result<void> LogReceiver::keep_damaged_tail() {
+Result<void> LogReceiver::save_damaged_tail() {
   const Lsn fork = standby_.snapshot_fork();
   const Lsn end = is_incomplete(file_) ? file_.state().needed_end.lsn : standby_.end().lsn;
   if (fork >= end) return {};
@@ -343,22 +343,22 @@ bool LogReceiver::has_room(const SnapshotBegin& snapshot) {
   const std::uint64_t free = free_disk_bytes(config_.data_dir);
   const std::uint64_t wanted = snapshot.bytes + config_.store.low_bytes;
   if (data_.on_disk == nullptr || free >= wanted) {
-    trouble_.clear();
+    sync_error_.clear();
     return true;
   }
-  sync_again_at_ = clock_.now() + kSyncAgain;
-  const bool is_new = trouble_.empty();
-  trouble_ = fmt::format(
+  retry_sync_at_ = clock_.now() + kFullSyncRetry;
+  const bool is_new = sync_error_.empty();
+  sync_error_ = fmt::format(
       "it waits for room for a full sync beside its own data: {} have to be free on the disk of "
       "data.dir, and {} are: make room ('tandemqctl diverged list', data.dir/quarantine, old "
       "backups)",
       format_bytes(wanted), format_bytes(free));
-  if (is_new) log_->error("replication: this node does not follow yet: {}", trouble_);
+  if (is_new) log_->error("replication: this node does not follow yet: {}", sync_error_);
   drop_link("there is no room for a full sync");
   return false;
 }
 
-void LogReceiver::obey(const StartSnapshot& start) {
+void LogReceiver::execute(const StartSnapshot& start) {
   const bool resumed = start.begin.resumed && snapshot_;
   if (!resumed && !has_room(start.begin)) return;
   if (!resumed) {
@@ -368,35 +368,36 @@ void LogReceiver::obey(const StartSnapshot& start) {
     require(file_.change([](NodeState& state) { state.sync = NodeState::Sync::receiving; }));
   }
   if (!receiver_) {
-    receiver_.emplace(
-        config_.data_dir + "/store.image", buffer_sizes(config_.memory),
-        SnapshotReceiver::Callbacks{
-            [this](const SnapshotProgress& progress) {
-              post([this, progress] {
-                if (snapshot_) snapshot_->progress = progress;
-                standby_.snapshot_taken(progress.rows);
-              });
-            },
-            [this](const Position& at) { post([this, at] { installed(at); }); },
-            [this](const std::string& why) { post([this, why] { on_sync_failed(why); }); }});
+    receiver_.emplace(config_.data_dir + "/store.image", buffer_sizes(config_.memory),
+                      SnapshotReceiver::Callbacks{
+                          [this](const SnapshotProgress& progress) {
+                            post([this, progress] {
+                              if (snapshot_) snapshot_->progress = progress;
+                              standby_.snapshot_taken(progress.rows);
+                            });
+                          },
+                          [this](const Position& at) { post([this, at] { on_installed(at); }); },
+                          [this](const std::string& reason) {
+                            post([this, reason] { on_sync_failed(reason); });
+                          }});
   }
   receiver_->begin(start.begin);
 }
 
 // The first failure is retried at once. After further ones this node pauses, because each attempt
 // makes the primary read all its data.
-void LogReceiver::on_sync_failed(const std::string& why) {
-  trouble_ = "the full sync has failed: " + why;
-  log_->error("replication: {}", trouble_);
+void LogReceiver::on_sync_failed(const std::string& reason) {
+  sync_error_ = "the full sync has failed: " + reason;
+  log_->error("replication: {}", sync_error_);
   snapshot_.reset();
-  if (std::exchange(sync_failed_, true)) sync_again_at_ = clock_.now() + kSyncAgain;
+  if (std::exchange(sync_failed_, true)) retry_sync_at_ = clock_.now() + kFullSyncRetry;
   drop_link("the full sync starts again");
 }
 
-void LogReceiver::installed(const Position& at) {
+void LogReceiver::on_installed(const Position& at) {
   log_->info("replication: the full sync is complete, at log position {}", at.lsn);
   const Position end = standby_.end();
-  if (keeper())
+  if (store_saver())
     log_->warn(
         "replication: {} lacks some of what this node had: all of it is kept, see 'tandemqctl "
         "diverged list'",
@@ -404,7 +405,7 @@ void LogReceiver::installed(const Position& at) {
   stop();
   const Lsn from = std::max(standby_.snapshot_fork() + 1, data_.store->first_lsn());
   const auto save = [this, from, end] {
-    if (is_incomplete(file_) || data_.store->damage().found()) return keep_damaged_tail();
+    if (is_incomplete(file_) || data_.store->damage().found()) return save_damaged_tail();
     return from <= end.lsn ? export_tail(from, end) : Result<void>();
   };
   save_then(save, [this] {
@@ -413,7 +414,7 @@ void LogReceiver::installed(const Position& at) {
   });
 }
 
-void LogReceiver::obey(const HangUp& hang_up) {
+void LogReceiver::execute(const HangUp& hang_up) {
   if (hang_up.alarm) log_->error("replication: {}", hang_up.reason);
   send_frames();  // The primary may need the reason.
   drop_link(hang_up.reason);
@@ -423,7 +424,7 @@ void LogReceiver::obey(const HangUp& hang_up) {
 }
 
 void LogReceiver::stop() {
-  sync_again_at_ = {};  // Ends save_then(): a promoted node must discard nothing.
+  retry_sync_at_ = {};  // Ends save_then(): a promoted node must discard nothing.
   timer_.cancel();
   if (std::exchange(stopped_, true)) return;
   drop_link("this node stops following");

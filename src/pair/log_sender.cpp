@@ -12,58 +12,58 @@ namespace {
 
 constexpr std::size_t kUnsentBytesMax = 256U
                                         << 10U;  // Bytes; records are not kept waiting for longer.
-constexpr std::size_t kLoginsOfFrame = 4'096;
-constexpr std::size_t kNotesOfFrame = 64U << 10U;  // Bytes of each kind.
-constexpr Milliseconds kNotesEvery = 1s;
+constexpr std::size_t kLoginsPerFrame = 4'096;
+constexpr std::size_t kNoteBytesPerFrame = 64U << 10U;  // Bytes of each kind.
+constexpr Milliseconds kNotesInterval = 1s;
 
 }  // namespace
 
 LogSender::LogSender(const NodeParts& node, failover::PairController& controller, PairService& pair,
-                     Feed& feed, Shared known)
+                     Feed& feed, Shared shared_state)
     : node_(node),
       controller_(controller),
       pair_(pair),
       feed_(feed),
       clients_(pair.clients()),
-      logins_(known.logins),
-      notes_(known.notes),
+      logins_(shared_state.logins),
+      notes_(shared_state.notes),
       log_(node.log),
-      reader_(*node.data.store, [this](FeedResponse answer) {
-        const auto shared = std::make_shared<FeedResponse>(std::move(answer));
+      reader_(*node.data.store, [this](FeedResponse response) {
+        const auto shared = std::make_shared<FeedResponse>(std::move(response));
         node_.runner.post(
             [this, shared](Primary&, Instant now) { feed_.on_response(std::move(*shared), now); });
       }) {}
 
 LogSender::~LogSender() {
   drop_link();
-  if (call_) call_->close();
+  if (query_link_) query_link_->close();
 }
 
-void LogSender::take(PeerConnector::Link link, Hello&& hello) {
+void LogSender::attach_link(PeerConnector::Link link, Hello&& hello) {
   drop_link();
   link_ = std::move(link);
   clients_.begin();
   logins_.begin_sharing();
-  logins_begin_ = true;
+  logins_unsent_ = true;
   notes_.problems.share_all();
   notes_.connections.share_all();
   notes_.samples.share_all();
   peer_ = link_->peer();
   peer_end_ = hello.end;
-  pair_.about().renew();
+  pair_.peer_status().resend();
   pair_.forwarded().connect(link_);
   PeerLink::Handlers handlers;
   handlers.opened = [] {};
   handlers.frame = [this](Frame&& frame) {
-    if (pair_.about().take(frame, peer_, node_.clock.now()) || pair_.reach().take(frame) ||
-        pair_.forwarded().take(frame))
+    if (pair_.peer_status().on_frame(frame, peer_, node_.clock.now()) ||
+        pair_.bridge_probe().on_frame(frame) || pair_.forwarded().on_frame(frame))
       return;
     const auto shared = std::make_shared<Frame>(std::move(frame));
     node_.runner.run(
         [this, shared](Primary&, Instant now) { feed_.receive(std::move(*shared), now); });
   };
-  handlers.closed = [this](const std::string& why, bool) {
-    log_->warn("replication: the link to the standby {} has ended: {}", peer_, why);
+  handlers.closed = [this](const std::string& reason, bool) {
+    log_->warn("replication: the link to the standby {} has ended: {}", peer_, reason);
     link_.reset();
     clients_.end();
     logins_.end_sharing();
@@ -85,53 +85,53 @@ void LogSender::drop_link() {
 }
 
 void LogSender::replicate(Instant now) {
-  fulfil(now);
+  apply_quorum_change(now);
   const Switchover::Phase phase = feed_.switchover_phase();
-  if (phase == Switchover::Phase::drained || phase != moved_) look_later();
-  moved_ = phase;
+  if (phase == Switchover::Phase::drained || phase != switchover_phase_) poll_later();
+  switchover_phase_ = phase;
   if (feed_.switchover().take_request())
-    asio::post(node_.io, [&pair = pair_] { pair.switchover().take_wish(); });
+    asio::post(node_.io, [&pair = pair_] { pair.switchover().on_standby_request(); });
   send(feed_.take_frames());
   if (link_ && link_->is_open()) {
-    send(pair_.about().due(now));
-    send(pair_.reach().due(false));
+    send(pair_.peer_status().frames_to_send(now));
+    send(pair_.bridge_probe().frames_to_send(false));
   }
   clients_.send_changes(link_.get());
   share_logins();
   share_notes(now);
   for (FeedRequest& request : feed_.take_requests()) reader_.read(std::move(request));
   for (const std::string& alarm : feed_.take_alarms()) log_->error("replication: {}", alarm);
-  if (const auto why = feed_.take_hang_up()) {
-    log_->warn("replication: the link to the standby {} is closed: {}", peer_, *why);
+  if (const auto reason = feed_.take_hang_up()) {
+    log_->warn("replication: the link to the standby {} is closed: {}", peer_, *reason);
     drop_link();
   }
   if (feed_.superseded_by())
     report_superseded(fmt::format("the node {} has seen a newer term", peer_));
 }
 
-void LogSender::look_later() {
-  asio::post(node_.io, [&pair = pair_] { pair.look(); });
+void LogSender::poll_later() {
+  asio::post(node_.io, [&pair = pair_] { pair.poll(); });
 }
 
-void LogSender::report_superseded(const std::string& why) {
+void LogSender::report_superseded(const std::string& reason) {
   if (std::exchange(superseded_reported_, true)) return;
-  controller_.on_superseded(why);
-  pair_.act_later();
+  controller_.on_superseded(reason);
+  pair_.schedule_actions();
 }
 
-void LogSender::fulfil(Instant now) {
-  const QuorumChange wish = feed_.quorum().wanted_change();
-  if (wish == QuorumChange::none) return;
-  const auto granted = controller_.record_quorum_change(wish);
+void LogSender::apply_quorum_change(Instant now) {
+  const QuorumChange change = feed_.quorum().wanted_change();
+  if (change == QuorumChange::none) return;
+  const auto granted = controller_.record_quorum_change(change);
   if (!granted) {
-    if (std::exchange(complaint_, granted.error().text) != granted.error().text)
-      log_->error("replication: acknowledgements are held: {}", complaint_);
+    if (std::exchange(last_error_, granted.error().text) != granted.error().text)
+      log_->error("replication: acknowledgements are held: {}", last_error_);
     return;
   }
-  if (!*granted) return look_later();
-  complaint_.clear();
+  if (!*granted) return poll_later();
+  last_error_.clear();
   feed_.confirm_change(now);
-  if (wish == QuorumChange::alone) {
+  if (change == QuorumChange::alone) {
     log_->warn("replication: this node goes on alone; each commit waits for its own disk");
   } else {
     log_->info("replication: {} is in sync", peer_);
@@ -146,8 +146,8 @@ void LogSender::send(std::vector<Frame>&& frames) {
 void LogSender::share_logins() {
   if (!link_ || !link_->is_open()) return;
   while (link_->unsent_bytes() < kUnsentBytesMax) {
-    KnownLogins logins{std::exchange(logins_begin_, false), "",
-                       logins_.take_unshared(kLoginsOfFrame)};
+    KnownLogins logins{std::exchange(logins_unsent_, false), "",
+                       logins_.take_unshared(kLoginsPerFrame)};
     if (logins.begins) logins.salt = logins_.salt();
     if (!logins.begins && logins.digests.empty()) return;
     link_->send(logins);
@@ -156,34 +156,34 @@ void LogSender::share_logins() {
 
 void LogSender::share_notes(Instant now) {
   if (!link_ || !link_->is_open()) return;
-  if (now - notes_at_ < kNotesEvery || link_->unsent_bytes() > kUnsentBytesMax) return;
+  if (now - notes_at_ < kNotesInterval || link_->unsent_bytes() > kUnsentBytesMax) return;
   notes_at_ = now;
-  ClientTelemetry observed{notes_.problems.take_unshared(kNotesOfFrame),
-                           notes_.connections.take_unshared(kNotesOfFrame)};
+  ClientTelemetry observed{notes_.problems.take_unshared(kNoteBytesPerFrame),
+                           notes_.connections.take_unshared(kNoteBytesPerFrame)};
   if (!observed.problems.empty() || !observed.visits.empty()) link_->send(std::move(observed));
-  if (std::string samples = notes_.samples.take_unshared(kNotesOfFrame); !samples.empty())
+  if (std::string samples = notes_.samples.take_unshared(kNoteBytesPerFrame); !samples.empty())
     link_->send(ConsoleUpdate{std::move(samples), 0, {}});
 }
 
-void LogSender::call(const PeerConnector::Link& link, Hello&& about_us) {
-  if (call_) call_->close();
-  call_ = link;
+void LogSender::query_peer(const PeerConnector::Link& link, Hello&& hello) {
+  if (query_link_) query_link_->close();
+  query_link_ = link;
   PeerLink::Handlers handlers;
   handlers.opened = [] {};
   handlers.frame = [this](Frame&& frame) {
-    const PeerConnector::Link one = std::exchange(call_, nullptr);
+    const PeerConnector::Link one = std::exchange(query_link_, nullptr);
     one->close();
     const auto* refused = std::get_if<Refused>(&frame);
     if (refused == nullptr) return;
     peer_ = one->peer();
     peer_end_ = refused->end;
-    pair_.sites().meet(peer_);
+    pair_.sites().on_other_primary(peer_);
     if (refused->why == Refused::Why::superseded)
       report_superseded(fmt::format("the node {} leads in a newer term", peer_));
   };
-  handlers.closed = [this](const std::string&, bool) { call_.reset(); };
-  call_->set_handlers(std::move(handlers));
-  call_->send(std::move(about_us));
+  handlers.closed = [this](const std::string&, bool) { query_link_.reset(); };
+  query_link_->set_handlers(std::move(handlers));
+  query_link_->send(std::move(hello));
 }
 
 }  // namespace tandemq

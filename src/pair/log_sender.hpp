@@ -28,15 +28,15 @@ class LogSender {
     ClientNotes& notes;
   };
   LogSender(const NodeParts& node, failover::PairController& controller, PairService& pair,
-            Feed& feed, Shared known);
+            Feed& feed, Shared shared_state);
   ~LogSender();
 
   // The peer has called. It replaces an earlier connection.
-  void take(PeerConnector::Link link, Hello&& hello);
+  void attach_link(PeerConnector::Link link, Hello&& hello);
   // Once a batch of the runner.
   void replicate(Instant now);
   // This node has called the peer while leading. The answer shows whether it may still lead.
-  void call(const PeerConnector::Link& link, Hello&& about_us);
+  void query_peer(const PeerConnector::Link& link, Hello&& hello);
 
   [[nodiscard]] bool has_link() const { return link_ != nullptr; }
   [[nodiscard]] const std::string& peer() const { return peer_; }  // Node id; empty: never seen.
@@ -44,9 +44,9 @@ class LogSender {
 
  private:
   void drop_link();
-  void fulfil(Instant now);
-  void look_later();
-  void report_superseded(const std::string& why);  // Only the first call has an effect.
+  void apply_quorum_change(Instant now);
+  void poll_later();
+  void report_superseded(const std::string& reason);  // Only the first call has an effect.
   void send(std::vector<Frame>&& frames);
   // What the standby does not know, as far as the link takes it at once.
   void share_logins();
@@ -58,17 +58,17 @@ class LogSender {
   Feed& feed_;
   ClientRegistry& clients_;
   LoginMemory& logins_;
-  bool logins_begin_ = false;  // The standby has got none yet.
+  bool logins_unsent_ = false;  // The standby has got none yet.
   ClientNotes& notes_;
   Instant notes_at_;  // Sent last.
   std::shared_ptr<spdlog::logger> log_;
-  PeerConnector::Link link_;  // Of the standby.
-  PeerConnector::Link call_;  // By which we have called.
+  PeerConnector::Link link_;        // Of the standby.
+  PeerConnector::Link query_link_;  // By which we have called.
   std::string peer_;
   Position peer_end_;
-  Switchover::Phase moved_{};  // When it was looked at last.
+  Switchover::Phase switchover_phase_{};  // When it was looked at last.
   bool superseded_reported_ = false;
-  std::string complaint_;  // The last one about node.state.
+  std::string last_error_;  // The last one about node.state.
   FeedReader reader_;
 };
 

@@ -10,8 +10,8 @@ namespace {
 
 // Fractions of heartbeat.timeout_ms: the longest interval between two requests to the gateways, and
 // the longest gap between two requests that were answered.
-constexpr std::uint32_t kAsksOfTimeout = 8;
-constexpr std::uint32_t kGapOfTimeout = 2;
+constexpr std::uint32_t kPingIntervalDivisor = 8;
+constexpr std::uint32_t kPingGapDivisor = 2;
 
 }  // namespace
 
@@ -21,10 +21,10 @@ Result<void> NetworkProbes::start(Milliseconds silent_after) {
     if (auto opened = open_second_path(); !opened) return opened;
   if (config.failover.gateways.empty()) return {};
   const Milliseconds interval =
-      std::min(config.replication.heartbeat_interval, silent_after / kAsksOfTimeout);
+      std::min(config.replication.heartbeat_interval, silent_after / kPingIntervalDivisor);
   gateways_ = std::make_unique<GatewayProbe>(
       node_.io,
-      GatewayProbe::Config{config.failover.gateways, interval, silent_after / kGapOfTimeout,
+      GatewayProbe::Config{config.failover.gateways, interval, silent_after / kPingGapDivisor,
                            node_.incarnation},
       GatewayProbe::Callbacks{[this] { return node_.clock.now(); },
                               [this](const std::string& text) { node_.log->warn("{}", text); }});
@@ -42,17 +42,17 @@ Result<void> NetworkProbes::open_second_path() {
       Heartbeat(node_.settings.secrets.front(), us),
       HeartbeatSocket::Callbacks{[this] { return node_.clock.now(); },
                                  [this] { return controller_.own_beat(); },
-                                 [this] { take_heartbeat(); },
+                                 [this] { on_heartbeat(); },
                                  [this](const std::string& text) { node_.log->warn("{}", text); }});
   second_path_->heartbeat().set_secrets(node_.settings.secrets);
   return second_path_->start();
 }
 
 // If the primary asks this node to note that it is outdated, the response leaves after the note.
-void NetworkProbes::take_heartbeat() {
-  const bool noted = controller_.must_record_outdated() && pair_.links().receiver().outdate();
+void NetworkProbes::on_heartbeat() {
+  const bool noted = controller_.must_record_outdated() && pair_.links().receiver().mark_outdated();
   if (noted) second_path_->heartbeat().confirm_outdated();
-  pair_.look();
+  pair_.poll();
   if (noted) second_path_->send();
 }
 
@@ -65,7 +65,7 @@ void NetworkProbes::reload() {
   if (second_path_) second_path_->heartbeat().set_secrets(node_.settings.secrets);
 }
 
-void NetworkProbes::tell() {
+void NetworkProbes::announce() {
   if (second_path_) second_path_->send_if_changed();
 }
 
@@ -80,7 +80,7 @@ void NetworkProbes::add_to(FailoverStatus& status) const {
   if (second_path_ && second_path_->heartbeat().peer() != nullptr)
     status.second_path_age = now - second_path_->heartbeat().received_at();
   if (!gateways_) return;
-  status.gateway_answers = gateways_->responds();
+  status.gateway_reachable = gateways_->responds();
   const GatewayRecord& record = gateways_->record();
   if (!record.since().is_never()) status.gateway_age = now - record.responded_at();
 }

@@ -27,15 +27,15 @@ class NetworkProbes {
   // `silent_after`: see failover::Settings. The error is for the operator.
   Result<void> start(Milliseconds silent_after);
   void stop();
-  void reload();  // The secrets have changed.
-  void tell();    // See HeartbeatSocket.
+  void reload();    // The secrets have changed.
+  void announce();  // See HeartbeatSocket.
 
   void add_to(failover::PairView& view) const;
   void add_to(FailoverStatus& status) const;
 
  private:
   Result<void> open_second_path();
-  void take_heartbeat();
+  void on_heartbeat();
 
   const NodeParts& node_;
   const failover::PairController& controller_;

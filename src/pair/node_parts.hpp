@@ -3,6 +3,7 @@
 #pragma once
 
 #include "access/login_memory.hpp"
+#include "base/json.hpp"
 #include "core/clock.hpp"
 #include "core/data.hpp"
 #include "core/disk_guard.hpp"
@@ -13,11 +14,15 @@
 #include "replication/node_file.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 
 #include <asio/io_context.hpp>
 
 namespace tandemq {
+
+// Receives the response to an operator's command.
+using PairReply = std::function<void(Result<Json>)>;
 
 struct NodeParts {
   asio::io_context& io;

@@ -101,8 +101,8 @@ void renew_digests(NodeSettings& settings, const FileContents& files) {
     settings.digests = keyed_digests(settings.config, files, settings.secrets.back());
 }
 
-std::vector<std::string> differing(const Readiness::Digests& ours,
-                                   const Readiness::Digests& theirs) {
+std::vector<std::string> differing_settings(const Readiness::Digests& ours,
+                                            const Readiness::Digests& theirs) {
   std::vector<std::string> keys;
   for (const auto& our : ours) {
     const auto same = std::find_if(theirs.begin(), theirs.end(),

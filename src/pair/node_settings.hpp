@@ -34,7 +34,7 @@ void renew_digests(NodeSettings& settings, const FileContents& files);  // After
 
 // The keys whose values differ. A key that only one of the nodes knows is not compared, and nothing
 // but the secret if that differs: the digests depend on it.
-std::vector<std::string> differing(const Readiness::Digests& ours,
-                                   const Readiness::Digests& theirs);
+std::vector<std::string> differing_settings(const Readiness::Digests& ours,
+                                            const Readiness::Digests& theirs);
 
 }  // namespace tandemq

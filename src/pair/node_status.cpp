@@ -22,7 +22,7 @@ void put(Json& json, const char* key, const std::string& text) {
 Json to_json(const SnapshotStatus& snapshot) {
   const SnapshotBegin& begin = snapshot.begin;
   const std::uint64_t total = std::max(begin.rows, snapshot.rows);
-  const double seconds = to_seconds(snapshot.took);
+  const double seconds = to_seconds(snapshot.elapsed);
   const double rate = seconds > 0 ? static_cast<double>(snapshot.rows) / seconds : 0;
   const double share =
       total == 0 ? 1 : static_cast<double>(snapshot.rows) / static_cast<double>(total);
@@ -38,10 +38,10 @@ Json to_json(const SnapshotStatus& snapshot) {
 Json to_json(const PeerStatus& peer) {
   Json json{{"address", peer.address}, {"node", peer.node}, {"connected", peer.connected},
             {"role", peer.role},       {"lsn", peer.lsn},   {"in_sync", peer.in_sync}};
-  put(json, "seen_ms_ago", peer.heard_ago);
+  put(json, "seen_ms_ago", peer.seen_ago);
   put(json, "version", peer.version);
   if (peer.version) json["clock_offset_ms"] = peer.clock_offset.count();
-  put(json, "vip_assigned", peer.has_address);
+  put(json, "vip_assigned", peer.vip_assigned);
   if (!peer.different_settings.empty()) json["different_settings"] = peer.different_settings;
   put(json, "problem", peer.problem);
   return json;
@@ -61,8 +61,8 @@ Json to_json(const ReplicationStatus& replication) {
     json["lag_bytes"] = replication.leading->lag_bytes;
     json["lag_ms"] = replication.leading->lag_time.count();
   }
-  put(json, "resync", replication.refill);
-  if (replication.snapshot) json["full_sync"] = to_json(*replication.snapshot);
+  put(json, "resync", replication.resync);
+  if (replication.full_sync) json["full_sync"] = to_json(*replication.full_sync);
   return json;
 }
 
@@ -75,21 +75,21 @@ Json to_json(const FollowerStatus& follower) {
             {"lag_records", follower.lag_records},
             {"lag_bytes", follower.lag_bytes},
             {"lag_ms", follower.lag_time.count()},
-            {"seen_ms_ago", follower.heard_ago.count()}};
+            {"seen_ms_ago", follower.seen_ago.count()}};
   put(json, "version", follower.version);
-  if (follower.takes_snapshot) json["full_sync"] = true;
-  if (follower.takes_snapshot) json["full_sync_rows"] = follower.full_sync_rows;
+  if (follower.full_sync) json["full_sync"] = true;
+  if (follower.full_sync) json["full_sync_rows"] = follower.full_sync_rows;
   if (follower.full_syncs != 0) json["full_syncs"] = follower.full_syncs;
-  if (follower.newer_term != 0) json["promoted_in_term"] = follower.newer_term;
+  if (follower.promoted_in_term != 0) json["promoted_in_term"] = follower.promoted_in_term;
   return json;
 }
 
-Json to_json(const TickleStatus& wake) {
-  const bool enabled = wake.why_not.empty();
+Json to_json(const TickleStatus& tickle_acks) {
+  const bool enabled = tickle_acks.reason.empty();
   Json json{{"enabled", enabled}};
-  put(json, "reason", wake.why_not);
-  if (enabled) json["sent"] = wake.sent;
-  put(json, "clients_known", wake.clients_known);
+  put(json, "reason", tickle_acks.reason);
+  if (enabled) json["sent"] = tickle_acks.sent;
+  put(json, "clients_known", tickle_acks.clients_known);
   return json;
 }
 
@@ -107,35 +107,35 @@ Json to_json(const FailoverStatus& failover) {
             {"policy", failover.policy},
             {"since", failover.since_ms},
             {"event", failover.event},
-            {"reason", failover.why},
+            {"reason", failover.reason},
             {"if_peer_dies", failover.if_peer_dies},
             {"serves_if_peer_dies", failover.serves_if_peer_dies},
             {"takeover_ms", failover.takeover_time.count()},
-            {"tickle_acks", to_json(failover.wake)}};
+            {"tickle_acks", to_json(failover.tickle_acks)}};
   if (failover.last_takeover)
     json["last_takeover"] = {{"at", failover.last_takeover->at_ms},
-                             {"downtime_ms", failover.last_takeover->unserved_for.count()}};
-  put(json, "waiting_for", failover.waits);
+                             {"downtime_ms", failover.last_takeover->downtime.count()}};
+  put(json, "waiting_for", failover.waiting_for);
   json["verdict"] = to_json(failover.verdict);
   put(json, "unreachable", failover.verdict.unreachable);
   if (failover.has_second_path) {
     Json& path = json["second_path"] = Json{{"reachable", failover.second_path_age.has_value()}};
     put(path, "seen_ms_ago", failover.second_path_age);
   }
-  if (failover.gateway_answers) {
-    Json& gateway = json["gateway"] = Json{{"reachable", *failover.gateway_answers}};
+  if (failover.gateway_reachable) {
+    Json& gateway = json["gateway"] = Json{{"reachable", *failover.gateway_reachable}};
     put(gateway, "seen_ms_ago", failover.gateway_age);
   }
-  json["client_network"] = failover.clients_side;
+  json["client_network"] = failover.client_network;
   return json;
 }
 
 }  // namespace
 
 Json to_json(const WitnessStatus& witness) {
-  Json json{{"available", witness.answers}, {"writable", witness.takes_writes}};
+  Json json{{"available", witness.available}, {"writable", witness.writable}};
   put(json, "age_ms", witness.age);
-  put(json, "problem", witness.trouble);
+  put(json, "problem", witness.problem);
   if (!witness.record) return json;
   Json insync = Json::array();
   for (const WitnessMember& member : witness.record->insync) insync.push_back(member.node);
@@ -162,16 +162,16 @@ Json to_json(const NodeStatus& status) {
   json["failover"] = to_json(pair.failover);
   if (!pair.vip_address.empty()) {
     Json& vip = json["vip"] = Json{{"address", pair.vip_address}};
-    put(vip, "assigned", pair.vip_here);
+    put(vip, "assigned", pair.vip_assigned);
   }
   if (pair.witness) json["witness"] = to_json(*pair.witness);
   if (!pair.unreachable_sites.empty()) json["unreachable_sites"] = pair.unreachable_sites;
-  if (!pair.followers_at.empty() && status.leads) {
+  if (!pair.follower_listen.empty() && status.leads) {
     Json& followers = json["followers"] = Json::array();
     for (const FollowerStatus& one : pair.followers) followers.push_back(to_json(one));
   }
   if (pair.is_follower) json["other_site"] = {{"followed", !status.leads}};
-  if (!pair.other_site.empty()) json["other_site"]["other_primary"] = pair.other_site;
+  if (!pair.other_primary.empty()) json["other_site"]["other_primary"] = pair.other_primary;
   json["peer"] = to_json(pair.peer);
   json["replication"] = to_json(pair.replication);
   return json;

@@ -21,7 +21,7 @@ namespace tandemq {
 struct SnapshotStatus {  // A full sync under way.
   SnapshotBegin begin;
   std::uint64_t rows = 0;  // Taken.
-  Milliseconds took{};
+  Milliseconds elapsed{};
 };
 
 struct PeerStatus {
@@ -31,10 +31,10 @@ struct PeerStatus {
   std::string_view role = "unknown";
   Lsn lsn = 0;  // The end of its log, as far as it is known.
   bool in_sync = false;
-  std::optional<Milliseconds> heard_ago{};  // Of a standby that has had a primary.
-  std::optional<std::string> version{};     // It has said so, and with it its clock.
+  std::optional<Milliseconds> seen_ago{};  // Of a standby that has had a primary.
+  std::optional<std::string> version{};    // It has said so, and with it its clock.
   Milliseconds clock_offset{};
-  std::optional<bool> has_address{};  // The virtual IP.
+  std::optional<bool> vip_assigned{};  // The virtual IP.
   std::vector<std::string> different_settings;
   std::string problem;  // Why there is no connection, or no full sync.
 };
@@ -51,9 +51,9 @@ struct ReplicationStatus {
   bool outdated = false;
   std::string_view phase;
   std::uint64_t lag_records = 0;
-  std::optional<SnapshotStatus> snapshot{};
+  std::optional<SnapshotStatus> full_sync{};
   // Of a damaged node that does not lead: its full sync is "waiting" or "running". Otherwise empty.
-  std::string refill{};
+  std::string resync{};
 };
 
 struct FollowerStatus {  // At another site, as the node that leads sees it.
@@ -62,26 +62,26 @@ struct FollowerStatus {  // At another site, as the node that leads sees it.
   std::string version;
   bool connected = false;
   bool in_sync = false;              // It may be promoted: it has had all that was committed.
-  bool takes_snapshot = false;       // A full sync is under way.
+  bool full_sync = false;            // A full sync is under way.
   std::uint64_t full_syncs = 0;      // The number that have begun. A resumed one counts once.
   std::uint64_t full_sync_rows = 0;  // The rows of the latest one that the follower has stored.
   Lsn lsn = 0;
   std::uint64_t lag_records = 0;
   std::uint64_t lag_bytes = 0;
   Milliseconds lag_time{};  // The age of the oldest record that it lacks.
-  Milliseconds heard_ago{};
-  std::uint64_t newer_term = 0;  // It leads in this one, beside this node. 0: it does not.
+  Milliseconds seen_ago{};
+  std::uint64_t promoted_in_term = 0;  // It leads in this one, beside this node. 0: it does not.
 };
 
-struct TickleStatus {   // Of the clients of the node that led before.
-  std::string why_not;  // Empty: they are woken.
+struct TickleStatus {  // Of the clients of the node that led before.
+  std::string reason;  // Empty: they are woken.
   std::uint64_t sent = 0;
   std::optional<std::size_t> clients_known{};  // Of a standby.
 };
 
 struct TakeoverStatus {  // Of this node, the last one.
   std::int64_t at_ms = 0;
-  Milliseconds unserved_for{};  // See failover::RoleEvent.
+  Milliseconds downtime{};  // See failover::RoleEvent.
 };
 
 struct FailoverStatus {
@@ -89,26 +89,26 @@ struct FailoverStatus {
   std::string_view policy;
   std::int64_t since_ms = 0;  // The time of day.
   std::string event;
-  std::string why;
+  std::string reason;
   std::optional<TakeoverStatus> last_takeover{};
   std::string if_peer_dies;
   bool serves_if_peer_dies = false;
   Milliseconds takeover_time{};  // See failover::takeover_time().
-  TickleStatus wake;
-  std::string waits;  // See failover::wait_reason().
+  TickleStatus tickle_acks;
+  std::string waiting_for;  // See failover::wait_reason().
   failover::Verdict verdict{};
   bool has_second_path = false;
   std::optional<Milliseconds> second_path_age{};  // None: nothing has come on it.
-  std::optional<bool> gateway_answers{};          // None: there is no failover.gateway.
+  std::optional<bool> gateway_reachable{};        // None: there is no failover.gateway.
   std::optional<Milliseconds> gateway_age{};
-  std::string_view clients_side;
+  std::string_view client_network;
 };
 
 struct WitnessStatus {
-  bool answers = false;
-  bool takes_writes = true;
+  bool available = false;
+  bool writable = true;
   std::optional<Milliseconds> age{};  // None: it has never answered.
-  std::string trouble;
+  std::string problem;
   std::optional<WitnessRecord> record{};
 };
 
@@ -117,14 +117,14 @@ struct PairStatus {
   ReplicationStatus replication;
   FailoverStatus failover;
   std::string vip_address;                 // Empty: there is none.
-  std::optional<bool> vip_here{};          // None: that cannot be seen.
+  std::optional<bool> vip_assigned{};      // None: that cannot be seen.
   std::optional<WitnessStatus> witness{};  // None: there is none.
   // Other sites of bridges, by the standby, whichever node it is: a sentence each.
   std::vector<std::string> unreachable_sites{};
   std::vector<FollowerStatus> followers{};  // Of a node that leads.
-  std::string followers_at;                 // follower.listen; empty: there are none.
+  std::string follower_listen;              // follower.listen; empty: there are none.
   bool is_follower = false;                 // At another site, or was one until it was promoted.
-  std::string other_site{};                 // The node that leads, too, at another site.
+  std::string other_primary{};              // The node that leads, too, at another site.
 };
 
 struct NodeStatus {

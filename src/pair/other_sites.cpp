@@ -10,8 +10,8 @@
 namespace tandemq {
 namespace {
 
-constexpr Milliseconds kAskSiteEvery = 3s;
-constexpr Milliseconds kOtherSiteOver = 15s;  // Several questions without an answer.
+constexpr Milliseconds kSiteDialInterval = 3s;
+constexpr Milliseconds kOtherPrimaryTimeout = 15s;  // Several questions without an answer.
 
 }  // namespace
 
@@ -31,7 +31,7 @@ void OtherSites::lead(Term term, Feed& feed) {
   term_ = term;
   committed_ = feed.committed();
   feed_ = &feed;
-  called();  // After a handover the other site needs a moment to step down.
+  on_dialled();  // After a handover the other site needs a moment to step down.
   handover_.emplace(feed.switchover(), node_.file);
   open();
 }
@@ -52,66 +52,67 @@ void OtherSites::open() {
   callbacks.handover = [this](const std::string& node, const HandoverUpdate& news) {
     asio::post(node_.io, [this, node, news] {
       news_.emplace_back(node, news);
-      pair_.look();  // It calls poll_handover().
+      pair_.poll();  // It calls poll_handover().
     });
   };
-  feeding_ = std::make_unique<SiteLogSender>(*node_.data.store, node_.clock, node_.config(),
-                                             node_.settings.follower_keys, lead, node_.log,
-                                             std::move(callbacks));
-  feeding_->committed(committed_);
+  sender_ = std::make_unique<SiteLogSender>(*node_.data.store, node_.clock, node_.config(),
+                                            node_.settings.follower_keys, lead, node_.log,
+                                            std::move(callbacks));
+  sender_->committed(committed_);
 }
 
 void OtherSites::on_followers(std::vector<FollowerStatus> all) {
   followers_ = std::move(all);
   for (FollowerStatus& one : followers_) {
-    if (one.heard_ago >= kOtherSiteOver) one.newer_term = 0;
-    if (one.node == met_ && one.connected) met_at_ = {};  // It follows this node now.
+    if (one.seen_ago >= kOtherPrimaryTimeout) one.promoted_in_term = 0;
+    if (one.node == other_primary_ && one.connected)
+      other_primary_seen_at_ = {};  // It follows this node now.
   }
 }
 
 // Two batches of the runner: the first one seals all changes, so the second one sees the log's end.
-std::string OtherSites::poll_handover(bool stops) {
-  if (news_.empty() && !hands_over()) return {};
+std::string OtherSites::poll_handover(bool is_stopping) {
+  if (news_.empty() && !is_handing_over()) return {};
   node_.runner.run([this](Primary&, Instant now) {
     for (const auto& one : std::exchange(news_, {}))
       handover_->on_update(one.first, one.second, now);
   });
   node_.runner.run([&](Primary& primary, Instant now) {
-    handover_->poll({now, primary.position(), feed_->quorum().is_settled(), stops});
+    handover_->poll({now, primary.position(), feed_->quorum().is_settled(), is_stopping});
   });
   SiteHandover::Output output = handover_->take_output();
   for (const std::string& text : output.warnings) node_.log->warn("switchover: {}", text);
   for (auto& message : output.messages)
-    if (feeding_) feeding_->send(std::move(message));
+    if (sender_) sender_->send(std::move(message));
   return std::move(output.step_down);
 }
 
 void OtherSites::committed(Lsn lsn) {
   committed_ = lsn;
-  if (feeding_) feeding_->committed(lsn);
+  if (sender_) sender_->committed(lsn);
 }
 
 void OtherSites::reload() {
   if (term_ == Term{}) return;
   if (listen_ != node_.config().follower.listen) {
-    feeding_.reset();
+    sender_.reset();
     open();
-  } else if (feeding_) {
-    feeding_->reload(node_.settings.follower_keys);
+  } else if (sender_) {
+    sender_->reload(node_.settings.follower_keys);
   }
 }
 
 // ---------------------------------------------------------------- the site that is followed
 
-bool OtherSites::may_call() const {
-  return node_.clock.now() - called_at_ >= kAskSiteEvery;
+bool OtherSites::is_dial_due() const {
+  return node_.clock.now() - dialled_at_ >= kSiteDialInterval;
 }
 
-void OtherSites::meet(const std::string& node) {
+void OtherSites::on_other_primary(const std::string& node) {
   if (!node_.is_follower()) return;
-  const bool is_new = met_at_.ms == 0;
-  met_at_ = node_.clock.now();
-  met_ = node;
+  const bool is_new = other_primary_seen_at_.ms == 0;
+  other_primary_seen_at_ = node_.clock.now();
+  other_primary_ = node;
   if (!is_new) return;
   node_.log->error(
       "followers: the node {} leads, too, at the site that this node has followed. Clients of the "
@@ -121,7 +122,7 @@ void OtherSites::meet(const std::string& node) {
 }
 
 std::string_view OtherSites::next_steps() const {
-  if (drills_)
+  if (is_drill_)
     return "The other site leads, too. Bridges are paused here: 'tandemqctl bridge resume' is only "
            "for the case that the other site has ended. To end the drill, stop this node, delete "
            "its data.dir and start it.";
@@ -131,13 +132,15 @@ std::string_view OtherSites::next_steps() const {
 }
 
 // A standby knows only the problems that its primary shares.
-std::string OtherSites::other_leader(bool follows_peer) const {
-  if (met_at_.ms > 0 && node_.clock.now() - met_at_ < kOtherSiteOver) return met_;
+std::string OtherSites::find_other_primary(bool follows_peer) const {
+  if (other_primary_seen_at_.ms > 0 &&
+      node_.clock.now() - other_primary_seen_at_ < kOtherPrimaryTimeout)
+    return other_primary_;
   for (const FollowerStatus& one : followers_)
-    if (one.newer_term != 0) return one.node;
+    if (one.promoted_in_term != 0) return one.node;
   if (!follows_peer) return {};
   for (const Problem& one : node_.data.notes.problems.open(ProblemKind::two_primary_sites))
-    if (node_.clock.now() - one.last < kOtherSiteOver) return one.subject;
+    if (node_.clock.now() - one.last < kOtherPrimaryTimeout) return one.subject;
   return {};
 }
 
@@ -145,9 +148,9 @@ void OtherSites::add_to(PairStatus& status, bool follows_peer) const {
   const FollowerConfig& follower = node_.config().follower;
   for (const std::string& address : follower.of) append_item(status.peer.address, address);
   status.is_follower = node_.is_follower();
-  status.followers_at = follower.listen;
+  status.follower_listen = follower.listen;
   status.followers = followers_;
-  status.other_site = other_leader(follows_peer);
+  status.other_primary = find_other_primary(follows_peer);
 }
 
 }  // namespace tandemq

@@ -36,21 +36,21 @@ class OtherSites {
   void lead(Term term, Feed& feed);
   void committed(Lsn lsn);
   void reload();
-  void stop() { feeding_.reset(); }
+  void stop() { sender_.reset(); }
   // Advances a handover to a follower. Returns the reason to step down, or an empty string.
   // `stops`: this run of the node is about to end.
-  [[nodiscard]] std::string poll_handover(bool stops);
-  [[nodiscard]] bool hands_over() const { return handover_ && handover_->is_under_way(); }
+  [[nodiscard]] std::string poll_handover(bool is_stopping);
+  [[nodiscard]] bool is_handing_over() const { return handover_ && handover_->is_under_way(); }
 
   // ---- The site that this node follows, or has followed.
-  void called() { called_at_ = node_.clock.now(); }  // It was dialled.
+  void on_dialled() { dialled_at_ = node_.clock.now(); }  // It was dialled.
   // Of a node that leads: whether it is time to ask again.
-  [[nodiscard]] bool may_call() const;
+  [[nodiscard]] bool is_dial_due() const;
   // That node answers, so it leads.
-  void meet(const std::string& node);
+  void on_other_primary(const std::string& node);
   // `drill`: this node is promoted although the other site leads.
-  void begin_promotion(bool drill) { drills_ = drill; }
-  [[nodiscard]] bool drills() const { return drills_; }
+  void begin_promotion(bool drill) { is_drill_ = drill; }
+  [[nodiscard]] bool is_drill() const { return is_drill_; }
   // What the operator has to do after the promotion.
   [[nodiscard]] std::string_view next_steps() const;
 
@@ -60,22 +60,22 @@ class OtherSites {
  private:
   void open();
   void on_followers(std::vector<FollowerStatus> all);
-  [[nodiscard]] std::string other_leader(bool follows_peer) const;
+  [[nodiscard]] std::string find_other_primary(bool follows_peer) const;
 
   const NodeParts& node_;
   PairService& pair_;
   const Feed* feed_ = nullptr;  // Null: this node does not lead.
   std::optional<SiteHandover> handover_;
   std::vector<std::pair<std::string, HandoverUpdate>> news_;  // By node, until poll_handover().
-  Term term_;                               // In which this node leads. Zero: it does not.
-  Lsn committed_ = 0;                       // The last committed record.
-  std::string listen_;                      // Where feeding_ listens. Empty: no followers.
-  std::unique_ptr<SiteLogSender> feeding_;  // Null: this node does not lead, or has no followers.
-  std::vector<FollowerStatus> followers_;   // As feeding_ has reported them.
-  Instant called_at_;
-  Instant met_at_;   // Zero: it has not answered.
-  std::string met_;  // The node that has answered.
-  bool drills_ = false;
+  Term term_;                              // In which this node leads. Zero: it does not.
+  Lsn committed_ = 0;                      // The last committed record.
+  std::string listen_;                     // Where feeding_ listens. Empty: no followers.
+  std::unique_ptr<SiteLogSender> sender_;  // Null: this node does not lead, or has no followers.
+  std::vector<FollowerStatus> followers_;  // As feeding_ has reported them.
+  Instant dialled_at_;
+  Instant other_primary_seen_at_;  // Zero: it has not answered.
+  std::string other_primary_;      // The node that has answered.
+  bool is_drill_ = false;
 };
 
 }  // namespace tandemq

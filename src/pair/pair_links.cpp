@@ -57,14 +57,14 @@ bool PairLinks::is_in_sync() const {
 // Data that come from a backup are kept until the operator decides.
 bool PairLinks::wants_link() const {
   if (!controller_.may_dial()) return false;
-  if (leads()) return node_.is_follower() ? sites_.may_call() : !sender_->has_link();
+  if (leads()) return node_.is_follower() ? sites_.is_dial_due() : !sender_->has_link();
   return !node_.data.restored && receiver_->wants_link();
 }
 
-void PairLinks::take_call(PeerConnector::Link link, Hello&& hello) {
+void PairLinks::on_accepted(PeerConnector::Link link, Hello&& hello) {
   const auto refused = controller_.on_hello(link->peer(), hello);
-  pair_.act_later();
-  if (!refused) return sender_->take(std::move(link), std::move(hello));
+  pair_.schedule_actions();
+  if (!refused) return sender_->attach_link(std::move(link), std::move(hello));
   const NodeState& state = node_.file.state();
   if (state.damage == NodeState::Damage::incomplete && controller_.may_dial())
     for (const Frame& frame : node_.data.rescue->frames_for(hello, state.term_seen))
@@ -73,31 +73,31 @@ void PairLinks::take_call(PeerConnector::Link link, Hello&& hello) {
   link->close();
 }
 
-void PairLinks::answer_call(const PeerConnector::Link& link) {
+void PairLinks::on_dialled(const PeerConnector::Link& link) {
   if (!controller_.may_dial()) return link->close();
-  sites_.called();
+  sites_.on_dialled();
   Hello hello = controller_.make_hello(link->peer());
-  if (leads()) return sender_->call(link, std::move(hello));
-  receiver_->take(link, std::move(hello));
+  if (leads()) return sender_->query_peer(link, std::move(hello));
+  receiver_->attach_link(link, std::move(hello));
 }
 
-void PairLinks::take_answer(const Frame& answer) {
-  if (const auto* welcome = std::get_if<Welcome>(&answer)) controller_.on_response(*welcome);
-  if (const auto* refused = std::get_if<Refused>(&answer)) controller_.on_response(*refused);
-  pair_.look();
+void PairLinks::on_hello_response(const Frame& response) {
+  if (const auto* welcome = std::get_if<Welcome>(&response)) controller_.on_response(*welcome);
+  if (const auto* refused = std::get_if<Refused>(&response)) controller_.on_response(*refused);
+  pair_.poll();
 }
 
 void PairLinks::on_unreachable(bool refused) {
-  sites_.called();
+  sites_.on_dialled();
   controller_.on_unreachable(refused);
-  pair_.look();
+  pair_.poll();
 }
 
 void PairLinks::dial_now() {
   asio::post(node_.io, [this] {
-    if (pair_.callbacks().stops()) return;
+    if (pair_.callbacks().is_stopping()) return;
     if (wants_link()) connector_->dial_now();
-    pair_.look();
+    pair_.poll();
   });
 }
 
@@ -109,7 +109,7 @@ Position PairLinks::end() const {
 
 void PairLinks::add_to(failover::PairView& view) const {
   view.feed = feed_;
-  view.has_link = has_link() || sites_.hands_over();  // SiteHandover watches its own link.
+  view.has_link = has_link() || sites_.is_handing_over();  // SiteHandover watches its own link.
   view.end = end();
   if (leads()) return;
   view.standby = receiver_->standby().status();
@@ -125,14 +125,14 @@ void PairLinks::add_to(PairStatus& status) const {
   add_role_to(status);
   PeerStatus& peer = status.peer;
   peer.node = controller_.peer().node;
-  if (const auto& about = pair_.about().last()) {
+  if (const auto& about = pair_.peer_status().last()) {
     peer.version = about->version;
-    peer.clock_offset = pair_.about().clock_offset();
-    peer.has_address = pair_.about().address_there();
+    peer.clock_offset = pair_.peer_status().clock_offset();
+    peer.vip_assigned = pair_.peer_status().peer_has_vip();
   }
-  peer.different_settings = pair_.about().differences();
+  peer.different_settings = pair_.peer_status().differences();
   if (!peer.connected) peer.problem = connector_->problem();
-  if (!leads() && !receiver_->trouble().empty()) peer.problem = receiver_->trouble();
+  if (!leads() && !receiver_->sync_error().empty()) peer.problem = receiver_->sync_error();
 }
 
 void PairLinks::add_role_to(PairStatus& status) const {
@@ -152,7 +152,7 @@ void PairLinks::add_role_to(PairStatus& status) const {
   add(status, view, now);
   const bool is_incomplete = node_.file.state().damage == NodeState::Damage::incomplete;
   if (is_incomplete || node_.data.store->damage().found())
-    status.replication.refill = view.snapshot ? "running" : "waiting";
+    status.replication.resync = view.snapshot ? "running" : "waiting";
 }
 
 }  // namespace tandemq

@@ -59,11 +59,11 @@ class PairLinks {
   // ---- Called by the PeerConnector and the LogReceiver.
   [[nodiscard]] bool wants_link() const;
   // Accepts or refuses a peer that has connected and sent its Hello.
-  void take_call(PeerConnector::Link link, Hello&& hello);
+  void on_accepted(PeerConnector::Link link, Hello&& hello);
   // Sends the Hello on a connection that this node has opened.
-  void answer_call(const PeerConnector::Link& link);
+  void on_dialled(const PeerConnector::Link& link);
   // Shows the peer's Welcome or Refused to the controller, before the Standby gets it.
-  void take_answer(const Frame& answer);
+  void on_hello_response(const Frame& response);
   void on_unreachable(bool refused);  // `refused`: no process listens there.
 
  private:

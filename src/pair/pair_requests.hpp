@@ -9,14 +9,13 @@
 #include "failover/pair_controller.hpp"
 #include "failover/promotion.hpp"
 #include "pair/fence_command.hpp"
-#include "pair/listener_trial.hpp"
+#include "pair/listener_probe.hpp"
 #include "pair/node_parts.hpp"
 #include "pair/node_status.hpp"
 #include "pair/other_sites.hpp"
 #include "pair/pair_links.hpp"
 #include "pair/pair_switchover.hpp"
 
-#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -29,11 +28,10 @@ class PairService;
 
 class PairRequests {
  public:
-  using Answered = std::function<void(Result<Json>)>;
   struct Parts {
     OtherSites& sites;
-    ListenerTrial& listeners;
-    BridgeReach& reach;
+    ListenerProbe& listeners;
+    BridgeProbe& bridge_probe;
     PairSwitchover& switchover;
     FenceCommand& fence;
   };
@@ -49,37 +47,37 @@ class PairRequests {
 
   // Leads in a new term. The error says why not. `force`: acknowledged messages may be missing
   // here, and a primary may still be there.
-  void promote(bool force, Answered answered);
+  void promote(bool force, PairReply reply);
   // The standby leads; asked of either node.
-  void switchover(Answered answered) { parts_.switchover.ask(std::move(answered)); }
-  void site_handover(Answered answered) { parts_.switchover.ask_site(std::move(answered)); }
-  void demote(Answered answered);  // A standby in sync leads first, if it can.
+  void switchover(PairReply reply) { parts_.switchover.request(std::move(reply)); }
+  void site_handover(PairReply reply) { parts_.switchover.request_site(std::move(reply)); }
+  void demote(PairReply reply);  // A standby in sync leads first, if it can.
   // failover.fence_command ends the other node. `force`: although it is in sync.
-  void fence(bool force, Answered answered) { parts_.fence.ask(force, std::move(answered)); }
+  void fence(bool force, PairReply reply) { parts_.fence.request(force, std::move(reply)); }
   // Which sites of bridges the standby reaches: rows of steps. An empty list: there is none.
-  void try_bridges(Answered answered);
+  void probe_bridges(PairReply reply);
   // What the witness says; `establish` has its record written where there is none.
   Result<Json> witness(bool establish);
   Result<Json> leave_witness();  // See PairController::leave_witness().
 
   // This node was to lead, and could not.
-  void fail_promotion(const Error& why) { answer_promotion(tl::unexpected(why)); }
+  void fail_promotion(const Error& error) { finish_promotion(tl::unexpected(error)); }
 
  private:
   struct Promotion {
-    Answered answered;
+    PairReply reply;
     std::string found;  // Before.
-    Instant until;      // The operator waits.
+    Instant deadline;   // The operator waits.
     bool force = false;
     bool begun = false;
   };
 
-  [[nodiscard]] std::string known_data() const;
-  [[nodiscard]] failover::PromotionView see_promotion() const;
-  void go_on_promoting();
+  [[nodiscard]] std::string describe_data() const;
+  [[nodiscard]] failover::PromotionView promotion_view() const;
+  void poll_promotion();
   // Nothing: it is not known yet.
-  std::optional<Result<Json>> promoted();
-  void answer_promotion(const Result<Json>& result);
+  std::optional<Result<Json>> advance_promotion();
+  void finish_promotion(const Result<Json>& result);
 
   const NodeParts& node_;
   failover::PairController& controller_;

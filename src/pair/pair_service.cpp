@@ -18,8 +18,8 @@
 namespace tandemq {
 namespace {
 
-constexpr Milliseconds kQuietWait = 5s;  // Two nodes that start find each other sooner.
-constexpr Milliseconds kTimesApart = 10s;
+constexpr Milliseconds kWaitLogDelay = 5s;  // Two nodes that start find each other sooner.
+constexpr Milliseconds kClockOffsetRestart = 10s;
 constexpr std::string_view kModes[] = {"async", "received", "written", "flushed"};
 
 failover::PairController::Config controller_config_of(const NodeParts& node) {
@@ -35,20 +35,21 @@ failover::PairController::Config controller_config_of(const NodeParts& node) {
 PairService::PairService(NodeParts node, Callbacks callbacks)
     : node_(std::move(node)),
       callbacks_(std::move(callbacks)),
-      controller_(controller_config_of(node_), node_.file, [this] { return see(); }),
-      about_({[this] { return virtual_ip_ ? virtual_ip_->is_here() : std::nullopt; },
-              [this] { return readiness(); },
-              [this](Readiness& ours) {
-                add_rules(controller_.rules(), ours);
-                ours.settings.emplace_back(kVipEntry, node_.config().failover.vip_address);
-              },
-              [this](const Readiness& theirs) {
-                if (!node_.is_follower()) controller_.on_peer_rules(theirs);
-              },
-              [this](Milliseconds ahead) { follow_time(ahead); },
-              [this](const std::string& text) { node_.log->warn("{}", text); }, callbacks_.console,
-              callbacks_.take_console, callbacks_.findings, callbacks_.take_findings}),
-      reach_(node_),
+      controller_(controller_config_of(node_), node_.file, [this] { return current_view(); }),
+      peer_status_({[this] { return virtual_ip_ ? virtual_ip_->is_here() : std::nullopt; },
+                    [this] { return readiness(); },
+                    [this](Readiness& ours) {
+                      add_rules(controller_.rules(), ours);
+                      ours.settings.emplace_back(kVipEntry, node_.config().failover.vip_address);
+                    },
+                    [this](const Readiness& theirs) {
+                      if (!node_.is_follower()) controller_.on_peer_rules(theirs);
+                    },
+                    [this](Milliseconds ahead) { follow_primary_clock(ahead); },
+                    [this](const std::string& text) { node_.log->warn("{}", text); },
+                    callbacks_.console, callbacks_.on_console, callbacks_.findings,
+                    callbacks_.on_findings}),
+      bridge_probe_(node_),
       forwarder_(node_.io, node_.is_follower()),
       forwarded_(node_.io),
       sites_(node_, *this),
@@ -57,16 +58,16 @@ PairService::PairService(NodeParts node, Callbacks callbacks)
       listeners_({callbacks_.try_listeners, [this](const failover::LogLine& line) { log(line); }}),
       switchover_(node_, controller_, links_, *this),
       fence_(node_, controller_, *this),
-      requests_(node_, controller_, links_, {sites_, listeners_, reach_, switchover_, fence_},
-                *this),
-      look_timer_(node_.io) {}
+      requests_(node_, controller_, links_,
+                {sites_, listeners_, bridge_probe_, switchover_, fence_}, *this),
+      poll_timer_(node_.io) {}
 
 // ---------------------------------------------------------------- start
 
 Result<void> PairService::start() {
   if (auto noted = sites_.start(); !noted) return noted;
   if (auto prepared = prepare(); !prepared) return prepared;
-  prepare_wake();
+  prepare_tickler();
   if (auto started = links_.start(); !started) return started;
   if (auto started = probes_.start(controller_.settings().heartbeat_timeout); !started)
     return started;
@@ -75,8 +76,8 @@ Result<void> PairService::start() {
                   node_.is_follower() ? "it leads only when an operator promotes it"
                                       : "listening on " + node_.config().replication.listen);
   if (node_.data.restored) node_.log->error("failover: {}", waits_for());
-  look();
-  look_every();
+  poll();
+  schedule_poll();
   return {};
 }
 
@@ -100,13 +101,13 @@ Result<void> PairService::prepare() {
   return {};
 }
 
-void PairService::prepare_wake() {
+void PairService::prepare_tickler() {
   if (auto able = failover::Tickler::check(); !able) {
-    no_wake_ = able.error().text;
+    tickler_error_ = able.error().text;
     node_.log->info(
         "failover: after a takeover idle clients reconnect at their next keep-alive and not at "
         "once: {}",
-        no_wake_);
+        tickler_error_);
     return;
   }
   tickler_ = std::make_unique<failover::Tickler>(
@@ -115,8 +116,8 @@ void PairService::prepare_wake() {
 }
 
 void PairService::reload() {
-  about_.renew();
-  reach_.renew();
+  peer_status_.resend();
+  bridge_probe_.schedule();
   links_.reload();
   sites_.reload();
   probes_.reload();
@@ -124,56 +125,56 @@ void PairService::reload() {
 
 // ---------------------------------------------------------------- look, and do
 
-failover::PairView PairService::see() const {
+failover::PairView PairService::current_view() const {
   failover::PairView view;
   view.now = node_.clock.now();
   view.restored = node_.data.restored;
   view.blocker = listeners_.blocker();
   view.lacked_address = node_.counts.lacked_address;
-  view.serves = callbacks_.serves();
-  view.stops = callbacks_.stops();
+  view.serves = callbacks_.is_serving();
+  view.stops = callbacks_.is_stopping();
   links_.add_to(view);
   probes_.add_to(view);
   view.carrier_gone_at = virtual_ip_->carrier_gone_at();
   view.address_gone_at = virtual_ip_->address_gone_at();
   if (keepalived_)
     view.address_gone_at = std::min(view.address_gone_at, keepalived_->fault_since());
-  view.peer_has_address = about_.address_there();
-  view.peer_lacks_gateway = failover::is_gateway_blocker(about_.blocker());
+  view.peer_has_address = peer_status_.peer_has_vip();
+  view.peer_lacks_gateway = failover::is_gateway_blocker(peer_status_.blocker());
   if (node_.data.store->damage().found()) view.disk = failover::Disk::damaged;
   if (node_.disk.is_stalled()) view.disk = failover::Disk::stalled;
   view.disk_proved_at = node_.disk.proved_at();
   return view;
 }
 
-void PairService::look_every() {
-  look_timer_.expires_after(failover::PairController::kPollInterval);
-  look_timer_.async_wait([this](const asio::error_code& error) {
+void PairService::schedule_poll() {
+  poll_timer_.expires_after(failover::PairController::kPollInterval);
+  poll_timer_.async_wait([this](const asio::error_code& error) {
     if (error) return;
-    look();
-    look_every();
+    poll();
+    schedule_poll();
   });
 }
 
-void PairService::look() {
-  if (released_) return;
-  if (!links_.leads()) listeners_.look(node_.clock.now());
+void PairService::poll() {
+  if (vip_released_) return;
+  if (!links_.leads()) listeners_.poll(node_.clock.now());
   // After a failed write the next look tries again. The refill does not wait for the note.
   if (node_.data.store->damage().found()) static_cast<void>(failover::record_damage(node_.file));
   links_.set_disk_late(node_.disk.is_late());
   virtual_ip_->watch();
-  if (keepalived_ && keepalived_->poll(links_.leads(), node_.clock.now())) about_.renew();
+  if (keepalived_ && keepalived_->poll(links_.leads(), node_.clock.now())) peer_status_.resend();
   if (const auto came = virtual_ip_->came()) node_.counts.lacked_address = !*came;
-  if (const std::string why = sites_.poll_handover(callbacks_.stops()); !why.empty())
+  if (const std::string why = sites_.poll_handover(callbacks_.is_stopping()); !why.empty())
     controller_.on_superseded(why);
   controller_.poll();
-  act_later();
+  schedule_actions();
   log_wait();
   watch_blocker();
-  probes_.tell();
-  switchover_.look();
+  probes_.announce();
+  switchover_.poll();
   if (links_.has_link()) return;
-  reach_.reset();
+  bridge_probe_.on_link_lost();
   forwarder_.disconnect();
   forwarded_.disconnect();
 }
@@ -181,14 +182,14 @@ void PairService::look() {
 std::string PairService::waits_for() const {
   // The primary is alive, so the advice to promote this node would be wrong.
   if (!links_.leads() && links_.receiver().is_paused())
-    return fmt::format("This node cannot follow its primary: {}.", links_.receiver().trouble());
+    return fmt::format("This node cannot follow its primary: {}.", links_.receiver().sync_error());
   return failover::wait_reason(controller_.machine().role(), controller_.facts(),
                                controller_.settings(), node_.clock.now());
 }
 
 // Once, when it has lasted.
 void PairService::log_wait() {
-  if (links_.leads() || callbacks_.stops()) return;
+  if (links_.leads() || callbacks_.is_stopping()) return;
   const std::string waits = waits_for();
   if (waits.empty()) {
     wait_ = {};
@@ -196,7 +197,7 @@ void PairService::log_wait() {
   }
   const Instant now = node_.clock.now();
   wait_.since = std::min(wait_.since, now);
-  const bool lasts = now - wait_.since >= kQuietWait;
+  const bool lasts = now - wait_.since >= kWaitLogDelay;
   if (lasts && !std::exchange(wait_.logged, true)) node_.log->error("failover: {}", waits);
 }
 
@@ -209,16 +210,16 @@ void PairService::watch_blocker() {
   const failover::LocalFaults faults{
       leads ? "" : listeners_.blocker(), keepalived_ ? keepalived_->fault() : "",
       virtual_ip_->take_fails(),
-      !node_.is_follower() && about_.has_other_vip(node_.config().failover.vip_address)};
+      !node_.is_follower() && peer_status_.has_other_vip(node_.config().failover.vip_address)};
   std::string found = failover::blocker_of(controller_.machine().role(), facts, faults,
                                            controller_.settings(), now);
   const bool at_once = !faults.listeners.empty() || facts.rules_differ;
-  if (blocker_.update(std::move(found), at_once, leads, now)) about_.renew();
-  const bool may_be_blocked = !(leads ? about_.blocker() : blocker_.text()).empty();
+  if (blocker_.update(std::move(found), at_once, leads, now)) peer_status_.resend();
+  const bool may_be_blocked = !(leads ? peer_status_.blocker() : blocker_.text()).empty();
   const failover::Verdict verdict =
       may_be_blocked ? status().failover.verdict : failover::Verdict{};
   const std::string text = verdict.state == failover::Verdict::State::blocked ? verdict.text() : "";
-  // ListenerTrial logs its own fault.
+  // ListenerProbe logs its own fault.
   if (std::exchange(logged_blocker_, text) != text && !text.empty() && faults.listeners.empty())
     node_.log->warn("{} could not take over: {}", leads ? controller_.peer().node : "this node",
                     text);
@@ -234,8 +235,8 @@ Readiness PairService::readiness() const {
   return readiness;
 }
 
-void PairService::note_role(std::string from, std::string_view event, std::string to,
-                            std::string why) {
+void PairService::record_role_event(std::string from, std::string_view event, std::string to,
+                                    std::string why) {
   const Term term = links_.leads() ? links_.end().term : node_.file.state().term_seen;
   failover::RoleEvent noted{node_.clock.now(),  term.counter,  std::move(from),
                             std::string(event), std::move(to), std::move(why)};
@@ -244,39 +245,39 @@ void PairService::note_role(std::string from, std::string_view event, std::strin
 }
 
 // Runs the actions as a separate task, because an action may destroy the object that called.
-void PairService::act_later() {
-  if (std::exchange(acts_, true)) return;
+void PairService::schedule_actions() {
+  if (std::exchange(actions_scheduled_, true)) return;
   asio::post(node_.io, [this] {
-    acts_ = false;
-    while (const auto action = controller_.next())
+    actions_scheduled_ = false;
+    while (const auto next = controller_.next())
       std::visit(
-          [this](const auto& order) {
-            if constexpr (requires { switchover_.execute(order); }) {
-              switchover_.execute(order);
-            } else if constexpr (requires { about_.execute(order); }) {
-              about_.execute(order);
+          [this](const auto& action) {
+            if constexpr (requires { switchover_.execute(action); }) {
+              switchover_.execute(action);
+            } else if constexpr (requires { peer_status_.execute(action); }) {
+              peer_status_.execute(action);
             } else {
-              execute(order);
+              execute(action);
             }
           },
-          *action);
+          *next);
   });
 }
 
-void PairService::execute(const failover::RoleChanged& order) {
-  const failover::Machine::Change& change = order.change;
-  if (!released_) virtual_ip_->on_role_changed(change.to);
-  note_role(std::string(name_of(change.from)), name_of(change.event),
-            std::string(name_of(change.to)), std::string(change.why));
+void PairService::execute(const failover::RoleChanged& action) {
+  const failover::Machine::Change& change = action.change;
+  if (!vip_released_) virtual_ip_->on_role_changed(change.to);
+  record_role_event(std::string(name_of(change.from)), name_of(change.event),
+                    std::string(name_of(change.to)), std::string(change.why));
 }
 
-void PairService::execute(const failover::BeginTerm& order) {
+void PairService::execute(const failover::BeginTerm& action) {
   const Term seen = node_.file.state().term_seen;
-  const PeerConnector::Link link = order.offered ? links_.receiver().give_link() : nullptr;
-  node_.history.unserved_since(links_.receiver().last_sign());
+  const PeerConnector::Link link = action.offered ? links_.receiver().release_link() : nullptr;
+  node_.history.unserved_since(links_.receiver().last_contact());
   const Result<void> led = callbacks_.lead();
   controller_.on_term_begun(led);
-  if (order.offered) switchover_.tried_to_lead(link, seen, led);
+  if (action.offered) switchover_.on_lead_attempt(link, seen, led);
   if (!led) requests_.fail_promotion(led.error());
 }
 
@@ -284,16 +285,16 @@ void PairService::execute(const failover::ApplyQuorumChange&) {
   if (links_.leads()) node_.runner.run([](Primary&, Instant) {});
 }
 
-void PairService::execute(const failover::AskWitness& order) {
-  order.request.send(*witness_, [this](const WitnessOutcome& outcome) {
+void PairService::execute(const failover::AskWitness& action) {
+  action.request.send(*witness_, [this](const WitnessOutcome& outcome) {
     controller_.on_witness_response(outcome);
-    look();
+    poll();
   });
 }
 
-void PairService::execute(const failover::NearMiss& order) {
+void PairService::execute(const failover::NearMiss& action) {
   ++node_.counts.near_misses;
-  node_.log->debug("the primary was silent for {} ms", order.silence.count());
+  node_.log->debug("the primary was silent for {} ms", action.silence.count());
 }
 
 void PairService::log(const failover::LogLine& line) {
@@ -309,16 +310,16 @@ void PairService::restart(const std::string& why, bool aside) {
   if (!controller_.end_run(aside)) return;
   node_.log->warn("this node restarts with its new role: {}", why);
   switchover_.end_run();
-  note_role(std::string(name_of(controller_.machine().role())), failover::kRestarts,
-            std::string(name_of(failover::Role::reconciling)), why);
+  record_role_event(std::string(name_of(controller_.machine().role())), failover::kRestarts,
+                    std::string(name_of(failover::Role::reconciling)), why);
   if (links_.leads()) links_.feed().end();
   callbacks_.restart();
 }
 
 // Follows the clock of the primary, so that sessions and messages expire at the same time on both
 // nodes. If the clocks are too far apart, this node restarts, so that all its timers begin again.
-void PairService::follow_time(Milliseconds ahead) {
-  if (links_.leads() || std::chrono::abs(ahead) < kTimesApart) return;
+void PairService::follow_primary_clock(Milliseconds ahead) {
+  if (links_.leads() || std::chrono::abs(ahead) < kClockOffsetRestart) return;
   const Milliseconds log_ahead = node_.clock.ahead() + ahead;
   const auto written =
       node_.file.change([log_ahead](NodeState& state) { state.log_ahead = log_ahead; });
@@ -329,7 +330,7 @@ void PairService::follow_time(Milliseconds ahead) {
 
 // The records that go to the tables may not be committed yet. So the term has to be written first:
 // from then on the log of this node counts.
-Result<PairService::Beginning> PairService::begin_term() {
+Result<PairService::LeadPosition> PairService::begin_term() {
   links_.receiver().stop();
   const Result<Term> term = controller_.begin_term();
   if (!term) return tl::unexpected(term.error());
@@ -338,12 +339,12 @@ Result<PairService::Beginning> PairService::begin_term() {
     node_.data.store->write_tables(*changes);
     standby.tables_written();
   }
-  return Beginning{*term, standby.end(), standby.tables_at()};
+  return LeadPosition{*term, standby.end(), standby.tables_at()};
 }
 
 std::function<void(Instant)> PairService::feed(const Primary& primary, Feed& feed,
                                                LogSender::Shared shared) {
-  forwarder_.retire();
+  forwarder_.on_promoted();
   links_.lead(primary, feed, shared);
   sites_.lead(primary.position().term, feed);
   return [this, &feed](Instant at) {
@@ -352,19 +353,19 @@ std::function<void(Instant)> PairService::feed(const Primary& primary, Feed& fee
   };
 }
 
-void PairService::wake_clients() {
+void PairService::tickle_clients() {
   if (tickler_) tickler_->tickle(links_.receiver().clients().all());
 }
 
 void PairService::begin_stop() {
   if (tickler_) tickler_->stop();
   controller_.release();
-  act_later();
+  schedule_actions();
 }
 
-void PairService::release_address() {
-  if (std::exchange(released_, true)) return;
-  look_timer_.cancel();
+void PairService::release_vip() {
+  if (std::exchange(vip_released_, true)) return;
+  poll_timer_.cancel();
   fence_.cancel();
   virtual_ip_->release(controller_.machine().has_heir());
 }
@@ -378,7 +379,7 @@ void PairService::stop() {
 
 // ---------------------------------------------------------------- what there is to see
 
-bool PairService::steps_down() const {
+bool PairService::is_stepping_down() const {
   return controller_.machine().role() == failover::Role::demoting;
 }
 
@@ -390,21 +391,21 @@ PairStatus PairService::status() const {
   status.replication.mode = kModes[static_cast<std::size_t>(config.replication.mode)];
   sites_.add_to(status, !node_.is_follower() && !links_.leads() && links_.has_link());
   links_.add_to(status);
-  status.unreachable_sites = reach_.troubles();
+  status.unreachable_sites = bridge_probe_.errors();
   status.vip_address = config.failover.vip_address;
-  status.vip_here = virtual_ip_->is_here();
+  status.vip_assigned = virtual_ip_->is_here();
   if (const auto* witness = controller_.witness()) status.witness = witness_status(*witness, now);
 
   FailoverStatus& failover = status.failover;
   failover = failover_status(controller_.machine().role(), controller_.facts(),
                              controller_.settings(), node_.history.events(), now);
-  if (!links_.leads() && links_.receiver().is_paused()) failover.waits = waits_for();
+  if (!links_.leads() && links_.receiver().is_paused()) failover.waiting_for = waits_for();
   probes_.add_to(failover);
   const bool follows = status.peer.connected && (links_.leads() || status.peer.role == "primary");
   failover.verdict = failover::verdict_of({links_.leads(), follows,
                                            status.peer.in_sync && !status.replication.outdated,
                                            controller_.settings().policy, blocker_.text(),
-                                           node_.is_follower() ? "" : about_.blocker()});
+                                           node_.is_follower() ? "" : peer_status_.blocker()});
   const bool is_blocked = failover.verdict.state == failover::Verdict::State::blocked;
   const std::string blocker = links_.leads() ? failover.verdict.unreachable
                               : is_blocked   ? failover.verdict.text()
@@ -413,11 +414,11 @@ PairStatus PairService::status() const {
     failover.serves_if_peer_dies = false;
     failover.if_peer_dies = "serves no clients: " + blocker;
   }
-  failover.wake.why_not = no_wake_;
-  if (tickler_) failover.wake.sent = tickler_->sent();
+  failover.tickle_acks.reason = tickler_error_;
+  if (tickler_) failover.tickle_acks.sent = tickler_->sent();
   if (links_.leads()) return status;
-  failover.wake.clients_known = links_.receiver().clients().size();
-  failover.waits = waits_for();
+  failover.tickle_acks.clients_known = links_.receiver().clients().size();
+  failover.waiting_for = waits_for();
   return status;
 }
 

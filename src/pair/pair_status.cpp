@@ -30,7 +30,7 @@ void add(PairStatus& status, const LeadingView& view) {
   replication.phase = kPhases[static_cast<std::size_t>(feed.phase)];
   replication.lag_records = feed.lag_records;
   if (feed.phase == Feed::Phase::snapshot)
-    replication.snapshot = {feed.snapshot, feed.snapshot_rows, feed.snapshot_time};
+    replication.full_sync = {feed.snapshot, feed.snapshot_rows, feed.snapshot_time};
 }
 
 void add(PairStatus& status, const ReceiverView& view, Instant now) {
@@ -42,7 +42,7 @@ void add(PairStatus& status, const ReceiverView& view, Instant now) {
   peer.role = follows ? "primary" : view.peer_end ? "standby" : "unknown";
   peer.lsn = view.peer_end && !follows ? view.peer_end->lsn : theirs;
   peer.in_sync = standby.in_sync;
-  if (standby.last_frame_at.ms > 0) peer.heard_ago = now - standby.last_frame_at;
+  if (standby.last_frame_at.ms > 0) peer.seen_ago = now - standby.last_frame_at;
   ReplicationStatus& replication = status.replication;
   replication.outdated = view.outdated;
   replication.phase = view.snapshot   ? "full sync"
@@ -50,7 +50,7 @@ void add(PairStatus& status, const ReceiverView& view, Instant now) {
                       : view.peer_end ? "no primary"
                                       : "no connection";
   replication.lag_records = follows ? theirs - standby.end.lsn : 0;
-  replication.snapshot = view.snapshot;
+  replication.full_sync = view.snapshot;
 }
 
 FailoverStatus failover_status(failover::Role role, const failover::Facts& facts,
@@ -66,14 +66,14 @@ FailoverStatus failover_status(failover::Role role, const failover::Facts& facts
   status.policy = failover::name_of(settings.policy);
   status.since_ms = last.at.ms;
   status.event = last.event;
-  status.why = last.why;
+  status.reason = last.why;
   const auto takeover = std::find_if(events.rbegin(), events.rend(),
                                      [](const auto& event) { return event.unserved_for; });
   if (takeover != events.rend()) status.last_takeover = {takeover->at.ms, *takeover->unserved_for};
   status.if_peer_dies = std::move(forecast.text);
   status.serves_if_peer_dies = forecast.serves;
   status.takeover_time = failover::takeover_time(facts, settings);
-  status.clients_side = failover::name_of(failover::reach_of(facts, settings, now));
+  status.client_network = failover::name_of(failover::reach_of(facts, settings, now));
   return status;
 }
 

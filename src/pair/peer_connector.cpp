@@ -14,13 +14,13 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kWaitingMax = 8;
-constexpr Milliseconds kDialEvery = 250ms;
+constexpr Milliseconds kDialInterval = 250ms;
 constexpr Milliseconds kDialSoon = 5ms;
 constexpr Milliseconds kDialTimeout = 3s;      // Then the next address.
 constexpr std::uint64_t kPeersPerSecond = 50;  // It dials four times a second.
 constexpr std::uint64_t kUnlistedPerSecond = 2;
-constexpr Milliseconds kReportEvery = 60s;
-constexpr std::size_t kReportedMax = 100;
+constexpr Milliseconds kWarningInterval = 60s;
+constexpr std::size_t kWarningsMax = 100;
 
 }  // namespace
 
@@ -46,8 +46,8 @@ PeerConnector::PeerConnector(asio::io_context& io, const Clock& clock, const Con
       links_(links),
       listener_(io, [this](asio::ip::tcp::socket socket) { accept(std::move(socket)); }),
       dialler_(io),
-      peers_(kPeersPerSecond),
-      unlisted_(kUnlistedPerSecond),
+      peer_budget_(kPeersPerSecond),
+      unlisted_budget_(kUnlistedPerSecond),
       addresses_{config_.replication.peer},
       timer_(io) {}
 
@@ -89,7 +89,7 @@ void PeerConnector::open_fallbacks() {
 
 void PeerConnector::set_secrets(std::vector<std::string> secrets) {
   secrets_ = std::move(secrets);
-  dials_with_ = 0;
+  secret_index_ = 0;
 }
 
 void PeerConnector::stop() {
@@ -107,13 +107,13 @@ bool PeerConnector::admit(const asio::ip::tcp::socket& socket) {
   asio::error_code error;
   const auto caller = socket.remote_endpoint(error);
   if (error) return false;
-  RateBudget& budget = dialler_.has_resolved_to(caller.address()) ? peers_ : unlisted_;
+  RateBudget& budget = dialler_.has_resolved_to(caller.address()) ? peer_budget_ : unlisted_budget_;
   budget.fill(clock_.now());
   const bool admitted = budget.has_any();
   if (admitted) budget.take(1);
   if (!admitted)
-    report(fmt::format("replication: too many connections from {}: some are closed",
-                       caller.address().to_string()));
+    warn_throttled(fmt::format("replication: too many connections from {}: some are closed",
+                               caller.address().to_string()));
   return admitted;
 }
 
@@ -138,14 +138,14 @@ void PeerConnector::await_hello(const Link& link) {
   handlers.frame = [this, weak](Frame&& frame) {
     const Link one = weak.lock();
     if (!one || !forget(one)) return;
-    if (auto* hello = std::get_if<Hello>(&frame)) return links_.take_call(one, std::move(*hello));
-    report(fmt::format("replication: {} has not said Hello first: refused", one->address()),
-           one->address());
+    if (auto* hello = std::get_if<Hello>(&frame)) return links_.on_accepted(one, std::move(*hello));
+    warn_throttled(fmt::format("replication: {} has not said Hello first: refused", one->address()),
+                   one->address());
     one->close();
   };
-  handlers.closed = [this, weak](const std::string& why, bool) {
+  handlers.closed = [this, weak](const std::string& reason, bool) {
     const Link one = weak.lock();
-    report("replication: refused: " + why, one ? one->address() : std::string());
+    warn_throttled("replication: refused: " + reason, one ? one->address() : std::string());
     if (one) forget(one);
   };
   link->start(std::move(handlers));
@@ -156,7 +156,7 @@ void PeerConnector::await_hello(const Link& link) {
 void PeerConnector::dial_later() {
   dialling_ = false;
   timer_.expires_after(dial_after_);
-  dial_after_ = std::min(2 * dial_after_, kDialEvery);
+  dial_after_ = std::min(2 * dial_after_, kDialInterval);
   timer_.async_wait([this](const asio::error_code& error) {
     if (!error) dial();
   });
@@ -175,29 +175,29 @@ void PeerConnector::dial() {
   dialling_ = true;
   dialler_.dial(addresses_[next_address_], std::min(config_.replication.timeout, kDialTimeout),
                 [this](Result<asio::ip::tcp::socket> socket) {
-                  if (socket) return take_dialled(std::move(*socket));
-                  take_failure(socket.error().text);
+                  if (socket) return on_connected(std::move(*socket));
+                  on_dial_failed(socket.error().text);
                 });
 }
 
 // A failure counts only when all addresses have failed. The peer's process is dead only if all of
 // them have refused the connection.
-void PeerConnector::take_failure(const std::string& why) {
+void PeerConnector::on_dial_failed(const std::string& reason) {
   all_refused_ = dialler_.was_refused() && (next_address_ == 0 || all_refused_);
-  append_item(failures_, why, "; ");
+  append_item(failures_, reason, "; ");
   next_address_ = (next_address_ + 1) % addresses_.size();
   if (next_address_ == 0) {
     problem_ = std::exchange(failures_, {});
-    report("replication: " + problem_);
+    warn_throttled("replication: " + problem_);
     links_.on_unreachable(all_refused_);
   }
   dial_later();
 }
 
-void PeerConnector::take_dialled(asio::ip::tcp::socket socket) {
+void PeerConnector::on_connected(asio::ip::tcp::socket socket) {
   const auto link = std::make_shared<PeerLink>(
       std::move(socket), tls_, Channel::Side::dialler,
-      make_identity(config_, secrets_, dials_with_, entropy_), config_.replication.timeout);
+      make_identity(config_, secrets_, secret_index_, entropy_), config_.replication.timeout);
   dialled_ = link;
   const std::weak_ptr<PeerLink> weak = link;
   PeerLink::Handlers handlers;
@@ -206,15 +206,15 @@ void PeerConnector::take_dialled(asio::ip::tcp::socket socket) {
     failures_.clear();
     if (config_.follower.of.empty()) next_address_ = 0;  // The next link prefers replication.peer.
     const Link one = weak.lock();
-    if (one && forget(one)) links_.answer_call(one);
+    if (one && forget(one)) links_.on_dialled(one);
     dial_later();
   };
   handlers.frame = [](Frame&&) {};
-  handlers.closed = [this, weak](const std::string& why, bool) {
-    problem_ = why;
-    report("replication: " + why);
+  handlers.closed = [this, weak](const std::string& reason, bool) {
+    problem_ = reason;
+    warn_throttled("replication: " + reason);
     all_refused_ = false;
-    dials_with_ = (dials_with_ + 1) % secrets_.size();
+    secret_index_ = (secret_index_ + 1) % secrets_.size();
     next_address_ = (next_address_ + 1) % addresses_.size();
     links_.on_unreachable(false);
     if (const Link one = weak.lock()) forget(one);
@@ -230,16 +230,17 @@ bool PeerConnector::forget(const Link& link) {
 }
 
 // What is the same as before is news only after a minute. The port of a caller is never the same.
-void PeerConnector::report(const std::string& sentence, const std::string& caller) {
+void PeerConnector::warn_throttled(const std::string& message, const std::string& caller) {
   const Instant now = clock_.now();
-  std::string news = sentence;
-  if (const auto at = news.find(caller); !caller.empty() && at != std::string::npos) {
+  std::string key = message;
+  if (const auto at = key.find(caller); !caller.empty() && at != std::string::npos) {
     const auto port = caller.rfind(':');
-    news.erase(at + port, caller.size() - port);
+    key.erase(at + port, caller.size() - port);
   }
-  std::erase_if(reported_, [now](const auto& one) { return now - one.second >= kReportEvery; });
-  if (reported_.size() >= kReportedMax || !reported_.emplace(std::move(news), now).second) return;
-  log_->warn("{}", sentence);
+  std::erase_if(warned_at_,
+                [now](const auto& one) { return now - one.second >= kWarningInterval; });
+  if (warned_at_.size() >= kWarningsMax || !warned_at_.emplace(std::move(key), now).second) return;
+  log_->warn("{}", message);
 }
 
 }  // namespace tandemq

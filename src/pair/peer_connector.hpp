@@ -56,10 +56,10 @@ class PeerConnector {
   void await_hello(const Link& link);
   void dial_later();
   void dial();
-  void take_failure(const std::string& why);
-  void take_dialled(asio::ip::tcp::socket socket);
+  void on_dial_failed(const std::string& reason);
+  void on_connected(asio::ip::tcp::socket socket);
   bool forget(const Link& link);  // False: it did not wait.
-  void report(const std::string& sentence, const std::string& caller = {});
+  void warn_throttled(const std::string& message, const std::string& caller = {});
 
   asio::io_context& io_;
   const Clock& clock_;
@@ -67,14 +67,14 @@ class PeerConnector {
   std::shared_ptr<spdlog::logger> log_;
   PairLinks& links_;
   std::vector<std::string> secrets_;
-  std::size_t dials_with_ = 0;  // The peer may not have the new one yet.
+  std::size_t secret_index_ = 0;  // The peer may not have the new one yet.
   std::shared_ptr<asio::ssl::context> tls_;
   Entropy entropy_;
   PeerListener listener_;
   std::list<PeerListener> fallbacks_;
   PeerDialler dialler_;
-  RateBudget peers_;                    // Connections from the peer's addresses,
-  RateBudget unlisted_;                 // and from others.
+  RateBudget peer_budget_;              // Connections from the peer's addresses,
+  RateBudget unlisted_budget_;          // and from others.
   std::vector<std::string> addresses_;  // Dialled in turn.
   std::size_t next_address_ = 0;
   std::string failures_;  // Of the addresses before that one.
@@ -85,7 +85,7 @@ class PeerConnector {
   std::string problem_;
   bool dialling_ = false;
   Milliseconds dial_after_ = 250ms;
-  std::map<std::string, Instant> reported_;  // Sentences, and when.
+  std::map<std::string, Instant> warned_at_;  // Sentences, and when.
 };
 
 }  // namespace tandemq

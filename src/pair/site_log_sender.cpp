@@ -13,13 +13,13 @@ namespace {
 
 constexpr Milliseconds kSiteTick = 20ms;
 constexpr Milliseconds kSiteHandshakeTimeout = 10s;  // Over a long line.
-constexpr std::size_t kSiteCallersMax = 8;
-constexpr std::uint64_t kSiteCallersPerSecond = 5;  // Each costs a handshake of TLS.
+constexpr std::size_t kSiteWaitingMax = 8;
+constexpr std::uint64_t kSiteAcceptsPerSecond = 5;  // Each costs a handshake of TLS.
 constexpr std::size_t kRemotesMax = 4;
-constexpr Milliseconds kSiteOpenAgain = 5s;
-constexpr Milliseconds kSiteRefusedEvery = 60s;
-constexpr Milliseconds kSiteAboutEvery = 10s;
-constexpr Milliseconds kSiteReportEvery = 200ms;
+constexpr Milliseconds kSiteListenRetry = 5s;
+constexpr Milliseconds kSiteWarningInterval = 60s;
+constexpr Milliseconds kSiteStatusInterval = 10s;
+constexpr Milliseconds kSiteReportInterval = 200ms;
 
 }  // namespace
 
@@ -35,7 +35,7 @@ SiteLogSender::SiteLogSender(const Store& store, const Clock& clock, const Confi
       callbacks_(std::move(callbacks)),
       listener_(worker_.io(), [this](asio::ip::tcp::socket socket) { accept(std::move(socket)); }),
       timer_(worker_.io()),
-      callers_(kSiteCallersPerSecond) {
+      accept_budget_(kSiteAcceptsPerSecond) {
   worker_.post([this] { tick(); });
   worker_.start("followers");
 }
@@ -72,7 +72,7 @@ void SiteLogSender::send(SiteHandover::Output::Message message) {
 void SiteLogSender::open() {
   const Instant now = clock_.now();
   if (open_ || now < open_again_at_) return;
-  open_again_at_ = now + kSiteOpenAgain;
+  open_again_at_ = now + kSiteListenRetry;
   Result<void> opened;
   if (auto tls = make_peer_context(config_.replication)) {
     tls_ = std::move(*tls);
@@ -82,15 +82,15 @@ void SiteLogSender::open() {
   }
   open_ = opened.has_value();
   if (open_) return log_->info("followers: listening on {}", config_.follower.listen);
-  if (std::exchange(complaint_, opened.error().text) != opened.error().text)
-    log_->error("followers: {}", complaint_);
+  if (std::exchange(open_error_, opened.error().text) != opened.error().text)
+    log_->error("followers: {}", open_error_);
 }
 
 void SiteLogSender::accept(asio::ip::tcp::socket socket) {
-  callers_.fill(clock_.now());
-  if (!callers_.has_any()) return refuse("too many connections: some are closed");
-  callers_.take(1);
-  if (waiting_.size() >= kSiteCallersMax) {
+  accept_budget_.fill(clock_.now());
+  if (!accept_budget_.has_any()) return refuse("too many connections: some are closed");
+  accept_budget_.take(1);
+  if (waiting_.size() >= kSiteWaitingMax) {
     waiting_.front()->close();
     waiting_.erase(waiting_.begin());
   }
@@ -108,25 +108,25 @@ void SiteLogSender::await_hello(const Link& link) {
   handlers.frame = [this, weak](Frame&& frame) {
     const Link one = weak.lock();
     if (!one || std::erase(waiting_, one) == 0) return;
-    if (const auto* hello = std::get_if<Hello>(&frame)) return take(one, *hello);
+    if (const auto* hello = std::get_if<Hello>(&frame)) return on_hello(one, *hello);
     refuse(one->address() + " has not said Hello first");
     one->close();
   };
-  handlers.closed = [this, weak](const std::string& why, bool) {
-    refuse(why);
+  handlers.closed = [this, weak](const std::string& reason, bool) {
+    refuse(reason);
     std::erase(waiting_, weak.lock());
   };
   link->start(std::move(handlers));
 }
 
-void SiteLogSender::refuse(const std::string& why) {
+void SiteLogSender::refuse(const std::string& reason) {
   const Instant now = clock_.now();
-  if (refused_at_.ms > 0 && now - refused_at_ < kSiteRefusedEvery) return;
+  if (refused_at_.ms > 0 && now - refused_at_ < kSiteWarningInterval) return;
   refused_at_ = now;
-  log_->warn("followers: a connection was refused: {}", why);
+  log_->warn("followers: a connection was refused: {}", reason);
 }
 
-void SiteLogSender::take(const Link& link, const Hello& hello) {
+void SiteLogSender::on_hello(const Link& link, const Hello& hello) {
   const std::string& node = link->peer();
   auto found = std::find_if(remotes_.begin(), remotes_.end(),
                             [&](const auto& one) { return one->node == node; });
@@ -139,15 +139,17 @@ void SiteLogSender::take(const Link& link, const Hello& hello) {
     found = std::prev(remotes_.end());
   }
   Remote& remote = **found;
-  if (remote.link) lose(remote, "it has connected again");
+  if (remote.link) disconnect(remote, "it has connected again");
   const bool known = remote.feed.status().newer_term != 0;
   remote.link = link;
   remote.address = link->address();
-  remote.about_at = {};
+  remote.status_due_at = {};
   PeerLink::Handlers handlers;
   handlers.opened = [] {};
-  handlers.frame = [this, &remote](Frame&& frame) { take(remote, std::move(frame)); };
-  handlers.closed = [this, &remote](const std::string& why, bool) { lose(remote, why); };
+  handlers.frame = [this, &remote](Frame&& frame) { on_frame(remote, std::move(frame)); };
+  handlers.closed = [this, &remote](const std::string& reason, bool) {
+    disconnect(remote, reason);
+  };
   link->set_handlers(std::move(handlers));
   remote.feed.connected(hello, committed_, clock_.now());
   const std::uint64_t newer = remote.feed.status().newer_term;
@@ -166,7 +168,7 @@ void SiteLogSender::take(const Link& link, const Hello& hello) {
 
 // ---------------------------------------------------------------- a follower
 
-void SiteLogSender::take(Remote& remote, Frame&& frame) {
+void SiteLogSender::on_frame(Remote& remote, Frame&& frame) {
   if (const auto* taken = std::get_if<SnapshotTaken>(&frame)) remote.full_sync_rows = taken->rows;
   if (const auto* about = std::get_if<NodeInfo>(&frame)) {
     remote.version = about->version;
@@ -180,21 +182,21 @@ void SiteLogSender::take(Remote& remote, Frame&& frame) {
   flush(remote);
 }
 
-void SiteLogSender::lose(Remote& remote, const std::string& why) {
+void SiteLogSender::disconnect(Remote& remote, const std::string& reason) {
   if (remote.feed.status().newer_term == 0)
-    log_->warn("followers: {} is away: {}", remote.node, why);
+    log_->warn("followers: {} is away: {}", remote.node, reason);
   if (const Link link = std::exchange(remote.link, nullptr)) link->close();
   remote.feed.disconnected(clock_.now());
-  pass_news(remote);
+  forward_handover_events(remote);
 }
 
-void SiteLogSender::pass_news(Remote& remote) {
+void SiteLogSender::forward_handover_events(Remote& remote) {
   for (const HandoverUpdate& news : remote.feed.take_updates())
     callbacks_.handover(remote.node, news);
 }
 
 void SiteLogSender::flush(Remote& remote) {
-  pass_news(remote);
+  forward_handover_events(remote);
   if (!remote.link || !remote.link->is_open()) return;
   for (const Frame& frame : remote.feed.take_frames()) {
     if (const auto* begin = std::get_if<SnapshotBegin>(&frame); begin && !begin->resumed) {
@@ -203,14 +205,14 @@ void SiteLogSender::flush(Remote& remote) {
     }
     remote.link->send(frame);
   }
-  tell_about(remote);
-  if (const auto why = remote.feed.take_hang_up()) lose(remote, *why);
+  send_node_status(remote);
+  if (const auto reason = remote.feed.take_hang_up()) disconnect(remote, *reason);
 }
 
-void SiteLogSender::tell_about(Remote& remote) {
+void SiteLogSender::send_node_status(Remote& remote) {
   const Instant now = clock_.now();
-  if (now < remote.about_at || remote.feed.status().newer_term != 0) return;
-  remote.about_at = now + kSiteAboutEvery;
+  if (now < remote.status_due_at || remote.feed.status().newer_term != 0) return;
+  remote.status_due_at = now + kSiteStatusInterval;
   NodeInfo about;
   about.at_ms = static_cast<std::uint64_t>(wall_ms(now.ms));
   about.version = kVersion;
@@ -243,7 +245,7 @@ void SiteLogSender::tick() {
 
 void SiteLogSender::report() {
   const Instant now = clock_.now();
-  if (now - reported_at_ < kSiteReportEvery) return;
+  if (now - reported_at_ < kSiteReportInterval) return;
   reported_at_ = now;
   std::vector<FollowerStatus> all;
   for (const auto& remote : remotes_) all.push_back(status_of(*remote));
@@ -259,15 +261,15 @@ FollowerStatus SiteLogSender::status_of(const Remote& remote) const {
   status.version = remote.version;
   status.connected = feed.connected;
   status.in_sync = feed.in_sync;
-  status.takes_snapshot = feed.takes_snapshot;
+  status.full_sync = feed.takes_snapshot;
   status.full_syncs = remote.full_syncs;
   status.full_sync_rows = remote.full_sync_rows;
   status.lsn = feed.received;
   status.lag_records = lag.records;
   status.lag_bytes = lag.bytes;
   status.lag_time = lag.age;
-  status.heard_ago = clock_.now() - feed.last_frame_at;
-  status.newer_term = feed.newer_term;
+  status.seen_ago = clock_.now() - feed.last_frame_at;
+  status.promoted_in_term = feed.newer_term;
   return status;
 }
 

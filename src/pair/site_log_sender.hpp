@@ -46,15 +46,15 @@ class SiteLogSender {
  private:
   using Link = std::shared_ptr<PeerLink>;
   struct Remote {
-    Remote(std::string name, SiteFeed its_feed)
-        : node(std::move(name)), feed(std::move(its_feed)) {}
+    Remote(std::string name, SiteFeed site_feed)
+        : node(std::move(name)), feed(std::move(site_feed)) {}
 
     std::string node;
     SiteFeed feed;
     Link link;  // Null: not connected.
     std::string address;
     std::string version;
-    Instant about_at;              // The next About is due.
+    Instant status_due_at;         // The next About is due.
     std::uint64_t full_syncs = 0;  // See FollowerStatus.
     std::uint64_t full_sync_rows = 0;
   };
@@ -62,16 +62,16 @@ class SiteLogSender {
   void open();
   void accept(asio::ip::tcp::socket socket);
   void await_hello(const Link& link);
-  void take(const Link& link, const Hello& hello);
-  void take(Remote& remote, Frame&& frame);
-  void lose(Remote& remote, const std::string& why);
+  void on_hello(const Link& link, const Hello& hello);
+  void on_frame(Remote& remote, Frame&& frame);
+  void disconnect(Remote& remote, const std::string& reason);
   void flush(Remote& remote);
-  void pass_news(Remote& remote);
-  void tell_about(Remote& remote);
+  void forward_handover_events(Remote& remote);
+  void send_node_status(Remote& remote);
   void tick();
   void report();
   [[nodiscard]] FollowerStatus status_of(const Remote& remote) const;
-  void refuse(const std::string& why);
+  void refuse(const std::string& reason);
 
   const Store& store_;
   const Clock& clock_;
@@ -88,11 +88,11 @@ class SiteLogSender {
   std::shared_ptr<asio::ssl::context> tls_;
   PeerListener listener_;
   asio::steady_timer timer_;
-  RateBudget callers_;
+  RateBudget accept_budget_;
   std::vector<Link> waiting_;  // Connections without a Hello; the oldest first.
   std::vector<std::unique_ptr<Remote>> remotes_;
   bool open_ = false;
-  std::string complaint_;  // The last error of open().
+  std::string open_error_;  // The last error of open().
   Instant open_again_at_;
   Instant refused_at_;  // The last refusal that was logged.
   Instant reported_at_;

@@ -22,7 +22,7 @@ void SnapshotReceiver::begin(const SnapshotBegin& begin) {
 
 // A primary that does not know that its snapshot is complete continues it over the next link.
 void SnapshotReceiver::open(const SnapshotBegin& begin) {
-  if (whole_) return;
+  if (complete_) return;
   if (begin.resumed && target_ && target_->progress().snapshot == begin.snapshot) return;
   target_.reset();
   store_.reset();
@@ -40,24 +40,24 @@ void SnapshotReceiver::open(const SnapshotBegin& begin) {
   at_ = begin.at;
 }
 
-void SnapshotReceiver::take(SnapshotRows rows) {
+void SnapshotReceiver::write(SnapshotRows rows) {
   worker_.post([this, piece = std::move(rows)] {
     if (!target_) return;
-    if (const auto taken = target_->write(piece); !taken) return fail(taken.error().text);
-    callbacks_.taken(target_->progress());
+    if (const auto written = target_->write(piece); !written) return fail(written.error().text);
+    callbacks_.written(target_->progress());
   });
 }
 
-void SnapshotReceiver::finish(const SnapshotEnd& end, std::function<Result<void>()> keep) {
-  worker_.post([this, end, keep = std::move(keep)] {
+void SnapshotReceiver::finish(const SnapshotEnd& end, std::function<Result<void>()> save_old) {
+  worker_.post([this, end, save_old = std::move(save_old)] {
     if (!target_) return;
-    if (const auto whole = target_->finish(end); !whole) return fail(whole.error().text);
-    if (const auto sound = verify(at_); !sound) return fail(sound.error().text);
-    if (const auto kept = keep ? keep() : Result<void>(); !kept)
-      return fail("what is here cannot be kept: " + kept.error().text);
+    if (const auto finished = target_->finish(end); !finished) return fail(finished.error().text);
+    if (const auto verified = verify(at_); !verified) return fail(verified.error().text);
+    if (const auto saved = save_old ? save_old() : Result<void>(); !saved)
+      return fail("what is here cannot be kept: " + saved.error().text);
     target_.reset();
     store_.reset();
-    whole_ = true;
+    complete_ = true;
     callbacks_.installed(at_);
   });
 }
@@ -72,10 +72,10 @@ Result<void> SnapshotReceiver::verify(const Position& at) {
   return failure("it stands at another position than it says");
 }
 
-void SnapshotReceiver::fail(const std::string& why) {
+void SnapshotReceiver::fail(const std::string& error) {
   target_.reset();
   store_.reset();
-  callbacks_.failed(why);
+  callbacks_.failed(error);
 }
 
 }  // namespace tandemq

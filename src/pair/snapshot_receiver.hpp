@@ -19,23 +19,23 @@ namespace tandemq {
 class SnapshotReceiver {
  public:
   struct Callbacks {
-    std::function<void(const SnapshotProgress&)> taken;
+    std::function<void(const SnapshotProgress&)> written;
     std::function<void(const Position&)> installed;  // It is whole, verified and on the disk.
-    std::function<void(const std::string& why)> failed;
+    std::function<void(const std::string& error)> failed;
   };
 
   SnapshotReceiver(std::string directory, const BufferSizes& buffers, Callbacks callbacks);
 
   // One that goes on with what is there says so; any other begins with an empty directory.
   void begin(const SnapshotBegin& begin);
-  void take(SnapshotRows rows);
+  void write(SnapshotRows rows);
   // `keep`, if there is one, has to succeed before the snapshot is called installed.
-  void finish(const SnapshotEnd& end, std::function<Result<void>()> keep);
+  void finish(const SnapshotEnd& end, std::function<Result<void>()> save_old);
 
  private:
   void open(const SnapshotBegin& begin);
   Result<void> verify(const Position& at);
-  void fail(const std::string& why);
+  void fail(const std::string& error);
 
   const std::string directory_;
   const BufferSizes buffers_;
@@ -45,7 +45,7 @@ class SnapshotReceiver {
   std::unique_ptr<RocksStore> store_;
   std::optional<SnapshotTarget> target_;
   Position at_;
-  bool whole_ = false;  // What is in the directory stays as it is.
+  bool complete_ = false;  // What is in the directory stays as it is.
 
   WorkerThread worker_;
 };

@@ -33,13 +33,13 @@ bool Archive::advance() {
   const Result<void> found = located_ ? Result<void>() : locate();
   const Result<bool> more = found ? copy_step() : tl::unexpected(found.error());
   if (more) {
-    if (set_error({})) callbacks_.news("the log is archived again");
+    if (set_error({})) callbacks_.log_info("the log is archived again");
     return *more;
   }
   file_.abandon();
   located_ = false;
   if (!set_error(more.error().text))
-    callbacks_.trouble(
+    callbacks_.log_error(
         "the log cannot be archived, and keeps what the archive lacks until it can: " +
         more.error().text);
   return false;
@@ -70,7 +70,7 @@ Result<void> Archive::locate() {
   if (!*last) {
     begin_at(store_.first_lsn());
   } else if ((*last)->lsn + 1 >= store_.first_lsn() && chain_at((*last)->lsn) == (*last)->chain) {
-    placed = go_on_behind(**last, segments->back(), end);
+    placed = resume_after(**last, segments->back(), end);
   } else {
     placed = begin_timeline(*segments, **last);
   }
@@ -96,11 +96,11 @@ Result<std::optional<Position>> Archive::find_end(std::vector<Segment>& segments
 }
 
 // A torn tail stays where it is: the next segment begins where it does.
-Result<void> Archive::go_on_behind(const Position& last, const Segment& newest,
+Result<void> Archive::resume_after(const Position& last, const Segment& newest,
                                    const SegmentEnd& end) {
   begin_at(last.lsn + 1);
-  if (!end.clean || end.whole_bytes >= segment_bytes_) return {};
-  return file_.open(newest.path, end.whole_bytes);
+  if (!end.clean || end.valid_bytes >= segment_bytes_) return {};
+  return file_.open(newest.path, end.valid_bytes);
 }
 
 // `last` is the end of the newest timeline.
@@ -108,12 +108,14 @@ Result<void> Archive::begin_timeline(const std::vector<Segment>& segments, const
   const Result<Lsn> common = last_common(segments);
   if (!common) return tl::unexpected(common.error());
   begin_at(*common + 1);
-  const std::string why = last.lsn + 1 < store_.first_lsn()
-                              ? fmt::format("lacks the records {} to {}, which are not in the log",
-                                            last.lsn + 1, store_.first_lsn() - 1)
-                              : "ends with records that are not in the log";
-  callbacks_.news(fmt::format("timeline {} of the archive {}: timeline {} begins with record {}",
-                              timeline_, why, timeline_ + 1, next_));
+  const std::string reason =
+      last.lsn + 1 < store_.first_lsn()
+          ? fmt::format("lacks the records {} to {}, which are not in the log", last.lsn + 1,
+                        store_.first_lsn() - 1)
+          : "ends with records that are not in the log";
+  callbacks_.log_info(
+      fmt::format("timeline {} of the archive {}: timeline {} begins with record {}", timeline_,
+                  reason, timeline_ + 1, next_));
   ++timeline_;
   return {};
 }
@@ -174,7 +176,7 @@ Result<void> Archive::set_aside(const Segment& segment) {
   fs::create_directories(aside, error);
   if (!error) fs::rename(segment.path, fs::path(aside) / fs::path(segment.path).filename(), error);
   if (error) return failure("{} cannot take a damaged segment: {}", aside, error.message());
-  callbacks_.news("a segment of the archive without a whole record was moved to " + aside);
+  callbacks_.log_info("a segment of the archive without a whole record was moved to " + aside);
   return sync_directory(directory_);
 }
 

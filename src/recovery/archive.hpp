@@ -28,8 +28,8 @@ class Archive {
   static constexpr std::uint64_t kStepBytes = 4ULL << 20;
 
   struct Callbacks {
-    std::function<void(const std::string&)> news;     // A sentence for the log.
-    std::function<void(const std::string&)> trouble;  // Once, until it is over.
+    std::function<void(const std::string&)> log_info;   // A sentence for the log.
+    std::function<void(const std::string&)> log_error;  // Once, until it is over.
   };
 
   // `end` is where the store's log ends now.
@@ -49,7 +49,7 @@ class Archive {
   bool set_error(std::string text);
   Result<void> locate();
   Result<std::optional<Position>> find_end(std::vector<Segment>& segments, SegmentEnd& end);
-  Result<void> go_on_behind(const Position& last, const Segment& newest, const SegmentEnd& end);
+  Result<void> resume_after(const Position& last, const Segment& newest, const SegmentEnd& end);
   Result<void> begin_timeline(const std::vector<Segment>& segments, const Position& last);
   [[nodiscard]] Result<Lsn> last_common(const std::vector<Segment>& segments) const;
   [[nodiscard]] std::optional<std::uint64_t> chain_at(Lsn lsn) const;

@@ -48,7 +48,7 @@ Result<Backup> fill(const RocksStore& store, const std::string& directory, const
   progress("verifying the copy");
   const auto verified = verify_directory(copy, progress);
   if (!verified) return tl::unexpected(verified.error());
-  if (!verified->sound())
+  if (!verified->valid())
     return failure("the copy is not sound, and neither is the store: " + report_of(*verified));
   Backup backup;
   backup.created_at = now;

@@ -54,7 +54,7 @@ void count(const OpenedRecord& record, DivergedTail& tail) {
 
 DivergedTail read_data(const std::string& directory, DivergedTail tail) {
   const std::string path = fmt::format("{}/{}", directory, tail.name);
-  tail.whole = true;
+  tail.is_full_copy = true;
   tail.last = std::exchange(tail.first, 1);
   tail.bytes += directory_bytes(path + "/store");
   const auto backup = read_backup(path);
@@ -92,7 +92,7 @@ Result<std::string> export_diverged(const Store& store, Lsn from, const Position
   return export_diverged(std::bind_front(&Store::read, &store), from, end, directory);
 }
 
-Result<std::string> export_diverged(const LogReading& read_log, Lsn from, const Position& end,
+Result<std::string> export_diverged(const LogReadFunction& read_log, Lsn from, const Position& end,
                                     const std::string& directory) {
   if (auto made = make_private_directory(directory); !made) return tl::unexpected(made.error());
   const std::string path = fmt::format("{}/{}", directory, name_of(end.term.counter, from));
@@ -112,8 +112,9 @@ Result<std::string> export_diverged(const LogReading& read_log, Lsn from, const 
   return rename_file(unfinished, path).map([&] { return path; });
 }
 
-Result<void> keep_data(const RocksStore& store, const Position& end, const std::string& directory,
-                       const std::string& node, Instant now) {
+Result<void> save_diverged_store(const RocksStore& store, const Position& end,
+                                 const std::string& directory, const std::string& node,
+                                 Instant now) {
   const std::string path =
       fmt::format("{}/{}", directory, name_of(end.term.counter, end.lsn, kDataPrefix));
   if (const auto kept = read_backup(path); kept && kept->position == end) return {};

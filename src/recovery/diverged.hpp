@@ -29,18 +29,19 @@ namespace tandemq {
 Result<std::string> export_diverged(const Store& store, Lsn from, const Position& end,
                                     const std::string& directory);
 // The same for a log that is read as by Store::read().
-using LogReading = std::function<Result<void>(Lsn, const std::function<bool(Lsn, ByteView)>&)>;
-Result<std::string> export_diverged(const LogReading& read_log, Lsn from, const Position& end,
+using LogReadFunction = std::function<Result<void>(Lsn, const std::function<bool(Lsn, ByteView)>&)>;
+Result<std::string> export_diverged(const LogReadFunction& read_log, Lsn from, const Position& end,
                                     const std::string& directory);
 
 // The whole store, whose log ends at `end`, in the directory. Takes little room at first: it shares
 // files. Any thread; the store's owner goes on working.
-Result<void> keep_data(const RocksStore& store, const Position& end, const std::string& directory,
-                       const std::string& node, Instant now);
+Result<void> save_diverged_store(const RocksStore& store, const Position& end,
+                                 const std::string& directory, const std::string& node,
+                                 Instant now);
 
 struct DivergedTail {
-  bool whole = false;  // Everything, and not the end of a log alone.
-  std::string name;    // Of the file, without the directory.
+  bool is_full_copy = false;  // Everything, and not the end of a log alone.
+  std::string name;           // Of the file, without the directory.
   std::uint64_t term = 0;
   Lsn first = 0;
   Lsn last = 0;

@@ -16,7 +16,7 @@ constexpr std::uint64_t kEvictEvery = 16;          // Records between two looks 
 constexpr std::size_t kReportedMax = 10;
 
 // A key as the operator may find it in the quarantine file: text if it is that, else digits.
-std::string shown(ByteView key) {
+std::string format_key(ByteView key) {
   const bool text = std::all_of(key.begin(), key.end(), [](char c) { return c > ' ' && c < 127; });
   return text ? quote(key) : encode_hex(key);
 }
@@ -59,19 +59,20 @@ class Recoverer {
   void load(Table table) {
     std::uint64_t count = 0;
     const std::string title(name(table));
-    std::vector<TableRow> away;
+    std::vector<TableRow> evicted;
     state_.reserve(table, store_.estimated_rows(table));
     const auto read = store_.read_table(table, [&](ByteView key, ByteView value) {
       if (table == Table::retained && !evicted_of(key, value).empty()) {
-        away.push_back({table, std::string(key), std::string(value)});
+        evicted.push_back({table, std::string(key), std::string(value)});
       } else {
         restore(table, key, value);
       }
-      if (++count % kProgressEvery == 0) tell(fmt::format("loading {}: {}", title, count));
+      if (++count % kProgressEvery == 0)
+        report_progress(fmt::format("loading {}: {}", title, count));
       return true;
     });
     if (!read) add({"table " + title, read.error().text, {}, read.error().cause});
-    for (const TableRow& row : away) restore_away(row);
+    for (const TableRow& row : evicted) restore_evicted(row);
     state_.keep_bodies_within(options_.message_cache_bytes);
     result_.rows += count;
   }
@@ -82,7 +83,7 @@ class Recoverer {
     const auto restored =
         full ? state_.restore_without_bodies(key, value) : state_.restore(table, key, value);
     if (restored) return;
-    const std::string where = fmt::format("{} row {}", name(table), shown(key));
+    const std::string where = fmt::format("{} row {}", name(table), format_key(key));
     add({where, restored.error().text, std::string(value), restored.error().cause});
   }
 
@@ -93,7 +94,7 @@ class Recoverer {
     return ids;
   }
 
-  void restore_away(const TableRow& row) {
+  void restore_evicted(const TableRow& row) {
     const BodiesRead read = read_bodies(store_, evicted_of(row.key, row.value));
     for (const MessageRef& message : read.bodies) state_.restore_body(message);
     restore(row.table, row.key, row.value);
@@ -136,22 +137,22 @@ class Recoverer {
     for (const Mutation& mutation : record->mutations) apply(where, mutation);
     result_.position = record->position;
     if (++result_.records % kProgressEvery == 0)
-      tell(fmt::format("replaying the log: {} of {}", result_.records,
-                       store_.last_lsn() - result_.tables_at));
+      report_progress(fmt::format("replaying the log: {} of {}", result_.records,
+                                  store_.last_lsn() - result_.tables_at));
     if (result_.records % kEvictEvery == 0) state_.keep_bodies_within(options_.message_cache_bytes);
   }
 
   void apply(const std::string& where, const Mutation& mutation) {
-    const std::string_view why = state_.validation_error(mutation);
-    if (why.empty()) return state_.apply(mutation);
+    const std::string_view error = state_.validation_error(mutation);
+    if (error.empty()) return state_.apply(mutation);
     std::string bytes;
     Writer writer(bytes);
     write_mutation(writer, mutation);
-    add({where, std::string(why), std::move(bytes)});
+    add({where, std::string(error), std::move(bytes)});
   }
 
   void add(Damage damage) { result_.damage.push_back(std::move(damage)); }
-  void tell(const std::string& text) const {
+  void report_progress(const std::string& text) const {
     if (options_.progress) options_.progress(text);
   }
 
@@ -181,10 +182,10 @@ Result<void> check_repairable(const Recovery& recovery) {
   return {};
 }
 
-void write_whole(Store& fresh, State& state, const Position& at) {
+void write_full_state(Store& new_store, State& state, const Position& at) {
   state.mark_all();
-  fresh.write_tables(state.collect_changes(at));
-  fresh.settle();
+  new_store.write_tables(state.collect_changes(at));
+  new_store.flush_tables();
   state.tables_written();
 }
 

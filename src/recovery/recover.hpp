@@ -47,7 +47,7 @@ Result<void> check_repairable(const Recovery& recovery);
 
 // Writes the whole State at position `at` into a new store. After damage was set aside, the old log
 // has a gap and its files are no longer trusted.
-void write_whole(Store& fresh, State& state, const Position& at);
+void write_full_state(Store& new_store, State& state, const Position& at);
 
 // Sentences for the operator: the first few, and how many there are.
 std::string report_of(const Recovery& recovery);

@@ -23,9 +23,9 @@ Json to_json(const Verification& verification) {
   Json damage = Json::array();
   for (const Damage& one : verification.damage)
     damage.push_back({{"location", one.where}, {"reason", one.what}});
-  for (const std::string& sentence : verification.broken)
-    damage.push_back({{"location", "invariant"}, {"reason", sentence}});
-  return {{"valid", verification.sound()},
+  for (const std::string& message : verification.broken)
+    damage.push_back({{"location", "invariant"}, {"reason", message}});
+  return {{"valid", verification.valid()},
           {"first_lsn", verification.first_lsn},
           {"position", verification.position.lsn},
           {"tables_at", verification.tables_at},

@@ -20,8 +20,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::uint64_t kTellEveryBytes = 256ULL << 20;
-constexpr std::uint64_t kTellEveryRecords = 100'000;
+constexpr std::uint64_t kProgressBytes = 256ULL << 20;
+constexpr std::uint64_t kProgressRecords = 100'000;
 constexpr std::size_t kAppendBytes = 1U << 20U;  // Of records, as one write.
 // Beside the files of RocksDB, so that it comes and goes with them. No checkpoint copies it.
 constexpr const char* kMark = "restored";
@@ -42,46 +42,46 @@ bool is_in_use(const std::string& store) {
 
 class Restorer {
  public:
-  Restorer(const RestoreOrder& order, const std::function<void(const std::string&)>& progress)
-      : order_(order),
+  Restorer(const RestoreRequest& request, const std::function<void(const std::string&)>& progress)
+      : request_(request),
         progress_(progress),
-        target_(order.data_dir),
-        backup_(order.backup),
-        backup_store_(order.unpack ? "" : order.backup + "/store"),
-        archive_(order.archive),
+        target_(request.data_dir),
+        backup_(request.backup),
+        backup_store_(request.unpack ? "" : request.backup + "/store"),
+        archive_(request.archive),
         data_dir_(target_.for_owner()),
-        fresh_(path("restore.tmp")) {}
+        staging_(path("restore.tmp")) {}
 
   Result<Restored> run() {
     // A copy that root has made of a backup keeps its links, and these then belong to root.
     std::error_code ignored;
-    if (!order_.unpack && fs::is_symlink(order_.backup + "/store", ignored))
-      return failure(order_.backup + "/store is a symbolic link, and a backup has none");
+    if (!request_.unpack && fs::is_symlink(request_.backup + "/store", ignored))
+      return failure(request_.backup + "/store is a symbolic link, and a backup has none");
     auto restored = restore();
     if (restored) return restored;
     std::string text = restored.error().text;
     for (const OwnedPath* one : {&target_, &backup_, &backup_store_, &archive_})
-      text = one->shown(std::move(text));
+      text = one->with_original_path(std::move(text));
     return failure(std::move(text), left_changed_ ? Error::Cause::damage : Error::Cause::other);
   }
 
  private:
   Result<Restored> restore() {
     const ActingAs writer(target_.owner());
-    if (!order_.unpack) {
+    if (!request_.unpack) {
       const ActingAs reader(backup_.owner());
       auto backup = read_backup(backup_.for_owner());
       if (!backup) return tl::unexpected(backup.error());
       result_.backup = std::move(*backup);
     }
-    Result<void> done = check_place();
+    Result<void> done = check_data_dir();
     if (!done) return tl::unexpected(done.error());
     done = copy();
-    if (done && !order_.archive.empty()) done = go_on();
+    if (done && !request_.archive.empty()) done = roll_forward();
     if (done) done = verify();
-    if (done) done = put_in_place();
+    if (done) done = install();
     std::error_code ignored;
-    fs::remove_all(fresh_, ignored);
+    fs::remove_all(staging_, ignored);
     if (!done) return tl::unexpected(done.error());
     return result_;
   }
@@ -90,35 +90,36 @@ class Restorer {
     return fmt::format("{}/{}", data_dir_, name);
   }
 
-  [[nodiscard]] Result<void> check_place() const {
+  [[nodiscard]] Result<void> check_data_dir() const {
     std::error_code error;
     fs::create_directories(data_dir_, error);
-    if (error) return failure("{} cannot be made: {}", order_.data_dir, error.message());
+    if (error) return failure("{} cannot be made: {}", request_.data_dir, error.message());
     if (is_in_use(path("store")))
-      return failure("a node runs on {}: stop it first", order_.data_dir);
-    const bool taken = exists(path("store")) || exists(path("store.new"));
-    if (taken && !order_.replace)
-      return failure(order_.data_dir +
+      return failure("a node runs on {}: stop it first", request_.data_dir);
+    const bool occupied = exists(path("store")) || exists(path("store.new"));
+    if (occupied && !request_.replace)
+      return failure(request_.data_dir +
                      " holds a store already; --replace moves it to the quarantine there");
     return {};
   }
 
   Result<void> copy() {
     std::error_code error;
-    fs::remove_all(fresh_, error);  // Of a restore that was interrupted.
-    if (error) return failure("{} cannot be removed: {}", fresh_, error.message());
-    if (auto made = make_private_directory(fresh_); !made) return made;
-    if (order_.unpack) {
+    fs::remove_all(staging_, error);  // Of a restore that was interrupted.
+    if (error) return failure("{} cannot be removed: {}", staging_, error.message());
+    if (auto made = make_private_directory(staging_); !made) return made;
+    if (request_.unpack) {
       progress_("unpacking the backup");
-      return order_.unpack(fresh_).map([this](const Backup& backup) { result_.backup = backup; });
+      return request_.unpack(staging_).map(
+          [this](const Backup& backup) { result_.backup = backup; });
     }
     const ActingAs reader(backup_store_.owner());
     const std::string source = backup_store_.for_owner();
     if (auto plain = check_no_links(source); !plain) return plain;
     std::uint64_t reported = 0;
     return copy_directory(
-        source, fresh_, target_.owner(), [&](std::uint64_t done, std::uint64_t total) {
-          if (done < reported + kTellEveryBytes) return;
+        source, staging_, target_.owner(), [&](std::uint64_t done, std::uint64_t total) {
+          if (done < reported + kProgressBytes) return;
           reported = done;
           progress_(
               fmt::format("copying the backup: {} of {}", format_bytes(done), format_bytes(total)));
@@ -126,9 +127,9 @@ class Restorer {
   }
 
   // Appends what was archived behind the backup.
-  Result<void> go_on() {
+  Result<void> roll_forward() {
     RocksOptions options;
-    options.directory = fresh_;
+    options.directory = staging_;
     options.create_if_missing = false;
     auto store = RocksStore::open(std::move(options));
     if (!store) return tl::unexpected(store.error());
@@ -150,7 +151,7 @@ class Restorer {
       records.push_back({record.position, std::string(sealed)});
       bytes += sealed.size();
       if (bytes >= kAppendBytes) append();
-      if (++result_.archived % kTellEveryRecords == 0)
+      if (++result_.archived % kProgressRecords == 0)
         progress_(fmt::format("appending from the archive: {} records", result_.archived));
       return at.lsn < history->last.lsn;
     });
@@ -168,20 +169,20 @@ class Restorer {
   }
 
   [[nodiscard]] Result<ArchivedHistory> choose_history(const Store& store) const {
-    HistoryRequest request{result_.backup.position, result_.backup.created_at, order_.until,
-                           order_.timeline};
+    HistoryRequest search{result_.backup.position, result_.backup.created_at, request_.until,
+                          request_.timeline};
     if (store.last_lsn() >= store.first_lsn()) {
       const auto read = store.read(store.last_lsn(), [&](Lsn, ByteView bytes) {
-        if (const auto record = open_record(bytes)) request.backup_at = record->at;
+        if (const auto record = open_record(bytes)) search.backup_at = record->at;
         return false;
       });
       if (!read) return tl::unexpected(read.error());
     }
-    if (order_.until && *order_.until < request.backup_at)
+    if (request_.until && *request_.until < search.backup_at)
       return failure("the backup already holds what came after --until: take an older one");
     progress_("searching the archive");
     const ActingAs reader(archive_.owner());
-    auto history = find_history(archive_.for_owner(), request);
+    auto history = find_history(archive_.for_owner(), search);
     if (history)
       for (const std::uint32_t timeline : history->unrelated)
         progress_(fmt::format("timeline {} does not continue this backup", timeline));
@@ -190,9 +191,9 @@ class Restorer {
 
   Result<void> verify() {
     progress_("verifying");
-    const auto verified = verify_directory(fresh_, progress_);
+    const auto verified = verify_directory(staging_, progress_);
     if (!verified) return tl::unexpected(verified.error());
-    if (!verified->sound()) return failure("the backup is damaged:\n" + report_of(*verified));
+    if (!verified->valid()) return failure("the backup is damaged:\n" + report_of(*verified));
     if (result_.archived == 0 && verified->digest != result_.backup.digest)
       return failure("the backup is not what backup.json says: the digests differ");
     result_.position = verified->position;
@@ -204,11 +205,11 @@ class Restorer {
   }
 
   // store.new takes the place of store when there is none, here or at the next start of a node.
-  Result<void> put_in_place() {
-    Result<void> done = write_file(fmt::format("{}/{}", fresh_, kMark), "");
-    if (done) done = sync_directory(fresh_);
+  Result<void> install() {
+    Result<void> done = write_file(fmt::format("{}/{}", staging_, kMark), "");
+    if (done) done = sync_directory(staging_);
     if (!done) return done;
-    const std::string aside = fmt::format("{}/{}", path("quarantine"), order_.now.ms);
+    const std::string aside = fmt::format("{}/{}", path("quarantine"), request_.now.ms);
     const bool old = exists(path("store"));
     const bool old_new = exists(path("store.new"));
     std::error_code error;
@@ -218,7 +219,7 @@ class Restorer {
     const std::string bases = path("config.bases");
     if (done && exists(bases)) done = move(bases, bases + ".old");
     if (done && old_new) done = move(path("store.new"), aside + "/store.new");
-    if (done) done = move(fresh_, path("store.new"));
+    if (done) done = move(staging_, path("store.new"));
     if (done && old) done = move(path("store"), aside + "/store");
     if (done) done = move(path("store.new"), path("store"));
     if (done) done = sync_directory(data_dir_);
@@ -260,14 +261,14 @@ class Restorer {
     return text;
   }
 
-  const RestoreOrder& order_;
+  const RestoreRequest& request_;
   const std::function<void(const std::string&)>& progress_;
   const OwnedPath target_;
   const OwnedPath backup_;
   const OwnedPath backup_store_;
   const OwnedPath archive_;
   const std::string data_dir_;
-  const std::string fresh_;
+  const std::string staging_;
   std::vector<std::pair<std::string, std::string>> moves_;  // The old and the new path of each.
   bool left_changed_ = false;                               // Undoing the moves has failed.
   Restored result_;
@@ -283,16 +284,16 @@ bool is_restored(const std::string& data_dir) {
   return exists(mark_of(data_dir));
 }
 
-Result<void> forget_restored(const std::string& data_dir) {
+Result<void> clear_restored_mark(const std::string& data_dir) {
   std::error_code error;
   fs::remove(mark_of(data_dir), error);
   if (error) return failure("{} cannot be removed: {}", mark_of(data_dir), error.message());
   return sync_directory(data_dir + "/store");
 }
 
-Result<Restored> restore_backup(const RestoreOrder& order,
+Result<Restored> restore_backup(const RestoreRequest& request,
                                 const std::function<void(const std::string&)>& progress) {
-  return Restorer(order, progress).run();
+  return Restorer(request, progress).run();
 }
 
 }  // namespace tandemq

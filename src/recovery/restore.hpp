@@ -15,7 +15,7 @@
 
 namespace tandemq {
 
-struct RestoreOrder {
+struct RestoreRequest {
   std::string backup;  // Its directory.
   // Replaces `backup`: creates the files of the store in a directory, as the owner of data.dir.
   std::function<Result<Backup>(const std::string& directory)> unpack;
@@ -42,11 +42,11 @@ struct Restored {
 // Restored data are marked. In a pair the peer has newer data, and following it would undo the
 // restore. The node therefore waits until the operator decides (node/node_roles).
 bool is_restored(const std::string& data_dir);
-Result<void> forget_restored(const std::string& data_dir);
+Result<void> clear_restored_mark(const std::string& data_dir);
 
 // An error leaves the data.dir as it was, unless its cause is `damage`: then moved files could not
 // be moved back, and the text names them.
-Result<Restored> restore_backup(const RestoreOrder& order,
+Result<Restored> restore_backup(const RestoreRequest& request,
                                 const std::function<void(const std::string&)>& progress);
 
 }  // namespace tandemq

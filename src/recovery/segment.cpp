@@ -94,7 +94,7 @@ Result<SegmentEnd> read_segment(const Segment& segment,
     const auto opened = reader.ok() ? open_record(record) : failure("cut short");
     end.clean = opened.has_value();
     if (!opened || !visit(*opened, record)) return end;
-    end.whole_bytes = bytes->size() - reader.size();
+    end.valid_bytes = bytes->size() - reader.size();
   }
   return end;
 }

@@ -40,7 +40,7 @@ Result<Lsn> read_segment_header(const std::string& path, ByteView header);
 void put_frame(std::string& out, ByteView record);
 
 struct SegmentEnd {
-  std::uint64_t whole_bytes = 0;  // Up to the end of the last whole record; 0: no whole header.
+  std::uint64_t valid_bytes = 0;  // Up to the end of the last whole record; 0: no whole header.
   bool clean = true;              // Nothing stands behind it.
 };
 // Calls `visit` with each whole record, in order, until it returns false, and says where the last

@@ -59,7 +59,7 @@ class HistoryFinder {
           "the backup, or begins after it. Use another archive or backup, or restore without "
           "--archive");
     const bool reaches =
-        request_.until ? best->goes_on || best->at == request_.until : best->error.empty();
+        request_.until ? best->continues || best->at == request_.until : best->error.empty();
     if (!reaches) return failure(shortfall_of(*best));
     best->history.unrelated = std::move(unrelated_);
     return std::move(best->history);
@@ -70,7 +70,7 @@ class HistoryFinder {
   struct Candidate {
     ArchivedHistory history;
     std::optional<Instant> at;  // Of history.last. Nothing: no record can be reached.
-    bool goes_on = false;       // A record after the requested moment follows.
+    bool continues = false;     // A record after the requested moment follows.
     std::string error;          // Why the records after history.last are unknown.
   };
 
@@ -99,8 +99,8 @@ class HistoryFinder {
     if (request_.timeline != 0) from = request_.backup;
     found.at = request_.backup_at;
     const auto visit = [&](const OpenedRecord& record, ByteView) {
-      found.goes_on = is_too_late(record);
-      if (found.goes_on) return false;
+      found.continues = is_too_late(record);
+      if (found.continues) return false;
       found.history.last = record.position;
       found.at = record.at;
       return true;
@@ -154,7 +154,7 @@ class HistoryFinder {
              !passes_through(older.history.segments, last).value_or(false);
     }
     if (newer.at != older.at) return newer.at > older.at;
-    return older.error.empty() && newer.goes_on;
+    return older.error.empty() && newer.continues;
   }
 
   [[nodiscard]] bool is_too_late(const OpenedRecord& record) const {

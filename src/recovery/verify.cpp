@@ -105,11 +105,11 @@ Result<Verification> verify_directory(const std::string& directory,
   options.create_if_missing = false;
   options.may_rebuild = false;
   std::set<std::string> skipped;  // Each is met several times.
-  options.skipped = [&skipped](const std::string& sentence) { skipped.insert(sentence); };
+  options.skipped = [&skipped](const std::string& message) { skipped.insert(message); };
   const auto store = RocksStore::open(options);
   if (!store) return tl::unexpected(store.error());
   Verification result = verify_store(**store, progress);
-  for (const std::string& sentence : skipped) result.damage.push_back({"store", sentence, {}});
+  for (const std::string& message : skipped) result.damage.push_back({"store", message, {}});
   return result;
 }
 

@@ -27,7 +27,7 @@ struct Verification {
   std::vector<Damage> damage;
   std::vector<std::string> broken;  // Invariants.
 
-  [[nodiscard]] bool sound() const { return damage.empty() && broken.empty(); }
+  [[nodiscard]] bool valid() const { return damage.empty() && broken.empty(); }
 };
 
 // Of a store that is open.

@@ -151,7 +151,7 @@ TEST_CASE("what is delivered between two pages is left out") {
   ExportCursor cursor;
   ExportText text;
   auto page = export_page(lab.state(), {}, cursor);
-  const std::size_t wanted = text.wanted(page).size();
+  const std::size_t wanted = text.missing_bodies(page).size();
   CHECK(wanted > 0);
   const std::vector<Line> lines = text.lines(std::move(page), {});  // None could be read.
   CHECK(text.left_out() == wanted);

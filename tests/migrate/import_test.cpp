@@ -209,7 +209,7 @@ TEST_CASE("with replace a session that is away makes room, one that is connected
   lab.step(Closed{make_connection_id(0, 1, 0), "lost"});
   const Lines lines = {session_line("away"), session_line("connected"), message_line(1),
                        queued_line("away", 1), queued_line("connected", 1)};
-  const Lines reasons = import_into(lab, lines, SessionHere::replace);
+  const Lines reasons = import_into(lab, lines, ExistingSession::replace);
   CHECK(reasons.size() == 2);
   CHECK(has(reasons, "The client 'connected' is connected here; what it has is not touched."));
   CHECK(lab.state().find_session("away")->filters.empty());
@@ -220,7 +220,7 @@ TEST_CASE("with replace a session that is away makes room, one that is connected
 
 TEST_CASE("a client that connects while the import goes on is not touched any more") {
   Lab lab;
-  Importer importer(SessionHere::keep);
+  Importer importer(ExistingSession::keep);
   CHECK(import_page(lab, importer, {session_line("c"), message_line(1), queued_line("c", 1)})
             .refused.empty());
   Client& client = lab.join(v5("c", 600));
@@ -250,7 +250,7 @@ TEST_CASE("with merge a client that has moved before its data gets what has wait
       queued_line("away", 1),
       session_line("anew"),
       queued_line("anew", 1)};
-  CHECK(import_into(lab, lines, SessionHere::merge).empty());
+  CHECK(import_into(lab, lines, ExistingSession::merge).empty());
   CHECK(connected.next_acknowledged() == "t x q1 #1");
   CHECK(connected.next().empty());
   CHECK(anew.next().empty());  // It has ended its old session by a clean start.
@@ -263,7 +263,7 @@ TEST_CASE("with merge a client that has moved before its data gets what has wait
 
 TEST_CASE("with merge a client that connects during the import gets the rest, too") {
   Lab lab;
-  Importer importer(SessionHere::merge);
+  Importer importer(ExistingSession::merge);
   import_page(lab, importer, {session_line("c"), message_line(1), queued_line("c", 1)});
   Client& client = lab.join(v5("c", 600));
   CHECK(client.next_acknowledged() == "t x q1 #1");
@@ -279,7 +279,7 @@ TEST_CASE("a file that is merged a second time changes nothing") {
   const Lines lines = {R"({"type":"header","format":1,"source":"x","exported_at":1000})", session,
                        message_line(1), queued_line("c", 1), will_line("c")};
   for (int i = 0; i < 2; ++i) {
-    CHECK(import_into(lab, lines, SessionHere::merge).empty());
+    CHECK(import_into(lab, lines, ExistingSession::merge).empty());
     CHECK(lab.state().find_session("c")->outgoing.size() == 1);
   }
 }
@@ -287,7 +287,7 @@ TEST_CASE("a file that is merged a second time changes nothing") {
 TEST_CASE("with merge a retained message that is newer here is kept without a refusal") {
   Lab lab;
   lab.join(v5("p")).publish(retained("t", "here", 1));
-  Importer importer(SessionHere::merge);
+  Importer importer(ExistingSession::merge);
   const auto report = import_page(
       lab, importer, {message_line(1, "t", "older", R"(,"published_at":1000)"), retained_line(1)});
   CHECK(report.kept == 1);
@@ -297,7 +297,7 @@ TEST_CASE("with merge a retained message that is newer here is kept without a re
 
 TEST_CASE("a message that the first of its receivers has acknowledged reaches the next one") {
   Lab lab;
-  Importer importer(SessionHere::keep);
+  Importer importer(ExistingSession::keep);
   import_page(lab, importer,
               {session_line("a"), session_line("b"), message_line(1), queued_line("a", 1)});
   CHECK(lab.join(v5("a", 600)).next_acknowledged() == "t x q1 #1");
@@ -375,7 +375,7 @@ TEST_CASE("the limits hold for an import, and nothing is stored that they refuse
 
 TEST_CASE("a message that has expired meanwhile is counted and not imported") {
   Lab lab;
-  Importer importer(SessionHere::keep);
+  Importer importer(ExistingSession::keep);
   const auto report =
       import_page(lab, importer,
                   {session_line("c"), message_line(1, "t", "x", R"(,"expires_at":1000)"),
@@ -388,9 +388,9 @@ TEST_CASE("a message that has expired meanwhile is counted and not imported") {
 TEST_CASE("nothing is taken while the disk is nearly full") {
   Lab lab;
   lab.primary().broker().set_disk_low(true);
-  Importer importer(SessionHere::keep);
+  Importer importer(ExistingSession::keep);
   Step step(lab.context(), lab.now, lab.primary().effects());
-  CHECK_FALSE(importer.take(step, {SessionLine{"c", "", 600, {}, {}, {}}}).has_value());
+  CHECK_FALSE(importer.apply(step, {SessionLine{"c", "", 600, {}, {}, {}}}).has_value());
   CHECK(lab.state().session_count() == 0);
 }
 
@@ -423,7 +423,7 @@ TEST_CASE("the will of a client that was connected waits for its delay, or is du
 TEST_CASE("the will of a connected client is its own") {
   Lab lab;
   Client& client = lab.join(with_will(v5("c", 600), will("own", "x", 0)));
-  CHECK(has(import_into(lab, {will_line("c")}, SessionHere::replace), "is connected here"));
+  CHECK(has(import_into(lab, {will_line("c")}, ExistingSession::replace), "is connected here"));
   CHECK(lab.state().wills().find("c")->second.will.message->topic == "own");
   CHECK(client.next().empty());
 }

@@ -36,10 +36,10 @@ QueuedLine queued(std::string client, std::uint64_t id, std::uint16_t packet_id 
 std::string verdict_on_last(const std::vector<Line>& lines) {
   LineCheck check;
   for (std::size_t i = 0; i + 1 < lines.size(); ++i) {
-    const auto taken = check.take(lines[i]);
+    const auto taken = check.add(lines[i]);
     CHECK_MESSAGE(taken.has_value(), (taken ? "" : taken.error().text));
   }
-  const auto last = check.take(lines.back());
+  const auto last = check.add(lines.back());
   return last ? "" : last.error().text;
 }
 

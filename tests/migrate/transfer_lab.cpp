@@ -16,7 +16,7 @@ Exported export_of(Lab& lab, const ExportScope& scope) {
     ++out.pages;
     REQUIRE(out.pages < 10'000);
     auto page = export_page(lab.state(), scope, cursor);
-    const auto bodies = read_bodies(lab.store(), text.wanted(page)).bodies;
+    const auto bodies = read_bodies(lab.store(), text.missing_bodies(page)).bodies;
     for (const Line& line : text.lines(std::move(page), bodies))
       out.lines.push_back(line_text(line));
   }
@@ -40,18 +40,18 @@ ImportReport import_page(Lab& lab, Importer& importer, const std::vector<std::st
     page.push_back(std::move(*line));
   }
   Step step(lab.context(), lab.now, lab.primary().effects());
-  auto report = importer.take(step, page);
+  auto report = importer.apply(step, page);
   REQUIRE_MESSAGE(report.has_value(), report.error().text);
   lab.settle();
   return std::move(*report);
 }
 
 std::vector<std::string> import_into(Lab& lab, const std::vector<std::string>& lines,
-                                     SessionHere here) {
+                                     ExistingSession here) {
   Importer importer(here);
   std::vector<std::string> reasons;
   for (const RefusedLine& refused : import_page(lab, importer, lines).refused)
-    reasons.push_back(refused.why);
+    reasons.push_back(refused.reason);
   return reasons;
 }
 

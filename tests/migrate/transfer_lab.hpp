@@ -24,6 +24,6 @@ std::vector<std::string> of_type(const std::vector<std::string>& lines, std::str
 ImportReport import_page(Lab& lab, Importer& importer, const std::vector<std::string>& lines);
 // Everything in one page; the reasons of what was refused.
 std::vector<std::string> import_into(Lab& lab, const std::vector<std::string>& lines,
-                                     SessionHere here = SessionHere::keep);
+                                     ExistingSession here = ExistingSession::keep);
 
 }  // namespace tandemq

@@ -106,13 +106,13 @@ TEST_CASE("a follower at another site that is away, behind or leads is a problem
   PairStatus pair;
   pair.peer.connected = true;
   CHECK(found(pair).empty());
-  pair.followers_at = "0.0.0.0:7402";
+  pair.follower_listen = "0.0.0.0:7402";
   CHECK(found(pair) ==
         "0.0.0.0:7402: No follower at another site is connected here: none has come since this "
         "node leads.");
   FollowerStatus& follower = pair.followers.emplace_back();
   follower.node = "far";
-  follower.heard_ago = 90'000ms;
+  follower.seen_ago = 90'000ms;
   CHECK(
       found(pair).starts_with("far: No follower at another site is connected here: it was here "));
   follower.connected = true;
@@ -121,7 +121,7 @@ TEST_CASE("a follower at another site that is away, behind or leads is a problem
   follower.lag_time = 61'000ms;
   follower.lag_records = 700;
   CHECK(found(pair).find("it lacks 700 records of the last ") != std::string::npos);
-  follower.newer_term = 1'007;
+  follower.promoted_in_term = 1'007;
   CHECK(found(pair).starts_with("far: Leads, too, at another site"));
 }
 

@@ -18,14 +18,15 @@ struct Ends {
   // One round trip. Returns the bytes that were under way.
   std::size_t exchange() {
     std::size_t bytes = 0;
-    for (CommandPart& part : sender.due()) {
+    for (CommandPart& part : sender.take_frames()) {
       CHECK(part.bytes.size() <= CommandPart::kBytesMax);
       bytes += part.bytes.size();
       const std::uint64_t number = part.number;
-      if (const auto message = receiver.take(std::move(part)))
+      if (const auto message = receiver.receive(std::move(part)))
         arrived.emplace_back(number, join_parts(*message));
     }
-    for (CommandPart& part : receiver.due()) CHECK_FALSE(sender.take(std::move(part)).has_value());
+    for (CommandPart& part : receiver.take_frames())
+      CHECK_FALSE(sender.receive(std::move(part)).has_value());
     return bytes;
   }
 };
@@ -55,10 +56,10 @@ TEST_CASE("a message of any size arrives whole") {
 TEST_CASE("no further part is sent while a window of bytes is unconfirmed") {
   CommandParts parts;
   parts.put(1, split_into_parts(numbered_text(1U << 20U)));
-  CHECK(parts.due().size() == 2);
-  CHECK(parts.due().empty());
-  parts.take({1, CommandPart::Kind::taken, {}});
-  CHECK(parts.due().size() == 1);
+  CHECK(parts.take_frames().size() == 2);
+  CHECK(parts.take_frames().empty());
+  parts.receive({1, CommandPart::Kind::taken, {}});
+  CHECK(parts.take_frames().size() == 1);
 }
 
 TEST_CASE("a small message does not wait for the end of a large one") {

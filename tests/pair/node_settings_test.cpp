@@ -91,7 +91,7 @@ TEST_CASE("what differs between the nodes of a pair is named, unless the log has
     b.replication.secret_file = directory.path() + "/other";
     write(b.replication.secret_file, std::string(64, 'x') + "\n" + std::string(64, 's') + "\n");
   }
-  CHECK(differing(digests_of(a), digests_of(b)) == keys);
+  CHECK(differing_settings(digests_of(a), digests_of(b)) == keys);
   a.replication.peer.clear();
   CHECK(digests_of(a).empty());
 }

@@ -42,28 +42,28 @@ TEST_CASE("what is not known of a pair has no key") {
   CHECK(keys_of(json["peer"]) == "address node connected role lsn in_sync");
   CHECK(keys_of(json["replication"]) == "mode outdated phase lag_records");
   CHECK(keys_of(json["failover"]) ==
-        "role policy since event why if_peer_dies serves_if_peer_dies takeover_ms wake "
+        "role policy since event reason if_peer_dies serves_if_peer_dies takeover_ms tickle_acks "
         "verdict client_network");
 }
 
 TEST_CASE("all that is known of a pair has its key") {
   NodeStatus status = with_pair();
   PairStatus& pair = *status.pair;
-  pair.peer.heard_ago = 20ms;
+  pair.peer.seen_ago = 20ms;
   pair.peer.version = "1.0";
-  pair.peer.has_address = true;
+  pair.peer.vip_assigned = true;
   pair.peer.different_settings = {"limits.max_connections"};
   pair.peer.problem = "it cannot be reached";
   pair.replication.leading = {7, "alone", 250, 1'250ms};
-  pair.replication.snapshot = {{}, 10, 1s};
-  pair.failover.waits = "start the other node";
+  pair.replication.full_sync = {{}, 10, 1s};
+  pair.failover.waiting_for = "start the other node";
   pair.failover.verdict = {failover::Verdict::State::blocked, "why", "what", false, "no address"};
   pair.failover.has_second_path = true;
   pair.failover.second_path_age = 40ms;
-  pair.failover.gateway_answers = true;
+  pair.failover.gateway_reachable = true;
   pair.failover.gateway_age = 60ms;
   pair.vip_address = "192.0.2.10";
-  pair.vip_here = false;
+  pair.vip_assigned = false;
   pair.witness.emplace().age = 250ms;
   pair.witness->record.emplace().insync = {{"a", 1, ""}, {"b", 2, ""}};
   const Json json = to_json(status);
@@ -73,14 +73,15 @@ TEST_CASE("all that is known of a pair has its key") {
         "address node connected role lsn in_sync seen_ms_ago version clock_offset_ms vip_assigned "
         "different_settings problem");
   CHECK(keys_of(json["replication"]) ==
-        "mode committed acknowledges phase lag_records lag_bytes lag_ms image");
+        "mode committed acknowledges phase lag_records lag_bytes lag_ms full_sync");
   CHECK(json["replication"]["full_sync"]["rows_per_s"] == 10);
   CHECK(keys_of(json["failover"])
-            .ends_with("wake waits verdict unreachable second_path gateway client_network"));
+            .ends_with(
+                "tickle_acks waiting_for verdict unreachable second_path gateway client_network"));
   CHECK(json["failover"]["second_path"]["seen_ms_ago"] == 40);
   CHECK(json["failover"]["gateway"]["seen_ms_ago"] == 60);
   CHECK(keys_of(json["failover"]["verdict"]) == "serves state may_switch reason remedy");
   CHECK(json["vip"]["assigned"] == false);
-  CHECK(keys_of(json["witness"]) == "answers writable age_ms term primary insync released");
+  CHECK(keys_of(json["witness"]) == "available writable age_ms term primary insync released");
   CHECK(json["witness"]["insync"] == Json{"a", "b"});
 }

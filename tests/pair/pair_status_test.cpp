@@ -63,7 +63,7 @@ TEST_CASE("a standby shows its primary, and what it lacks itself") {
   const PairStatus status = status_of(standby());
   CHECK(status.peer.role == "primary");
   CHECK(status.peer.lsn == 100);
-  CHECK(status.peer.heard_ago == 20ms);
+  CHECK(status.peer.seen_ago == 20ms);
   CHECK(status.replication.phase == "following");
   CHECK(status.replication.lag_records == 10);
 }
@@ -100,6 +100,6 @@ TEST_CASE("the last takeover is shown with the time that clients were not served
   const FailoverStatus status = failover_status(failover::Role::paired, {}, {}, events, kNow);
   REQUIRE(status.last_takeover);
   CHECK(status.last_takeover->at_ms == 2'000);
-  CHECK(status.last_takeover->unserved_for == 120ms);
+  CHECK(status.last_takeover->downtime == 120ms);
   CHECK(status.event == "in sync");
 }

@@ -27,7 +27,7 @@ TEST_CASE("a snapshot that is whole stays when the primary goes on with it over 
         {[](const SnapshotProgress&) {}, [&](const Position& end) { installed.set_value(end); },
          [](const std::string& why) { FAIL_CHECK(why); }});
     receiver.begin(source->begin());
-    while (auto piece = *source->next(1'000)) receiver.take(std::move(*piece));
+    while (auto piece = *source->next(1'000)) receiver.write(std::move(*piece));
     receiver.finish(source->end(), nullptr);
     SnapshotBegin again = source->begin();
     again.resumed = true;

@@ -43,7 +43,7 @@ struct Lab {
   Result<Backup> create() {
     return create_backup(*store, backup, "a", Instant{9'000}, [](const std::string&) {});
   }
-  Result<Restored> restore(RestoreOrder order = {}) {
+  Result<Restored> restore(RestoreRequest order = {}) {
     order.backup = backup;
     order.data_dir = target;
     order.now = Instant{10'000};
@@ -60,8 +60,8 @@ struct Lab {
     CHECK(recover(*opened, state, {}).damage.empty());
     return state.digest();
   }
-  [[nodiscard]] RestoreOrder until(std::int64_t ms) const {
-    RestoreOrder order;
+  [[nodiscard]] RestoreRequest until(std::int64_t ms) const {
+    RestoreRequest order;
     order.archive = directory.path() + "/archive";
     order.until = Instant{ms};
     return order;
@@ -128,7 +128,7 @@ TEST_CASE("a store that is there is replaced only on demand, and kept") {
   CHECK(problem(lab.restore()).find("holds a store already; --replace") != std::string::npos);
   lab.history.go_on();
   lab.store.reset();
-  RestoreOrder order;
+  RestoreRequest order;
   order.replace = true;
   const auto restored = lab.restore(order);
   REQUIRE_MESSAGE(restored, problem(restored));
@@ -148,7 +148,7 @@ TEST_CASE("a restore that cannot move the old store moves everything else back")
     return std::set<fs::path>(fs::recursive_directory_iterator(lab.target), {});
   };
   const std::set<fs::path> before = paths();
-  RestoreOrder order;
+  RestoreRequest order;
   order.replace = true;
   const auto refused = lab.restore(order);
   REQUIRE_FALSE(refused);
@@ -192,7 +192,7 @@ TEST_CASE("without a time the archive is followed to its end") {
   REQUIRE(lab.create());
   lab.history.go_on();
   lab.archive_all();
-  RestoreOrder order = lab.until(0);
+  RestoreRequest order = lab.until(0);
   order.until.reset();
   const auto restored = lab.restore(order);
   REQUIRE_MESSAGE(restored, problem(restored));

@@ -175,15 +175,17 @@ TEST_CASE("all data of a node are kept whole, are a backup, and give their retai
   history.begin();
   const std::string directory = base.path() + "/diverged";
   const Position end = history.position;
-  CHECK_FALSE(keep_data(**store, {end.term, end.lsn + 1, 0}, directory, "a", Instant{7'000}));
+  CHECK_FALSE(
+      save_diverged_store(**store, {end.term, end.lsn + 1, 0}, directory, "a", Instant{7'000}));
   CHECK(list_diverged(directory)->empty());
-  REQUIRE(keep_data(**store, end, directory, "a", Instant{7'000}));
-  REQUIRE(keep_data(**store, end, directory, "a", Instant{8'000}));  // It is there already.
+  REQUIRE(save_diverged_store(**store, end, directory, "a", Instant{7'000}));
+  REQUIRE(
+      save_diverged_store(**store, end, directory, "a", Instant{8'000}));  // It is there already.
   const auto kept = list_diverged(directory);
   REQUIRE(kept->size() == 1);
   const DivergedTail& all = kept->front();
   CHECK(all.name == "data-1-3");
-  CHECK(all.whole);
+  CHECK(all.is_full_copy);
   CHECK(all.last == 3);
   CHECK(all.messages == history.state.message_count());
   CHECK(all.last_at == Instant{7'000});

@@ -273,7 +273,7 @@ TEST_CASE("a state that was written whole into a new store is recovered from it 
   damage_row(sample.store, Table::queue, queue_key(kAnn, 0));
   Recovered damaged(sample.store);
   MemoryStore fresh;
-  write_whole(fresh, damaged.state, damaged.result.position);
+  write_full_state(fresh, damaged.state, damaged.result.position);
   const Recovered recovered(fresh);
   CHECK(recovered.report.empty());
   CHECK(recovered.state.digest() == damaged.state.digest());

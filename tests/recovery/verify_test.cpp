@@ -32,7 +32,7 @@ TEST_CASE("a sound store is told with all that it holds") {
   history.begin();
   history.go_on();
   const Verification result = verify(store);
-  CHECK(result.sound());
+  CHECK(result.valid());
   CHECK(report_of(result).empty());
   CHECK(result.position == history.position);
   CHECK(result.first_lsn == 1);
@@ -57,7 +57,7 @@ TEST_CASE("a row whose checksum does not match is found") {
   history.begin();
   damage_row(store, Table::wills, "ann");
   const Verification result = verify(store);
-  CHECK_FALSE(result.sound());
+  CHECK_FALSE(result.valid());
   CHECK(report_of(result) == "wills row 'ann': checksum does not match\n");
 }
 
@@ -111,6 +111,6 @@ TEST_CASE("a store on the disk is verified in its directory, and not made if the
   }
   const auto result = verify_directory(directory.path() + "/store", progress);
   REQUIRE_MESSAGE(result, (result ? "" : result.error().text));
-  CHECK(result->sound());
+  CHECK(result->valid());
   CHECK(result->digest == digest);
 }

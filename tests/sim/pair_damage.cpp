@@ -34,7 +34,7 @@ void PairNode::replace_store(LogRescue::Log readable) {
   const Position end = stored();
   damaged_store_ = std::exchange(store_, std::make_unique<MemoryStore>());
   State rest;
-  write_whole(*store_, rest, end);
+  write_full_state(*store_, rest, end);
   rescue_.emplace(std::move(readable));
   if (!has(PairFault::trusts_a_repair)) file_ = rescue_->mark_incomplete(file_);
   damaged_at_ = file_.needed_end.lsn == LogRescue::kUnknownEnd ? end : file_.needed_end;

@@ -92,7 +92,7 @@ std::future<Result<Json>> test_from_standby(const AdminContext& admin) {
   if (admin.pair == nullptr) {
     reply(Json::array());
   } else {
-    asio::post(admin.io, [&admin, reply] { admin.pair->requests().try_bridges(reply); });
+    asio::post(admin.io, [&admin, reply] { admin.pair->requests().probe_bridges(reply); });
   }
   return reply.future();
 }

@@ -41,12 +41,15 @@ Result<std::shared_ptr<DivergedReader>> open_tail(const AdminContext& admin,
 // ---------------------------------------------------------------- list and show
 
 Json to_json(const DivergedTail& tail) {
-  Json row{
-      {"name", tail.name},         {"contents", tail.whole ? "everything" : "the end of the log"},
-      {"term", tail.term},         {"first_lsn", tail.first},
-      {"last_lsn", tail.last},     {"records", tail.records},
-      {"messages", tail.messages}, {"bytes", tail.bytes}};
-  if (!tail.whole) row["first_at"] = tail.first_at.ms;
+  Json row{{"name", tail.name},
+           {"contents", tail.is_full_copy ? "everything" : "the end of the log"},
+           {"term", tail.term},
+           {"first_lsn", tail.first},
+           {"last_lsn", tail.last},
+           {"records", tail.records},
+           {"messages", tail.messages},
+           {"bytes", tail.bytes}};
+  if (!tail.is_full_copy) row["first_at"] = tail.first_at.ms;
   row["last_at"] = tail.last_at.ms;
   if (!tail.damage.empty()) row["damage"] = tail.damage;
   return row;

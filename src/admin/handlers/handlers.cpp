@@ -80,7 +80,7 @@ void HandlerTable::add_rows(const char* command, RowsHandler handler, Times time
 
 Result<Json> node_status(const AdminContext& admin) {
   return ask_core(admin.io, [&admin] {
-    if (admin.pair != nullptr) admin.pair->look();  // A deadline may have passed unnoticed.
+    if (admin.pair != nullptr) admin.pair->poll();  // A deadline may have passed unnoticed.
     return to_json(admin.node.status());
   });
 }

@@ -5,7 +5,7 @@
 #include "core/body_reader.hpp"
 #include "core/clock.hpp"
 #include "migrate/export.hpp"
-#include "migrate/import_desk.hpp"
+#include "migrate/import_coordinator.hpp"
 
 #include <memory>
 #include <utility>
@@ -42,7 +42,7 @@ class ExportRows {
       rows.push_back(
           line_json(HeaderLine{kLineFormat, "tandemq " + std::string(kVersion), page->at}));
     cursor_ = std::move(page->cursor);
-    const std::vector<MessageId> wanted = text_->wanted(page->lines);
+    const std::vector<MessageId> wanted = text_->missing_bodies(page->lines);
     BodiesRead read;
     if (!wanted.empty()) read = read_bodies(*admin_.data.store, wanted);
     if (!read.error.empty()) {
@@ -77,12 +77,13 @@ Result<RowSource> export_lines(const AdminContext& admin, const Json& arguments)
 
 // ---------------------------------------------------------------- import
 
-Result<Json> import_lines(const AdminContext& admin, const std::shared_ptr<ImportDesk>& desk,
+Result<Json> import_lines(const AdminContext& admin,
+                          const std::shared_ptr<ImportCoordinator>& imports,
                           const Json& arguments) {
-  auto read = read_import_page(arguments, Milliseconds(-wall_ms(0)));
+  auto read = parse_import_page(arguments, Milliseconds(-wall_ms(0)));
   if (!read) return tl::unexpected(std::move(read.error()));
   const auto page = std::make_shared<const ImportPage>(std::move(*read));
-  return change(admin, [desk, page](Step& step) { return desk->take(step, *page); })
+  return change(admin, [imports, page](Step& step) { return imports->apply(step, *page); })
       .map([&](auto taken) { return to_json(*page, std::move(taken)); });
 }
 
@@ -91,8 +92,8 @@ Result<Json> import_lines(const AdminContext& admin, const std::shared_ptr<Impor
 void add_transfer_handlers(HandlerTable& table) {
   table.add("export", export_lines);
   table.add_record("import lines",
-                   [&admin = table.admin(), desk = std::make_shared<ImportDesk>()](
-                       const Json& arguments) { return import_lines(admin, desk, arguments); });
+                   [&admin = table.admin(), imports = std::make_shared<ImportCoordinator>()](
+                       const Json& arguments) { return import_lines(admin, imports, arguments); });
 }
 
 }  // namespace tandemq

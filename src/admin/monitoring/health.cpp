@@ -38,11 +38,11 @@ HealthReport health_of(const Result<NodeStatus>& status, bool stopping) {
     health.reason = "Its disk is stalled, so it cannot store messages.";
   } else if (stopping) {
     health.reason = "It is stopping.";
-  } else if (status->pair && !status->pair->other_site.empty()) {
+  } else if (status->pair && !status->pair->other_primary.empty()) {
     health.primary = status->leads;  // A load balancer must not cut off the clients of this site.
     health.reason =
         fmt::format("Two sites lead: clients here do not see the messages of those of {}.",
-                    status->pair->other_site);
+                    status->pair->other_primary);
   } else if (status->leads && status->pair && !status->pair->failover.verdict.unreachable.empty()) {
     health.primary = true;  // A keepalived that tracks this must be able to add the address.
     health.reason =

@@ -320,7 +320,7 @@ CoreStats core_stats(const NodeStatus& status) {
   stats.disk_stalled_for = status.disk_stalled_for;
   if (!status.pair) return stats;
   const PairStatus& pair = *status.pair;
-  if (status.leads && !pair.followers_at.empty()) {
+  if (status.leads && !pair.follower_listen.empty()) {
     FollowersStats& followers = stats.followers.emplace();
     for (const FollowerStatus& one : pair.followers) {
       followers.connected += one.connected ? 1U : 0U;
@@ -337,16 +337,16 @@ CoreStats core_stats(const NodeStatus& status) {
     known.lag_bytes = pair.replication.leading->lag_bytes;
     known.lag_time = pair.replication.leading->lag_time;
   }
-  known.primary_silence = pair.peer.heard_ago;
+  known.primary_silence = pair.peer.seen_ago;
   known.different_settings = pair.peer.different_settings.size();
   known.would_serve = pair.failover.serves_if_peer_dies;
   known.standby_ready = pair.failover.verdict.is_standby_fit();
   known.has_second_path = pair.failover.has_second_path;
   known.second_path_age = pair.failover.second_path_age;
-  known.gateway_up = pair.failover.gateway_answers;
+  known.gateway_up = pair.failover.gateway_reachable;
   if (pair.witness) {
-    known.witness_up = pair.witness->answers;
-    known.witness_writable = pair.witness->takes_writes;
+    known.witness_up = pair.witness->available;
+    known.witness_writable = pair.witness->writable;
     known.witness_age = pair.witness->age;
   }
   return stats;

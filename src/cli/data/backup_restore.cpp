@@ -61,9 +61,9 @@ Result<OpenedBackup> open_backup(const std::string& path) {
   return opened;
 }
 
-Result<RestoreOrder> restore_order_of(const Json& arguments, const OpenedBackup& backup,
-                                      Instant now) {
-  RestoreOrder order;
+Result<RestoreRequest> restore_order_of(const Json& arguments, const OpenedBackup& backup,
+                                        Instant now) {
+  RestoreRequest order;
   if (backup.file) {
     order.unpack = [&backup](const std::string& directory) {
       return backup.read(directory).map([](const BackupContents& all) { return all.backup; });
@@ -134,7 +134,7 @@ Result<void> forget_other_node(const Config& config, bool was_unused) {
 
 class MachineRestore {
  public:
-  MachineRestore(const OpenedBackup& backup, RestoreOrder order, std::string choice,
+  MachineRestore(const OpenedBackup& backup, RestoreRequest order, std::string choice,
                  const OnProgress& progress)
       : backup_(backup),
         order_(std::move(order)),
@@ -250,7 +250,7 @@ class MachineRestore {
   }
 
   const OpenedBackup& backup_;
-  RestoreOrder order_;
+  RestoreRequest order_;
   const std::string choice_;  // The value of --config; may be empty.
   const OnProgress& progress_;
   UnixUser broker_;

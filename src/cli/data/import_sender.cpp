@@ -26,8 +26,8 @@ Result<void> ImportSender::finish() {
 Result<void> ImportSender::send_page(bool last) {
   Json arguments{{"lines", std::move(page_)}};
   if (!import_id_.is_null()) arguments["import"] = import_id_;
-  if (on_conflict_ == SessionHere::replace) arguments["replace"] = true;
-  if (on_conflict_ == SessionHere::merge) arguments["merge"] = true;
+  if (on_conflict_ == ExistingSession::replace) arguments["replace"] = true;
+  if (on_conflict_ == ExistingSession::merge) arguments["merge"] = true;
   if (last) arguments["last"] = true;
   const auto response = send_(arguments);
   if (!response) return tl::unexpected(response.error());

@@ -21,7 +21,7 @@ class ImportSender {
   using Send = std::function<Result<Json>(const Json& arguments)>;
   using OnRefused = std::function<void(std::uint64_t line, const std::string& reason)>;
 
-  ImportSender(Send send, SessionHere on_conflict, OnRefused refused)
+  ImportSender(Send send, ExistingSession on_conflict, OnRefused refused)
       : send_(std::move(send)), on_conflict_(on_conflict), on_refused_(std::move(refused)) {}
 
   // The next line of the file; empty ones are skipped.
@@ -37,7 +37,7 @@ class ImportSender {
   Result<void> send_page(bool last);
 
   Send send_;
-  SessionHere on_conflict_;
+  ExistingSession on_conflict_;
   OnRefused on_refused_;
   std::string page_;
   std::vector<std::uint64_t> line_numbers_;  // Of the lines of the page, in the file.

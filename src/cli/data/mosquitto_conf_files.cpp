@@ -68,7 +68,7 @@ MosquittoTarget mosquitto_target(const AdminClient& client, const std::string& o
   if (!out.empty()) target.files = fs::absolute(out).replace_extension().string();
   std::array<char, 256> host{};
   if (::gethostname(host.data(), host.size() - 1) == 0) target.host = host.data();
-  target.present = current_settings(client);
+  target.current = current_settings(client);
   return target;
 }
 

@@ -75,7 +75,7 @@ Instant written_at(const std::string& path, Instant now) {
   return std::min(latest, now);
 }
 
-Result<std::vector<std::string>> read_db(const std::string& path, const MosquittoFile& info,
+Result<std::vector<std::string>> read_db(const std::string& path, const MosquittoDbOptions& info,
                                          const MosquittoSinks& sinks) {
   const MappedFile file(path);
   if (!file.is_open()) return failure("'{}' cannot be read: {}.", path, std::strerror(errno));
@@ -136,7 +136,7 @@ class ImportTarget {
   UnixUser user_;  // The broker's.
 };
 
-int check_db(const std::string& path, const MosquittoFile& info) {
+int check_db(const std::string& path, const MosquittoDbOptions& info) {
   std::uint64_t count = 0;
   const auto report = read_db(path, info, {[&](Line&&) { ++count; }, [](Line&&) {}});
   if (!report) return print_error(report.error());
@@ -148,7 +148,7 @@ int check_db(const std::string& path, const MosquittoFile& info) {
 }  // namespace
 
 int import_mosquitto_db(const AdminClient& client, const Request& request, const std::string& path,
-                        MosquittoFile info) {
+                        MosquittoDbOptions info) {
   info.written_at = written_at(path, info.now);
   if (request.arguments.value("dry_run", false)) return check_db(path, info);
   auto target = ImportTarget::find(client, request.arguments.value("config", std::string()));
@@ -160,7 +160,7 @@ int import_mosquitto_db(const AdminClient& client, const Request& request, const
       print_note("More lines were refused; the summary counts them.");
   };
   const bool replace = request.arguments.value("replace", false);
-  ImportSender sender(target->send(), replace ? SessionHere::replace : SessionHere::merge,
+  ImportSender sender(target->send(), replace ? ExistingSession::replace : ExistingSession::merge,
                       on_refused);
   Progress progress("lines sent");
   Result<void> sent;

@@ -12,6 +12,6 @@ namespace tandemq {
 
 // Returns the exit status. Of `about` it finds written_at itself.
 int import_mosquitto_db(const AdminClient& client, const Request& request, const std::string& path,
-                        MosquittoFile info);
+                        MosquittoDbOptions info);
 
 }  // namespace tandemq

@@ -124,13 +124,13 @@ void OfflineBroker::commit() {
 
 Result<Json> OfflineBroker::import_lines(const Json& arguments) {
   const ActingAs acting(owner_);
-  const auto page = read_import_page(arguments, log_ahead_);
+  const auto page = parse_import_page(arguments, log_ahead_);
   if (!page) return tl::unexpected(page.error());
   std::error_code error;
   const auto space = fs::space(config_.data_dir, error);
   primary_->broker().set_disk_low(!error && space.available < config_.store.low_bytes);
   Step step(primary_->broker().context(), now(), primary_->effects());
-  auto response = desk_.take(step, *page);
+  auto response = imports_.apply(step, *page);
   commit();
   if (!response) return tl::unexpected(std::move(response.error()));
   return to_json(*page, std::move(*response));

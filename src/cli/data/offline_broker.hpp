@@ -1,5 +1,5 @@
 // OfflineBroker: takes an import into the store of a data.dir that no broker serves, by the rules
-// of a running one: the same Primary and ImportDesk, without clients. It works on a copy in
+// of a running one: the same Primary and ImportCoordinator, without clients. It works on a copy in
 // data.dir/import.tmp, which shares its files with the store; keep() puts it in place. Without
 // keep() nothing has changed. Root does all of it as the owner of data.dir.
 // Owned by main, its thread, which waits.
@@ -9,7 +9,7 @@
 #include "base/time.hpp"
 #include "config/config.hpp"
 #include "core/primary.hpp"
-#include "migrate/import_desk.hpp"
+#include "migrate/import_coordinator.hpp"
 #include "os/path_owner.hpp"
 #include "store/rocks_store.hpp"
 
@@ -45,7 +45,7 @@ class OfflineBroker {
   std::unique_ptr<RocksStore> store_;
   State state_;
   std::unique_ptr<Primary> primary_;
-  ImportDesk desk_;
+  ImportCoordinator imports_;
 };
 
 }  // namespace tandemq

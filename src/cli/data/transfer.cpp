@@ -65,7 +65,7 @@ int check_lines(std::istream& input) {
     ++number;
     if (text.empty() || text == "\r") continue;
     const auto line = parse_line(text);
-    const auto fits = line ? check.take(*line) : tl::unexpected(line.error());
+    const auto fits = line ? check.add(*line) : tl::unexpected(line.error());
     if (fits) continue;
     ++invalid;
     print_note(fmt::format("line {}: {}", number, fits.error().text));
@@ -144,7 +144,7 @@ int run_import(const AdminClient& client, const Request& request) {
   std::istream& input = path == "-" ? std::cin : file;
   if (request.arguments.value("dry_run", false)) return check_lines(input);
   const bool replace = request.arguments.value("replace", false);
-  ImportSender sender(send_to(client), replace ? SessionHere::replace : SessionHere::keep,
+  ImportSender sender(send_to(client), replace ? ExistingSession::replace : ExistingSession::keep,
                       [](std::uint64_t line, const std::string& reason) {
                         print_note(fmt::format("line {} refused: {}", line, reason));
                       });

@@ -75,7 +75,7 @@ Result<void> output_conf(const MosquittoConf& conf, const std::string& path, con
 // max_queued_messages of Mosquitto, as far as the configuration changes it.
 std::size_t queue_max_of(const MosquittoConf& conf) {
   constexpr std::string_view kKey = "limits.max_queued_messages = ";
-  std::size_t count = MosquittoFile().queue_max;
+  std::size_t count = MosquittoDbOptions().queue_max;
   for (const std::string& line : conf.lines)
     if (line.starts_with(kKey))
       count = leading_number<std::size_t>(line.substr(kKey.size())).value_or(count);
@@ -105,7 +105,7 @@ int run_import_mosquitto(const AdminClient& client, const Request& request) {
   const bool uses_defaults = conf_path.empty() && db_path.empty();
   if (uses_defaults) conf_path = kMosquittoConf;
   if (uses_defaults && out.empty()) out = kTranslatedConf;
-  MosquittoFile info;
+  MosquittoDbOptions info;
   info.now = request.now;
   if (!conf_path.empty()) {
     const auto conf = read_conf(conf_path, mosquitto_target(client, out));

@@ -30,18 +30,18 @@ constexpr std::string_view kPasswordSuffix = ".passwd";
 constexpr std::string_view kRuleSuffix = ".acl";
 
 // Mosquitto leaves out lines that it does not understand; here they are an error.
-std::string good_passwords(const std::string& text, std::vector<std::string>& left_out) {
+std::string valid_passwords(const std::string& text, std::vector<std::string>& left_out) {
   std::set<std::string> users;
-  std::set<std::string> twice;
+  std::set<std::string> duplicates;
   const auto user_of = [](std::string_view line) {
     return std::string(trim(line.substr(0, line.find(':'))));
   };
   for (LinesView lines(text); lines.next();)
-    if (!users.insert(user_of(lines.line())).second) twice.insert(user_of(lines.line()));
+    if (!users.insert(user_of(lines.line())).second) duplicates.insert(user_of(lines.line()));
   std::string good;
   for (LinesView lines(text); lines.next();) {
     const std::string user = user_of(lines.line());
-    if (!twice.contains(user) && PasswordFile::parse(lines.line()))
+    if (!duplicates.contains(user) && PasswordFile::parse(lines.line()))
       good.append(lines.line()).append("\n");
     else
       left_out.push_back(user);
@@ -63,7 +63,7 @@ class AccessTranslator {
       : settings_(settings), listener_(listener), files_(files) {}
 
   MosquittoAccess run() {
-    collect(settings_.everywhere);
+    collect(settings_.global);
     collect(listener_.own);
     // A client without a certificate must not get in by another kind of login.
     const bool needs_certificate = listener_.has_users_from_proxy();
@@ -71,17 +71,17 @@ class AccessTranslator {
     const bool combined = passwords_.size() > 1 || rules_.size() > 1 || dynamics_.size() > 1 ||
                           (!dynamics_.empty() && !(passwords_.empty() && rules_.empty()));
     if (combined) {
-      access_.refusal =
+      access_.error =
           "its users or rules come from several places together, which is not possible here. Put "
           "them into one password file and one ACL file, then add the listener.";
       return access_;
     }
-    if (!passwords_.empty() && !needs_certificate) take_passwords(*passwords_.front());
-    if (!rules_.empty()) take_rules(*rules_.front());
-    if (!dynamics_.empty()) take_dynamic(*dynamics_.front());
+    if (!passwords_.empty() && !needs_certificate) translate_passwords(*passwords_.front());
+    if (!rules_.empty()) translate_rules(*rules_.front());
+    if (!dynamics_.empty()) translate_dynamic(*dynamics_.front());
     if (needs_certificate) access_.password_file.clear();
     if (listener_.own.is_true("use_username_as_clientid")) access_.anonymous = false;
-    if (!unknown_.empty()) close_for_plugin();
+    if (!unknown_.empty()) deny_all_for_plugin();
     return access_;
   }
 
@@ -90,27 +90,27 @@ class AccessTranslator {
   [[nodiscard]] bool allows_anonymous() const {
     for (const char* option : {"listener_allow_anonymous", "allow_anonymous"})
       if (listener_.own.find(option) != nullptr) return listener_.own.is_true(option);
-    return settings_.everywhere.find("allow_anonymous") == nullptr
+    return settings_.global.find("allow_anonymous") == nullptr
                ? settings_.is_local_only
-               : settings_.everywhere.is_true("allow_anonymous");
+               : settings_.global.is_true("allow_anonymous");
   }
 
   void collect(const MosquittoScope& scope) {
     if (const MosquittoValue* value = scope.find("password_file")) passwords_.push_back(value);
     if (const MosquittoValue* value = scope.find("acl_file")) rules_.push_back(value);
     for (const auto& plugin : scope.plugins) {
-      const auto take = [&](const char* option, std::vector<const MosquittoValue*>& to) {
+      const auto add_file = [&](const char* option, std::vector<const MosquittoValue*>& to) {
         const auto found = plugin->options.find(option);
         if (found == plugin->options.end()) return unknown_.push_back(plugin.get());
         if (std::find(to.begin(), to.end(), &found->second) == to.end())
           to.push_back(&found->second);
       };
       if (plugin->file == kPasswordPlugin) {
-        take("password_file", passwords_);
+        add_file("password_file", passwords_);
       } else if (plugin->file == kAclPlugin) {
-        take("acl_file", rules_);
+        add_file("acl_file", rules_);
       } else if (plugin->file == kDynamicPlugin) {
-        take("config_file", dynamics_);
+        add_file("config_file", dynamics_);
       } else if (std::find(kOtherPlugins.begin(), kOtherPlugins.end(), plugin->file) ==
                  kOtherPlugins.end()) {
         unknown_.push_back(plugin.get());
@@ -121,37 +121,37 @@ class AccessTranslator {
   // A file that cannot be read lets no client in.
   bool is_readable(const Result<std::string>& text, const MosquittoValue& value) {
     if (text) return true;
-    access_.refusal = "a file with access rules cannot be read. " + text.error().text;
+    access_.error = "a file with access rules cannot be read. " + text.error().text;
     files_.note(Kind::left_out, value.place + text.error().text);
     return false;
   }
 
-  void take_passwords(const MosquittoValue& file) {
+  void translate_passwords(const MosquittoValue& file) {
     const auto text = files_.read(file.value);
     if (!is_readable(text, file)) return;
     if (PasswordFile::parse(*text)) {
-      access_.password_file = *files_.take(file.value, kPasswordSuffix, true);
+      access_.password_file = *files_.copy(file.value, kPasswordSuffix, true);
       return;
     }
     std::vector<std::string> left_out;
     access_.password_file =
-        files_.add(good_passwords(*text, left_out), kPasswordSuffix, file.value, true);
+        files_.add(valid_passwords(*text, left_out), kPasswordSuffix, file.value, true);
     files_.note(Kind::left_out,
                 fmt::format("{}these users have no password that can be checked, or stand there "
                             "twice: {}. Add them with 'tandemqctl passwd set'.",
                             file.place, join(left_out)));
   }
 
-  void take_rules(const MosquittoValue& file) {
+  void translate_rules(const MosquittoValue& file) {
     auto text = files_.read(file.value);
     if (!is_readable(text, file)) return;
     if (const auto parsed = Acl::parse(*text); !parsed) {
-      access_.refusal = "its rules are not understood. " + parsed.error().text;
+      access_.error = "its rules are not understood. " + parsed.error().text;
       return;
     }
     const bool is_user_id = listener_.own.is_true("use_username_as_clientid");
     const std::string named = is_user_id ? with_user_names(*text) : *text;
-    access_.acl_file = named == *text ? *files_.take(file.value, kRuleSuffix, false)
+    access_.acl_file = named == *text ? *files_.copy(file.value, kRuleSuffix, false)
                                       : files_.add(named, kRuleSuffix, file.value, false);
     const auto has = [&](std::string_view word) { return text->find(word) != std::string::npos; };
     if (has("pattern deny"))
@@ -165,12 +165,12 @@ class AccessTranslator {
                       "send one have the rights of anonymous clients.");
   }
 
-  void take_dynamic(const MosquittoValue& file) {
+  void translate_dynamic(const MosquittoValue& file) {
     const auto text = files_.read(file.value);
     if (!is_readable(text, file)) return;
     auto users = translate_dynamic_security(text->empty() ? "{}" : *text);
     if (!users) {
-      access_.refusal = fmt::format("'{}' is not understood: {}.", file.value, users.error().text);
+      access_.error = fmt::format("'{}' is not understood: {}.", file.value, users.error().text);
       return;
     }
     access_.password_file = files_.add(users->passwords, kPasswordSuffix, file.value, true);
@@ -178,7 +178,7 @@ class AccessTranslator {
     for (const std::string& note : users->notes) files_.note(Kind::left_out, file.place + note);
   }
 
-  void close_for_plugin() {
+  void deny_all_for_plugin() {
     access_.anonymous = false;
     const std::string& name = unknown_.front()->file;
     const std::string unused_rules = access_.acl_file;
@@ -218,7 +218,7 @@ Result<std::string> MosquittoFiles::read(const std::string& path) {
   return target_.read ? target_.read(path) : std::string();
 }
 
-Result<std::string> MosquittoFiles::take(const std::string& path, std::string_view suffix,
+Result<std::string> MosquittoFiles::copy(const std::string& path, std::string_view suffix,
                                          bool is_secret) {
   auto text = read(path);
   if (!text) return text;
@@ -227,17 +227,16 @@ Result<std::string> MosquittoFiles::take(const std::string& path, std::string_vi
 
 std::string MosquittoFiles::add(std::string text, std::string_view suffix, const std::string& from,
                                 bool is_secret) {
-  std::string& path = taken_[from + std::string(suffix) + text];
+  std::string& path = paths_[from + std::string(suffix) + text];
   if (!path.empty()) return path;
   const std::string stem =
       target_.files.empty() ? "/etc/tandemq/conf.d/60-mosquitto" : target_.files;
-  const auto is_taken = [&](const std::string& name) {
+  const auto is_used = [&](const std::string& name) {
     return std::any_of(conf_.files.begin(), conf_.files.end(),
                        [&](const MosquittoCopy& file) { return file.path == name; });
   };
   path = stem + std::string(suffix);
-  for (int number = 2; is_taken(path); ++number)
-    path = fmt::format("{}-{}{}", stem, number, suffix);
+  for (int number = 2; is_used(path); ++number) path = fmt::format("{}-{}{}", stem, number, suffix);
   conf_.files.push_back({path, std::move(text), from, is_secret});
   return path;
 }

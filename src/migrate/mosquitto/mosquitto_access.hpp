@@ -17,7 +17,7 @@ class MosquittoFiles {
       : target_(target), conf_(conf) {}
 
   // The path here of a file of Mosquitto. The error says why it cannot be read.
-  Result<std::string> take(const std::string& path, std::string_view suffix, bool is_secret);
+  Result<std::string> copy(const std::string& path, std::string_view suffix, bool is_secret);
   // The path of a new file.
   std::string add(std::string text, std::string_view suffix, const std::string& from,
                   bool is_secret);
@@ -30,14 +30,14 @@ class MosquittoFiles {
  private:
   const MosquittoTarget& target_;
   MosquittoConf& conf_;
-  std::map<std::string, std::string> taken_;  // New path by old path and suffix.
+  std::map<std::string, std::string> paths_;  // New path by old path and suffix.
 };
 
 struct MosquittoAccess {
   bool anonymous = false;
   std::string password_file;  // Empty: none.
   std::string acl_file;       // Empty: every client may publish and subscribe to everything.
-  std::string refusal;        // Why the listener cannot be served here; empty: it can.
+  std::string error;          // Why the listener cannot be served here; empty: it can.
 };
 
 MosquittoAccess translate_access(const MosquittoSettings& settings,

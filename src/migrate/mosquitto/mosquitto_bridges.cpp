@@ -27,9 +27,9 @@ std::vector<std::string> words_before_comment(std::string_view text) {
 
 // A `topic` line of Mosquitto, with its defaults.
 struct TopicLine {
-  std::string filter, direction, qos, here, there, place;
+  std::string filter, direction, qos, local_prefix, remote_prefix, place;
 
-  [[nodiscard]] bool has_prefix() const { return !here.empty() || !there.empty(); }
+  [[nodiscard]] bool has_prefix() const { return !local_prefix.empty() || !remote_prefix.empty(); }
 };
 
 TopicLine parse_topic_line(const MosquittoValue& given) {
@@ -67,7 +67,7 @@ std::string host_and_port(const std::string& address) {
 }
 
 // A name as bridge.file takes it.
-std::string fit_name(std::string name) {
+std::string sanitize_name(std::string name) {
   constexpr std::string_view kAllowed =
       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.";
   for (char& one : name)
@@ -84,7 +84,7 @@ class BridgeTranslator {
         own_(bridge.own),
         host_(host),
         files_(files),
-        name_(fit_name(bridge.name)) {
+        name_(sanitize_name(bridge.name)) {
     for (const MosquittoValue& topic : bridge.topics) topics_.push_back(parse_topic_line(topic));
   }
 
@@ -159,11 +159,11 @@ class BridgeTranslator {
   }
 
   // Returns the path of one file with the authorities of bridge_cafile and bridge_capath.
-  Result<std::string> take_authorities() {
+  Result<std::string> copy_ca_files() {
     const std::string file = value("bridge_cafile");
     const std::string directory = value("bridge_capath");
     const std::string suffix = fmt::format(".{}.ca", name_);
-    if (directory.empty()) return files_.take(file, suffix, false);
+    if (directory.empty()) return files_.copy(file, suffix, false);
     auto text = files_.read(directory);
     if (!text) return text;
     auto more = file.empty() ? std::string() : files_.read(file);
@@ -179,14 +179,14 @@ class BridgeTranslator {
     const bool has_ca = !value("bridge_cafile", "bridge_capath").empty();
     const bool has_system_ca = own_.is_true("bridge_tls_use_os_certs");
     if (has_ca) {
-      const auto path = take_authorities();
+      const auto path = copy_ca_files();
       if (!path) return tl::unexpected(path.error());
       add_parameter("ca", *path);
     }
     for (const std::string key : {"cert", "key"}) {
       const std::string file = value(fmt::format("bridge_{}file", key));
       if (file.empty()) continue;
-      const auto path = files_.take(file, fmt::format(".{}.{}", name_, key), key == "key");
+      const auto path = files_.copy(file, fmt::format(".{}.{}", name_, key), key == "key");
       if (!path) return tl::unexpected(path.error());
       add_parameter(key, *path);
     }
@@ -273,8 +273,7 @@ class BridgeTranslator {
                      "outgoing messages of QoS 1 and 2 wait while the link is down, and arrive "
                      "late. Mosquitto dropped them. Give a topic line QoS 0 if its messages must "
                      "not wait.");
-    if (!settings_.everywhere.is_true("queue_qos0_messages") && value("start_type") != "lazy")
-      return;
+    if (!settings_.global.is_true("queue_qos0_messages") && value("start_type") != "lazy") return;
     add("queue.qos0", "true");
     differs("connection",
             "messages of QoS 0 wait for the other site as in Mosquitto (queue.qos0), but are sent "
@@ -299,7 +298,7 @@ class BridgeTranslator {
   }
 
   // Mosquitto also carries the topic `a` for the filter "#" with the prefix "a/".
-  void name_parent_topic(const TopicLine& line, const std::string& prefix) {
+  void note_parent_topic(const TopicLine& line, const std::string& prefix) {
     if (line.filter != "#" || !prefix.ends_with('/')) return;
     differences_.push_back(
         fmt::format("{}the topic {} itself does not cross, only those below it. If you use it, add "
@@ -313,10 +312,11 @@ class BridgeTranslator {
     for (const TopicLine& line : topics_) {
       std::string text = fmt::format("{} {} {}", topic_word(line.filter), line.direction, line.qos);
       if (line.has_prefix())
-        text += fmt::format(" {} {}", topic_word(line.here), topic_word(line.there));
+        text +=
+            fmt::format(" {} {}", topic_word(line.local_prefix), topic_word(line.remote_prefix));
       add("topic", text);
-      if (line.direction != "in") name_parent_topic(line, line.here);
-      if (line.direction != "out") name_parent_topic(line, line.there);
+      if (line.direction != "in") note_parent_topic(line, line.local_prefix);
+      if (line.direction != "out") note_parent_topic(line, line.remote_prefix);
     }
     if (sends())
       differs("connection",

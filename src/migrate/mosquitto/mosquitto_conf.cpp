@@ -51,19 +51,19 @@ class ConfTranslator {
       : target_(target),
         files_(target, conf_),
         given_(read_mosquitto_settings(texts, conf_.notes)),
-        everywhere_(given_.everywhere) {}
+        global_(given_.global) {}
 
   MosquittoConf run() {
     translate_listeners();
     translate_options();
-    translate_window();
+    translate_inflight();
     translate_client_ids();
     translate_sizes();
     translate_persistence();
     translate_connections();
-    name_plugins();
+    note_plugins();
     // The closest to Mosquitto, which acknowledges what a full queue does not take.
-    if (target_.present.limits.queue_full != QueueFull::drop_oldest)
+    if (target_.current.limits.queue_full != QueueFull::drop_oldest)
       settings_["limits.queue_full"] = "drop_oldest";
     if (given_.log_level > 0) settings_["log.level"] = kMosquittoLogLevels[given_.log_level];
     for (const ConfigOption& option : config_options())
@@ -113,8 +113,8 @@ class ConfTranslator {
       settings_["auth.anonymous"] = "false";  // Also on that one.
       return;
     }
-    place_access(served);
-    name_lost_users();
+    assign_access(served);
+    note_lost_users();
     std::set<std::string> seen;
     for (const TranslatedListener& listener : served)
       for (const std::string& url : listener.urls)
@@ -123,22 +123,23 @@ class ConfTranslator {
 
   // One value for all listeners stands in the setting of the node, which 'tandemqctl passwd' and
   // later listeners use. The others become parameters. `present` is what the node has now.
-  void place_value(std::vector<TranslatedListener>& served, const std::string& key,
-                   const std::string& present, const std::string MosquittoAccess::*value) {
+  void assign_value(std::vector<TranslatedListener>& served, const std::string& key,
+                    const std::string& current, const std::string MosquittoAccess::*value) {
     const std::string& first = served.front().access.*value;
     const bool same = std::ranges::all_of(
         served, [&](const TranslatedListener& one) { return one.access.*value == first; });
     if (same && !first.empty()) return set(key, first, key + ": ");
-    if (same && present.empty()) return;
+    if (same && current.empty()) return;
     for (TranslatedListener& one : served) one.parameters.emplace_back(key, one.access.*value);
   }
 
   // Anonymous clients are allowed on the listeners that Mosquitto allows them on, and on no other
   // that this node has.
-  void place_access(std::vector<TranslatedListener>& served) {
-    place_value(served, "auth.password_file", target_.present.auth.password_file,
-                &MosquittoAccess::password_file);
-    place_value(served, "auth.acl_file", target_.present.auth.acl_file, &MosquittoAccess::acl_file);
+  void assign_access(std::vector<TranslatedListener>& served) {
+    assign_value(served, "auth.password_file", target_.current.auth.password_file,
+                 &MosquittoAccess::password_file);
+    assign_value(served, "auth.acl_file", target_.current.auth.acl_file,
+                 &MosquittoAccess::acl_file);
     if (std::ranges::none_of(served, [](const auto& one) { return one.access.anonymous; })) {
       settings_["auth.anonymous"] = "false";
       return;
@@ -158,21 +159,21 @@ class ConfTranslator {
   }
 
   // Clients that this node lets in today, and not with the new settings.
-  void name_lost_users() {
-    const AuthConfig& present = target_.present.auth;
+  void note_lost_users() {
+    const AuthConfig& current = target_.current.auth;
     const auto file = settings_.find("auth.password_file");
-    if (file != settings_.end() && !present.password_file.empty() &&
-        file->second != present.password_file) {
+    if (file != settings_.end() && !current.password_file.empty() &&
+        file->second != current.password_file) {
       const std::set<std::string> users = users_in(file->second);
       std::string lost;
-      for (const std::string& user : users_in(present.password_file))
+      for (const std::string& user : users_in(current.password_file))
         if (!users.contains(user)) append_item(lost, user);
       if (!lost.empty())
         note(Kind::left_out, fmt::format("These users of {} can no longer connect: {}. Add them "
                                          "with 'tandemqctl passwd set'.",
-                                         present.password_file, lost));
+                                         current.password_file, lost));
     }
-    if (present.anonymous == "true" && settings_.contains("auth.anonymous"))
+    if (current.anonymous == "true" && settings_.contains("auth.anonymous"))
       note(Kind::differs, "Clients without a user name can no longer connect.");
   }
 
@@ -189,7 +190,7 @@ class ConfTranslator {
 
   void translate_options() {
     for (const MosquittoOption& option : mosquitto_options()) {
-      const MosquittoValue* given = option.key.empty() ? nullptr : everywhere_.find(option.name);
+      const MosquittoValue* given = option.key.empty() ? nullptr : global_.find(option.name);
       if (given == nullptr) continue;
       const std::string& value = given->value;
       if (option.value != Value::number) {
@@ -201,7 +202,7 @@ class ConfTranslator {
                    given->place);
       }
     }
-    const MosquittoValue* expiry = everywhere_.find("persistent_client_expiration");
+    const MosquittoValue* expiry = global_.find("persistent_client_expiration");
     if (expiry == nullptr) return;
     if (const auto seconds = duration_of(expiry->value))
       return set_number("limits.max_session_expiry_s", *seconds, expiry->place);
@@ -210,8 +211,8 @@ class ConfTranslator {
   }
 
   // Both what a client may have unanswered and what is sent to it at once.
-  void translate_window() {
-    const MosquittoValue* given = everywhere_.find("max_inflight_messages");
+  void translate_inflight() {
+    const MosquittoValue* given = global_.find("max_inflight_messages");
     if (given == nullptr) return;
     const auto number = parse_number<std::uint64_t>(given->value);
     if (!number)
@@ -229,7 +230,7 @@ class ConfTranslator {
     const auto& listeners = given_.listeners;
     const auto count = std::ranges::count_if(
         listeners, [&](const MosquittoListener& one) { return refuses(one.own); });
-    if (count == 0 && !refuses(everywhere_)) return;
+    if (count == 0 && !refuses(global_)) return;
     settings_["mqtt.allow_empty_client_id"] = "false";
     if (count > 0 && static_cast<std::size_t>(count) < listeners.size())
       note(Kind::differs,
@@ -238,7 +239,7 @@ class ConfTranslator {
 
   void translate_sizes() {
     constexpr std::string_view kKey = "limits.max_packet_size";
-    const MosquittoValue* payload = everywhere_.find("message_size_limit");
+    const MosquittoValue* payload = global_.find("message_size_limit");
     const auto limit =
         payload == nullptr ? std::nullopt : parse_number<std::uint64_t>(payload->value);
     const auto before = settings_.find(kKey);
@@ -257,10 +258,10 @@ class ConfTranslator {
   }
 
   void translate_persistence() {
-    const MosquittoValue* directory = everywhere_.find("persistence_location");
+    const MosquittoValue* directory = global_.find("persistence_location");
     std::string place = directory == nullptr ? std::string() : directory->value;
     if (!place.empty() && !place.ends_with('/')) place += '/';
-    for (const auto& plugin : everywhere_.plugins) {
+    for (const auto& plugin : global_.plugins) {
       if (plugin->file != kSqlitePlugin) continue;
       const auto file = plugin->options.find("db_file");
       conf_.database = directory == nullptr && file != plugin->options.end()
@@ -268,12 +269,12 @@ class ConfTranslator {
                            : place + "mosquitto.sqlite3";
       return;
     }
-    const MosquittoValue* given = everywhere_.find("persistence");
-    if (given != nullptr && !everywhere_.is_true("persistence"))
+    const MosquittoValue* given = global_.find("persistence");
+    if (given != nullptr && !global_.is_true("persistence"))
       note(Kind::differs,
            given->place + "sessions and retained messages are kept on the disk, in data.dir.");
-    if (!everywhere_.is_true("persistence")) return;
-    const MosquittoValue* file = everywhere_.find("persistence_file");
+    if (!global_.is_true("persistence")) return;
+    const MosquittoValue* file = global_.find("persistence_file");
     conf_.database = place + (file == nullptr ? std::string("mosquitto.db") : file->value);
   }
 
@@ -283,15 +284,15 @@ class ConfTranslator {
     const std::string path =
         files_.add(std::move(bridges.text), ".bridges", "the connections of Mosquitto", false);
     conf_.bridge_sessions = std::move(bridges.sessions);
-    if (target_.present.bridge_file.empty() || target_.present.bridge_file == path) {
+    if (target_.current.bridge_file.empty() || target_.current.bridge_file == path) {
       settings_["bridge.file"] = path;
     } else {
       note(Kind::left_out, fmt::format("bridge.file is {} and stays so: add the lines of {} to it.",
-                                       target_.present.bridge_file, path));
+                                       target_.current.bridge_file, path));
     }
   }
 
-  void name_plugins() {
+  void note_plugins() {
     static constexpr std::pair<std::string_view, std::string_view> kKnown[] = {
         {"mosquitto_password_file.so", "is replaced by auth.password_file."},
         {"mosquitto_acl_file.so", "is replaced by auth.acl_file."},
@@ -301,10 +302,10 @@ class ConfTranslator {
          "is not needed: tandemq publishes Sparkplug birth certificates by default "
          "(mqtt.sparkplug_certificates)."}};
     for (const auto& plugin : given_.plugins) {
-      std::string_view fate = "has no replacement: tandemq does not load plugins.";
+      std::string_view advice = "has no replacement: tandemq does not load plugins.";
       for (const auto& [file, text] : kKnown)
-        if (file == plugin->file) fate = text;
-      note(Kind::plugin, fmt::format("{}{} {}", plugin->place, plugin->file, fate));
+        if (file == plugin->file) advice = text;
+      note(Kind::plugin, fmt::format("{}{} {}", plugin->place, plugin->file, advice));
     }
   }
 
@@ -319,7 +320,7 @@ class ConfTranslator {
   MosquittoConf conf_;
   MosquittoFiles files_;
   const MosquittoSettings given_;
-  const MosquittoScope& everywhere_;
+  const MosquittoScope& global_;
   std::map<std::string, std::string, std::less<>> settings_;
 };
 

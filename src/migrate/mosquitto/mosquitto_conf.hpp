@@ -31,7 +31,7 @@ struct MosquittoTarget {
   // none, and the files of Mosquitto are used where they are.
   std::string files{};
   std::string host{};  // The name of the machine, which is in the client ids of bridges.
-  Config present{};    // The settings that the node has without the translation.
+  Config current{};    // The settings that the node has without the translation.
 };
 
 struct MosquittoNote {

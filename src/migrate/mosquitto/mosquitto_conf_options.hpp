@@ -12,10 +12,10 @@ namespace tandemq {
 
 struct MosquittoOption {
   enum class Scope : std::uint8_t {
-    everywhere,  // One value for the broker; the last one holds.
-    listener,    // Of the listener above it.
-    security,    // Of the listener above it if per_listener_settings is true, or else everywhere.
-    bridge,      // Of the `connection` above it.
+    global,    // One value for the broker; the last one holds.
+    listener,  // Of the listener above it.
+    security,  // Of the listener above it if per_listener_settings is true, or else everywhere.
+    bridge,    // Of the `connection` above it.
   };
   // Mosquitto reads only the first word of a value, so a comment may follow, unless it is a text.
   enum class Value : std::uint8_t {

@@ -14,10 +14,10 @@ constexpr std::uint64_t kReleaseEvery = 10'000;  // Chunks.
 struct ChunkReader {
   void add(const MosquittoConfiguration& chunk) { configuration = chunk; }
   void add(const MosquittoDamage&) {
-    lines.notes().lose("Chunk", "its fields do not fit", "damage");
+    lines.notes().skip("Chunk", "its fields do not fit", "damage");
   }
-  void add(const MosquittoOther& chunk) {
-    lines.notes().lose("Chunk", "its kind is not known", fmt::format("kind {}", chunk.kind));
+  void add(const MosquittoUnknownChunk& chunk) {
+    lines.notes().skip("Chunk", "its kind is not known", fmt::format("kind {}", chunk.kind));
   }
   void add(const auto& chunk) { lines.add(chunk); }
 
@@ -27,11 +27,12 @@ struct ChunkReader {
 
 }  // namespace
 
-Result<std::vector<std::string>> read_mosquitto_db(ByteView database, const MosquittoFile& file,
+Result<std::vector<std::string>> read_mosquitto_db(ByteView database,
+                                                   const MosquittoDbOptions& options,
                                                    const MosquittoSinks& sinks) {
   auto chunks = MosquittoChunksView::open(database);
   if (!chunks) return failure(chunks.error().text);
-  MosquittoLines lines(file);
+  MosquittoLines lines(options);
   ChunkReader reader{lines, {kMessageIdSize, true}};
   std::uint64_t count = 0;
   while (const auto chunk = chunks->next()) {
@@ -47,7 +48,7 @@ Result<std::vector<std::string>> read_mosquitto_db(ByteView database, const Mosq
         fmt::format("The file ends inside a chunk, {} bytes after its begin: what followed is "
                     "lost. Compare it with a backup.",
                     chunks->torn_size()));
-  if (!reader.configuration.is_from_stop)
+  if (!reader.configuration.is_clean_shutdown)
     report.emplace_back(
         "Mosquitto saved this file while it ran. What it received later is not in the file.");
   report.emplace_back(

@@ -11,7 +11,8 @@
 namespace tandemq {
 
 // Returns sentences: what was left out, and what such a file never holds.
-Result<std::vector<std::string>> read_mosquitto_db(ByteView database, const MosquittoFile& file,
+Result<std::vector<std::string>> read_mosquitto_db(ByteView database,
+                                                   const MosquittoDbOptions& options,
                                                    const MosquittoSinks& sinks);
 
 }  // namespace tandemq

@@ -125,7 +125,7 @@ MosquittoChunk MosquittoChunksView::read(std::uint32_t kind, Reader& fields) {
     case ChunkKind::client:
       return client(fields);
   }
-  return MosquittoOther{kind};
+  return MosquittoUnknownChunk{kind};
 }
 
 std::uint64_t MosquittoChunksView::native_u64(Reader& reader) const {
@@ -139,8 +139,8 @@ std::int64_t MosquittoChunksView::native_time(Reader& reader) const {
 
 MosquittoChunk MosquittoChunksView::configuration(Reader& reader) {
   reader.u64();
-  const bool is_from_stop = reader.u8() != 0;
-  return MosquittoConfiguration{reader.u8(), is_from_stop};
+  const bool is_clean_shutdown = reader.u8() != 0;
+  return MosquittoConfiguration{reader.u8(), is_clean_shutdown};
 }
 
 MosquittoChunk MosquittoChunksView::message(Reader& reader) const {

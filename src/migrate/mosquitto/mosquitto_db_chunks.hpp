@@ -88,18 +88,18 @@ struct MosquittoClient {
 
 struct MosquittoConfiguration {
   std::uint8_t message_id_size = 0;
-  bool is_from_stop = false;  // False: Mosquitto went on after it had saved the file.
+  bool is_clean_shutdown = false;  // False: Mosquitto went on after it had saved the file.
 };
 
 struct MosquittoDamage {};  // The fields do not fit into the length.
 
-struct MosquittoOther {
+struct MosquittoUnknownChunk {
   std::uint32_t kind = 0;
 };
 
 using MosquittoChunk =
     std::variant<MosquittoConfiguration, MosquittoMessage, MosquittoDelivery, MosquittoRetained,
-                 MosquittoSubscription, MosquittoClient, MosquittoDamage, MosquittoOther>;
+                 MosquittoSubscription, MosquittoClient, MosquittoDamage, MosquittoUnknownChunk>;
 
 // Walks over the chunks of a database; what it returns points into its bytes.
 class MosquittoChunksView {

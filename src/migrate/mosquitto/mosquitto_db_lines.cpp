@@ -88,7 +88,7 @@ Instant time_of(std::uint64_t id) {
 }  // namespace
 
 bool is_importable_client(std::string_view client_id) {
-  return !client_id.empty() && is_any_text(client_id) && !is_bridge_or_sink(client_id);
+  return !client_id.empty() && is_importable_text(client_id) && !is_bridge_or_sink(client_id);
 }
 
 void MosquittoNotes::add(const std::string& what, std::string_view example) {
@@ -96,11 +96,12 @@ void MosquittoNotes::add(const std::string& what, std::string_view example) {
   if (note.count++ == 0) note.example = in_quotes(example);
 }
 
-void MosquittoNotes::lose(std::string_view what, std::string_view why, std::string_view example) {
-  add(fmt::format("{} left out, because {}", what, why), example);
+void MosquittoNotes::skip(std::string_view what, std::string_view reason,
+                          std::string_view example) {
+  add(fmt::format("{} left out, because {}", what, reason), example);
 }
 
-std::vector<std::string> MosquittoNotes::sentences() const {
+std::vector<std::string> MosquittoNotes::messages() const {
   std::vector<std::string> out;
   for (const auto& [what, note] : notes_)
     out.push_back(fmt::format("{}: {}, the first is {}.", what, note.count, note.example));
@@ -114,62 +115,63 @@ MosquittoLines::Client* MosquittoLines::find(ByteView client) {
 
 void MosquittoLines::add(const MosquittoMessage& chunk) {
   const Instant expires_at = instant_of(chunk.expires_at_s);
-  if (expires_at <= file_.now) return;  // Deliveries of it are counted.
-  if (chunk.qos > 2 || !is_any_topic(chunk.topic))
-    return notes_.lose("Message", "its topic or QoS is not valid", chunk.topic);
+  if (expires_at <= options_.now) return;  // Deliveries of it are counted.
+  if (chunk.qos > 2 || !is_importable_topic(chunk.topic))
+    return notes_.skip("Message", "its topic or QoS is not valid", chunk.topic);
   messages_.try_emplace(chunk.id, chunk);
 }
 
 MessageRef MosquittoLines::message_of(const MosquittoMessage& chunk) {
   const auto properties = properties_of(chunk.properties);
-  if (!properties) notes_.lose("Properties of a message", "they are not valid", chunk.topic);
+  if (!properties) notes_.skip("Properties of a message", "they are not valid", chunk.topic);
   auto message = std::make_shared<Message>();
   message->qos = static_cast<mqtt::QoS>(chunk.qos);
   message->retain = chunk.retain;
-  message->published_at = std::min(time_of(chunk.id), file_.written_at);
+  message->published_at = std::min(time_of(chunk.id), options_.written_at);
   message->expires_at = instant_of(chunk.expires_at_s);
   message->topic = chunk.topic;
   message->payload = chunk.payload;
   if (properties) message->forwarded = forwarded_properties(*properties);
-  if (chunk.retain && is_any_text(chunk.publisher)) message->publisher = chunk.publisher;
+  if (chunk.retain && is_importable_text(chunk.publisher)) message->publisher = chunk.publisher;
   return message;
 }
 
 void MosquittoLines::add(const MosquittoClient& chunk) {
   if (!is_importable_client(chunk.client))
-    return notes_.lose("Session", "its client id is not valid", chunk.client);
-  const bool comes_over = file_.bridges.contains(chunk.client);  // Mosquitto gives it no expiry.
-  if (chunk.expiry_s == 0 && !comes_over)
-    return notes_.lose("Session", "it ends with its connection", chunk.client);
-  const Instant expires_at = comes_over ? Instant::never() : instant_of(chunk.expires_at_s);
-  if (expires_at <= file_.now) return notes_.lose("Session", "it has expired", chunk.client);
+    return notes_.skip("Session", "its client id is not valid", chunk.client);
+  const bool is_migrated_bridge =
+      options_.bridges.contains(chunk.client);  // Mosquitto gives it no expiry.
+  if (chunk.expiry_s == 0 && !is_migrated_bridge)
+    return notes_.skip("Session", "it ends with its connection", chunk.client);
+  const Instant expires_at = is_migrated_bridge ? Instant::never() : instant_of(chunk.expires_at_s);
+  if (expires_at <= options_.now) return notes_.skip("Session", "it has expired", chunk.client);
 
   SessionLine line;
   line.client = chunk.client;
   line.expiry_s = chunk.expiry_s;
-  line.suspended_at = file_.now;
+  line.suspended_at = options_.now;
   if (!expires_at.is_never() && chunk.expiry_s == kNeverExpires) {  // persistent_client_expiration
-    const std::int64_t left_s = (expires_at - file_.now) / 1s;
+    const std::int64_t left_s = (expires_at - options_.now) / 1s;
     line.expiry_s = static_cast<std::uint32_t>(std::min<std::int64_t>(left_s, kNeverExpires));
   } else if (!expires_at.is_never()) {
     line.suspended_at = std::max(expires_at - Seconds(chunk.expiry_s), Instant{0});
   }
-  line.opened_at = file_.written_at;  // See Importer: this is how a second import is noticed.
+  line.opened_at = options_.written_at;  // See Importer: this is how a second import is noticed.
   // Mosquitto 2.0.11 writes for a client without a user name the one of the client before, every
   // other time with bytes from behind its end.
-  if (is_any_text(chunk.user)) {
+  if (is_importable_text(chunk.user)) {
     line.user = chunk.user;
   } else {
-    notes_.lose("User name of a session", "it is not valid", chunk.client);
+    notes_.skip("User name of a session", "it is not valid", chunk.client);
   }
   clients_[line.client].session = std::move(line);
 }
 
 void MosquittoLines::add(const MosquittoSubscription& chunk) {
   Client* client = find(chunk.client);
-  if (client == nullptr) return notes_.lose("Subscription", kSessionGone, chunk.client);
-  if (!is_any_filter(chunk.filter) || chunk.qos > 2 || chunk.identifier > kVariableU32Max)
-    return notes_.lose("Subscription", "its filter, QoS or identifier is not valid", chunk.filter);
+  if (client == nullptr) return notes_.skip("Subscription", kSessionGone, chunk.client);
+  if (!is_importable_filter(chunk.filter) || chunk.qos > 2 || chunk.identifier > kVariableU32Max)
+    return notes_.skip("Subscription", "its filter, QoS or identifier is not valid", chunk.filter);
   SubscriptionLine line;
   line.client = chunk.client;
   line.filter = chunk.filter;
@@ -182,13 +184,13 @@ void MosquittoLines::add(const MosquittoSubscription& chunk) {
 
 void MosquittoLines::add(const MosquittoDelivery& chunk) {
   Client* client = find(chunk.client);
-  if (client == nullptr) return notes_.lose("Delivery", kSessionGone, chunk.client);
-  if (chunk.incoming) return take_incoming(*client, chunk);
+  if (client == nullptr) return notes_.skip("Delivery", kSessionGone, chunk.client);
+  if (chunk.incoming) return add_incoming(*client, chunk);
   auto phase = phase_of(chunk);
-  if (!phase) return notes_.lose("Delivery", "its state is not valid", chunk.client);
+  if (!phase) return notes_.skip("Delivery", "its state is not valid", chunk.client);
   const bool fresh_id = chunk.packet_id != 0 && !client->packet_ids.contains(chunk.packet_id);
   if (*phase == DeliveryPhase::released && !fresh_id)
-    return notes_.lose("Delivery", "its packet id is not valid", chunk.client);
+    return notes_.skip("Delivery", "its packet id is not valid", chunk.client);
   // Better twice than never.
   if (*phase == DeliveryPhase::sent && !fresh_id) phase = DeliveryPhase::queued;
 
@@ -198,7 +200,7 @@ void MosquittoLines::add(const MosquittoDelivery& chunk) {
   line.released = *phase == DeliveryPhase::released;
   if (!line.released) {
     if (!messages_.contains(chunk.message))
-      return notes_.lose("Delivery", kMessageGone, chunk.client);
+      return notes_.skip("Delivery", kMessageGone, chunk.client);
     line.message = static_cast<MessageId>(chunk.message);
     if (const auto properties = properties_of(chunk.properties))
       line.identifiers = identifiers_of(*properties);
@@ -210,11 +212,11 @@ void MosquittoLines::add(const MosquittoDelivery& chunk) {
 }
 
 // What has had no PUBREC is sent again by the client and so is not lost here.
-void MosquittoLines::take_incoming(Client& client, const MosquittoDelivery& chunk) {
+void MosquittoLines::add_incoming(Client& client, const MosquittoDelivery& chunk) {
   using enum MosquittoPhase;
-  const bool taken = chunk.phase == wait_for_pubrel || chunk.phase == to_send_pubrec ||
-                     chunk.phase == to_send_pubcomp;
-  if (chunk.qos != 2 || !taken || chunk.packet_id == 0) return;
+  const bool accepted = chunk.phase == wait_for_pubrel || chunk.phase == to_send_pubrec ||
+                        chunk.phase == to_send_pubcomp;
+  if (chunk.qos != 2 || !accepted || chunk.packet_id == 0) return;
   auto& incoming = client.session.incoming;
   const auto at = std::ranges::lower_bound(incoming, chunk.packet_id);
   if (at != incoming.end() && *at == chunk.packet_id) return;
@@ -222,32 +224,32 @@ void MosquittoLines::take_incoming(Client& client, const MosquittoDelivery& chun
   if (const auto found = messages_.find(chunk.message); found != messages_.end())
     client.session.digests[chunk.packet_id] =
         publish_digest(found->second.topic, found->second.payload);
-  half_taken_.push_back({chunk.message, client.session.client});
+  pending_.push_back({chunk.message, client.session.client});
 }
 
 void MosquittoLines::add(const MosquittoRetained& chunk) {
   const auto message = messages_.find(chunk.message);
   if (message == messages_.end())
-    return notes_.lose("Retained message", kMessageGone, std::to_string(chunk.message));
+    return notes_.skip("Retained message", kMessageGone, std::to_string(chunk.message));
   if (message->second.payload.empty()) return;  // Stands for none.
   retained_.insert_or_assign(std::string(message->second.topic), chunk.message);
 }
 
 // Our broker gives a QoS 2 message to its receivers before the PUBREC, Mosquitto after the PUBREL:
 // so what Mosquitto has still to do is done here [MQTT-4.3.3-8].
-void MosquittoLines::route(const HalfTaken& taken) {
-  const auto found = messages_.find(taken.message);
+void MosquittoLines::route(const PendingPublish& pending) {
+  const auto found = messages_.find(pending.message);
   if (found == messages_.end())
-    return notes_.lose("Message on its way to the broker", kMessageGone, taken.client);
+    return notes_.skip("Message on its way to the broker", kMessageGone, pending.client);
   const MosquittoMessage& message = found->second;
   std::set<std::string> groups;
-  for (auto& [name, client] : clients_) offer(client, message, name == taken.client, groups);
+  for (auto& [name, client] : clients_) offer(client, message, name == pending.client, groups);
   if (!message.retain) return;
   if (message.payload.empty()) {
     if (const auto old = retained_.find(message.topic); old != retained_.end())
       retained_.erase(old);
   } else {
-    retained_.insert_or_assign(std::string(message.topic), taken.message);
+    retained_.insert_or_assign(std::string(message.topic), pending.message);
   }
 }
 
@@ -274,54 +276,54 @@ void MosquittoLines::offer(Client& client, const MosquittoMessage& message, bool
 
 // Messages that something refers to get ids that rise in the order of their publication.
 void MosquittoLines::number_messages() {
-  wanted_.reserve(messages_.size());
-  for (const auto& [id, message] : messages_) wanted_.push_back(id);
-  std::vector<bool> is_wanted(wanted_.size());
-  const auto want = [&](std::uint64_t id) { is_wanted[place_of(id)] = true; };
+  referenced_.reserve(messages_.size());
+  for (const auto& [id, message] : messages_) referenced_.push_back(id);
+  std::vector<bool> is_wanted(referenced_.size());
+  const auto want = [&](std::uint64_t id) { is_wanted[index_of(id)] = true; };
   for (const auto& [topic, id] : retained_) want(id);
   for (const auto& [name, client] : clients_)
     for (const auto* deliveries : {&client.inflight, &client.waiting})
       for (const QueuedLine& line : *deliveries)
         if (!line.released) want(number(line.message));
   std::size_t place = 0;
-  std::erase_if(wanted_, [&](std::uint64_t) { return !is_wanted[place++]; });
+  std::erase_if(referenced_, [&](std::uint64_t) { return !is_wanted[place++]; });
 }
 
-std::size_t MosquittoLines::place_of(std::uint64_t id) const {
-  const auto found = std::ranges::lower_bound(wanted_, id);
-  return static_cast<std::size_t>(found - wanted_.begin());
+std::size_t MosquittoLines::index_of(std::uint64_t id) const {
+  const auto found = std::ranges::lower_bound(referenced_, id);
+  return static_cast<std::size_t>(found - referenced_.begin());
 }
 
 MessageId MosquittoLines::new_id(std::uint64_t id) const {
-  return static_cast<MessageId>(place_of(id) + 1);
+  return static_cast<MessageId>(index_of(id) + 1);
 }
 
 // Before the first line that names it.
-void MosquittoLines::write_message(const Take& take, std::uint64_t id, Written& written) {
-  written.resize(wanted_.size());
-  if (written[place_of(id)]) return;
-  written[place_of(id)] = true;
+void MosquittoLines::write_message(const Sink& sink, std::uint64_t id, Written& written) {
+  written.resize(referenced_.size());
+  if (written[index_of(id)]) return;
+  written[index_of(id)] = true;
   auto message = std::make_shared<Message>(*message_of(messages_.at(id)));
   message->id = new_id(id);
-  take(MessageLine{std::move(message)});
+  sink(MessageLine{std::move(message)});
 }
 
-void MosquittoLines::write_client(const Take& take, Client& client, Written& written) {
+void MosquittoLines::write_client(const Sink& sink, Client& client, Written& written) {
   const std::string name = client.session.client;
-  take(std::move(client.session));
-  for (auto& subscription : client.subscriptions) take(std::move(subscription.second));
+  sink(std::move(client.session));
+  for (auto& subscription : client.subscriptions) sink(std::move(subscription.second));
   for (auto* deliveries : {&client.inflight, &client.waiting}) {
     for (QueuedLine& line : *deliveries) {
       line.client = name;
       if (!line.released) {
-        write_message(take, number(line.message), written);
+        write_message(sink, number(line.message), written);
         line.message = new_id(number(line.message));
       }
-      take(std::move(line));
+      sink(std::move(line));
     }
   }
   if (const auto will = wills_.find(name); will != wills_.end()) {
-    take(std::move(will->second));
+    sink(std::move(will->second));
     wills_.erase(will);
   }
 }
@@ -332,7 +334,7 @@ bool MosquittoLines::is_worth_keeping(const Client& client) {
   const bool has_any = !client.subscriptions.empty() || !client.inflight.empty() ||
                        !client.waiting.empty() || !client.session.incoming.empty();
   if (!has_any)
-    notes_.lose("Session", "it is empty: its client will subscribe again", client.session.client);
+    notes_.skip("Session", "it is empty: its client will subscribe again", client.session.client);
   return has_any;
 }
 
@@ -343,10 +345,10 @@ void MosquittoLines::rename(Client& client, const std::string& name) {
   for (auto& subscription : client.subscriptions) subscription.second.client = name;
 }
 
-void MosquittoLines::look_at(const Client& client) {
+void MosquittoLines::inspect(const Client& client) {
   const std::string& name = client.session.client;
   const std::size_t waiting = client.waiting.size();
-  if (waiting * 10 >= file_.queue_max * 8)
+  if (waiting * 10 >= options_.queue_max * 8)
     full_.push_back(fmt::format("{} ({} messages)", tandemq::in_quotes(name), waiting));
   const auto matches_any = [&](const QueuedLine& line) {
     const std::string_view topic = messages_.at(number(line.message)).topic;
@@ -371,7 +373,7 @@ bool MosquittoLines::has_shared_subscriptions() const {
 
 std::vector<std::string> MosquittoLines::report() const {
   constexpr std::size_t kNamed = 20;
-  std::vector<std::string> report = notes_.sentences();
+  std::vector<std::string> report = notes_.messages();
   if (full_.empty()) return report;
   std::string text = "Queues that are nearly full: ";
   for (std::size_t i = 0; i < std::min(full_.size(), kNamed); ++i)
@@ -384,11 +386,11 @@ std::vector<std::string> MosquittoLines::report() const {
 }
 
 std::vector<std::string> MosquittoLines::finish(const MosquittoSinks& sinks) {
-  for (const HalfTaken& taken : half_taken_) route(taken);
+  for (const PendingPublish& pending : pending_) route(pending);
   number_messages();
   Written written;
   Written written_for_bridges;
-  const HeaderLine header{kLineFormat, "mosquitto.db", file_.written_at};
+  const HeaderLine header{kLineFormat, "mosquitto.db", options_.written_at};
   sinks.broker(header);
   // They come first: the importer keeps a limited part of the messages for lines that follow later.
   for (const auto& [topic, id] : retained_) {
@@ -397,20 +399,20 @@ std::vector<std::string> MosquittoLines::finish(const MosquittoSinks& sinks) {
   }
   bool has_bridges = false;
   for (auto& [name, client] : clients_) {
-    if (const auto bridge = file_.bridges.find(name); bridge != file_.bridges.end()) {
+    if (const auto bridge = options_.bridges.find(name); bridge != options_.bridges.end()) {
       rename(client, std::string(kBridgePrefix) + bridge->second);
       write_client(sinks.broker, client, written);
     } else if (is_bridge(name)) {
       if (!std::exchange(has_bridges, true)) sinks.bridges(header);
-      notes_.lose("Session", "it belongs to a bridge of this Mosquitto", name);
+      notes_.skip("Session", "it belongs to a bridge of this Mosquitto", name);
       write_client(sinks.bridges, client, written_for_bridges);
     } else if (is_worth_keeping(client)) {
-      look_at(client);
+      inspect(client);
       write_client(sinks.broker, client, written);
     }
   }
   for (auto& [name, will] : wills_) {  // Of clients without a session in the lines.
-    if (will.at.is_never()) will.at = file_.now + Seconds(will.will.delay_s);
+    if (will.at.is_never()) will.at = options_.now + Seconds(will.will.delay_s);
     sinks.broker(std::move(will));
   }
   return report();

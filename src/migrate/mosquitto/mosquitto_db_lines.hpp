@@ -23,7 +23,7 @@ namespace tandemq {
 // can call itself "$bridge/NAME", and its session must not become the session of that bridge.
 bool is_importable_client(std::string_view client_id);
 
-struct MosquittoFile {
+struct MosquittoDbOptions {
   Instant now;                   // Decides what has expired.
   Instant written_at;            // No message was published later; 2.0 keeps no other time of it.
   std::size_t queue_max = 1000;  // max_queued_messages of Mosquitto.
@@ -43,8 +43,8 @@ struct MosquittoSinks {
 class MosquittoNotes {
  public:
   void add(const std::string& what, std::string_view example);
-  void lose(std::string_view what, std::string_view why, std::string_view example);
-  [[nodiscard]] std::vector<std::string> sentences() const;
+  void skip(std::string_view what, std::string_view reason, std::string_view example);
+  [[nodiscard]] std::vector<std::string> messages() const;
 
  private:
   struct Note {
@@ -56,7 +56,7 @@ class MosquittoNotes {
 
 class MosquittoLines {
  public:
-  explicit MosquittoLines(const MosquittoFile& file) : file_(file) {}
+  explicit MosquittoLines(const MosquittoDbOptions& options) : options_(options) {}
 
   // Messages before what names them, clients before their subscriptions and deliveries.
   void add(const MosquittoMessage& chunk);
@@ -72,7 +72,7 @@ class MosquittoLines {
   std::vector<std::string> finish(const MosquittoSinks& sinks);
 
  private:
-  using Take = std::function<void(Line&&)>;
+  using Sink = std::function<void(Line&&)>;
   using Written = std::vector<bool>;  // Messages, by their place in wanted_.
 
   struct Client {
@@ -84,34 +84,35 @@ class MosquittoLines {
     std::set<std::uint16_t> packet_ids;  // Those in flight.
   };
   // A QoS 2 message that the broker has accepted and, until its PUBREL, not delivered.
-  struct HalfTaken {
+  struct PendingPublish {
     std::uint64_t message = 0;
     std::string client;
   };
 
   Client* find(ByteView client);
-  void take_incoming(Client& client, const MosquittoDelivery& chunk);
-  void route(const HalfTaken& taken);
+  void add_incoming(Client& client, const MosquittoDelivery& chunk);
+  void route(const PendingPublish& pending);
   static void offer(Client& client, const MosquittoMessage& message, bool own,
                     std::set<std::string>& groups);
   void number_messages();
-  [[nodiscard]] std::size_t place_of(std::uint64_t id) const;  // In wanted_.
+  [[nodiscard]] std::size_t index_of(std::uint64_t id) const;  // In wanted_.
   [[nodiscard]] MessageId new_id(std::uint64_t id) const;
   MessageRef message_of(const MosquittoMessage& chunk);
-  void write_message(const Take& take, std::uint64_t id, Written& written);
-  void write_client(const Take& take, Client& client, Written& written);
+  void write_message(const Sink& sink, std::uint64_t id, Written& written);
+  void write_client(const Sink& sink, Client& client, Written& written);
   bool is_worth_keeping(const Client& client);
   static void rename(Client& client, const std::string& name);
-  void look_at(const Client& client);  // For the report.
+  void inspect(const Client& client);  // For the report.
   [[nodiscard]] std::vector<std::string> report() const;
 
-  MosquittoFile file_;
+  MosquittoDbOptions options_;
   std::map<std::uint64_t, MosquittoMessage> messages_;          // By the id of the file.
   std::map<std::string, Client, std::less<>> clients_;          // By client id.
   std::map<std::string, std::uint64_t, std::less<>> retained_;  // By topic.
   std::map<std::string, WillLine, std::less<>> wills_;          // By client id.
-  std::vector<HalfTaken> half_taken_;
-  std::vector<std::uint64_t> wanted_;  // Ids of the messages that something refers to, in order.
+  std::vector<PendingPublish> pending_;
+  std::vector<std::uint64_t>
+      referenced_;  // Ids of the messages that something refers to, in order.
   MosquittoNotes notes_;
   std::vector<std::string> full_;  // Nearly full queues, as the report names them.
 };

@@ -60,7 +60,7 @@ bool names_client(std::string_view topic) {
 }
 
 // Whether a topic can match both filters. A pattern that names the client may match any.
-bool can_meet(std::string_view one, std::string_view other) {
+bool can_overlap(std::string_view one, std::string_view other) {
   LevelsView first(one);
   LevelsView second(other);
   while (!first.at_end() && !second.at_end()) {
@@ -135,7 +135,7 @@ class DynamicSecurity {
     return by_default || std::any_of(roles_.begin(), roles_.end(), [&](const auto& role) {
              const auto& list = role.second.*rules;
              return std::any_of(list.begin(), list.end(), [&](const DynamicRule& rule) {
-               return rule.allow && can_meet(rule.topic, topic);
+               return rule.allow && can_overlap(rule.topic, topic);
              });
            });
   }

@@ -22,13 +22,13 @@ class ListenerTranslator {
       : settings_(settings), listener_(listener), own_(listener.own), files_(files) {}
 
   Result<TranslatedListener> run() {
-    for (const auto step : {&ListenerTranslator::check, &ListenerTranslator::take_tls,
-                            &ListenerTranslator::take_proxy, &ListenerTranslator::take_limits,
-                            &ListenerTranslator::take_versions})
+    for (const auto step :
+         {&ListenerTranslator::check, &ListenerTranslator::add_tls, &ListenerTranslator::add_proxy,
+          &ListenerTranslator::add_limits, &ListenerTranslator::add_versions})
       if (auto done = (this->*step)(); !done) return tl::unexpected(std::move(done.error()));
     out_.access = translate_access(settings_, listener_, files_);
-    if (!out_.access.refusal.empty()) return failure(out_.access.refusal);
-    take_addresses();
+    if (!out_.access.error.empty()) return failure(out_.access.error);
+    add_addresses();
     return std::move(out_);
   }
 
@@ -43,7 +43,7 @@ class ListenerTranslator {
 
   // What protects it there must not be gone here.
   Result<void> check() {
-    for (const MosquittoScope* scope : {&settings_.everywhere, &own_})
+    for (const MosquittoScope* scope : {&settings_.global, &own_})
       if (auto known = scope->check_known(); !known) return known;
     if (has("protocol") && value("protocol") != "mqtt" && !is_websocket())
       return failure("of the protocols only mqtt and websockets exist here.");
@@ -67,7 +67,7 @@ class ListenerTranslator {
   }
 
   // The proxy ends TLS, and its header describes the certificate of the client.
-  Result<void> take_tls_of_proxy() {
+  Result<void> add_proxy_tls() {
     if (listener_.has_users_from_proxy()) {
       add("proxy_user", "cn");
       note(Kind::differs,
@@ -86,9 +86,9 @@ class ListenerTranslator {
     return {};
   }
 
-  Result<void> take_tls() {
+  Result<void> add_tls() {
     if (has_proxy() && !has("certfile") && !has("keyfile") && !has("psk_hint"))
-      return take_tls_of_proxy();
+      return add_proxy_tls();
     const bool has_certificate = has("certfile") && has("keyfile");
     const bool names_user =
         own_.is_true("use_identity_as_username") || own_.is_true("use_subject_as_username");
@@ -102,7 +102,7 @@ class ListenerTranslator {
           "TLS. Add it as mqtts://HOST:PORT?cert=FILE&key=FILE, see docs/SECURITY.md.");
     if (has("tls_engine") || value("tls_keyform") == "engine")
       return failure("its key is in an OpenSSL engine. Add it with a key in a file.");
-    if (auto done = has_certificate ? take_certificate(names_user) : take_psk(); !done) return done;
+    if (auto done = has_certificate ? add_certificate(names_user) : add_psk(); !done) return done;
     const std::string version = value("tls_version");
     if (version == "tlsv1.3") add("min_version", "1.3");
     if (version != "tlsv1.3" && version != "tlsv1.2")
@@ -121,9 +121,9 @@ class ListenerTranslator {
   }
 
   // Adds a parameter that names a file.
-  Result<std::string> take_file(std::string_view option, const char* parameter,
-                                std::string_view suffix, bool is_secret) {
-    auto path = files_.take(value(option), suffix, is_secret);
+  Result<std::string> add_file(std::string_view option, const char* parameter,
+                               std::string_view suffix, bool is_secret) {
+    auto path = files_.copy(value(option), suffix, is_secret);
     if (!path) return failure("{} cannot be used. {}", option, path.error().text);
     add(parameter, *path);
     return path;
@@ -142,23 +142,23 @@ class ListenerTranslator {
     return text;
   }
 
-  Result<void> take_certificate(bool names_user) {
+  Result<void> add_certificate(bool names_user) {
     auto certificate = files_.read(value("certfile"));
     if (!certificate) return failure("certfile cannot be used. " + certificate.error().text);
-    auto known = authorities();
-    if (!known) return tl::unexpected(std::move(known.error()));
+    auto trusted = authorities();
+    if (!trusted) return tl::unexpected(std::move(trusted.error()));
     const bool required = own_.is_true("require_certificate");
-    const std::string chain = required ? std::string() : missing_chain(*certificate, *known);
+    const std::string chain = required ? std::string() : missing_chain(*certificate, *trusted);
     if (chain.empty()) {
-      if (auto taken = take_file("certfile", "cert", ".crt", false); !taken)
-        return tl::unexpected(std::move(taken.error()));
+      if (auto added = add_file("certfile", "cert", ".crt", false); !added)
+        return tl::unexpected(std::move(added.error()));
     } else {
       if (!certificate->ends_with('\n')) *certificate += '\n';
       add("cert", files_.add(*certificate + chain, ".crt", value("certfile"), false));
     }
-    if (auto taken = take_file("keyfile", "key", ".key", true); !taken)
-      return tl::unexpected(std::move(taken.error()));
-    if (required) return take_client_certificates(*known);
+    if (auto added = add_file("keyfile", "key", ".key", true); !added)
+      return tl::unexpected(std::move(added.error()));
+    if (required) return add_client_certificates(*trusted);
     if (names_user)
       return failure(
           "Mosquitto refuses all its clients: their user name would be that of a "
@@ -166,33 +166,33 @@ class ListenerTranslator {
     return {};
   }
 
-  Result<void> take_client_certificates(const std::string& known) {
+  Result<void> add_client_certificates(const std::string& trusted) {
     if (!has("cafile") && !has("capath"))
       return failure(
           "Mosquitto refuses all its clients: they need a certificate, and cafile is not "
           "set.");
     add("client_cert", "required");
     if (has("capath")) {
-      add("ca", files_.add(known, ".ca", value("capath"), false));
-    } else if (auto taken = take_file("cafile", "ca", ".ca", false); !taken) {
-      return tl::unexpected(std::move(taken.error()));
+      add("ca", files_.add(trusted, ".ca", value("capath"), false));
+    } else if (auto added = add_file("cafile", "ca", ".ca", false); !added) {
+      return tl::unexpected(std::move(added.error()));
     }
     add("user_from", own_.is_true("use_identity_as_username")  ? "cn"
                      : own_.is_true("use_subject_as_username") ? "subject"
                                                                : "none");
     if (!has("crlfile")) return {};
-    auto taken = take_file("crlfile", "crl", ".crl", false);
-    return taken ? Result<void>() : tl::unexpected(std::move(taken.error()));
+    auto added = add_file("crlfile", "crl", ".crl", false);
+    return added ? Result<void>() : tl::unexpected(std::move(added.error()));
   }
 
-  Result<void> take_psk() {
+  Result<void> add_psk() {
     const MosquittoValue* file = own_.find("psk_file");
-    if (file == nullptr) file = settings_.everywhere.find("psk_file");
+    if (file == nullptr) file = settings_.global.find("psk_file");
     if (file == nullptr)
       return failure(
           "its shared keys come from a plugin. Write them into a file "
           "and add it as mqtts://HOST:PORT?psk=FILE.");
-    auto path = files_.take(file->value, ".psk", true);
+    auto path = files_.copy(file->value, ".psk", true);
     if (!path) return failure("psk_file cannot be used. " + path.error().text);
     add("psk", *path);
     add("psk_hint", value("psk_hint"));
@@ -200,7 +200,7 @@ class ListenerTranslator {
     return {};
   }
 
-  Result<void> take_proxy() {
+  Result<void> add_proxy() {
     if (!has_proxy()) return {};
     add("proxy", "127.0.0.1");
     note(Kind::left_out,
@@ -209,7 +209,7 @@ class ListenerTranslator {
     return {};
   }
 
-  Result<void> take_limits() {
+  Result<void> add_limits() {
     constexpr std::pair<const char*, const char*> kLimits[] = {
         {"max_connections", "max_connections"},
         {"max_qos", "max_qos"},
@@ -223,14 +223,14 @@ class ListenerTranslator {
       if (number && !is_default) add(parameter, std::to_string(*number));
     }
     if (has("mount_point")) add("mount_point", value("mount_point"));
-    if (const MosquittoValue* prefix = settings_.everywhere.find("clientid_prefixes"))
+    if (const MosquittoValue* prefix = settings_.global.find("clientid_prefixes"))
       add("client_id_prefix", prefix->value);
-    if (is_websocket() && !own_.origins.empty()) take_origins();
+    if (is_websocket() && !own_.origins.empty()) add_origins();
     return {};
   }
 
   // Mosquitto compares the whole header, so a value that no browser sends admits no page.
-  void take_origins() {
+  void add_origins() {
     constexpr const char* kNoPage = "https://none.invalid";
     std::string origins;
     for (const auto& [origin, line] : own_.origins) {
@@ -248,7 +248,7 @@ class ListenerTranslator {
   }
 
   // "3, 4, 5" are the levels of the protocol.
-  Result<void> take_versions() {
+  Result<void> add_versions() {
     const std::string line = value("accept_protocol_versions");
     const std::string levels = line.substr(0, line.find('#'));
     if (levels.empty()) return {};
@@ -262,7 +262,7 @@ class ListenerTranslator {
     return {};
   }
 
-  void take_addresses() {
+  void add_addresses() {
     if (is_unix()) {
       // Mosquitto runs in the directory /.
       const std::string path = (listener_.host.starts_with('/') ? "" : "/") + listener_.host;

@@ -64,7 +64,7 @@ class SettingsReader {
       : texts_(texts), notes_(notes) {}
 
   MosquittoSettings run() {
-    if (!texts_.empty()) take_text(texts_.front());
+    if (!texts_.empty()) read_text(texts_.front());
     const MosquittoScope& first = listeners_.front().own;
     const bool opens_first =
         std::any_of(kOpensDefault.begin(), kOpensDefault.end(), [&](std::string_view name) {
@@ -85,14 +85,14 @@ class SettingsReader {
  private:
   void note(Kind kind, std::string text) { notes_.push_back({kind, std::move(text)}); }
 
-  void take_text(const MosquittoText& text) {
+  void read_text(const MosquittoText& text) {
     for (LinesView lines(text.text); lines.next();) {
       const auto [name, value] = name_and_value(lines.line());
       const std::string place = fmt::format("{}:{}: {}: ", text.name, lines.number(), name);
       if (name == "include_dir") {
         include(text, value, place);
       } else {
-        take(name, value, place);
+        read_option(name, value, place);
       }
     }
   }
@@ -102,7 +102,7 @@ class SettingsReader {
     bool found = false;
     for (const MosquittoText& included : texts_) {
       if (!from.directory.empty() || included.directory != directory || directory.empty()) continue;
-      take_text(included);
+      read_text(included);
       found = true;
     }
     if (!found) note(Kind::left_out, place + "no file was read from it.");
@@ -114,13 +114,13 @@ class SettingsReader {
     return name == "retained_persistence" ? "persistence" : name;
   }
 
-  void take(std::string_view written, std::string_view rest, const std::string& place) {
+  void read_option(std::string_view written, std::string_view rest, const std::string& place) {
     const std::string_view name = current_name(written);
-    if (name == "listener") return take_listener(rest, place);
-    if (name == "log_type") return take_log_type(name_and_value(rest).first, place);
-    if (take_plugin(name, rest, place)) return;
+    if (name == "listener") return read_listener(rest, place);
+    if (name == "log_type") return read_log_type(name_and_value(rest).first, place);
+    if (read_plugin(name, rest, place)) return;
     const MosquittoOption* option = find_mosquitto_option(name);
-    if (option == nullptr) return take_unknown(name, place);
+    if (option == nullptr) return read_unknown(name, place);
     const std::string_view value = value_read(*option, rest);
     if (!option->advice.empty() && (value.empty() || value != option->harmless))
       note(option->kind, place + std::string(option->advice));
@@ -132,26 +132,26 @@ class SettingsReader {
     }
     if (name == "websockets_origin")
       listeners_.back().own.origins.push_back({std::string(value), place});
-    if (option->scope == Scope::bridge) return take_bridge(name, value, place);
+    if (option->scope == Scope::bridge) return read_bridge(name, value, place);
     const bool of_listener =
         option->scope == Scope::listener || (option->scope == Scope::security && per_listener_);
-    MosquittoScope& scope = of_listener ? listeners_.back().own : settings_.everywhere;
+    MosquittoScope& scope = of_listener ? listeners_.back().own : settings_.global;
     scope.options.insert_or_assign(std::string(name), MosquittoValue{std::string(value), place});
   }
 
   // The option counts for the bridge or listener above it, or for all listeners if there is none.
-  void take_unknown(std::string_view name, const std::string& place) {
+  void read_unknown(std::string_view name, const std::string& place) {
     note(Kind::left_out,
          place + "Mosquitto 2.0 and 2.1 have no such option, so its effect is not known.");
     const bool of_bridge =
         in_bridge_ || (name.starts_with("bridge_") && !settings_.bridges.empty());
     MosquittoScope& scope = of_bridge               ? settings_.bridges.back().own
                             : listeners_.size() > 1 ? listeners_.back().own
-                                                    : settings_.everywhere;
+                                                    : settings_.global;
     scope.unknown = name;
   }
 
-  void take_listener(std::string_view value, const std::string& place) {
+  void read_listener(std::string_view value, const std::string& place) {
     in_bridge_ = false;
     settings_.is_local_only = false;
     MosquittoListener& listener = listeners_.emplace_back();
@@ -161,7 +161,7 @@ class SettingsReader {
     if (!host.starts_with('#')) listener.host = name_and_value(host).first;
   }
 
-  void take_bridge(std::string_view name, std::string_view value, const std::string& place) {
+  void read_bridge(std::string_view name, std::string_view value, const std::string& place) {
     if (name == "connection") settings_.bridges.push_back({std::string(value), place, {}, {}});
     if (settings_.bridges.empty()) return;
     in_bridge_ = true;
@@ -172,7 +172,7 @@ class SettingsReader {
   }
 
   // True: the line is about a plugin.
-  bool take_plugin(std::string_view name, std::string_view value, const std::string& place) {
+  bool read_plugin(std::string_view name, std::string_view value, const std::string& place) {
     if (name.starts_with("plugin_opt_") || name.starts_with("auth_opt_")) {
       const std::string option(name.substr(name.find("opt_") + 4));
       if (plugin_)
@@ -196,11 +196,11 @@ class SettingsReader {
       return true;
     }
     const bool of_listener = name != "global_plugin" && per_listener_;
-    (of_listener ? listeners_.back().own : settings_.everywhere).plugins.push_back(plugin_);
+    (of_listener ? listeners_.back().own : settings_.global).plugins.push_back(plugin_);
     return true;
   }
 
-  void take_log_type(std::string_view value, const std::string& place) {
+  void read_log_type(std::string_view value, const std::string& place) {
     static constexpr std::pair<std::string_view, std::size_t> kTypes[] = {
         {"none", 1},        {"error", 1},      {"warning", 2},   {"notice", 3},
         {"information", 3}, {"all", 4},        {"subscribe", 4}, {"unsubscribe", 4},
@@ -216,7 +216,7 @@ class SettingsReader {
   const std::vector<MosquittoText>& texts_;
   std::vector<MosquittoNote>& notes_;
   MosquittoSettings settings_{
-      .everywhere = {}, .listeners = {}, .bridges = {}, .plugins = {}, .is_local_only = true};
+      .global = {}, .listeners = {}, .bridges = {}, .plugins = {}, .is_local_only = true};
   std::vector<MosquittoListener> listeners_{1};  // The first is the default one.
   std::map<std::string, std::shared_ptr<MosquittoPlugin>, std::less<>> loaded_;
   std::shared_ptr<MosquittoPlugin> plugin_;  // That plugin_opt_ lines are about.

@@ -58,7 +58,7 @@ struct MosquittoBridge {  // A `connection`.
 };
 
 struct MosquittoSettings {
-  MosquittoScope everywhere;
+  MosquittoScope global;
   std::vector<MosquittoListener> listeners;  // Those that Mosquitto opens.
   std::vector<MosquittoBridge> bridges;
   std::vector<std::shared_ptr<MosquittoPlugin>> plugins;  // All that are loaded, used or not.

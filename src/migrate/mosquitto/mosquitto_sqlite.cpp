@@ -110,9 +110,10 @@ class Rows {
 
 class SqliteReader {
  public:
-  SqliteReader(sqlite3* database, const MosquittoFile& file) : database_(database), lines_(file) {}
+  SqliteReader(sqlite3* database, const MosquittoDbOptions& options)
+      : database_(database), lines_(options) {}
 
-  Result<std::vector<std::string>> read(bool is_from_stop, const MosquittoSinks& sinks) {
+  Result<std::vector<std::string>> read(bool is_clean_shutdown, const MosquittoSinks& sinks) {
     // All queries see the same moment, also of a database in use.
     Result<void> done = run("BEGIN");
     if (done) done = read_messages();
@@ -120,7 +121,7 @@ class SqliteReader {
     if (done) done = read_subscriptions();
     if (done) done = read_deliveries();
     if (done) done = read_retained();
-    if (done && has_wills()) done = read_wills(is_from_stop);
+    if (done && has_wills()) done = read_wills(is_clean_shutdown);
     if (!done) return tl::unexpected(std::move(done.error()));
     return lines_.finish(sinks);
   }
@@ -131,7 +132,7 @@ class SqliteReader {
 
   mqtt::Properties parse_properties(ByteView text, ByteView topic) {
     auto properties = properties_of_json(text);
-    if (!properties) lines_.notes().lose("Properties of a message", "they are not valid", topic);
+    if (!properties) lines_.notes().skip("Properties of a message", "they are not valid", topic);
     return std::move(properties).value_or(mqtt::Properties());
   }
 
@@ -212,7 +213,7 @@ class SqliteReader {
       delivery.incoming = rows.number<int>(6) == 0;
       mqtt::Properties properties;
       if (const auto identifier = rows.number<std::uint32_t>(7); identifier > kVariableU32Max) {
-        lines_.notes().lose("Subscription Identifier", "it is too large", delivery.client);
+        lines_.notes().skip("Subscription Identifier", "it is too large", delivery.client);
       } else if (identifier != 0) {
         properties.add(PropertyId::subscription_identifier, identifier);
       }
@@ -237,18 +238,18 @@ class SqliteReader {
 
   // Of a client that was connected there is a will only after a crash. An orderly stop publishes
   // those that wait for their delay, too, but leaves them here.
-  Result<void> read_wills(bool is_from_stop) {
+  Result<void> read_wills(bool is_clean_shutdown) {
     Rows rows(database_,
               "SELECT client_id, username, will_delay_interval, will_delay_time, topic, payload, "
               "wills.qos, wills.retain, properties FROM wills JOIN clients USING (client_id)");
     while (rows.next()) {
       const auto due_s = rows.number<std::int64_t>(3);
-      if (due_s > 0 && is_from_stop) continue;
+      if (due_s > 0 && is_clean_shutdown) continue;
       const ByteView client = rows.bytes(0);
       const std::string topic(rows.bytes(4));
       const auto qos = rows.number<std::uint8_t>(6);
-      if (!is_importable_client(client) || !is_any_topic(topic) || qos > 2) {
-        lines_.notes().lose("Will", "its client id, topic or QoS is not valid", topic);
+      if (!is_importable_client(client) || !is_importable_topic(topic) || qos > 2) {
+        lines_.notes().skip("Will", "its client id, topic or QoS is not valid", topic);
         continue;
       }
       auto message = std::make_shared<Message>();
@@ -259,7 +260,7 @@ class SqliteReader {
       message->forwarded = forwarded_properties(parse_properties(rows.bytes(8), topic));
       WillLine line;
       line.will.client_id = client;
-      line.will.user_name = is_any_text(rows.bytes(1)) ? rows.bytes(1) : ByteView();
+      line.will.user_name = is_importable_text(rows.bytes(1)) ? rows.bytes(1) : ByteView();
       line.will.delay_s = rows.number<std::uint32_t>(2);
       line.will.message = std::move(message);
       if (due_s > 0) line.at = Instant{0} + Seconds(due_s);
@@ -276,12 +277,12 @@ class SqliteReader {
 }  // namespace
 
 Result<std::vector<std::string>> read_mosquitto_sqlite(const std::string& path,
-                                                       const MosquittoFile& file,
+                                                       const MosquittoDbOptions& options,
                                                        const MosquittoSinks& sinks) {
   // An orderly stop leaves one file.
   std::error_code none;
   const auto wal_size = std::filesystem::file_size(path + "-wal", none);
-  const bool is_from_stop = none || wal_size == 0;
+  const bool is_clean_shutdown = none || wal_size == 0;
   sqlite3* opened = nullptr;
   const int result = sqlite3_open_v2(path.c_str(), &opened, SQLITE_OPEN_READONLY, nullptr);
   const std::unique_ptr<sqlite3, decltype(&sqlite3_close)> database(opened, &sqlite3_close);
@@ -289,8 +290,8 @@ Result<std::vector<std::string>> read_mosquitto_sqlite(const std::string& path,
   // The schema comes with the file. A view in place of a table could run a query without an end.
   for (const int feature : {SQLITE_DBCONFIG_ENABLE_VIEW, SQLITE_DBCONFIG_TRUSTED_SCHEMA})
     sqlite3_db_config(opened, feature, 0, nullptr);
-  auto report = SqliteReader(opened, file).read(is_from_stop, sinks);
-  if (report && !is_from_stop)
+  auto report = SqliteReader(opened, options).read(is_clean_shutdown, sinks);
+  if (report && !is_clean_shutdown)
     report->emplace_back(
         "Mosquitto was not stopped, or has crashed. What it received in its last 5 seconds, or "
         "since then, may be missing.");

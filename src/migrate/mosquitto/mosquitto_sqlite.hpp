@@ -13,7 +13,7 @@ namespace tandemq {
 
 // Returns sentences: what was left out or may have changed.
 Result<std::vector<std::string>> read_mosquitto_sqlite(const std::string& path,
-                                                       const MosquittoFile& file,
+                                                       const MosquittoDbOptions& options,
                                                        const MosquittoSinks& sinks);
 
 }  // namespace tandemq

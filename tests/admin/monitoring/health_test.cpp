@@ -44,7 +44,7 @@ TEST_CASE("a node whose disk is stalled is live, but neither ready nor the prima
 
 TEST_CASE("no node is ready while two sites lead, but a primary keeps its clients") {
   for (NodeStatus status : {primary(true, true), standby("following", true)}) {
-    status.pair->other_site = "far";
+    status.pair->other_primary = "far";
     const HealthReport health = health_of(status, false);
     CHECK_FALSE(health.ready);
     CHECK(health.primary == status.leads);

@@ -320,7 +320,7 @@ TEST_CASE("the figures of the core are those of the status") {
 
 TEST_CASE("a standby has the time since it has heard its primary") {
   NodeStatus status;
-  status.pair.emplace().peer.heard_ago = 1'500ms;
+  status.pair.emplace().peer.seen_ago = 1'500ms;
   const CoreStats stats = core_stats(status);
   CHECK_FALSE(stats.leads);
   REQUIRE(stats.peer.has_value());
@@ -335,12 +335,12 @@ TEST_CASE("the second path and the gateways have figures where they are used") {
   FailoverStatus& failover = status.pair.emplace().failover;
   failover.has_second_path = true;
   failover.second_path_age = 40ms;
-  failover.gateway_answers = true;
+  failover.gateway_reachable = true;
   const auto seen = samples(node_with(core_stats(status)));
   CHECK(seen.at("tandemq_second_path_silence_seconds") == doctest::Approx(0.04));
   CHECK(seen.at("tandemq_gateway_up") == 1);
   failover.second_path_age.reset();
-  failover.gateway_answers = false;
+  failover.gateway_reachable = false;
   const auto later = samples(node_with(core_stats(status)));
   CHECK(std::isinf(later.at("tandemq_second_path_silence_seconds")));
   CHECK(later.at("tandemq_gateway_up") == 0);

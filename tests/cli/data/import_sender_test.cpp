@@ -30,7 +30,7 @@ struct Bench {
   Broker broker;
   Refusals refusals;
   ImportSender sender{
-      [this](const Json& arguments) { return broker.answer(arguments); }, SessionHere::keep,
+      [this](const Json& arguments) { return broker.answer(arguments); }, ExistingSession::keep,
       [this](std::uint64_t line, const std::string& why) { refusals.emplace_back(line, why); }};
 };
 
@@ -75,7 +75,7 @@ TEST_CASE("what is refused is told with its line in the file, empty lines counte
 TEST_CASE("a broker that does not answer ends the import") {
   ImportSender sender(
       [](const Json&) -> Result<Json> { return failure("nobody", Error::Cause::no_broker); },
-      SessionHere::replace, [](std::uint64_t, const std::string&) {});
+      ExistingSession::replace, [](std::uint64_t, const std::string&) {});
   CHECK(sender.add("x"));
   CHECK_FALSE(sender.finish());
 }

@@ -117,9 +117,9 @@ TEST_CASE("what all listeners have in common is a setting of the node, the rest 
 
 TEST_CASE("what the node has already lets nobody in who was refused, and its users are named") {
   MosquittoTarget target;
-  target.present.auth.password_file = "/here";
-  target.present.auth.acl_file = "/rules";
-  target.present.auth.anonymous = "true";
+  target.current.auth.password_file = "/here";
+  target.current.auth.acl_file = "/rules";
+  target.current.auth.anonymous = "true";
   target.read = [](const std::string& path) -> Result<std::string> {
     const std::string hash =
         ":$7$101$LSYey8F9GcOQV/6T$AlTwNGk1S0G+d9ZaXRJ6VNvCDp0CdKUf+Ab/Yb92VuFBhIucgJGJNJDLH+63ag4AW"

@@ -38,7 +38,7 @@ using Words = std::vector<std::string>;
 class DbBuilder {
  public:
   explicit DbBuilder(std::uint32_t format = 6, bool big_endian = false, std::uint64_t last_id = 77,
-                     bool is_from_stop = true)
+                     bool is_clean_shutdown = true)
       : format_(format), big_endian_(big_endian) {
     Writer writer(bytes_);
     writer.bytes("\0\xB5\0mosquitto db\0"sv.substr(0, 15));
@@ -46,7 +46,7 @@ class DbBuilder {
     writer.u32(format);
     std::string fields;
     native(fields, last_id);
-    Writer(fields).u8(is_from_stop ? 1 : 0);
+    Writer(fields).u8(is_clean_shutdown ? 1 : 0);
     Writer(fields).bytes("\x08\0\0\0\0\0\0"sv);
     chunk(1, fields);
   }
@@ -227,7 +227,7 @@ TEST_CASE("each line refers only to earlier ones, a message stands right before 
   MessageId unused = MessageId::none;  // A message that the line before has brought.
   std::string client;
   for (const Line& line : db.lines) {
-    const auto fits = check.take(line);
+    const auto fits = check.add(line);
     CHECK_MESSAGE(fits.has_value(), (fits ? "" : fits.error().text));
     if (unused != MessageId::none) {
       const auto* queued = std::get_if<QueuedLine>(&line);
@@ -458,7 +458,7 @@ TEST_CASE("the session of a bridge is kept apart, with its messages") {
   CHECK(reports(db, "it belongs to a bridge of this Mosquitto: 1, the first is 'local.host.site'"));
   REQUIRE(db.bridges.size() == 5);
   LineCheck check;
-  for (const Line& line : db.bridges) CHECK(check.take(line).has_value());
+  for (const Line& line : db.bridges) CHECK(check.add(line).has_value());
   CHECK(std::get<SessionLine>(db.bridges[1]).client == "local.host.site");
 }
 

@@ -9,14 +9,14 @@ TEST_CASE("an option belongs to the listener above it if per_listener_settings s
   const std::string text = "listener 1 # one\nacl_file a\nmax_qos 1\nlistener 2\nacl_file b\n";
   const MosquittoSettings all = read_mosquitto_settings({{"m", text, ""}}, notes);
   REQUIRE(all.listeners.size() == 2);
-  CHECK(all.everywhere.find("acl_file")->value == "b");
-  CHECK(all.everywhere.find("acl_file")->place == "m:5: acl_file: ");
+  CHECK(all.global.find("acl_file")->value == "b");
+  CHECK(all.global.find("acl_file")->place == "m:5: acl_file: ");
   CHECK(all.listeners[0].own.find("acl_file") == nullptr);
   CHECK(all.listeners[0].own.find("max_qos")->value == "1");
   CHECK_FALSE(all.is_local_only);
   const MosquittoSettings each =
       read_mosquitto_settings({{"m", "per_listener_settings true\n" + text, ""}}, notes);
-  CHECK(each.everywhere.find("acl_file") == nullptr);
+  CHECK(each.global.find("acl_file") == nullptr);
   CHECK(each.listeners[0].own.find("acl_file")->value == "a");
   CHECK(notes.empty());
 }
@@ -29,9 +29,9 @@ TEST_CASE("a plugin has its options, and may be used by several listeners") {
         "listener 1\nplugin_use one\nlistener 2\nplugin_use one\nplugin_use none\n",
         ""}},
       notes);
-  REQUIRE(settings.everywhere.plugins.size() == 1);
-  CHECK(settings.everywhere.plugins[0]->file == "two.so");
-  CHECK(settings.everywhere.plugins[0]->options.at("a").value == "2");
+  REQUIRE(settings.global.plugins.size() == 1);
+  CHECK(settings.global.plugins[0]->file == "two.so");
+  CHECK(settings.global.plugins[0]->options.at("a").value == "2");
   REQUIRE(settings.listeners[1].own.plugins.size() == 1);
   CHECK(settings.listeners[0].own.plugins == settings.listeners[1].own.plugins);
   CHECK(settings.listeners[0].own.plugins[0]->options.at("a").value == "1");

@@ -81,7 +81,7 @@ TEST_CASE("both stores of a real Mosquitto 2.1.2 give the same deliveries") {
     // An orderly stop has published the will, so that the .db holds it as a retained message.
     CHECK(all_of<RetainedLine>(db).size() + all_of<WillLine>(db).size() == 4);
     LineCheck check;
-    for (const Line& line : db.lines) CHECK(check.take(line).has_value());
+    for (const Line& line : db.lines) CHECK(check.add(line).has_value());
   }
 }
 

@@ -1,18 +1,18 @@
-#include "pair/listener_trial.hpp"
+#include "pair/listener_probe.hpp"
 
 namespace tandemq {
 namespace {
 
-constexpr Milliseconds kTryListenersEvery = 1s;
+constexpr Milliseconds kListenerProbeInterval = 1s;
 
 }  // namespace
 
-void ListenerTrial::look(Instant now) {
-  if (now - tried_at_ >= kTryListenersEvery) try_now(now);
+void ListenerProbe::poll(Instant now) {
+  if (now - probed_at_ >= kListenerProbeInterval) probe_now(now);
 }
 
-void ListenerTrial::try_now(Instant now) {
-  tried_at_ = now;
+void ListenerProbe::probe_now(Instant now) {
+  probed_at_ = now;
   const std::string before = std::exchange(blocker_, callbacks_.try_listeners());
   if (before == blocker_) return;
   if (blocker_.empty())

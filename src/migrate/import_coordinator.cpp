@@ -1,4 +1,4 @@
-#include "migrate/import_desk.hpp"
+#include "migrate/import_coordinator.hpp"
 
 #include "base/text.hpp"
 
@@ -11,7 +11,7 @@ namespace {
 
 constexpr Milliseconds kImportIdleTimeout = 60s;  // Since the last page of an unfinished import.
 
-void put_log_time(Line& line, Milliseconds ahead) {
+void convert_to_log_time(Line& line, Milliseconds ahead) {
   if (ahead == 0ms) return;
   if (auto* header = std::get_if<HeaderLine>(&line)) {
     header->exported_at += ahead;
@@ -28,63 +28,64 @@ void put_log_time(Line& line, Milliseconds ahead) {
   }
 }
 
-SessionHere session_here(const Json& arguments) {
-  if (arguments.value("replace", false)) return SessionHere::replace;
-  return arguments.value("merge", false) ? SessionHere::merge : SessionHere::keep;
+ExistingSession existing_session_of(const Json& arguments) {
+  if (arguments.value("replace", false)) return ExistingSession::replace;
+  return arguments.value("merge", false) ? ExistingSession::merge : ExistingSession::keep;
 }
 
 }  // namespace
 
-Result<ImportPage> read_import_page(const Json& arguments, Milliseconds ahead) {
+Result<ImportPage> parse_import_page(const Json& arguments, Milliseconds ahead) {
   ImportPage page;
   page.import = arguments.value("import", std::uint32_t{0});
-  page.here = session_here(arguments);
+  page.on_existing = existing_session_of(arguments);
   page.last = arguments.value("last", false);
   std::string_view text = arguments.find("lines")->get_ref<const std::string&>();
-  for (std::size_t place = 0; !text.empty(); ++place) {
-    if (place == kImportPageLines) return failure("These are more than 1,000 lines.");
+  for (std::size_t index = 0; !text.empty(); ++index) {
+    if (index == kImportPageLines) return failure("These are more than 1,000 lines.");
     auto line = parse_line(take_until(text, '\n'));
     if (line) {
-      put_log_time(*line, ahead);
+      convert_to_log_time(*line, ahead);
       page.lines.push_back(std::move(*line));
-      page.places.push_back(place);
+      page.line_indexes.push_back(index);
     } else {
-      page.unread.push_back({place, std::move(line.error().text)});
+      page.unparsed.push_back({index, std::move(line.error().text)});
     }
   }
   return page;
 }
 
-Result<ImportAnswer> ImportDesk::take(Step& step, const ImportPage& page) {
-  const bool forgotten = used_at_ + kImportIdleTimeout < step.now;
+Result<ImportResponse> ImportCoordinator::apply(Step& step, const ImportPage& page) {
+  const bool expired = used_at_ + kImportIdleTimeout < step.now;
   if (page.import != 0 && (!importer_ || number_ != page.import))
     return failure("Import {} is not under way.", page.import);
-  if (page.import == 0 && importer_ && !forgotten)
+  if (page.import == 0 && importer_ && !expired)
     return failure(
         "Another import is under way. One that has stopped is forgotten after a minute.");
   if (page.import == 0) {
-    importer_.emplace(page.here);
+    importer_.emplace(page.on_existing);
     ++number_;
   }
   used_at_ = step.now;
-  auto report = importer_->take(step, page.lines);
+  auto report = importer_->apply(step, page.lines);
   if (!report || page.last) importer_.reset();
   if (!report) return failure(report.error().text + " Nothing of these lines was imported.");
-  return ImportAnswer{number_, std::move(*report)};
+  return ImportResponse{number_, std::move(*report)};
 }
 
-Json to_json(const ImportPage& page, ImportAnswer answer) {
-  Json taken = Json::object();
-  for (std::size_t i = 0; i < answer.report.taken.size(); ++i)
-    taken[std::string(line_type(i))] = answer.report.taken[i];
-  for (RefusedLine& refused : answer.report.refused) refused.line = page.places[refused.line];
+Json to_json(const ImportPage& page, ImportResponse response) {
+  Json imported = Json::object();
+  for (std::size_t i = 0; i < response.report.imported.size(); ++i)
+    imported[std::string(line_type(i))] = response.report.imported[i];
+  for (RefusedLine& refused : response.report.refused)
+    refused.line = page.line_indexes[refused.line];
   Json refused = Json::array();
-  const std::vector<RefusedLine>* const kinds[] = {&page.unread, &answer.report.refused};
+  const std::vector<RefusedLine>* const kinds[] = {&page.unparsed, &response.report.refused};
   for (const std::vector<RefusedLine>* lines : kinds)
     for (const RefusedLine& line : *lines)
-      refused.push_back(Json{{"line", line.line + 1}, {"reason", line.why}});
-  return {{"import", answer.import},         {"imported", std::move(taken)},
-          {"kept", answer.report.kept},      {"expired", answer.report.expired},
+      refused.push_back(Json{{"line", line.line + 1}, {"reason", line.reason}});
+  return {{"import", response.import},       {"imported", std::move(imported)},
+          {"kept", response.report.kept},    {"expired", response.report.expired},
           {"refused_count", refused.size()}, {"refused", std::move(refused)}};
 }
 

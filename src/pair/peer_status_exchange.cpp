@@ -1,4 +1,4 @@
-#include "pair/peer_about.hpp"
+#include "pair/peer_status_exchange.hpp"
 
 #include "base/text.hpp"
 #include "base/version.hpp"
@@ -16,23 +16,23 @@
 namespace tandemq {
 namespace {
 
-constexpr Milliseconds kAboutEvery = 10s;
-constexpr Milliseconds kAddressMoves = 12s;  // Longer than kAboutEvery.
-constexpr Milliseconds kClocksTogether = kClocksApart / 2;
+constexpr Milliseconds kPeerStatusInterval = 10s;
+constexpr Milliseconds kVipMoveTime = 12s;  // Longer than kAboutEvery.
+constexpr Milliseconds kClockOffsetCleared = kClockOffsetWarning / 2;
 
 }  // namespace
 
-void PeerAbout::renew() {
+void PeerStatusExchange::resend() {
   due_at_ = Instant{};
-  address_on_both_since_ = Instant::never();  // What it has said may be old.
+  vip_on_both_since_ = Instant::never();  // What it has said may be old.
 }
 
-std::vector<Frame> PeerAbout::due(Instant now) {
-  look_at_address(now);
-  const std::optional<bool> here = callbacks_.address_here();
-  if (now < due_at_ && here == said_here_) return {};
-  said_here_ = here;
-  due_at_ = now + kAboutEvery;
+std::vector<Frame> PeerStatusExchange::frames_to_send(Instant now) {
+  check_vip(now);
+  const std::optional<bool> here = callbacks_.has_vip();
+  if (now < due_at_ && here == sent_has_vip_) return {};
+  sent_has_vip_ = here;
+  due_at_ = now + kPeerStatusInterval;
   NodeInfo about;
   about.at_ms = static_cast<std::uint64_t>(wall_ms(now.ms));
   about.version = kVersion;
@@ -42,17 +42,17 @@ std::vector<Frame> PeerAbout::due(Instant now) {
   return {std::move(about), std::move(readiness), callbacks_.console(), callbacks_.findings()};
 }
 
-bool PeerAbout::take(const Frame& frame, const std::string& node, Instant now) {
+bool PeerStatusExchange::on_frame(const Frame& frame, const std::string& node, Instant now) {
   if (const auto* readiness = std::get_if<Readiness>(&frame)) {
-    take_readiness(*readiness, node, now);
+    on_readiness(*readiness, node, now);
     return true;
   }
   if (const auto* news = std::get_if<ConsoleUpdate>(&frame)) {
-    callbacks_.take_console(*news);
+    callbacks_.on_console(*news);
     return true;
   }
   if (const auto* findings = std::get_if<DoctorFindings>(&frame)) {
-    callbacks_.take_findings(*findings);
+    callbacks_.on_findings(*findings);
     return true;
   }
   const auto* about = std::get_if<NodeInfo>(&frame);
@@ -60,32 +60,33 @@ bool PeerAbout::take(const Frame& frame, const std::string& node, Instant now) {
   last_ = *about;
   node_ = node;
   clock_offset_ = Milliseconds(static_cast<std::int64_t>(about->at_ms) - wall_ms(now.ms));
-  look_at_clock(node);
+  check_clock(node);
   return true;
 }
 
-std::optional<bool> PeerAbout::address_there() const {
+std::optional<bool> PeerStatusExchange::peer_has_vip() const {
   if (!last_ || last_->address == NodeInfo::Address::unknown) return std::nullopt;
   return last_->address == NodeInfo::Address::here;
 }
 
-void PeerAbout::take_readiness(const Readiness& readiness, const std::string& node, Instant now) {
+void PeerStatusExchange::on_readiness(const Readiness& readiness, const std::string& node,
+                                      Instant now) {
   readiness_ = readiness;
-  callbacks_.take_rules(readiness);
-  callbacks_.follow_time(Instant{static_cast<std::int64_t>(readiness.log_ms)} - now);
+  callbacks_.on_rules(readiness);
+  callbacks_.on_clock_offset(Instant{static_cast<std::int64_t>(readiness.log_ms)} - now);
   const std::string keys = join(differences());
   if (std::exchange(logged_differences_, keys) == keys || keys.empty()) return;
-  callbacks_.complain(fmt::format(
+  callbacks_.warn(fmt::format(
       "these settings, or the files that they name, differ from those of {}, and a failover would "
       "change them for all clients: {}; make them the same in the files of both nodes",
       node, keys));
 }
 
-std::vector<std::string> PeerAbout::differences() const {
-  return differing(callbacks_.readiness().settings, readiness_.settings);
+std::vector<std::string> PeerStatusExchange::differences() const {
+  return differing_settings(callbacks_.readiness().settings, readiness_.settings);
 }
 
-bool PeerAbout::has_other_vip(const std::string& vip_address) const {
+bool PeerStatusExchange::has_other_vip(const std::string& vip_address) const {
   const auto entry = std::ranges::find_if(readiness_.settings,
                                           [](const auto& one) { return one.first == kVipEntry; });
   return entry != readiness_.settings.end() &&
@@ -94,23 +95,23 @@ bool PeerAbout::has_other_vip(const std::string& vip_address) const {
          });
 }
 
-void PeerAbout::look_at_clock(const std::string& node) {
+void PeerStatusExchange::check_clock(const std::string& node) {
   const Milliseconds apart = std::chrono::abs(clock_offset_);
-  if (apart < kClocksTogether) clocks_apart_ = false;
-  if (apart < kClocksApart || std::exchange(clocks_apart_, true)) return;
-  callbacks_.complain(
+  if (apart < kClockOffsetCleared) clock_offset_logged_ = false;
+  if (apart < kClockOffsetWarning || std::exchange(clock_offset_logged_, true)) return;
+  callbacks_.warn(
       fmt::format("the clock of {} is {} ms {} the clock here, so messages and sessions would "
                   "expire at the wrong time after a failover: set both with NTP (chrony), then "
                   "restart tandemqd on the node whose clock was wrong",
                   node, apart.count(), clock_offset_ > 0ms ? "ahead of" : "behind"));
 }
 
-void PeerAbout::look_at_address(Instant now) {
-  const bool both = address_there() == true && callbacks_.address_here() == true;
-  address_on_both_since_ = both ? std::min(address_on_both_since_, now) : Instant::never();
-  const bool stays = both && now - address_on_both_since_ >= kAddressMoves;
-  if (std::exchange(address_on_both_, stays) || !stays) return;
-  callbacks_.complain(
+void PeerStatusExchange::check_vip(Instant now) {
+  const bool both = peer_has_vip() == true && callbacks_.has_vip() == true;
+  vip_on_both_since_ = both ? std::min(vip_on_both_since_, now) : Instant::never();
+  const bool stays = both && now - vip_on_both_since_ >= kVipMoveTime;
+  if (std::exchange(vip_on_both_logged_, stays) || !stays) return;
+  callbacks_.warn(
       fmt::format("vip.address is on this machine and on that of {}: run 'tandemqctl doctor' on "
                   "both, and 'systemctl restart keepalived' on the one that does not lead",
                   node_));

@@ -1,4 +1,4 @@
-#include "pair/listener_trial.hpp"
+#include "pair/listener_probe.hpp"
 
 #include <string>
 #include <vector>
@@ -11,29 +11,29 @@ TEST_CASE("a standby tries its listeners every second, and logs only a changed r
   std::string blocker = "port 1883 is in use";
   int tries = 0;
   std::vector<failover::LogLine> lines;
-  ListenerTrial trial({[&] {
+  ListenerProbe probe({[&] {
                          ++tries;
                          return blocker;
                        },
                        [&](const failover::LogLine& line) { lines.push_back(line); }});
   const Instant start{1'700'000'000'000};
-  trial.look(start);
-  trial.look(start + 999ms);
+  probe.poll(start);
+  probe.poll(start + 999ms);
   CHECK(tries == 1);
-  trial.look(start + 1'000ms);
+  probe.poll(start + 1'000ms);
   CHECK(tries == 2);
-  CHECK(trial.blocker() == blocker);
+  CHECK(probe.blocker() == blocker);
   REQUIRE(lines.size() == 1);
   CHECK(lines[0].severity == failover::Severity::error);
   CHECK(lines[0].text.ends_with("so it does not lead: port 1883 is in use"));
 
   blocker.clear();
-  trial.look(start + 2'000ms);
-  CHECK(trial.blocker().empty());
+  probe.poll(start + 2'000ms);
+  CHECK(probe.blocker().empty());
   REQUIRE(lines.size() == 2);
   CHECK(lines[1].severity == failover::Severity::info);
 
   blocker = "port 8883 is in use";
-  trial.try_now(start + 2'001ms);
-  CHECK(trial.blocker() == blocker);
+  probe.probe_now(start + 2'001ms);
+  CHECK(probe.blocker() == blocker);
 }

@@ -1,0 +1,104 @@
+#include "pair/bridge_probe.hpp"
+
+#include "net/bridge_session.hpp"
+
+#include <utility>
+
+#include <fmt/core.h>
+
+namespace tandemq {
+namespace {
+
+constexpr Milliseconds kBridgeProbeInterval = 1h;
+constexpr Milliseconds kBridgeCompareInterval = 1s;
+
+std::string sentence_of(const BridgeProbes::Step& step) {
+  return fmt::format("the standby does not reach {} of bridge '{}': {}: {}", step.address,
+                     step.bridge, step.step, step.found);
+}
+
+}  // namespace
+
+void BridgeProbe::request(Reply reply) {
+  on_link_lost();
+  reply_ = std::move(reply);
+  request_unsent_ = true;
+  ++last_request_;
+}
+
+void BridgeProbe::on_link_lost() {
+  if (const Reply reply = std::exchange(reply_, nullptr))
+    reply(failure("the connection to the standby was lost before its answer"));
+}
+
+std::vector<std::string> BridgeProbe::errors() const {
+  std::vector<std::string> messages;
+  for (const BridgeProbes::Step& step : result_)
+    if (!step.passed) messages.push_back(sentence_of(step));
+  return messages;
+}
+
+std::vector<Frame> BridgeProbe::frames_to_send(bool is_standby) {
+  if (!is_standby) {
+    probe_.reset();
+    if (!std::exchange(request_unsent_, false)) return {};
+    return {BridgeProbes{last_request_, 0, {}}};
+  }
+  advance();
+  if (!std::exchange(result_unsent_, false)) return {};
+  return {BridgeProbes{0, std::exchange(responds_to_, 0), result_}};
+}
+
+void BridgeProbe::advance() {
+  if (!probe_) {
+    const Instant now = node_.clock.now();
+    if (now < due_at_ && now - compared_at_ < kBridgeCompareInterval) return;
+    compared_at_ = now;
+    remaining_ = bridges_in_force(*node_.data.state, node_.config().cluster_id);
+    if (now < due_at_ && remaining_ == probed_) return;
+    due_at_ = now + kBridgeProbeInterval;
+    probed_ = remaining_;
+    steps_.clear();
+    return begin_next();
+  }
+  for (BridgeStep& step : probe_->take_steps())
+    steps_.push_back({remaining_.back().name, std::move(step.address), std::move(step.step),
+                      step.passed, std::move(step.found)});
+  if (!probe_->done()) return;
+  remaining_.pop_back();
+  begin_next();
+}
+
+void BridgeProbe::begin_next() {
+  probe_.reset();
+  if (remaining_.empty()) return set_result(std::exchange(steps_, {}));
+  probe_ =
+      std::make_unique<BridgeTester>(node_.io, remaining_.back(), BridgeTester::Depth::transport,
+                                     [this] { return node_.clock.now(); });
+}
+
+void BridgeProbe::set_result(Steps steps) {
+  const std::vector<std::string> before = errors();
+  result_ = std::move(steps);
+  result_unsent_ = true;
+  const std::vector<std::string> now = errors();
+  if (now == before) return;
+  for (const std::string& error : now) node_.log->warn("{}", error);
+}
+
+bool BridgeProbe::on_frame(const Frame& frame) {
+  const auto* trials = std::get_if<BridgeProbes>(&frame);
+  if (trials == nullptr) return false;
+  if (trials->asks != 0) {
+    responds_to_ = trials->asks;
+    if (!probe_) schedule();
+    return true;
+  }
+  set_result(trials->steps);
+  result_unsent_ = false;
+  if (trials->answers != last_request_) return true;  // It was not requested.
+  if (const Reply reply = std::exchange(reply_, nullptr)) reply(result_);
+  return true;
+}
+
+}  // namespace tandemq

@@ -1,0 +1,136 @@
+#include "pair/peer_status_exchange.hpp"
+
+#include <string>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+using namespace tandemq;
+
+namespace {
+
+constexpr Instant kNow{1'700'000'000'000};
+
+struct Lab {
+  std::optional<bool> here;
+  Readiness ours;
+  std::vector<std::string> warnings;
+  Milliseconds log_ahead{};
+  ConsoleUpdate taken;
+  DoctorFindings findings;
+  PeerStatusExchange about{
+      {[this] { return here; }, [this] { return ours; }, [](Readiness&) {}, [](const Readiness&) {},
+       [this](Milliseconds ahead) { log_ahead = ahead; },
+       [this](const std::string& text) { warnings.push_back(text); },
+       [] {
+         return ConsoleUpdate{"", 7, {8}};
+       },
+       [this](const ConsoleUpdate& news) { taken = news; }, [] { return DoctorFindings{"{}"}; },
+       [this](const DoctorFindings& theirs) { findings = theirs; }}};
+
+  void receive(Milliseconds offset, NodeInfo::Address address = NodeInfo::Address::unknown) {
+    about.on_frame(NodeInfo{static_cast<std::uint64_t>((kNow + offset).ms), address, "1"}, "b",
+                   kNow);
+  }
+};
+
+}  // namespace
+
+TEST_CASE("a node says what it is when it has met the other one, and again after ten seconds") {
+  Lab lab;
+  lab.here = false;
+  lab.about.resend();
+  const auto frames = lab.about.frames_to_send(kNow);
+  REQUIRE(frames.size() == 4);
+  const NodeInfo& said = std::get<NodeInfo>(frames[0]);
+  CHECK(said.at_ms == 1'700'000'000'000);
+  CHECK(said.address == NodeInfo::Address::absent);
+  CHECK_FALSE(said.version.empty());
+  CHECK(lab.about.frames_to_send(kNow + 9'999ms).empty());
+  CHECK(lab.about.frames_to_send(kNow + 10'000ms).size() == 4);
+  lab.about.resend();
+  CHECK_FALSE(lab.about.frames_to_send(kNow + 10'001ms).empty());
+}
+
+TEST_CASE("sessions that have ended and codes that were used are known to both nodes") {
+  Lab lab;
+  const auto frames = lab.about.frames_to_send(kNow);
+  REQUIRE(frames.size() == 4);
+  CHECK(lab.about.on_frame(frames[2], "b", kNow));
+  CHECK(lab.taken == ConsoleUpdate{"", 7, {8}});
+}
+
+TEST_CASE("the findings of the doctor go to the other node") {
+  Lab lab;
+  CHECK(lab.about.on_frame(lab.about.frames_to_send(kNow).at(3), "b", kNow));
+  CHECK(lab.findings == DoctorFindings{"{}"});
+}
+
+TEST_CASE("clocks a second apart are told once, until they have come together again") {
+  Lab lab;
+  lab.receive(999ms);
+  CHECK(lab.warnings.empty());
+  lab.receive(-1'000ms);
+  lab.receive(3'600'000ms);
+  REQUIRE(lab.warnings.size() == 1);
+  CHECK(lab.warnings[0].starts_with("the clock of b is 1000 ms behind the clock here"));
+  CHECK(lab.about.clock_offset() == 3'600'000ms);
+  lab.receive(700ms);
+  lab.receive(2'000ms);
+  CHECK(lab.warnings.size() == 1);
+  lab.receive(100ms);
+  lab.receive(2'000ms);
+  CHECK(lab.warnings.size() == 2);
+}
+
+TEST_CASE("an address that stays on both machines is logged once") {
+  Lab lab;
+  Instant now = kNow;
+  const auto pass = [&](Milliseconds time) {
+    now += time;
+    lab.about.frames_to_send(now);
+  };
+  lab.here = true;
+  lab.receive(0ms, NodeInfo::Address::here);
+  pass(0ms);
+  pass(11'999ms);
+  CHECK(lab.warnings == std::vector<std::string>{});
+  pass(1ms);
+  pass(20'000ms);
+  REQUIRE(lab.warnings.size() == 1);
+  CHECK(lab.warnings[0].starts_with("vip.address is on this machine and on that of b"));
+  lab.receive(0ms, NodeInfo::Address::absent);
+  pass(0ms);
+  lab.receive(0ms, NodeInfo::Address::here);
+  pass(0ms);
+  pass(12'000ms);
+  CHECK(lab.warnings.size() == 2);
+}
+
+TEST_CASE("a node says at once that the address has come or gone") {
+  Lab lab;
+  lab.here = false;
+  CHECK_FALSE(lab.about.frames_to_send(kNow).empty());
+  CHECK(lab.about.frames_to_send(kNow).empty());
+  lab.here = true;
+  const auto frames = lab.about.frames_to_send(kNow);
+  REQUIRE_FALSE(frames.empty());
+  CHECK(std::get<NodeInfo>(frames[0]).address == NodeInfo::Address::here);
+}
+
+TEST_CASE("settings that differ from those of the other node are told once; its blocker is kept") {
+  Lab lab;
+  lab.ours.settings = {{"auth.acl_file", "1"}, {"limits.max_sessions", "1"}, {"mqtt.new", "1"}};
+  Readiness theirs{"", {{"auth.acl_file", "2"}, {"limits.max_sessions", "1"}, {"mqtt.old", "1"}}};
+  for (int i = 0; i < 2; ++i) lab.about.on_frame(theirs, "b", kNow);
+  CHECK(lab.about.differences() == std::vector<std::string>{"auth.acl_file"});
+  REQUIRE(lab.warnings.size() == 1);
+  CHECK(lab.warnings[0].find("of b, and a failover would change them for all clients: "
+                             "auth.acl_file;") != std::string::npos);
+  theirs.settings = lab.ours.settings;
+  theirs.blocker = "port 1883 is in use";
+  for (int i = 0; i < 2; ++i) lab.about.on_frame(theirs, "b", kNow);
+  CHECK(lab.about.differences().empty());
+  CHECK(lab.warnings.size() == 1);
+  CHECK(lab.about.blocker() == "port 1883 is in use");
+}
