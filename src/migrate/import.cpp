@@ -64,7 +64,7 @@ std::string rejection_of(const Step& step, const Message& message) {
   if (message.payload.empty()) return "An empty message cannot be a retained one.";
   if (has_newer(step, message))
     return fmt::format("The retained message that {} has here is newer; it stays.",
-                       tandemq::in_quotes(message.topic));
+                       in_quotes(message.topic));
   if (const auto limit = exceeded_retained_limit(step.context, message.topic, message.size()))
     return std::string(retained_limit_text(*limit)) + ".";
   return {};
@@ -147,7 +147,7 @@ Result<void> Importer::remove_existing(Step& step, const SessionLine& line) {
 
 Result<Importer::Outcome> Importer::import_line(Step& step, const SessionLine& line) {
   if (line.expiry_s == 0)
-    return failure("The session of {} ends with its connection.", tandemq::in_quotes(line.client));
+    return failure("The session of {} ends with its connection.", in_quotes(line.client));
   const Session* existing = step.state.find_session(line.client);
   if (existing != nullptr && on_existing_ == ExistingSession::merge) return merge(*existing);
   if (auto made = remove_existing(step, line); !made)
@@ -236,14 +236,6 @@ Result<MessageId> Importer::store(Step& step, KnownMessage& known, bool with_bod
   return known.stored;
 }
 
-std::string Importer::limit_reached(const Step& step, const Session& session,
-                                    const KnownMessage& known) {
-  if (!is_full(step.context, session, known.size)) return {};
-  return fmt::format(
-      "The queue of {} is full, see limits.max_queued_messages and limits.max_queued_bytes.",
-      tandemq::in_quotes(session.client_id));
-}
-
 Result<Importer::Outcome> Importer::import_line(Step& step, const QueuedLine& original) {
   const auto session = session_of(step, original.client);
   if (!session) return tl::unexpected(session.error());
@@ -270,9 +262,10 @@ Result<Importer::Outcome> Importer::import_line(Step& step, const QueuedLine& or
   const auto known = find(line.message);
   if (!known) return tl::unexpected(known.error());
   if (line.packet_id == 0 && (*known)->expires_at <= step.now) return Outcome::expired;
-  if (std::string full = limit_reached(step, **session, **known);
-      line.packet_id == 0 && !full.empty())
-    return failure(std::move(full));
+  if (line.packet_id == 0 && is_full(step.context, **session, (*known)->size))
+    return failure(
+        "The queue of {} is full, see limits.max_queued_messages and limits.max_queued_bytes.",
+        in_quotes(line.client));
   const auto stored = store(step, **known, false);
   if (!stored) return tl::unexpected(stored.error());
   queued.message = *stored;

@@ -84,9 +84,6 @@ class Importer {
   [[nodiscard]] bool is_merged(const Step& step, const Session& session) const;
   void cache(const MessageRef& message);
   Result<KnownMessage*> find(MessageId id);
-  // Why the message cannot wait for the session; empty if it can.
-  [[nodiscard]] static std::string limit_reached(const Step& step, const Session& session,
-                                                 const KnownMessage& known);
   // What the log knows of the message, stored now if this is its first mention.
   Result<MessageId> store(Step& step, KnownMessage& known, bool with_body);
 

@@ -12,17 +12,6 @@ namespace {
 
 constexpr std::uint64_t kIdMax = INT64_MAX;  // More than enough, and a number for every reader.
 
-mqtt::QoS qos_of(std::uint8_t number) {
-  return static_cast<mqtt::QoS>(number);
-}
-
-void put_subscription_options(Json& json, const SubscriptionOptions& options) {
-  json["qos"] = options.qos;
-  json["no_local"] = options.no_local;
-  json["retain_as_published"] = options.retain_as_published;
-  json["retain_handling"] = static_cast<std::uint8_t>(options.retain_handling);
-}
-
 void put_content(Json& json, const Message& message) {
   json["topic"] = message.topic;
   put_bytes(json, "payload", message.payload);
@@ -96,7 +85,10 @@ Line parse_session_line(LineFields& fields) {
 
 Json json_of(const SubscriptionLine& line) {
   Json json = {{"type", "subscription"}, {"client", line.client}, {"filter", line.filter}};
-  put_subscription_options(json, line.options);
+  json["qos"] = line.options.qos;
+  json["no_local"] = line.options.no_local;
+  json["retain_as_published"] = line.options.retain_as_published;
+  json["retain_handling"] = static_cast<std::uint8_t>(line.options.retain_handling);
   json["identifier"] = line.identifier;
   if (line.retained_from) {
     json["retained_owed"] = true;
@@ -162,8 +154,9 @@ Line parse_queued_line(LineFields& fields) {
   line.share = fields.decimal("share");
   if (line.message == MessageId::none && !line.released)
     fields.fail("message", "the id of a message, unless released is true");
-  if (line.qos == qos_of(0) && line.packet_id != 0) fields.fail("packet_id", "none, the qos is 0");
-  if (line.released && (line.qos != qos_of(2) || line.packet_id == 0))
+  if (line.qos == mqtt::QoS::at_most_once && line.packet_id != 0)
+    fields.fail("packet_id", "none, the qos is 0");
+  if (line.released && (line.qos != mqtt::QoS::exactly_once || line.packet_id == 0))
     fields.fail("released", "false, unless qos is 2 and there is a packet_id");
   return line;
 }

@@ -28,15 +28,13 @@ Result<void> LineCheck::check_line(const HeaderLine&) {
 
 Result<void> LineCheck::check_line(const SessionLine& line) {
   if (line.expiry_s == 0)
-    return failure("The session of {} ends with its connection.", tandemq::in_quotes(line.client));
+    return failure("The session of {} ends with its connection.", in_quotes(line.client));
   if (queues_.try_emplace(line.client).second) return {};
-  return failure("The client {} has two session lines.", tandemq::in_quotes(line.client));
+  return failure("The client {} has two session lines.", in_quotes(line.client));
 }
 
 Result<void> LineCheck::check_line(const SubscriptionLine& line) {
-  const auto queue = queue_of(line.client);
-  if (!queue) return tl::unexpected(queue.error());
-  return {};
+  return queue_of(line.client).map([](const Queue*) {});
 }
 
 Result<void> LineCheck::check_line(const MessageLine& line) {
@@ -57,7 +55,7 @@ Result<void> LineCheck::check_line(const QueuedLine& line) {
   if ((*queue)->has_queued) return failure("What is in flight stands before what waits.");
   if ((*queue)->packet_ids.insert(line.packet_id).second) return {};
   return failure("The client {} has a delivery with this packet id already.",
-                 tandemq::in_quotes(line.client));
+                 in_quotes(line.client));
 }
 
 Result<void> LineCheck::check_line(const RetainedLine& line) {

@@ -12,11 +12,6 @@ namespace {
 constexpr Milliseconds kBridgeProbeInterval = 1h;
 constexpr Milliseconds kBridgeCompareInterval = 1s;
 
-std::string sentence_of(const BridgeProbes::Step& step) {
-  return fmt::format("the standby does not reach {} of bridge '{}': {}: {}", step.address,
-                     step.bridge, step.step, step.found);
-}
-
 }  // namespace
 
 void BridgeProbe::request(Reply reply) {
@@ -34,7 +29,9 @@ void BridgeProbe::on_link_lost() {
 std::vector<std::string> BridgeProbe::errors() const {
   std::vector<std::string> messages;
   for (const BridgeProbes::Step& step : result_)
-    if (!step.passed) messages.push_back(sentence_of(step));
+    if (!step.passed)
+      messages.push_back(fmt::format("the standby does not reach {} of bridge '{}': {}: {}",
+                                     step.address, step.bridge, step.step, step.found));
   return messages;
 }
 

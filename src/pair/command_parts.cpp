@@ -39,8 +39,7 @@ void CommandParts::forget(std::uint64_t number) {
 }
 
 bool CommandParts::has_unsent(std::uint64_t number) const {
-  return std::any_of(outgoing_.begin(), outgoing_.end(),
-                     [number](const Outgoing& one) { return one.number == number; });
+  return std::ranges::find(outgoing_, number, &Outgoing::number) != outgoing_.end();
 }
 
 std::optional<PartedText> CommandParts::receive(CommandPart&& part) {

@@ -149,11 +149,7 @@ void LogReceiver::decline(const std::string& reason) {
 PeerConnector::Link LogReceiver::release_link() {
   standby_.disconnected();
   PeerConnector::Link link = std::exchange(link_, nullptr);
-  PeerLink::Handlers handlers;
-  handlers.opened = [] {};
-  handlers.frame = [](Frame&&) {};
-  handlers.closed = [](const std::string&, bool) {};
-  if (link) link->set_handlers(std::move(handlers));
+  if (link) link->set_handlers({[] {}, [](Frame&&) {}, [](const std::string&, bool) {}});
   return link;
 }
 

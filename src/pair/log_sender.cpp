@@ -10,8 +10,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kUnsentBytesMax = 256U
-                                        << 10U;  // Bytes; records are not kept waiting for longer.
+// Limits how long a record waits behind shared logins and notes.
+constexpr std::size_t kUnsentBytesMax = 256U << 10U;
 constexpr std::size_t kLoginsPerFrame = 4'096;
 constexpr std::size_t kNoteBytesPerFrame = 64U << 10U;  // Bytes of each kind.
 constexpr Milliseconds kNotesInterval = 1s;

@@ -1,7 +1,7 @@
 #include "pair/pair_requests.hpp"
 
-#include "pair/node_witness.hpp"
 #include "pair/pair_service.hpp"
+#include "pair/pair_status.hpp"
 
 #include <fmt/core.h>
 

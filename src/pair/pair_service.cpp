@@ -3,13 +3,11 @@
 #include "config/command_words.hpp"
 #include "failover/forecast.hpp"
 #include "failover/witness/etcd_witness.hpp"
-#include "pair/node_witness.hpp"
 #include "pair/pair_status.hpp"
 #include "store/damage_report.hpp"
 
 #include <algorithm>
 #include <chrono>
-#include <cstdlib>
 #include <utility>
 
 #include <asio/post.hpp>
@@ -399,7 +397,6 @@ PairStatus PairService::status() const {
   FailoverStatus& failover = status.failover;
   failover = failover_status(controller_.machine().role(), controller_.facts(),
                              controller_.settings(), node_.history.events(), now);
-  if (!links_.leads() && links_.receiver().is_paused()) failover.waiting_for = waits_for();
   probes_.add_to(failover);
   const bool follows = status.peer.connected && (links_.leads() || status.peer.role == "primary");
   failover.verdict = failover::verdict_of({links_.leads(), follows,

@@ -53,6 +53,16 @@ void add(PairStatus& status, const ReceiverView& view, Instant now) {
   replication.full_sync = view.snapshot;
 }
 
+WitnessStatus witness_status(const failover::WitnessProtocol& protocol, Instant now) {
+  WitnessStatus status;
+  status.available = protocol.responded_at().ms > 0 && protocol.error().empty();
+  status.writable = !protocol.full();
+  if (protocol.responded_at().ms > 0) status.age = now - protocol.responded_at();
+  status.problem = protocol.warning();
+  status.record = protocol.entry().record;
+  return status;
+}
+
 FailoverStatus failover_status(failover::Role role, const failover::Facts& facts,
                                const failover::Settings& settings,
                                const std::deque<failover::RoleEvent>& events, Instant now) {

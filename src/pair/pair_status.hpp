@@ -4,6 +4,7 @@
 
 #include "failover/machine.hpp"
 #include "failover/role_event.hpp"
+#include "failover/witness/witness_protocol.hpp"
 #include "pair/node_status.hpp"
 #include "replication/feed.hpp"
 #include "replication/standby_status.hpp"
@@ -36,5 +37,7 @@ void add(PairStatus& status, const ReceiverView& view, Instant now);
 FailoverStatus failover_status(failover::Role role, const failover::Facts& facts,
                                const failover::Settings& settings,
                                const std::deque<failover::RoleEvent>& events, Instant now);
+
+WitnessStatus witness_status(const failover::WitnessProtocol& protocol, Instant now);
 
 }  // namespace tandemq

@@ -13,7 +13,7 @@
 #include "os/entropy.hpp"
 #include "replication/peer_link.hpp"
 
-#include <cstdint>
+#include <cstddef>
 #include <list>
 #include <map>
 #include <memory>
@@ -47,7 +47,6 @@ class PeerConnector {
   void dial_now();
   // Why the last dial came to nothing; empty: it did not.
   [[nodiscard]] const std::string& problem() const { return problem_; }
-  [[nodiscard]] std::uint16_t port() const { return listener_.port(); }
 
  private:
   void open_fallbacks();

@@ -15,10 +15,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-std::string wall_time_text() {
-  return std::to_string(to_instant(std::chrono::system_clock::now()).ms);
-}
-
 }  // namespace
 
 Archive::Archive(std::string directory, const Store& store, const Position& end,
@@ -171,7 +167,8 @@ void Archive::begin_at(Lsn lsn) {
 
 // A segment without one whole record.
 Result<void> Archive::set_aside(const Segment& segment) {
-  const std::string aside = fmt::format("{}/damaged-{}", directory_, wall_time_text());
+  const std::string aside =
+      fmt::format("{}/damaged-{}", directory_, to_instant(std::chrono::system_clock::now()).ms);
   std::error_code error;
   fs::create_directories(aside, error);
   if (!error) fs::rename(segment.path, fs::path(aside) / fs::path(segment.path).filename(), error);

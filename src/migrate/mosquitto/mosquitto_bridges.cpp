@@ -68,10 +68,8 @@ std::string host_and_port(const std::string& address) {
 
 // A name as bridge.file takes it.
 std::string sanitize_name(std::string name) {
-  constexpr std::string_view kAllowed =
-      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.";
   for (char& one : name)
-    if (kAllowed.find(one) == std::string_view::npos) one = '_';
+    if (!is_alphanumeric_or("_-.", std::string_view(&one, 1))) one = '_';
   return name;
 }
 
@@ -132,7 +130,7 @@ class BridgeTranslator {
   }
 
   void add(std::string_view key, const std::string& text) {
-    text_.append(key).append(" = ").append(text).append("\n");
+    text_ += fmt::format("{} = {}\n", key, text);
   }
 
   // Adds the number of `option`, if it is set, as the nearest value that `key` takes.
@@ -303,7 +301,7 @@ class BridgeTranslator {
     differences_.push_back(
         fmt::format("{}the topic {} itself does not cross, only those below it. If you use it, add "
                     "a line for it.",
-                    line.place, tandemq::in_quotes(prefix.substr(0, prefix.size() - 1))));
+                    line.place, in_quotes(prefix.substr(0, prefix.size() - 1))));
   }
 
   void add_topics() {

@@ -25,7 +25,6 @@ namespace tandemq {
 namespace {
 
 using Kind = MosquittoNote::Kind;
-using Scope = MosquittoOption::Scope;
 using Value = MosquittoOption::Value;
 
 // Of a PUBLISH, beside its payload: fixed header, topic, packet id and a few properties.
@@ -348,7 +347,7 @@ std::string report_of(const MosquittoConf& conf) {
     bool any = false;
     for (const MosquittoNote& note : conf.notes) {
       if (note.kind != kind) continue;
-      if (!std::exchange(any, true)) report.append("\n").append(title).append("\n");
+      if (!std::exchange(any, true)) report += fmt::format("\n{}\n", title);
       report += fmt::format("  [ ] {}\n", note.text);
     }
   };

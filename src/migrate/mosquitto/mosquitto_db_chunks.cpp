@@ -1,6 +1,6 @@
 #include "migrate/mosquitto/mosquitto_db_chunks.hpp"
 
-#include <string>
+#include <string_view>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "migrate/mosquitto/mosquitto_db_lines.hpp"
 
 #include "access/lines.hpp"
+#include "base/text.hpp"
 #include "migrate/line_fields.hpp"
 #include "migrate/mosquitto/mosquitto_db_chunks.hpp"
 #include "session/session.hpp"
@@ -349,7 +350,7 @@ void MosquittoLines::inspect(const Client& client) {
   const std::string& name = client.session.client;
   const std::size_t waiting = client.waiting.size();
   if (waiting * 10 >= options_.queue_max * 8)
-    full_.push_back(fmt::format("{} ({} messages)", tandemq::in_quotes(name), waiting));
+    full_.push_back(fmt::format("{} ({} messages)", in_quotes(name), waiting));
   const auto matches_any = [&](const QueuedLine& line) {
     const std::string_view topic = messages_.at(number(line.message)).topic;
     return std::ranges::any_of(client.subscriptions, [&](const auto& row) {
@@ -375,13 +376,10 @@ std::vector<std::string> MosquittoLines::report() const {
   constexpr std::size_t kNamed = 20;
   std::vector<std::string> report = notes_.messages();
   if (full_.empty()) return report;
-  std::string text = "Queues that are nearly full: ";
-  for (std::size_t i = 0; i < std::min(full_.size(), kNamed); ++i)
-    text += (i == 0 ? "" : ", ") + full_[i];
-  if (full_.size() > kNamed) text += fmt::format(" and {} more", full_.size() - kNamed);
-  report.push_back(text +
-                   ". If such a client is gone for good, remove its session with "
-                   "'tandemqctl sessions delete CLIENT'.");
+  report.push_back(
+      fmt::format("Queues that are nearly full: {}. If such a client is gone for good, remove its "
+                  "session with 'tandemqctl sessions delete CLIENT'.",
+                  join(full_, ", ", kNamed)));
   return report;
 }
 

@@ -121,12 +121,12 @@ class ListenerTranslator {
   }
 
   // Adds a parameter that names a file.
-  Result<std::string> add_file(std::string_view option, const char* parameter,
-                               std::string_view suffix, bool is_secret) {
+  Result<void> add_file(std::string_view option, const char* parameter, std::string_view suffix,
+                        bool is_secret) {
     auto path = files_.copy(value(option), suffix, is_secret);
     if (!path) return failure("{} cannot be used. {}", option, path.error().text);
     add(parameter, *path);
-    return path;
+    return {};
   }
 
   // Those of cafile and capath. Mosquitto knows clients by them, and completes its own chain.
@@ -150,14 +150,12 @@ class ListenerTranslator {
     const bool required = own_.is_true("require_certificate");
     const std::string chain = required ? std::string() : missing_chain(*certificate, *trusted);
     if (chain.empty()) {
-      if (auto added = add_file("certfile", "cert", ".crt", false); !added)
-        return tl::unexpected(std::move(added.error()));
+      if (auto added = add_file("certfile", "cert", ".crt", false); !added) return added;
     } else {
       if (!certificate->ends_with('\n')) *certificate += '\n';
       add("cert", files_.add(*certificate + chain, ".crt", value("certfile"), false));
     }
-    if (auto added = add_file("keyfile", "key", ".key", true); !added)
-      return tl::unexpected(std::move(added.error()));
+    if (auto added = add_file("keyfile", "key", ".key", true); !added) return added;
     if (required) return add_client_certificates(*trusted);
     if (names_user)
       return failure(
@@ -175,14 +173,13 @@ class ListenerTranslator {
     if (has("capath")) {
       add("ca", files_.add(trusted, ".ca", value("capath"), false));
     } else if (auto added = add_file("cafile", "ca", ".ca", false); !added) {
-      return tl::unexpected(std::move(added.error()));
+      return added;
     }
     add("user_from", own_.is_true("use_identity_as_username")  ? "cn"
                      : own_.is_true("use_subject_as_username") ? "subject"
                                                                : "none");
     if (!has("crlfile")) return {};
-    auto added = add_file("crlfile", "crl", ".crl", false);
-    return added ? Result<void>() : tl::unexpected(std::move(added.error()));
+    return add_file("crlfile", "crl", ".crl", false);
   }
 
   Result<void> add_psk() {
@@ -210,17 +207,12 @@ class ListenerTranslator {
   }
 
   Result<void> add_limits() {
-    constexpr std::pair<const char*, const char*> kLimits[] = {
-        {"max_connections", "max_connections"},
-        {"max_qos", "max_qos"},
-        {"max_topic_alias", "max_topic_alias"}};
-    for (const auto& [option, parameter] : kLimits) {
+    for (const std::string option : {"max_connections", "max_qos", "max_topic_alias"}) {
       const auto number = parse_number<std::uint64_t>(value(option));
-      const bool is_default =
-          std::string_view(option) == "max_connections" ? number == 0U : !number.has_value();
+      const bool is_default = option == "max_connections" && number == 0U;
       if (has(option) && !number && value(option) != "-1")
-        note(Kind::left_out, std::string(option) + " is not a decimal number; it is left out.");
-      if (number && !is_default) add(parameter, std::to_string(*number));
+        note(Kind::left_out, option + " is not a decimal number; it is left out.");
+      if (number && !is_default) add(option, std::to_string(*number));
     }
     if (has("mount_point")) add("mount_point", value("mount_point"));
     if (const MosquittoValue* prefix = settings_.global.find("clientid_prefixes"))
@@ -242,7 +234,7 @@ class ListenerTranslator {
                     fmt::format("{}{} is left out and admits no web page, because browsers send "
                                 "SCHEME://HOST or SCHEME://HOST:PORT. Write the site in that form "
                                 "into the parameter 'origin' of the listener.",
-                                line, tandemq::in_quotes(origin)));
+                                line, in_quotes(origin)));
     }
     add("origin", origins.empty() ? kNoPage : origins);
   }

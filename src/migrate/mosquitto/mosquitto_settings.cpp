@@ -5,7 +5,6 @@
 #include "migrate/mosquitto/mosquitto_conf_options.hpp"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include <fmt/core.h>
@@ -29,34 +28,12 @@ std::string_view value_read(const MosquittoOption& option, std::string_view rest
   return word == "1" ? "true" : word == "0" ? "false" : word;
 }
 
-std::string file_name(std::string_view path) {
-  return std::string(path.substr(path.rfind('/') + 1));
-}
-
 // Those of the first lines that make Mosquitto open its listener on port 1883.
-constexpr std::array<std::string_view, 23> kOpensDefault = {"port",
-                                                            "bind_address",
-                                                            "bind_interface",
-                                                            "socket_domain",
-                                                            "protocol",
-                                                            "mount_point",
-                                                            "max_connections",
-                                                            "max_qos",
-                                                            "cafile",
-                                                            "capath",
-                                                            "certfile",
-                                                            "keyfile",
-                                                            "crlfile",
-                                                            "ciphers",
-                                                            "ciphers_tls1.3",
-                                                            "dhparamfile",
-                                                            "psk_hint",
-                                                            "require_certificate",
-                                                            "tls_engine",
-                                                            "use_identity_as_username",
-                                                            "use_subject_as_username",
-                                                            "use_username_as_clientid",
-                                                            "password_file"};
+constexpr std::string_view kOpensDefault =
+    "port bind_address bind_interface socket_domain protocol mount_point max_connections max_qos "
+    "cafile capath certfile keyfile crlfile ciphers ciphers_tls1.3 dhparamfile psk_hint "
+    "require_certificate tls_engine use_identity_as_username use_subject_as_username "
+    "use_username_as_clientid password_file";
 
 class SettingsReader {
  public:
@@ -67,7 +44,7 @@ class SettingsReader {
     if (!texts_.empty()) read_text(texts_.front());
     const MosquittoScope& first = listeners_.front().own;
     const bool opens_first =
-        std::any_of(kOpensDefault.begin(), kOpensDefault.end(), [&](std::string_view name) {
+        std::ranges::any_of(split(kOpensDefault, ' '), [&](std::string_view name) {
           const MosquittoValue* value = first.find(name);
           const std::string_view none = name == "max_connections" ? "-1"
                                         : name == "max_qos"       ? "2"
@@ -188,7 +165,8 @@ class SettingsReader {
     if (!is_named && name != "plugin" && name != "auth_plugin" && name != "global_plugin")
       return false;
     const std::string_view path = is_named ? name_and_value(value).second : value;
-    plugin_ = std::make_shared<MosquittoPlugin>(MosquittoPlugin{file_name(path), place, {}});
+    const std::string file(path.substr(path.rfind('/') + 1));
+    plugin_ = std::make_shared<MosquittoPlugin>(MosquittoPlugin{file, place, {}});
     settings_.plugins.push_back(plugin_);
     settings_.is_2_1 = settings_.is_2_1 || is_named || name == "global_plugin";
     if (is_named) {
@@ -245,7 +223,7 @@ Result<void> MosquittoScope::check_known() const {
   return failure(
       "the unknown option {} may protect it. If the option is not needed, remove it and import "
       "again.",
-      tandemq::in_quotes(unknown));
+      in_quotes(unknown));
 }
 
 bool MosquittoListener::has_users_from_proxy() const {

@@ -5,7 +5,6 @@
 #include "migrate/line_fields.hpp"
 
 #include <algorithm>
-#include <array>
 #include <deque>
 #include <filesystem>
 #include <memory>
@@ -21,15 +20,6 @@ namespace {
 
 using mqtt::PropertyId;
 
-struct NamedProperty {
-  std::string_view name;
-  PropertyId id;
-};
-constexpr std::array kBinaryOrText = {
-    NamedProperty{"content-type", PropertyId::content_type},
-    NamedProperty{"response-topic", PropertyId::response_topic},
-};
-
 void add_property(const Json& item, mqtt::Properties& properties) {
   const std::string identifier = text_of(item, "identifier");
   const auto value = item.find("value");
@@ -41,8 +31,8 @@ void add_property(const Json& item, mqtt::Properties& properties) {
   if (identifier == "user-property") return properties.add_user(text_of(item, "name"), text);
   if (identifier == "correlation-data")
     return properties.add(PropertyId::correlation_data, decode_hex(text).value_or(""));
-  for (const NamedProperty& named : kBinaryOrText)
-    if (identifier == named.name) properties.add(named.id, text);
+  if (identifier == "content-type") properties.add(PropertyId::content_type, text);
+  if (identifier == "response-topic") properties.add(PropertyId::response_topic, text);
 }
 
 // Parses a JSON array as Mosquitto writes it; an empty text has no properties. Returns nothing if
