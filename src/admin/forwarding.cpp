@@ -65,7 +65,7 @@ Result<const Command*> find_forwarded(const AdminCall& call) {
   const Command* const command = find_command(call.command);
   if (command == nullptr || !is_for_primary(*command))
     return failure(
-        "The primary does not take '{}' from its standby. Do both nodes have the same version?",
+        "The primary does not accept '{}' from its standby. Do both nodes have the same version?",
         call.command);
   if (!call.console.empty() && command->effect == Command::Effect::grants_access)
     return failure("Run 'tandemqctl {}' on the node instead.", call.command);

@@ -246,7 +246,8 @@ bool is_unused(const Config& config, const NodeState& state, spdlog::logger& log
 // The log goes too: its terms bear the name of the other node.
 Result<NodeState> adopt_unused(const Config& config, const NodeState& old, spdlog::logger& log) {
   log.warn(
-      "data.dir = {} was that of node.id = {} of cluster.id = {} and is empty: now {} of {} has it",
+      "data.dir = {} belonged to node.id = {} of cluster.id = {} and is empty: now {} of {} uses "
+      "it",
       config.data_dir, old.node, old.cluster, config.node_id, config.cluster_id);
   std::error_code error;
   fs::remove_all(config.data_dir + "/store", error);

@@ -73,7 +73,7 @@ void Standby::on_frame(Frame&& frame, Instant now) {
   } else if (const auto* end = std::get_if<SnapshotEnd>(&frame); end && phase_ == Phase::snapshot) {
     actions_.emplace_back(*end);
   } else {
-    hang_up("the primary has sent a frame that does not belong here");
+    hang_up("the primary has sent an unexpected frame");
   }
 }
 
@@ -93,7 +93,7 @@ void Standby::on(Welcome&& welcome) {
             welcome.feature_level, kFeatureLevel),
         true);
   if (welcome.term < term_seen_)
-    return hang_up("it leads in a term that is over: a newer one is known here", true);
+    return hang_up("the primary's term is outdated: this node knows a newer one", true);
   // Each time: it may not have been possible to write it down at the last one.
   term_seen_ = welcome.term;
   actions_.emplace_back(PersistTerm{welcome.term});
@@ -101,14 +101,14 @@ void Standby::on(Welcome&& welcome) {
   switch (welcome.method) {
     case Welcome::Method::stream:
       if (welcome.lsn != replay_.end().lsn + 1)
-        return hang_up("it would go on at another position than this log");
+        return hang_up("the primary wants to stream from a position where this log does not end");
       replay_.begin(welcome.term);
       phase_ = Phase::following;
       ack_pending_ = true;
       break;
     case Welcome::Method::cut:
       if (welcome.lsn >= replay_.end().lsn || welcome.lsn < tables_at_)
-        return hang_up("it would have a tail cut off that is not there");
+        return hang_up("the primary wants to truncate this log at an invalid position");
       actions_.emplace_back(CutTail{welcome.lsn});
       phase_ = Phase::absent;
       break;
@@ -162,7 +162,7 @@ void Standby::on(const StateDigest& digest) {
   if (!ours) return report_mismatch(ours.error().text);
   frames_.emplace_back(*ours);
   if (*ours != digest)
-    report_mismatch(fmt::format("the digest of the sessions from {} to {} is another one",
+    report_mismatch(fmt::format("the digest of the sessions from {} to {} differs",
                                 digest.first_session, digest.last_session));
 }
 
@@ -171,7 +171,7 @@ void Standby::on(const HandOver& hand_over) {
   if (hand_over.kind == HandOver::Kind::refused) {
     actions_.emplace_back(SwitchoverRefused{hand_over.text});
   } else if (hand_over.kind != HandOver::Kind::offered) {
-    hang_up("the primary says what is the standby's to say");
+    hang_up("the primary has sent a switchover frame that only a standby sends");
   } else if (!in_sync_ || hand_over.end != replay_.end()) {
     decline(fmt::format("its log ends at {}, not at {}, or it is not in sync", replay_.end().lsn,
                         hand_over.end.lsn));
@@ -205,7 +205,7 @@ void Standby::tick(Instant now) {
   now_ = now;
   if (phase_ == Phase::absent) return;
   if (now - last_frame_at_ >= timeout_)
-    hang_up(fmt::format("the primary has said nothing for {} ms", timeout_.count()));
+    hang_up(fmt::format("the primary has been silent for {} ms", timeout_.count()));
 }
 
 Instant Standby::next_due() const {

@@ -314,7 +314,7 @@ Result<ConfigService::Outcome> ConfigService::send_to_primary(const View& view,
                       : failure("This node does not lead.");
   if (!rows)
     return failure("Only the primary changes {}. {}", edits.front().name, rows.error().text);
-  if (rows->empty()) return failure("The primary's answer is empty.");
+  if (rows->empty()) return failure("The primary's response is empty.");
   return Outcome{{text_of(rows->back(), "change")},
                  rows->back().value("version", std::uint64_t{0})};
 }

@@ -20,7 +20,8 @@ std::string differences_line(const NodeStatus& status) {
   std::string keys = status.pair ? join(status.pair->peer.different_settings) : "";
   if (keys.empty()) return keys;
   return fmt::format(
-      "the other node has other values of {}: make them the same in the files of both nodes", keys);
+      "the other node has different values for {}: make them the same in the files of both nodes",
+      keys);
 }
 
 }  // namespace

@@ -23,7 +23,7 @@ constexpr std::int64_t kRenewalDivisor = 4;  // The last quarter of a certificat
 void note_standby(Problems& problems, const PeerStatus& peer, Instant now) {
   if (peer.connected) return;
   const std::string prefix = fmt::format("'{}' cannot be reached: ", peer.address);
-  std::string reason = peer.problem.empty() ? "it does not answer" : peer.problem;
+  std::string reason = peer.problem.empty() ? "it does not respond" : peer.problem;
   // The row has the address already.
   for (const std::string& named : {prefix, peer.address + ": "})
     if (const std::size_t at = reason.rfind(named); at != reason.npos)
@@ -48,13 +48,13 @@ void note_followers(Problems& problems, const PairStatus& pair, Instant now) {
     return problems.record({ProblemKind::follower_disconnected,
                             pair.follower_listen,
                             {},
-                            "none has come since this node leads"},
+                            "none has connected since this node became the primary"},
                            now);
   const FollowerStatus& last = pair.followers.front();
   problems.record({ProblemKind::follower_disconnected,
                    last.node,
                    {},
-                   fmt::format("it was here {} ago", format_duration(last.seen_ago))},
+                   fmt::format("it was last seen {} ago", format_duration(last.seen_ago))},
                   now);
 }
 
@@ -194,10 +194,10 @@ void ProblemLog::report(const std::vector<Problems::Update>& news) {
         warn_("problem: " + line_of(problem));
         break;
       case Problems::Change::continues:
-        warn_(fmt::format("problem goes on, {} so far: {}", count, line_of(problem)));
+        warn_(fmt::format("problem continues, {} so far: {}", count, line_of(problem)));
         break;
       case Problems::Change::ended:
-        inform_(fmt::format("problem over, {} in {}: {}: {}", count,
+        inform_(fmt::format("problem resolved, {} in {}: {}: {}", count,
                             format_duration(problem.last - problem.since), problem.subject,
                             finding_of(problem)));
         break;

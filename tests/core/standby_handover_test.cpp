@@ -78,5 +78,6 @@ TEST_CASE("a standby asks for the lead, and hears why it does not get it") {
 TEST_CASE("a standby hangs up on a primary that says what is the standby's to say") {
   StandbyLab lab = in_sync();
   lab.take(HandOver{Kind::taken, {}, {}});
-  CHECK(lab.hang_up().reason == "the primary says what is the standby's to say");
+  CHECK(lab.hang_up().reason ==
+        "the primary has sent a switchover frame that only a standby sends");
 }

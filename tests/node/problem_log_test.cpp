@@ -26,7 +26,7 @@ TEST_CASE("slow acknowledgements are a problem of the disk or of the standby") {
     CHECK((lines[0].find("the standby confirms late") != std::string::npos) == (fsync_ms == 1));
     log.poll(lab.context(), timings, lab.now + 200s);
     REQUIRE(lines.size() == 2);
-    CHECK(lines[1].starts_with("problem over, 1 time"));
+    CHECK(lines[1].starts_with("problem resolved, 1 time"));
   }
 }
 
@@ -108,13 +108,13 @@ TEST_CASE("a follower at another site that is away, behind or leads is a problem
   CHECK(found(pair).empty());
   pair.follower_listen = "0.0.0.0:7402";
   CHECK(found(pair) ==
-        "0.0.0.0:7402: No follower at another site is connected here: none has come since this "
-        "node leads.");
+        "0.0.0.0:7402: No follower at another site is connected here: none has connected since "
+        "this node became the primary.");
   FollowerStatus& follower = pair.followers.emplace_back();
   follower.node = "far";
   follower.seen_ago = 90'000ms;
-  CHECK(
-      found(pair).starts_with("far: No follower at another site is connected here: it was here "));
+  CHECK(found(pair).starts_with(
+      "far: No follower at another site is connected here: it was last seen "));
   follower.connected = true;
   follower.lag_time = 59'000ms;
   CHECK(found(pair).empty());

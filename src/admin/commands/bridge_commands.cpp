@@ -4,7 +4,7 @@
 namespace tandemq::command_table {
 namespace {
 
-constexpr CommandArgument kBridgeName = word("name", "The bridge, as 'bridge list' names it.");
+constexpr CommandArgument kBridgeName = word("name", "The name of the bridge.");
 
 constexpr Columns kBridgeDone = {{"name", "bridge"},
                                  {"result", "result"},
@@ -15,9 +15,8 @@ constexpr Columns kBridgeDone = {{"name", "bridge"},
 constexpr Command kBridgeCommands[] = {
     {.name = "bridge list",
      .group = Group::bridges,
-     .description =
-         "Lists the bridges to other sites: whether each is connected, the last error, and how "
-         "many messages wait for the other site. --json also shows refused and dropped messages.",
+     .description = "Lists the bridges to other sites. It shows each one's state, last error and "
+                    "number of queued messages; --json adds refused and dropped messages.",
      .effect = Effect::reads,
      .response = Response::rows,
      .columns = {{"name", "BRIDGE"},
@@ -30,10 +29,8 @@ constexpr Command kBridgeCommands[] = {
 
     {.name = "bridge show",
      .group = Group::bridges,
-     .description =
-         "Shows one bridge: its state and since when, waiting messages and how long they will "
-         "take, messages that the other site has refused, and the last error. It measures for "
-         "a second.",
+     .description = "Shows one bridge in detail. This includes its state, queue, refused messages "
+                    "and last error. It takes a second to measure the rates.",
      .effect = Effect::reads,
      .arguments = {kBridgeName},
      .columns = {{"name", "bridge"},
@@ -44,14 +41,14 @@ constexpr Command kBridgeCommands[] = {
                  {"queued", "waiting messages", Show::count},
                  {"queued_bytes", "- size", Show::bytes},
                  {"oldest_at", "- oldest", Show::age},
-                 {"sent_per_s", "messages sent a second", Show::count},
-                 {"received_per_s", "messages received a second", Show::count},
-                 {"empty_in_ms", "nothing waits in", Show::duration},
+                 {"sent_per_s", "sent per second", Show::count},
+                 {"received_per_s", "received per second", Show::count},
+                 {"empty_in_ms", "queue empty in", Show::duration},
                  {"duplicates", "duplicates", Show::count},
-                 {"refused_kept", "kept: refused, or without a line", Show::count},
+                 {"refused_kept", "kept: refused or unmatched", Show::count},
                  {"subscriptions", "subscriptions at the other site", Show::count},
                  {"denied", "topics denied by the other site"},
-                 {"sessions_lost", "sessions lost there", Show::count},
+                 {"sessions_lost", "remote sessions lost", Show::count},
                  {"last_error", "last error"},
                  {"last_error_at", "- at", Show::time},
                  {"standby", "standby"},
@@ -60,19 +57,18 @@ constexpr Command kBridgeCommands[] = {
     // Settings name files whose content is sent to an address, so the console may not change them.
     {.name = "bridge apply",
      .group = Group::bridges,
-     .description =
-         "Puts the bridges of a file in force on both nodes, and shows what has changed. A "
-         "bridge that the file lacks is stopped, and keeps its queue.",
+     .description = "Applies the bridges in a file to both nodes, and shows the changes. A bridge "
+                    "that is not in the file is stopped but keeps its queue.",
      .effect = Effect::grants_access,
      .response = Response::rows,
-     .arguments = {word("file", "All bridges that the broker should have; see docs/BRIDGES.md."),
+     .arguments = {word("file", "The complete list of bridges; see docs/BRIDGES.md."),
                    flag("dry_run", "Only show what would change."),
-                   text("text", "Use this text, and do not read FILE.")},
+                   text("text", "Use this text instead of reading FILE.")},
      .columns = {{"note", "LINE"}}},
 
     {.name = "bridge settings",
      .group = Group::bridges,
-     .description = "Prints the bridges in force, as a file for 'bridge apply'.",
+     .description = "Prints the current bridges in the format of 'bridge apply'.",
      .effect = Effect::reads_sensitive,
      .place = Place::node,
      .response = Response::rows,
@@ -81,20 +77,17 @@ constexpr Command kBridgeCommands[] = {
     {.name = "bridge test",
      .group = Group::bridges,
      .description =
-         "Tests the connection to the other site of a bridge, step by step: name, TCP, TLS, "
-         "login, limits, subscriptions, round trip. The bridge keeps running, and only "
-         "--publish sends messages. The standby tests name, TCP and TLS, too. The exit status "
-         "is 1 if a step fails.",
+         "Tests a bridge's connection step by step. It checks DNS, TCP, TLS, login, limits, "
+         "subscriptions and a round trip; the standby checks the first three too. The bridge keeps "
+         "running, and no message is sent without --publish. Exits with 1 if a step fails.",
      .effect = Effect::reads_sensitive,
      .response = Response::live,
      .arguments =
          {kBridgeName,
-          text("topic",
-               "Only say what becomes of a message to this topic, from either side, and by which "
-               "line."),
+          text("topic", "Only show how this topic is routed in each direction, and by which rule."),
           text("publish",
-               "Also publish about 70 test messages below this topic of the other site, and check "
-               "how they arrive. The login needs the right to publish and subscribe there.")},
+               "Also publish about 70 test messages under this topic at the other site, and check "
+               "how they arrive. The login must be allowed to publish and subscribe there.")},
      .columns = {{"node", "NODE"},
                  {"step", "STEP"},
                  {"result", "RESULT"},
@@ -103,42 +96,39 @@ constexpr Command kBridgeCommands[] = {
 
     {.name = "bridge pause",
      .group = Group::bridges,
-     .description =
-         "Disconnects a bridge until 'bridge resume', also after a restart or a failover. "
-         "Messages for the other site wait.",
+     .description = "Disconnects a bridge until 'bridge resume'. The pause survives restarts and "
+                    "failovers. Messages for the other site are queued.",
      .effect = Effect::changes,
      .arguments = {kBridgeName},
      .columns = kBridgeDone},
 
     {.name = "bridge resume",
      .group = Group::bridges,
-     .description = "Connects a bridge that was paused.",
+     .description = "Reconnects a paused bridge.",
      .effect = Effect::changes,
      .arguments = {kBridgeName},
      .columns = kBridgeDone},
 
     {.name = "bridge retry",
      .group = Group::bridges,
-     .description =
-         "Sends messages again that the other site has refused, after those that wait. 'tandemqctl "
-         "queue peek $bridge/NAME/refused' shows these messages, 'sessions delete' deletes them.",
+     .description = "Queues the messages that the other site refused for another attempt. 'queue "
+                    "peek $bridge/NAME/refused' shows them, and 'sessions delete' deletes them.",
      .effect = Effect::changes,
      .arguments = {kBridgeName},
      .columns = kBridgeDone},
 
     {.name = "bridge remove",
      .group = Group::bridges,
-     .description = "Deletes a bridge, with its session here and at the other site. Refused while "
-                    "messages wait, unless --force is given.",
+     .description = "Deletes a bridge and its sessions at both sites. It is refused while messages "
+                    "are queued, unless --force is given.",
      .effect = Effect::changes,
-     .arguments = {kBridgeName, flag("force", "Also delete messages that still wait.")},
+     .arguments = {kBridgeName, flag("force", "Also delete queued messages.")},
      .columns = kBridgeDone},
 
     {.name = "bridge rename-site",
      .group = Group::bridges,
-     .description =
-         "Gives this site a new random name. Run it on a broker whose data directory or machine is "
-         "a copy of another one: sites with the same name drop each other's messages.",
+     .description = "Gives this site a new random name. Run it after cloning a machine or data "
+                    "directory, because sites with the same name drop each other's messages.",
      .effect = Effect::changes,
      .columns = kBridgeDone},
 };

@@ -17,18 +17,17 @@ constexpr CommandArgument kAddressFilter =
 constexpr CommandArgument kTopicFilter =
     text("topic", "Only clients with a subscription that matches this topic.");
 constexpr CommandArgument kIdleFilter =
-    text("idle", "Only clients that have sent nothing for this long, such as 90s or 2h.");
+    text("idle", "Only clients that have been idle this long, such as 90s or 2h.");
 constexpr CommandArgument kClient = word("client", "The client id.");
 
 constexpr Command kClientCommands[] = {
     {.name = "find",
      .group = Group::connections,
-     .description =
-         "Lists clients and topics with a text in their names: clients that are connected or "
-         "away, topics with a retained message, and those that 'topics list' counts.",
+     .description = "Searches for clients and topics by name. It covers online and offline "
+                    "clients, retained messages, and the topics that 'topics list' has seen.",
      .effect = Effect::reads,
      .response = Response::rows,
-     .arguments = {word("text", "A part of the name; capitals make no difference."), kLimit},
+     .arguments = {word("text", "Part of the name, in any case."), kLimit},
      .columns = {{"client", "CLIENT"},
                  {"connected", "CONNECTED"},
                  {"queued", "QUEUED", Show::count},
@@ -39,16 +38,13 @@ constexpr Command kClientCommands[] = {
      .description = "Lists the connected clients.",
      .effect = Effect::reads,
      .response = Response::rows,
-     .arguments =
-         {kUserFilter, kAddressFilter, kTopicFilter, kIdleFilter,
-          one_of(kClientOrders, text("sort",
-                                     "The largest first: queued, published, delivered, inflight, "
-                                     "subscriptions or queued_bytes.")),
-          number("top", UINT32_MAX,
-                 "How many of the largest clients to list; by queued, unless --sort is given."),
-          flag("without_will",
-               "Only clients without a will: no other client is notified when one fails."),
-          kLimit},
+     .arguments = {kUserFilter, kAddressFilter, kTopicFilter, kIdleFilter,
+                   one_of(kClientOrders, text("sort",
+                                              "Sort by queued, published, delivered, inflight, "
+                                              "subscriptions or queued_bytes, largest first.")),
+                   number("top", UINT32_MAX,
+                          "List only this many clients, sorted by queued or by --sort."),
+                   flag("without_will", "Only clients without a will."), kLimit},
      .columns = {{"client", "CLIENT"},
                  {"user", "USER", Show::text, 1},
                  {"address", "ADDRESS"},
@@ -76,29 +72,28 @@ constexpr Command kClientCommands[] = {
                  {"keep_alive_s", "keep-alive", Show::seconds},
                  {"session_expiry_s", "session expiry", Show::seconds},
                  {"blocked", "blocked"},
-                 {"paused", "paused for memory"},
-                 {"throttled.count", "slowed down, times", Show::count},
-                 {"throttled.ms", "- for together, ms", Show::count},
+                 {"paused", "paused (low memory)"},
+                 {"throttled.count", "times throttled", Show::count},
+                 {"throttled.ms", "- total, ms", Show::count},
                  {"inflight", "in flight", Show::count},
                  {"queued", "queued", Show::count},
                  {"queued_bytes", "queued bytes", Show::bytes},
                  {"subscriptions", "subscriptions", Show::count},
                  {"will", "will"},
                  {"ack.level", "acknowledgement level"},
-                 {"ack.by", "- set by its"},
+                 {"ack.by", "- set by"},
                  {"received", "messages received", Show::count},
                  {"sent", "messages sent", Show::count}}},
 
     {.name = "clients top",
      .group = Group::connections,
-     .description =
-         "Lists the busiest clients or topics, measured for one second: messages published "
-         "and delivered, bytes of payload, and the share of all messages.",
+     .description = "Lists the busiest clients or topics. It measures for one second and shows "
+                    "messages in and out, payload bytes, and the share of all messages.",
      .effect = Effect::reads,
      .response = Response::rows,
-     .arguments = {flag("topics", "By topic and not by client."),
-                   flag("follow", "Measure again each second, until it is interrupted."),
-                   number("limit", UINT32_MAX, "The largest number of rows; 10 by default.")},
+     .arguments = {flag("topics", "List topics instead of clients."),
+                   flag("follow", "Repeat every second until interrupted."),
+                   number("limit", UINT32_MAX, "The maximum number of rows (default: 10).")},
      .columns = {{"share_percent", "SHARE %", Show::count},
                  {"in_per_s", "PUBLISHED/S", Show::count},
                  {"out_per_s", "DELIVERED/S", Show::count},
@@ -109,14 +104,13 @@ constexpr Command kClientCommands[] = {
     {.name = "topics list",
      .group = Group::messages,
      .description =
-         "Lists the topics directly below a branch, with the messages a second that are published "
-         "there and below. Topics without a retained message appear with their next message.",
+         "Lists one level of the topic tree, with message rates. Each rate includes all subtopics. "
+         "A topic without a retained message appears only when a message is published to it.",
      .effect = Effect::reads,
      .response = Response::rows,
-     .arguments = {optional(word("branch",
-                                 "The topic below which to look; without it the first level.")),
+     .arguments = {optional(word("branch", "The parent topic (default: the root).")),
                    number("limit", UINT32_MAX,
-                          "The largest number of rows, at most 1,000; 100 by default.")},
+                          "The maximum number of rows, up to 1,000 (default: 100).")},
      .columns = {{"topic", "TOPIC"},
                  {"has_more", "MORE BELOW"},
                  {"retained", "RETAINED", Show::text, 1},
@@ -127,9 +121,9 @@ constexpr Command kClientCommands[] = {
     {.name = "sparkplug",
      .group = Group::connections,
      .description =
-         "Lists the hosts, edge nodes and devices of Sparkplug B: their state, the last birth "
-         "and the host that received it, the last data, gaps in seq and rebirth requests. "
-         "After a takeover or a restart it also says which nodes are still missing.",
+         "Lists Sparkplug B hosts, edge nodes and devices. It shows their state, the last birth "
+         "and the host that received it, the last data, gaps in seq, and rebirth requests. After a "
+         "failover or restart it also shows which nodes have not returned.",
      .effect = Effect::reads,
      .response = Response::rows,
      .arguments = {kLimit},
@@ -146,23 +140,21 @@ constexpr Command kClientCommands[] = {
 
     {.name = "clients kick",
      .group = Group::connections,
-     .description =
-         "Disconnects a client with reason code 0x98 (Administrative action). Its will is "
-         "published, and its session stays if it outlives the connection.",
+     .description = "Disconnects a client. The reason code is 0x98 (Administrative action). The "
+                    "will is published, and a persistent session is kept.",
      .effect = Effect::changes,
      .arguments = {kClient},
      .columns = {{"kicked", "disconnected"}}},
 
     {.name = "sessions list",
      .group = Group::connections,
-     .description = "Lists the sessions of clients that are connected or away.",
+     .description = "Lists the sessions of online and offline clients.",
      .effect = Effect::reads,
      .response = Response::rows,
-     .arguments =
-         {text("idle",
-               "Only those whose client has been away for so long, such as 12h or 7d: perhaps it "
-               "never returns, because it connects with another client id each time."),
-          kLimit},
+     .arguments = {text("idle",
+                        "Only sessions that have been offline this long, such as 12h or 7d. This "
+                        "finds those left by clients that use a new client id each time."),
+                   kLimit},
      .columns = {{"client", "CLIENT"},
                  {"user", "USER", Show::text, 1},
                  {"connected", "CONNECTED"},
@@ -194,20 +186,19 @@ constexpr Command kClientCommands[] = {
 
     {.name = "sessions delete",
      .group = Group::connections,
-     .description = "Deletes a session with its subscriptions and its queue. A connected client is "
-                    "disconnected first. Waiting messages count as dropped.",
+     .description = "Deletes a session with its subscriptions and queue. A connected client is "
+                    "disconnected first. Queued messages count as dropped.",
      .effect = Effect::changes,
      .arguments = {kClient},
      .columns = {{"deleted", "deleted"}}},
 
     {.name = "subscriptions list",
      .group = Group::connections,
-     .description =
-         "Lists the subscriptions of all sessions, or of one client. A subscription that is "
-         "not GRANTED gets no messages until the access rules allow it.",
+     .description = "Lists subscriptions. One that is not GRANTED receives nothing until the "
+                    "access rules allow it.",
      .effect = Effect::reads,
      .response = Response::rows,
-     .arguments = {text("client", "Only those of this client."), kLimit},
+     .arguments = {text("client", "Only this client's subscriptions."), kLimit},
      .columns = {{"client", "CLIENT"},
                  {"filter", "FILTER"},
                  {"qos", "QOS"},
@@ -218,12 +209,10 @@ constexpr Command kClientCommands[] = {
 
     {.name = "retained list",
      .group = Group::messages,
-     .description = "Lists the retained messages with topics that match the filter.",
+     .description = "Lists the retained messages that match a topic filter.",
      .effect = Effect::reads,
      .response = Response::rows,
-     .arguments = {optional(
-                       word("filter",
-                            "A topic filter; without it '#', which leaves out topics with a '$'.")),
+     .arguments = {optional(word("filter", "A topic filter (default: '#', which omits $ topics).")),
                    kLimit},
      .columns = {{"topic", "TOPIC"},
                  {"qos", "QOS"},
@@ -246,25 +235,21 @@ constexpr Command kClientCommands[] = {
 
     {.name = "retained delete",
      .group = Group::messages,
-     .description =
-         "Deletes the retained messages with topics that match the filter, and shows how many "
-         "there were.",
+     .description = "Deletes the retained messages that match a topic filter.",
      .effect = Effect::changes,
      .arguments = {word("filter", "A topic filter.")},
      .columns = {{"deleted", "deleted", Show::count}}},
 
     {.name = "queue list",
      .group = Group::connections,
-     .description =
-         "Lists the clients with waiting messages, the longest queue first: how full it is, "
-         "and how long the client has been away.",
+     .description = "Lists the clients with queued messages, longest queue first. It shows how "
+                    "full each queue is and how long its client has been offline.",
      .effect = Effect::reads,
      .response = Response::rows,
-     .arguments =
-         {kUserFilter, kAddressFilter, kTopicFilter, kIdleFilter,
-          one_of(kQueueOrders,
-                 text("sort", "The largest first: queued (the default), bytes, full or grows.")),
-          number("top", UINT32_MAX, "How many of the largest queues to list; 20 by default.")},
+     .arguments = {kUserFilter, kAddressFilter, kTopicFilter, kIdleFilter,
+                   one_of(kQueueOrders,
+                          text("sort", "Sort by queued (default), bytes, full or grows.")),
+                   number("top", UINT32_MAX, "The number of queues to list (default: 20).")},
      .columns = {{"client", "CLIENT"},
                  {"queued", "QUEUED", Show::count},
                  {"queued_bytes", "BYTES", Show::bytes},
@@ -274,7 +259,7 @@ constexpr Command kClientCommands[] = {
 
     {.name = "queue show",
      .group = Group::connections,
-     .description = "Shows how many messages wait for a client.",
+     .description = "Shows the size and limits of a client's queue.",
      .effect = Effect::reads,
      .arguments = {kClient},
      .columns = {{"client", "client"},
@@ -282,19 +267,18 @@ constexpr Command kClientCommands[] = {
                  {"inflight", "in flight", Show::count},
                  {"queued", "queued", Show::count},
                  {"queued_bytes", "queued bytes", Show::bytes},
-                 {"max_messages", "limit of messages", Show::count},
-                 {"max_bytes", "limit of bytes", Show::bytes},
+                 {"max_messages", "message limit", Show::count},
+                 {"max_bytes", "byte limit", Show::bytes},
                  {"oldest_at", "oldest message", Show::age}}},
 
     {.name = "queue peek",
      .group = Group::connections,
-     .description =
-         "Shows the messages that are in flight to a client and those that wait, the oldest "
-         "first, with the first 1,024 bytes of each payload. They stay in the queue.",
+     .description = "Shows a client's in-flight and queued messages without removing them. The "
+                    "oldest comes first, and payloads are cut off after 1,024 bytes.",
      .effect = Effect::reads_sensitive,
      .response = Response::rows,
      .arguments = {kClient,
-                   number("limit", UINT32_MAX, "The largest number of messages; 10 by default."),
+                   number("limit", UINT32_MAX, "The maximum number of messages (default: 10)."),
                    number("skip", UINT32_MAX, "Skip this many messages first.")},
      .columns = {{"sequence", "SEQUENCE"},
                  {"phase", "PHASE"},
@@ -308,38 +292,35 @@ constexpr Command kClientCommands[] = {
     {.name = "queue purge",
      .group = Group::connections,
      .description =
-         "Deletes the messages that wait for a client. They count as dropped. Messages in "
-         "flight stay.",
+         "Deletes a client's queued messages. They count as dropped. In-flight messages are kept.",
      .effect = Effect::changes,
      .arguments = {kClient},
      .columns = {{"purged", "purged", Show::count}}},
 
     {.name = "publish",
      .group = Group::messages,
-     .description = "Publishes a message. The command ends when the message is as durable as an "
-                    "acknowledged message of a client.",
+     .description = "Publishes a message. It returns once the message is as durable as one that "
+                    "the broker has acknowledged to a client.",
      .effect = Effect::changes,
-     .arguments =
-         {word("topic", "The topic."),
-          optional(word("payload", "The payload; without it an empty one.")),
-          text("payload_base64", "The payload in base64, for bytes that are not text."),
-          number("qos", 2, "The QoS; 0 if it is not given."),
-          flag("retain",
-               "Keep it as the retained message of its topic; with an empty payload remove it."),
-          number("expiry", UINT32_MAX, "The Message Expiry Interval in seconds."),
-          local(text("file", "Take the payload from this file.")),
-          local(flag("stdin", "Take the payload from the standard input."))},
+     .arguments = {word("topic", "The topic."),
+                   optional(word("payload", "The payload (default: empty).")),
+                   text("payload_base64", "A binary payload, in base64."),
+                   number("qos", 2, "The QoS (default: 0)."),
+                   flag("retain",
+                        "Retain the message. An empty payload deletes the retained message."),
+                   number("expiry", UINT32_MAX, "The Message Expiry Interval in seconds."),
+                   local(text("file", "Read the payload from this file.")),
+                   local(flag("stdin", "Read the payload from standard input."))},
      .columns = {{"result", "published"}}},
 
     {.name = "subscribe",
      .group = Group::messages,
-     .description =
-         "Shows messages as they arrive, until you interrupt it. If the terminal is too slow, "
-         "QoS 0 messages may be skipped; a line then shows how many.",
+     .description = "Shows messages as they arrive, until interrupted. If the terminal cannot keep "
+                    "up, QoS 0 messages are skipped and counted.",
      .effect = Effect::reads_sensitive,
      .response = Response::live,
      .arguments = {words("filter", "The topic filters."),
-                   number("qos", 2, "The highest QoS; 0 if it is not given.")},
+                   number("qos", 2, "The maximum QoS (default: 0).")},
      .columns = {{"at", "TIME", Show::time},
                  {"qos", "QOS"},
                  {"retain", "RETAIN"},
@@ -348,12 +329,11 @@ constexpr Command kClientCommands[] = {
 
     {.name = "drops",
      .group = Group::diagnosis,
-     .description = "Shows the last messages that were not delivered, with the reason.",
+     .description = "Lists recently dropped messages, with the reason.",
      .effect = Effect::reads,
      .response = Response::rows,
-     .arguments = {text("client",
-                        "Only messages that this client did not get, or that were refused to it."),
-                   flag("follow", "Go on with those that are dropped from now on."), kLimit},
+     .arguments = {text("client", "Only drops that concern this client."),
+                   flag("follow", "Keep running, and show new drops."), kLimit},
      .columns = {{"sequence", "SEQUENCE", Show::text, 1},
                  {"at", "TIME", Show::time},
                  {"reason", "REASON"},
@@ -363,23 +343,21 @@ constexpr Command kClientCommands[] = {
 
     {.name = "explain",
      .group = Group::diagnosis,
-     .description =
-         "Shows why a client got its messages or not, or where the messages of a topic go: what "
-         "was sent, when and with which packet id, what the client acknowledged, and then in "
-         "sentences what is in flight, what waits and why, and what was dropped. It uses the log, "
-         "the sessions and the last protocol events, so you need not switch anything on before.",
+     .description = "Explains why a client did or did not receive messages, or where a topic goes. "
+                    "It lists what was sent and acknowledged, then describes what is in flight, "
+                    "queued or dropped, and why. It reads the write-ahead log, the sessions and "
+                    "recent protocol events, so nothing has to be enabled in advance.",
      .effect = Effect::reads_sensitive,
      .response = Response::rows,
      .arguments =
-         {optional(word("client", "The client id; it may be left out with --topic.")),
+         {optional(word("client", "The client id; optional with --topic.")),
           text("topic",
-               "Only what is about this topic, and whether the client gets it at all. Without a "
-               "client: which clients publish the topic, receive it, or nearly receive it."),
+               "Only this topic, and whether the client receives it at all. Without a client: who "
+               "publishes it, who receives it, and whose filters almost match."),
           text("since",
-               "Only what happened from then on: an age such as 1h, a time such as "
+               "Only events since this time: an age such as 1h, a time such as "
                "2026-11-21T10:00:00Z, or milliseconds since 1970."),
-          number("limit", UINT32_MAX,
-                 "The largest number of rows, the newest ones; 20 by default.")},
+          number("limit", UINT32_MAX, "Show this many of the newest rows (default: 20).")},
      .columns = {{"at", "TIME", Show::time},
                  {"lsn", "RECORD", Show::text, 5},
                  {"event", "EVENT"},
@@ -391,14 +369,12 @@ constexpr Command kClientCommands[] = {
 
     {.name = "trace start",
      .group = Group::diagnosis,
-     .description =
-         "Shows the protocol events of a client, a topic or an address as they happen, until "
-         "you interrupt or stop it.",
+     .description = "Shows the protocol events of a client, topic or address as they happen. It "
+                    "runs until interrupted, or until 'trace stop'.",
      .effect = Effect::reads_sensitive,
      .response = Response::live,
-     .arguments = {one_of(kSubjects, word("subject", "What to watch: client, topic or address.")),
-                   word("value",
-                        "The client id, the topic filter, or the beginning of the address.")},
+     .arguments = {one_of(kSubjects, word("subject", "What to trace: client, topic or address.")),
+                   word("value", "A client id, topic filter or address prefix.")},
      .columns = {{"at", "TIME", Show::time},
                  {"client", "CLIENT"},
                  {"address", "ADDRESS"},
@@ -407,12 +383,10 @@ constexpr Command kClientCommands[] = {
 
     {.name = "trace stop",
      .group = Group::diagnosis,
-     .description = "Stops traces in other terminals: all of them, or those of one subject.",
+     .description = "Stops traces that run in other terminals.",
      .effect = Effect::changes,
-     .arguments = {one_of(
-                       kSubjects,
-                       optional(word("subject", "What was watched; without it every trace ends."))),
-                   optional(word("value", "As it was given to trace start."))},
+     .arguments = {one_of(kSubjects, optional(word("subject", "Only traces of this kind."))),
+                   optional(word("value", "Only traces of this value."))},
      .columns = {{"stopped", "stopped", Show::count}}},
 };
 

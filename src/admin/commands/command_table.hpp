@@ -81,8 +81,8 @@ consteval CommandArgument local(CommandArgument argument) {
 
 // ---- Arguments that several subjects share.
 inline constexpr CommandArgument kLimit =
-    number("limit", UINT32_MAX, "The largest number of rows.");
+    number("limit", UINT32_MAX, "The maximum number of rows.");
 inline constexpr CommandArgument kConfigFile =
-    path("config", "Take the settings from this file and not from a running broker.");
+    path("config", "Read the settings from this file instead of a running broker.");
 
 }  // namespace tandemq::command_table

@@ -9,36 +9,32 @@ constexpr std::string_view kPasswordKinds[] = {"argon2id", "scram"};
 constexpr std::string_view kLevels[] = {"trace", "debug", "info", "warn", "error"};
 
 constexpr CommandArgument kPasswordUser = word("user", "A user name.");
-constexpr CommandArgument kPasswordPath = path("password_file",
-                                               "Edit this file and nothing else. Without it: the "
-                                               "file that is in force, on both nodes of a pair.");
+constexpr CommandArgument kPasswordPath =
+    path("password_file", "Use only this file (default: the active password file, on both nodes).");
 constexpr CommandArgument kAuthor =
-    text("author", "The name for 'config history'. Without it: your login name.");
+    text("author", "The author for 'config history' (default: your login name).");
 constexpr CommandArgument kDryRun = flag("dry_run", "Only show what would change.");
 constexpr CommandArgument kIfVersion =
-    number("if_version", UINT32_MAX, "Refuse unless this version is in force.");
+    number("if_version", UINT32_MAX, "Fail unless this is the current version.");
 constexpr CommandArgument kVersionOption =
-    number("at_version", UINT32_MAX, "This version. Without it: the one in force.");
+    number("at_version", UINT32_MAX, "Use this version (default: the current one).");
 
 constexpr Command kConfigCommands[] = {
     {.name = "acl test",
      .group = Group::security,
-     .description = "Shows whether a client may publish, subscribe or receive, and which rule of "
-                    "auth.acl_file decides, with its user, group or role.",
+     .description = "Tests whether a client may publish, subscribe or receive. It shows the "
+                    "deciding rule in auth.acl_file, with its user, group or role.",
      .effect = Effect::reads_sensitive,
-     .arguments =
-         {one_of(kAclActions, word("action", "publish, subscribe or receive.")),
-          word("topic", "A topic, or a topic filter for subscribe."),
-          text(
-              "user",
-              "The user. By default the user of --client if it is connected, otherwise anonymous."),
-          text("client", "The client id, for patterns with %c."),
-          text("roles",
-               "Roles that came with the login, divided by commas; without it and --user those of "
-               "--client."),
-          text("listener",
-               "The listener, by its port or its URL, if listeners have rules of their own; "
-               "without it that of --client if it is connected.")},
+     .arguments = {one_of(kAclActions, word("action", "publish, subscribe or receive.")),
+                   word("topic", "A topic, or a topic filter for subscribe."),
+                   text("user", "The user (default: that of --client, or else anonymous)."),
+                   text("client", "The client id, for patterns with %c."),
+                   text("roles",
+                        "The login's roles, separated by commas. Without --roles and --user, those "
+                        "of --client apply."),
+                   text("listener",
+                        "The listener's port or URL, if listeners have their own rules (default: "
+                        "the one that --client is connected to).")},
      .columns = {{"allowed", "allowed"},
                  {"user", "user"},
                  {"roles", "roles of the login"},
@@ -50,28 +46,26 @@ constexpr Command kConfigCommands[] = {
 
     {.name = "passwd set",
      .group = Group::security,
-     .description =
-         "Adds a user or changes a password. It reads the password from the terminal, or from "
-         "the first line of the standard input, and says on which nodes it is in force.",
+     .description = "Adds a user or changes a password. It reads the password from the terminal or "
+                    "the first line of standard input, and reports which nodes have it.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments = {kPasswordUser, kPasswordPath,
                    one_of(kPasswordKinds, text("kind",
-                                               "argon2id, unless the client logs in with "
-                                               "SCRAM-SHA-256 (MQTT 5, AUTH): that takes scram."))},
+                                               "argon2id (default), or scram for clients that log "
+                                               "in with SCRAM-SHA-256 (MQTT 5)."))},
      .columns = {{"user", "user"}, {"kind", "hash"}, {"done", "done"}}},
 
     {.name = "passwd generate",
      .group = Group::security,
-     .description = "Adds users with random passwords, and prints the passwords once. Use it for "
-                    "devices: these passwords cannot be guessed, so they need no slow hash, and "
-                    "thousands of devices can log in within seconds.",
+     .description =
+         "Adds users with random passwords, and prints the passwords once. Use it for devices: "
+         "random passwords need no slow hash, so thousands of devices can log in within seconds.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .response = Response::rows,
-     .arguments = {optional(words(
-                       "user",
-                       "The user names. Without any, each line of the standard input is one.")),
+     .arguments = {optional(
+                       words("user", "The user names (default: one per line of standard input).")),
                    kPasswordPath, flag("replace", "Give existing users a new password too.")},
      .columns = {{"user", "user"}, {"password", "password"}}},
 
@@ -94,7 +88,7 @@ constexpr Command kConfigCommands[] = {
 
     {.name = "passwd list",
      .group = Group::security,
-     .description = "Lists the users and the kinds of their password hashes.",
+     .description = "Lists the users and their password hash types.",
      .effect = Effect::reads_sensitive,
      .place = Place::assisted,
      .response = Response::rows,
@@ -103,32 +97,29 @@ constexpr Command kConfigCommands[] = {
 
     {.name = "config show",
      .group = Group::settings,
-     .description = "Lists the settings in force.",
+     .description = "Lists the current settings.",
      .effect = Effect::reads_sensitive,
      .place = Place::node,
      .response = Response::rows,
-     .arguments = {flag("changed", "Only what differs from its default.")},
+     .arguments = {flag("changed", "Only settings that differ from their defaults.")},
      .columns =
          {{"key", "KEY"}, {"value", "VALUE"}, {"default", "DEFAULT"}, {"changed", "CHANGED"}}},
 
     {.name = "config reload",
      .group = Group::settings,
-     .description =
-         "Applies the edits in this node's files to both nodes, and lists what has changed and "
-         "what needs a restart. A file that was not edited changes nothing. If a file is wrong, or "
-         "is an edit of an outdated copy, nothing is changed and the exit status is 1.",
+     .description = "Applies the edits in this node's files to both nodes. It lists what changed "
+                    "and what needs a restart. Unedited files have no effect. If a file is invalid "
+                    "or is based on an outdated version, it changes nothing and exits with 1.",
      .effect = Effect::changes,
      .place = Place::node,
      .response = Response::rows,
-     .arguments = {flag("force",
-                        "Apply an edited file even if the version in force has changed too.")},
+     .arguments = {flag("force", "Apply edits even if they are based on an old version.")},
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "config diff",
      .group = Group::settings,
-     .description =
-         "Shows how this node's files differ from the version in force, and what a reload "
-         "would change. It shows no password hashes and no keys.",
+     .description = "Compares this node's files with the current version. It shows what a reload "
+                    "would change, without password hashes or keys.",
      .effect = Effect::reads_sensitive,
      .place = Place::node,
      .response = Response::rows,
@@ -137,12 +128,12 @@ constexpr Command kConfigCommands[] = {
     {.name = "config history",
      .group = Group::settings,
      .description =
-         "Lists the versions of users, access rules, certificates and shared settings, the "
-         "newest last. The last 1,000 versions are kept, within 64 MB.",
+         "Lists the versions of the shared configuration, newest last. They cover users, access "
+         "rules, certificates and shared settings. The last 1,000 are kept, up to 64 MB.",
      .effect = Effect::reads_sensitive,
      .place = Place::node,
      .response = Response::rows,
-     .arguments = {number("limit", 1'000, "Show this many versions. Without it: 50.")},
+     .arguments = {number("limit", 1'000, "Show this many versions (default: 50).")},
      .columns = {{"version", "VERSION"},
                  {"at", "TIME", Show::time},
                  {"author", "AUTHOR"},
@@ -150,9 +141,8 @@ constexpr Command kConfigCommands[] = {
 
     {.name = "config rollback",
      .group = Group::settings,
-     .description =
-         "Commits the content of an earlier version as a new one. Users that were deleted "
-         "since then return. At a terminal it shows the changes first, and asks.",
+     .description = "Restores an earlier version as a new one. This brings back users that were "
+                    "deleted since. On a terminal it shows the changes and asks for confirmation.",
      .effect = Effect::grants_access,
      .response = Response::rows,
      .arguments = {positional(number("version", UINT32_MAX, "A number from 'config history'.")),
@@ -161,20 +151,18 @@ constexpr Command kConfigCommands[] = {
 
     {.name = "config export",
      .group = Group::settings,
-     .description =
-         "Writes the shared files and settings to a directory, for git and for 'config apply'.",
+     .description = "Writes the shared configuration to a directory, for git or 'config apply'.",
      .effect = Effect::reads_sensitive,
      .place = Place::assisted,
      .response = Response::rows,
-     .arguments = {path_word("directory", "It is created if it is missing."), kVersionOption,
+     .arguments = {path_word("directory", "The directory; created if missing."), kVersionOption,
                    flag("secrets", "Also write password hashes and keys.")},
      .columns = {{"change", "CHANGE"}}},
 
     {.name = "config apply",
      .group = Group::settings,
-     .description =
-         "Commits the files of a directory as a new version, or reports that nothing has "
-         "changed. A file that the directory lacks stays as it is.",
+     .description = "Commits the files in a directory as a new version, if they differ. Files that "
+                    "are not in the directory are left unchanged.",
      .effect = Effect::grants_access,
      .place = Place::assisted,
      .response = Response::rows,
@@ -185,9 +173,8 @@ constexpr Command kConfigCommands[] = {
     {.name = "config pull",
      .group = Group::settings,
      .description =
-         "Replaces this node's files with the version in force. An edited file is saved as "
-         "NAME.old first. Run it as root. The package does this by itself for files that were "
-         "not edited.",
+         "Replaces this node's files with the current version. An edited file is first saved as "
+         "NAME.old. Run it as root. The package does this automatically for unedited files.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .response = Response::rows,
@@ -209,7 +196,7 @@ constexpr Command kConfigCommands[] = {
      .effect = Effect::grants_access,
      .place = Place::node,
      .response = Response::rows,
-     .arguments = {flag("discard", "Edited files too.")},
+     .arguments = {flag("discard", "Include edited files.")},
      .columns = {{"name", "ITEM"}, {"version", "VERSION"}}},
 
     {.name = "config commit",
@@ -236,28 +223,24 @@ constexpr Command kConfigCommands[] = {
 
     {.name = "tls issue",
      .group = Group::security,
-     .description =
-         "Issues the server certificate again from the CA of the pair, with more or other "
-         "names. Devices that trust ca.crt need no change. The command keeps the key, leaves "
-         "certificates of other CAs alone, and ends with 'config reload'. Run it as root.",
+     .description = "Reissues the server certificate from the pair's CA with new names. Devices "
+                    "that trust ca.crt need no change. It keeps the key, leaves certificates of "
+                    "other CAs alone, and then runs 'config reload'. Run it as root.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .response = Response::rows,
-     .arguments = {text("name",
-                        "A host name or IP address to add. Repeat the option, or separate several "
-                        "names by commas."),
-                   flag("only", "Drop the present names, and keep only those of --name."),
+     .arguments = {text("name", "A host name or IP address to add. Repeat it, or use commas."),
+                   flag("only", "Replace the current names with those of --name."),
                    path("config",
-                        "The configuration file; otherwise /etc/tandemq/tandemq.conf. The CA is in "
-                        "the directory 'pair' beside it.")},
+                        "The configuration file (default: /etc/tandemq/tandemq.conf). The CA is in "
+                        "the directory 'pair' next to it.")},
      .columns = {{"certificate", "CERTIFICATE"}, {"names", "NAMES"}}},
 
     {.name = "tls set",
      .group = Group::security,
-     .description =
-         "Replaces the certificate of the listeners on both nodes, and that of the console if "
-         "it uses the same file. It checks the key, the dates and the chain, and warns of "
-         "names that the new certificate lacks. Open connections stay.",
+     .description = "Replaces the listeners' certificate on both nodes. This includes the "
+                    "console's if it uses the same file. It checks the key, dates and chain, and "
+                    "warns about missing names. Existing connections stay open.",
      .effect = Effect::grants_access,
      .place = Place::assisted,
      .response = Response::rows,
@@ -277,12 +260,11 @@ constexpr Command kConfigCommands[] = {
 
     {.name = "log level",
      .group = Group::settings,
-     .description =
-         "Shows or sets the lowest severity that is logged, until the next start or reload.",
+     .description = "Shows or sets this node's log level, until the next restart or reload.",
      .effect = Effect::changes,
      .place = Place::node,
      .arguments = {one_of(
-         kLevels, optional(word("level", "The new level; without it the level is only shown.")))},
+         kLevels, optional(word("level", "The new level. Omit it to show the current one.")))},
      .columns = {{"level", "level"}}},
 };
 

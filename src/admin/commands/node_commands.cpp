@@ -12,12 +12,11 @@ constexpr Command kNodeCommands[] = {
     {.name = "status",
      .group = Group::monitoring,
      .description =
-         "Shows the role of this node, its health, the other node and the problems. --all and "
-         "--json show every value: why the node has its role, what it would do if the other "
-         "node failed now, and its counters since the start.",
+         "Shows this node's role and health, its peer, and any problems. --all and --json add why "
+         "the node has its role, what it would do if its peer failed now, and all counters.",
      .effect = Effect::reads,
      .place = Place::node,
-     .arguments = {flag("all", "Show every value and counter, also zeros.")},
+     .arguments = {flag("all", "Show every value and counter, including zeros.")},
      .columns = {{"version", "version"},
                  {"node", "node"},
                  {"role", "role"},
@@ -111,12 +110,12 @@ constexpr Command kNodeCommands[] = {
                  {"dropped.purged", "- purged", Show::count},
                  {"dropped.damaged", "- damaged", Show::count},
                  {"dropped.disk_full", "- disk full", Show::count},
-                 {"store_damage", "damage in the store"},
+                 {"store_damage", "store damage"},
                  {"scrubbed_ms_ago", "since the last scrub", Show::duration},
                  {"table_rows", "table rows written", Show::count},
                  {"accepted", "connections accepted", Show::count},
                  {"refused", "connections refused", Show::count},
-                 {"memory.pressure", "pressure on memory"},
+                 {"memory.pressure", "memory pressure"},
                  {"disk_stalled_ms", "disk stalled for", Show::duration},
                  {"memory.publishers_paused", "publishers paused", Show::count},
                  {"session_takeovers", "session takeovers", Show::count},
@@ -127,15 +126,15 @@ constexpr Command kNodeCommands[] = {
     {.name = "problems",
      .group = Group::diagnosis,
      .description =
-         "Lists what is wrong with clients, addresses, topics and this node, and what to do, the "
-         "worst first. Problems that are over stay in the list. Both nodes of a pair have it.",
+         "Lists problems with clients, addresses, topics and this node, worst first. Each comes "
+         "with advice. Resolved problems stay in the list. It works on either node.",
      .effect = Effect::reads,
      .place = Place::node,
      .response = Response::rows,
      .arguments = {optional(word("subject", "Only problems of this client or address.")),
                    text("topic", "Only problems with this topic."),
-                   flag("all", "Every problem, also when many clients have the same kind."),
-                   flag("follow", "Go on, and show each problem again when it begins or ends."),
+                   flag("all", "List each problem, even if many clients share it."),
+                   flag("follow", "Keep running, and show problems as they begin and end."),
                    kLimit},
      .columns = {{"since_at", "SINCE", Show::age, 1},
                  {"last_at", "LAST", Show::age},
@@ -145,15 +144,13 @@ constexpr Command kNodeCommands[] = {
 
     {.name = "events",
      .group = Group::monitoring,
-     .description =
-         "Lists the last changes of this node's role, with the reasons, the newest last; also "
-         "those before a restart.",
+     .description = "Lists this node's recent role changes and their reasons, newest last. The "
+                    "list survives restarts.",
      .effect = Effect::reads,
      .place = Place::node,
      .response = Response::rows,
-     .arguments = {number(
-         "limit", UINT32_MAX,
-         "The largest number of rows, the newest ones; 20 by default. -n N is short for it.")},
+     .arguments = {number("limit", UINT32_MAX,
+                          "Show this many of the newest rows (default: 20). Short form: -n N.")},
      .columns = {{"at", "TIME", Show::time},
                  {"term", "TERM", Show::text, 3},
                  {"from", "FROM", Show::text, 2},
@@ -165,16 +162,16 @@ constexpr Command kNodeCommands[] = {
     {.name = "history",
      .group = Group::monitoring,
      .description =
-         "Lists connections, messages a second, queues, drops, commit times, memory and disk "
-         "of the last hours. The broker measures every 10 s and keeps 24 hours; the standby "
-         "has a copy. --rows=8640 --minutes=1440 shows every measurement.",
+         "Shows the load of the last hours. It covers connections, message rates, queues, drops, "
+         "commit times, memory and disk. The broker samples every 10 s and keeps 24 hours; the "
+         "standby has a copy. --rows=8640 --minutes=1440 shows every sample.",
      .effect = Effect::reads,
      .place = Place::node,
      .response = Response::rows,
-     .arguments = {number("minutes", 1'440, "How far back; 60 by default."),
+     .arguments = {number("minutes", 1'440, "How far to go back (default: 60)."),
                    number("rows", 8'640,
-                          "The largest number of rows; 30 by default. A row is the average of its "
-                          "time, and the highest value of times and of the deepest queue.")},
+                          "The maximum number of rows (default: 30). Each row shows averages, but "
+                          "peaks for commit times and the longest queue.")},
      .columns = {{"at", "TIME", Show::time},
                  {"connections", "CLIENTS", Show::count},
                  {"connects_per_s", "NEW/S", Show::count, 7},
@@ -191,16 +188,17 @@ constexpr Command kNodeCommands[] = {
 
     {.name = "wait",
      .group = Group::monitoring,
-     .description =
-         "Waits until the node has a role, or until the pair is in sync. It also waits for a "
-         "broker that is still starting. The exit status is 0, or 1 after the timeout.",
+     .description = "Waits until the node has a role, or the pair is in sync. It also waits for a "
+                    "broker that is still starting. Exits with 1 on timeout.",
      .effect = Effect::reads,
      .place = Place::assisted,
-     .arguments = {one_of(kRolesToWaitFor, text("role",
-                                                "primary or standby, or a role as 'failover' of "
-                                                "status names it; without it any.")),
-                   flag("in_sync", "And until the standby of the pair is in sync."),
-                   text("timeout", "How long: 500ms, 30s, 5m; 30s if it is not given.")},
+     .arguments =
+         {one_of(
+              kRolesToWaitFor,
+              text("role",
+                   "primary, standby, or a failover state as 'status' shows it (default: any).")),
+          flag("in_sync", "Also wait until the standby is in sync."),
+          text("timeout", "How long to wait, such as 500ms or 5m (default: 30s).")},
      .columns = {{"node", "node"},
                  {"role", "role"},
                  {"failover", "failover"},
@@ -210,14 +208,13 @@ constexpr Command kNodeCommands[] = {
     {.name = "health",
      .group = Group::monitoring,
      .description =
-         "Shows whether the node serves clients or could take over at once. For scripts and "
-         "load balancers: the exit status is 0 for yes, 1 for no, 2 if no broker answers.",
+         "Checks whether the node serves clients or could take over at once. For scripts and load "
+         "balancers, it exits with 0 for yes, 1 for no, and 2 if no broker responds.",
      .effect = Effect::reads,
      .place = Place::node,
-     .arguments = {flag("live", "Ask only whether the process does its work."),
-                   flag("ready",
-                        "Ask whether it serves or could take over at once; so does no flag."),
-                   flag("serving", "Ask whether it serves the clients: of a pair one node does.")},
+     .arguments = {flag("live", "Only check that the process responds."),
+                   flag("ready", "Check that it serves or could take over (the default)."),
+                   flag("serving", "Check that it serves clients. Only one node of a pair does.")},
      .columns = {{"role", "role"},
                  {"live", "live"},
                  {"ready", "ready"},
@@ -226,28 +223,23 @@ constexpr Command kNodeCommands[] = {
 
     {.name = "doctor",
      .group = Group::diagnosis,
-     .description =
-         "Checks the node, its machine, its configuration, keepalived and the other node. For "
-         "each problem it says what to do. If no broker answers, it checks the file that "
-         "--config names, or /etc/tandemq/tandemq.conf. Run it as root on both nodes. The "
-         "exit status is 1 if there is an error.",
+     .description = "Checks the node, its machine, its configuration, keepalived and its peer. It "
+                    "gives advice for each problem. If no broker responds, it checks the --config "
+                    "file or /etc/tandemq/tandemq.conf. Run it as root on both nodes. Exits with 1 "
+                    "if it finds an error.",
      .effect = Effect::reads,
      .place = Place::assisted,
      .response = Response::rows,
-     .arguments =
-         {flag("all",
-               "Also show the checks that passed. Output to a file or a pipe always includes "
-               "them."),
-          kConfigFile,
-          path("keepalived_conf",
-               "The configuration of keepalived; otherwise /etc/keepalived/keepalived.conf.")},
+     .arguments = {flag("all", "Also show passed checks (always on for a file or pipe)."),
+                   kConfigFile,
+                   path("keepalived_conf",
+                        "keepalived's configuration (default: /etc/keepalived/keepalived.conf).")},
      .columns = {{"state", "STATE"}, {"check", "CHECK"}, {"finding", "FINDING"}}},
 
     {.name = "findings",
      .group = Group::diagnosis,
-     .description =
-         "Lists what 'doctor' has found last on both machines, the worst first, with what to "
-         "do. The package runs 'doctor' every 10 minutes.",
+     .description = "Lists the latest results of 'doctor' on both machines, worst first. The "
+                    "package runs 'doctor' every 10 minutes.",
      .effect = Effect::reads,
      .place = Place::node,
      .response = Response::rows,
@@ -267,9 +259,7 @@ constexpr Command kNodeCommands[] = {
 
     {.name = "watch",
      .group = Group::monitoring,
-     .description =
-         "Shows each second which node leads and how far the other one has followed, until it "
-         "is interrupted.",
+     .description = "Shows the roles and the replication lag every second, until interrupted.",
      .effect = Effect::reads,
      .place = Place::node,
      .response = Response::live,
@@ -284,9 +274,9 @@ constexpr Command kNodeCommands[] = {
     {.name = "verify",
      .group = Group::failover,
      .description =
-         "Compares the data of both nodes while they run: sessions, subscriptions and queues by "
-         "their digests, everything else by its count. The exit status is 0 if they are equal, 1 "
-         "if they differ (the standby then gets a full sync), 2 if they could not be compared.",
+         "Compares the data on both nodes while they run. Sessions, subscriptions and queues are "
+         "compared by digest, everything else by count. Exits with 0 if they are equal, 1 if they "
+         "differ (the standby then gets a full sync), and 2 if they could not be compared.",
      .effect = Effect::reads,
      .columns = {{"verdict", "verdict"},
                  {"reason", "reason"},
@@ -300,15 +290,14 @@ constexpr Command kNodeCommands[] = {
     {.name = "console",
      .group = Group::monitoring,
      .description =
-         "Prints a link to the web console. It works once, within 5 minutes. The session "
-         "lasts 12 hours, also after a failover, and has the same rights as tandemqctl.",
+         "Prints a login link for the web console. The link works once, within 5 minutes. The "
+         "session lasts 12 hours, survives failovers, and has the same rights as tandemqctl.",
      .effect = Effect::grants_access,
      .place = Place::node,
      .arguments = {flag("read_only",
-                        "For a session that only looks: no changes and no payloads, as for a "
-                        "screen on the wall."),
-                   number("days", 3'650, "How long the session lasts; otherwise 12 hours."),
-                   text("user", "The name that the audit trail shows; otherwise yours."),
+                        "Allow no changes and show no payloads, as for a wall display."),
+                   number("days", 3'650, "The session's lifetime (default: 12 hours)."),
+                   text("user", "The name for the audit trail (default: yours)."),
                    flag("end_sessions", "End all sessions, on both nodes.")},
      .columns = {{"url", "open"},
                  {"expires_at", "within", Show::time},

@@ -5,14 +5,12 @@ namespace tandemq::command_table {
 namespace {
 
 constexpr CommandArgument kPairVip =
-    word("vip", "The virtual address for the clients, such as 192.0.2.10/24.");
-constexpr CommandArgument kPairNode =
-    text("node", "The name of this node; without it the name of the host.");
+    word("vip", "The virtual IP address for clients, such as 192.0.2.10/24.");
+constexpr CommandArgument kPairNode = text("node", "This node's name (default: the host name).");
 constexpr CommandArgument kChangeAlone =
-    flag("alone", "Restart this node although the other one is away. Clients are disconnected.");
+    flag("alone", "Restart even if the other node is down. This disconnects clients.");
 constexpr CommandArgument kCheckOnly = flag("dry_run", "Only check the change.");
-constexpr CommandArgument kTailName =
-    word("name", "The name of the tail, as diverged list shows it.");
+constexpr CommandArgument kTailName = word("name", "A name from 'diverged list'.");
 
 constexpr Columns kMoveColumns = {{"from", "led until now"},
                                   {"to", "leads"},
@@ -29,30 +27,25 @@ constexpr Command kPairCommands[] = {
     {.name = "drill",
      .group = Group::failover,
      .description =
-         "Rehearses a failover: switches over to the standby and back, and connects every 10 "
-         "ms meanwhile, as clients do. Run it on the primary. It shows log positions, "
-         "sessions and digests before and after, lost records (RPO) and the time without "
-         "service (RTO). The exit status is 0 only if everything is as before; otherwise it "
-         "says which node leads and what to do.",
+         "Rehearses a failover by switching over to the standby and back. Meanwhile it connects "
+         "every 10 ms, like a client. Run it on the primary. It reports log positions, sessions "
+         "and digests before and after, lost records (RPO) and downtime (RTO). Exits with 0 only "
+         "if everything is as before; otherwise it says which node is the primary and what to do.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .response = Response::rows,
      .arguments = {text("probe",
-                        "Where clients connect, HOST:PORT, several separated by commas; otherwise "
-                        "vip.address, or without one the listener of this node and the same port "
-                        "of its peer."),
-                   text("timeout",
-                        "How long each step may take, such as the wait until the pair is in sync "
-                        "again: 500ms, 30s, 5m; 5m if it is not given.")},
+                        "Where clients connect, as HOST:PORT,... (default: vip.address, or else "
+                        "this node's listener and the same port on its peer)."),
+                   text("timeout", "The time limit for each step, such as 30s (default: 5m).")},
      .columns = {{"step", "STEP"}, {"item", "ITEM"}, {"value", "VALUE", Show::count}}},
 
     {.name = "pair create",
      .group = Group::setup,
-     .description =
-         "Makes this machine the first node of a pair. It shows a code and waits 30 minutes "
-         "for 'pair join' on the other machine. Then it checks both machines and configures "
-         "them: virtual IP address, encrypted replication, listeners, a certificate, metrics. "
-         "If something is wrong, nothing is changed.",
+     .description = "Makes this machine the first node of a pair. It shows a code and waits up to "
+                    "30 minutes for 'pair join' on the other machine. It then checks and "
+                    "configures both: virtual IP address, encrypted replication, listeners, "
+                    "certificate and metrics. If a check fails, nothing is changed.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments = {kPairVip, kPairNode},
@@ -60,24 +53,19 @@ constexpr Command kPairCommands[] = {
 
     {.name = "pair join",
      .group = Group::setup,
-     .description =
-         "Adds this machine to a pair: as the second node after 'pair create', or as a follower at "
-         "another site after 'pair add-follower'. It gets the data and the settings of the pair.",
+     .description = "Adds this machine to a pair. It becomes the second node after 'pair create', "
+                    "or a follower at another site after 'pair add-follower', and receives the "
+                    "pair's data and settings.",
      .effect = Effect::changes,
      .place = Place::assisted,
-     .arguments = {word("host",
-                        "The address that 'pair create' or 'pair add-follower' has shown, or "
-                        "another one by which this machine reaches that one."),
-                   word("code", "The code that it has shown."), kPairNode,
-                   flag("discard",
-                        "Delete the sessions and messages that the broker of this machine holds.")},
+     .arguments = {word("host", "The address shown on the other machine, or any that reaches it."),
+                   word("code", "The code shown there."), kPairNode,
+                   flag("discard", "Delete this machine's sessions and messages.")},
      .columns = {{"done", "done"}}},
 
     {.name = "pair replace",
      .group = Group::setup,
-     .description =
-         "Adds a new machine as the second node after the old one was lost. Works like 'pair "
-         "create'.",
+     .description = "Adds a new machine in place of a lost node. It works like 'pair create'.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .columns = {{"done", "done"}}},
@@ -85,32 +73,28 @@ constexpr Command kPairCommands[] = {
     {.name = "pair add-follower",
      .group = Group::setup,
      .description =
-         "Adds a third machine at another site, which gets everything that is committed and "
-         "leads only after 'promote'. Run it on the primary. It shows a code and waits 30 "
-         "minutes for 'pair join' on the third machine, then until that has all data. If "
-         "something is wrong, nothing is changed. Clients are not disconnected.",
+         "Adds a follower: a third machine at another site. It receives all committed data, and "
+         "becomes the primary only after 'promote'. Run this on the primary. It shows a code, "
+         "waits up to 30 minutes for 'pair join' on the new machine, and then for the data to be "
+         "copied. Clients stay connected. If a check fails, nothing is changed.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .columns = {{"done", "done"}}},
 
     {.name = "pair follower-key",
      .group = Group::setup,
-     .description =
-         "Prints the content of follower.key_file for a follower that is set up by hand. The "
-         "key is derived from the secret of the pair, and does not reveal it.",
+     .description = "Prints the key for the follower.key_file of a follower that you set up by "
+                    "hand. The key is derived from the pair's secret but does not reveal it.",
      .effect = Effect::reads_sensitive,
      .place = Place::assisted,
-     .arguments = {word(
-         "secret_file",
-         "The replication.secret_file of the pair, such as /etc/tandemq/pair/secret.")},
+     .arguments = {word("secret_file", "The pair's secret, such as /etc/tandemq/pair/secret.")},
      .columns = {{"done", "done"}}},
 
     {.name = "pair set address",
      .group = Group::setup,
      .description =
-         "Changes the address of a node in the settings of this machine, and restarts its "
-         "broker as 'restart' does. Run it as root on the node that has the new address, then "
-         "on the other one.",
+         "Changes a node's address in this machine's settings. It then restarts the broker like "
+         "'restart'. Run it as root on the node with the new address, then on the other.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments = {word("node", "The name of the node that gets the address."),
@@ -121,71 +105,67 @@ constexpr Command kPairCommands[] = {
     {.name = "pair set network",
      .group = Group::setup,
      .description =
-         "Moves replication to another network; the old one becomes the fallback and the second "
-         "path. Run it as root on the standby, then on the primary: that costs one switchover.",
+         "Moves replication to another network. The old one becomes the fallback and the second "
+         "path. Run it as root on the standby, then on the primary; this causes one switchover.",
      .effect = Effect::changes,
      .place = Place::assisted,
-     .arguments = {word("network",
-                        "A network in which both machines have an address, such as 10.9.0.0/24."),
-                   text("peer",
-                        "The address of the other node there, unless it is heartbeat.peer."),
+     .arguments = {word("network", "A network of both machines, such as 10.9.0.0/24."),
+                   text("peer", "The peer's address in it (default: heartbeat.peer)."),
                    kChangeAlone, kCheckOnly},
      .columns = {{"done", "done"}}},
 
     {.name = "pair set gateway",
      .group = Group::setup,
-     .description =
-         "Sets failover.gateway in the same way. Refused unless each address answers a ping.",
+     .description = "Sets failover.gateway. Each address must respond to a ping. Run it as root on "
+                    "the standby, then on the primary; this causes one switchover.",
      .effect = Effect::changes,
      .place = Place::assisted,
-     .arguments = {words("address", "One or more addresses that answer pings, or 'none'."),
-                   kChangeAlone, kCheckOnly},
+     .arguments = {words("address", "One or more IP addresses, or 'none'."), kChangeAlone,
+                   kCheckOnly},
      .columns = {{"done", "done"}}},
 
     {.name = "pair leave",
      .group = Group::setup,
-     .description =
-         "Removes this machine from its pair. The other node keeps the data if both are in "
-         "sync. A follower at another site stops following.",
+     .description = "Removes this machine from its pair. The other node keeps the data if both are "
+                    "in sync. On a follower, it stops replication.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .columns = {{"done", "done"}}},
 
     {.name = "pair plan",
      .group = Group::setup,
-     .description = "Prints the files that 'pair create' writes, without the secrets, for Ansible.",
+     .description = "Prints the files that 'pair create' would write, for tools such as Ansible. "
+                    "Secrets are omitted.",
      .effect = Effect::reads_sensitive,
      .place = Place::assisted,
      .arguments = {kPairVip, word("self", "The first machine, as NAME=ADDRESS/BITS."),
-                   word("peer", "The second one."),
-                   text("interface", "The interface of these addresses; eth0 if it is not given."),
-                   text("gateway", "A router that answers a ping: failover.gateway.")},
+                   word("peer", "The second machine, in the same form."),
+                   text("interface", "Their network interface (default: eth0)."),
+                   text("gateway", "A router that responds to pings, for failover.gateway.")},
      .columns = {{"done", "done"}}},
 
     {.name = "site follow",
      .group = Group::setup,
-     .description =
-         "Makes this node of a pair follow the site that was promoted after a disaster. Run "
-         "it as root on both nodes. Their clients are disconnected; data that only they have "
-         "are kept as diverged.",
+     .description = "Makes this node follow the site that was promoted after a disaster. Run it as "
+                    "root on both nodes of the pair. Their clients are disconnected, and data that "
+                    "only they have is kept; see 'diverged list'.",
      .effect = Effect::changes,
      .place = Place::assisted,
-     .arguments = {word("host", "The promoted follower, as HOST or HOST:PORT; the port is 7402."),
+     .arguments = {word("host", "The promoted follower, as HOST[:PORT] (default port: 7402)."),
                    kCheckOnly},
      .columns = {{"done", "done"}}},
 
     {.name = "site switchover",
      .group = Group::setup,
      .description =
-         "Moves the service from that site back to the pair, without losing a message. Run it "
-         "as root on one node, which becomes the primary, then on the other one.",
+         "Moves the service from the promoted follower back to the pair. No message is lost. Run "
+         "it as root on the node that should become the primary, then on the other.",
      .effect = Effect::changes,
      .place = Place::assisted,
-     .arguments =
-         {flag("alone", "Take over although the other node of the pair does not respond."),
-          flag("handover_only",
-               "Only take over, and change no file and no service. For use without systemd."),
-          kCheckOnly},
+     .arguments = {flag("alone", "Take over even if the pair's other node does not respond."),
+                   flag("handover_only",
+                        "Only take over; change no files or services (without systemd)."),
+                   kCheckOnly},
      .columns = {{"done", "done"}}},
 
     {.name = "site handover",
@@ -198,20 +178,18 @@ constexpr Command kPairCommands[] = {
     {.name = "restart",
      .group = Group::failover,
      .description =
-         "Restarts the broker of this machine without an interruption for clients: a standby "
-         "at once, a primary after the other node has taken over. If the other node is away, "
-         "the broker is not restarted. Upgrades run this command. The exit status is 0 only "
-         "if the broker was restarted and the nodes are in sync again.",
+         "Restarts this machine's broker without downtime. A standby restarts at once, a primary "
+         "after its peer has taken over. It is refused if the peer is down. Upgrades run this "
+         "command. Exits with 0 only if the broker restarted and the pair is in sync again.",
      .effect = Effect::changes,
      .place = Place::assisted,
-     .arguments = {text("timeout",
-                        "How long to wait for the other node: 30s, 5m; 5m if it is not given.")},
+     .arguments = {text("timeout", "How long to wait for the peer, such as 30s (default: 5m).")},
      .columns = {{"done", "done"}}},
 
     {.name = "vip list",
      .group = Group::setup,
-     .description = "Lists the virtual IP addresses of the primary, with the number of client "
-                    "connections and up to 10 machines that they come from.",
+     .description = "Lists the primary's virtual IP addresses. For each it shows the number of "
+                    "connections and up to 10 client addresses.",
      .effect = Effect::reads,
      .response = Response::rows,
      .columns = {{"address", "ADDRESS"},
@@ -221,8 +199,8 @@ constexpr Command kPairCommands[] = {
     {.name = "vip add",
      .group = Group::setup,
      .description =
-         "Adds a virtual IP address on this machine, and restarts its broker as 'restart' does. "
-         "Run it as root on the standby, then on the primary: that costs one switchover.",
+         "Adds a virtual IP address on this machine. It then restarts the broker like 'restart'. "
+         "Run it as root on the standby, then on the primary; this causes one switchover.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments = {word("address",
@@ -232,47 +210,42 @@ constexpr Command kPairCommands[] = {
 
     {.name = "vip remove",
      .group = Group::setup,
-     .description =
-         "Removes a virtual IP address in the same way. It is refused while clients use the "
-         "address.",
+     .description = "Removes a virtual IP address. Run it like 'vip add'. It is refused while "
+                    "clients use the address.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments = {word("address", "One of the virtual addresses."),
-                   flag("force", "Also if clients still use it."), kCheckOnly},
+                   flag("force", "Remove it even if clients use it."), kCheckOnly},
      .columns = {{"done", "done"}}},
 
     {.name = "keepalived-config",
      .group = Group::setup,
-     .description = "Prints a keepalived.conf for this node, with every line explained, from the "
-                    "settings vip.*, node.id and replication.*.",
+     .description = "Prints a commented keepalived.conf for this node. It is based on vip.*, "
+                    "node.id and replication.*.",
      .effect = Effect::reads_sensitive,
      .place = Place::assisted,
      .arguments =
-         {text("interface",
-               "Where the clients are; otherwise the one in the network of vip.address."),
-          text("local_ip", "The address of this node on it."),
+         {text("interface", "The clients' interface (default: the one in vip.address's network)."),
+          text("local_ip", "This node's address on that interface."),
           text("peer_ip",
-               "That of the other node; otherwise that of replication.peer, if it is in the same "
-               "network."),
-          number(
-              "router_id", 255,
-              "virtual_router_id, 1 to 255, the same on both nodes and on no other pair; otherwise "
-              "that of the installed keepalived.conf, or the last byte of vip.address."),
+               "The peer's address (default: replication.peer, if it is in that network)."),
+          number("router_id", 255,
+                 "The virtual_router_id, 1 to 255: equal on both nodes, and unique to the pair "
+                 "(default: from the installed keepalived.conf, or the last byte of vip.address)."),
           kConfigFile},
      .columns = {{"config", "keepalived.conf"}}},
 
     {.name = "promote",
      .group = Group::failover,
-     .description =
-         "Makes this standby the primary and shows which data it has. It is refused while a "
-         "primary is connected, or if acknowledged messages may be missing here; the refusal "
-         "shows how far both logs go. The exit status is 0 only if this node leads.",
+     .description = "Makes this standby the primary. It is refused while a primary is connected, "
+                    "or if acknowledged messages may be missing here; the error shows both log "
+                    "positions. Exits with 0 only if this node is the primary.",
      .effect = Effect::changes,
      .place = Place::node,
      .arguments = {flag(
          "force",
-         "Lead nevertheless: what is missing here is lost, and what a primary that is still there "
-         "acknowledges is cut off its log later (see diverged list).")},
+         "Promote anyway. Messages missing here are lost. If the old primary still runs, what it "
+         "acknowledges is later cut off its log; see 'diverged list'.")},
      .columns = {{"role", "role"},
                  {"node", "node"},
                  {"term", "term", Show::count},
@@ -283,9 +256,9 @@ constexpr Command kPairCommands[] = {
     {.name = "demote",
      .group = Group::failover,
      .description =
-         "Makes this primary a standby. If the standby is in sync, it takes over first, as "
-         "with switchover. Otherwise no node leads until 'promote', and clients are "
-         "disconnected. A node with restored data discards them and follows the other one.",
+         "Makes this primary a standby. A standby that is in sync takes over first, as in "
+         "'switchover'. Otherwise clients are disconnected, and there is no primary until "
+         "'promote'. A node restored from a backup discards that data and follows its peer.",
      .effect = Effect::changes,
      .place = Place::node,
      .columns = {{"role", "role"},
@@ -295,31 +268,27 @@ constexpr Command kPairCommands[] = {
 
     {.name = "switchover",
      .group = Group::failover,
-     .description =
-         "Makes the standby the primary, without losing a message. Run it on either node. The "
-         "clients reconnect. If no standby is in sync it is refused, with the reason. If it "
-         "fails, the primary goes on.",
+     .description = "Makes the standby the primary without losing a message. Run it on either "
+                    "node. Clients reconnect. It is refused unless the standby is in sync. If it "
+                    "fails, the old primary keeps serving.",
      .effect = Effect::changes,
      .place = Place::node,
      .columns = kMoveColumns},
 
     {.name = "fence",
      .group = Group::failover,
-     .description =
-         "Switches the other node off with failover.fence_command, waits for the command, and "
-         "shows its exit code and output. The exit status is 0 only if the command succeeded. "
-         "It does not change a role; the standby takes over by its policy. While the other "
-         "node is connected and in sync, it needs --force.",
+     .description = "Powers off the other node with failover.fence_command. It shows that "
+                    "command's exit code and output, and exits with 0 only if it succeeded. Roles "
+                    "do not change; the standby takes over according to its policy.",
      .effect = Effect::changes,
      .place = Place::node,
-     .arguments = {flag("force", "Also a node that is connected and in sync.")},
+     .arguments = {flag("force", "Fence the node even if it is connected and in sync.")},
      .columns = {{"succeeded", "succeeded"}, {"outcome", "outcome"}, {"output", "output"}}},
 
     {.name = "witness show",
      .group = Group::setup,
-     .description =
-         "Shows what this node knows of the witness: its record has the primary and the nodes "
-         "that may lead.",
+     .description = "Shows the witness as this node sees it. The witness's record names the "
+                    "primary and the nodes that may take over.",
      .effect = Effect::reads,
      .place = Place::node,
      .columns = kWitnessColumns},
@@ -327,14 +296,14 @@ constexpr Command kPairCommands[] = {
     {.name = "witness add",
      .group = Group::setup,
      .description =
-         "Tests an etcd, and makes it the witness. Run it as root on the standby, then on the "
-         "primary: that costs one switchover. In between, no node takes over by itself.",
+         "Tests an etcd cluster and makes it the witness. Run it as root on the standby, then on "
+         "the primary; this causes one switchover. Automatic failover is off in between.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments = {words("url", "Each member of the etcd cluster, such as http://192.0.2.5:2379."),
                    text("user", "The user name for etcd."),
                    path("password_file", "A file with the password of that user."),
-                   path("ca", "The authority that signed the certificate of etcd, in PEM."),
+                   path("ca", "The CA certificate for etcd, in PEM."),
                    path("cert", "The client certificate of this node, in PEM."),
                    path("key", "The private key of that certificate, in PEM."), kChangeAlone,
                    kCheckOnly},
@@ -342,7 +311,8 @@ constexpr Command kPairCommands[] = {
 
     {.name = "witness remove",
      .group = Group::setup,
-     .description = "Removes the witness in the same way, also if it no longer answers.",
+     .description =
+         "Removes the witness, even if it no longer responds. Run it like 'witness add'.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments = {kChangeAlone, kCheckOnly},
@@ -359,18 +329,16 @@ constexpr Command kPairCommands[] = {
 
     {.name = "witness init",
      .group = Group::setup,
-     .description =
-         "Writes the first record of a new pair that was set up with witness.etcd. This node "
-         "will lead. Refused if there is a record.",
+     .description = "Creates the witness record for a new pair with witness.etcd. This node "
+                    "becomes the primary. It is refused if a record exists.",
      .effect = Effect::changes,
      .place = Place::node,
      .columns = kWitnessColumns},
 
     {.name = "witness repair",
      .group = Group::setup,
-     .description =
-         "Writes the record again after the witness has lost it, or after it was damaged. Run "
-         "it on the node that leads. Refused if there is a record.",
+     .description = "Recreates a lost or damaged witness record. Run it on the primary. It is "
+                    "refused if a valid record exists.",
      .effect = Effect::changes,
      .place = Place::node,
      .columns = kWitnessColumns},
@@ -378,8 +346,8 @@ constexpr Command kPairCommands[] = {
     {.name = "diverged list",
      .group = Group::failover,
      .description =
-         "Lists data that only this node had when another primary took over: the end of its "
-         "log, or all its data before a full sync. They are kept until you delete them.",
+         "Lists diverged data: what only this node had when another took over. This is the end of "
+         "its log, or all its data before a full sync. It is kept until you delete it.",
      .effect = Effect::reads,
      .place = Place::node,
      .response = Response::rows,
@@ -397,9 +365,8 @@ constexpr Command kPairCommands[] = {
 
     {.name = "diverged show",
      .group = Group::failover,
-     .description =
-         "Shows the messages of such data, and what else is in them; of a full copy only the "
-         "retained messages.",
+     .description = "Shows the messages and other changes in diverged data. For a full copy, it "
+                    "shows only the retained messages.",
      .effect = Effect::reads_sensitive,
      .place = Place::node,
      .response = Response::rows,
@@ -418,8 +385,8 @@ constexpr Command kPairCommands[] = {
     {.name = "diverged replay",
      .group = Group::failover,
      .description =
-         "Publishes the messages of such data again, in order, on this primary. Expired messages "
-         "are skipped. If the file is on the other node, copy it to data.dir/diverged here first.",
+         "Republishes the messages in diverged data, in order. Expired ones are skipped. Run it on "
+         "the primary; if the file is on the other node, first copy it to data.dir/diverged.",
      .effect = Effect::changes,
      .place = Place::node,
      .response = Response::live,
@@ -431,7 +398,7 @@ constexpr Command kPairCommands[] = {
 
     {.name = "diverged delete",
      .group = Group::failover,
-     .description = "Deletes such data.",
+     .description = "Deletes diverged data.",
      .effect = Effect::changes,
      .place = Place::node,
      .arguments = {kTailName},

@@ -7,9 +7,9 @@ namespace {
 constexpr std::string_view kConfigSources[] = {"backup", "current"};
 
 constexpr CommandArgument kImportReplace =
-    flag("replace", "Sessions and wills of clients that are away make room for those of the file.");
+    flag("replace", "Replace the sessions and wills of offline clients.");
 constexpr CommandArgument kImportDryRun =
-    flag("dry_run", "Only read and check; nothing is written and no broker is asked.");
+    flag("dry_run", "Only validate the input; do not contact a broker or write anything.");
 
 constexpr Columns kBackupColumns = {{"file", "file"},
                                     {"bytes", "size", Show::bytes},
@@ -33,15 +33,14 @@ constexpr Command kStoreCommands[] = {
     {.name = "store info",
      .group = Group::data,
      .description =
-         "Shows the size of log and tables, the records in the log, and the free space on the "
-         "disk.",
+         "Shows the size of the write-ahead log and the tables, and the free disk space.",
      .effect = Effect::reads,
      .place = Place::either,
-     .arguments = {path("data_dir", "Look into this data.dir, which no broker uses.")},
+     .arguments = {path("data_dir", "Inspect this data.dir of a stopped broker.")},
      .columns = {{"first_lsn", "first record of the log", Show::count},
                  {"last_lsn", "last record of the log", Show::count},
                  {"log_bytes", "log", Show::bytes},
-                 {"tables_at", "tables stand at record", Show::count},
+                 {"tables_at", "tables current to record", Show::count},
                  {"tables.sessions.rows", "sessions, about", Show::count},
                  {"tables.sessions.bytes", "-", Show::bytes},
                  {"tables.subscriptions.rows", "subscriptions, about", Show::count},
@@ -56,26 +55,25 @@ constexpr Command kStoreCommands[] = {
                  {"tables.wills.bytes", "-", Show::bytes},
                  {"store_bytes", "on the disk", Show::bytes},
                  {"disk_free_bytes", "free on the disk", Show::bytes},
-                 {"disk_low", "disk too full for more"},
+                 {"disk_low", "disk space low"},
                  {"memory.bodies", "messages in the broker", Show::count},
-                 {"memory.bodies_bytes", "of them in memory", Show::bytes},
+                 {"memory.bodies_bytes", "- in memory", Show::bytes},
                  {"archived", "archived up to record", Show::count}}},
 
     {.name = "store verify",
      .group = Group::data,
      .description =
-         "Checks the store in the data.dir of a broker that is not running: every checksum, "
-         "every record and the resulting state. It changes no data. It lists damaged data; "
-         "the exit status is then 1.",
+         "Checks the store of a stopped broker without changing it. It verifies every checksum, "
+         "every record and the resulting state. If it finds damage, it lists it and exits with 1.",
      .effect = Effect::reads_sensitive,
      .place = Place::offline,
-     .arguments = {required(path("data_dir", "The data.dir."))},
+     .arguments = {required(path("data_dir", "The data.dir of the stopped broker."))},
      .columns = {{"valid", "valid"},
                  {"first_lsn", "first record of the log", Show::count},
                  {"position", "last record of the log", Show::count},
-                 {"tables_at", "tables stand at record", Show::count},
+                 {"tables_at", "tables current to record", Show::count},
                  {"records", "records", Show::count},
-                 {"replayed", "records behind the tables", Show::count},
+                 {"replayed", "records replayed", Show::count},
                  {"rows.sessions", "rows of sessions", Show::count},
                  {"rows.subscriptions", "rows of subscriptions", Show::count},
                  {"rows.messages", "rows of messages", Show::count},
@@ -101,27 +99,24 @@ constexpr Command kStoreCommands[] = {
     {.name = "backup schedule",
      .group = Group::data,
      .description =
-         "Makes a backup of this machine now and every night. Old backups are deleted only after a "
-         "success. 'problems' shows a night that failed or was missed. Run it on both nodes.",
+         "Backs up this machine now and every night. Old backups are deleted only after a "
+         "successful one. 'problems' reports a failed or missed backup. Run it on both nodes.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments =
          {optional(path_word(
               "directory",
-              "An existing directory, best on another machine. Without it the schedule is shown.")),
-          text("keep",
-               "The numbers of days, weeks and months to keep, as in 7d,4w,12m. The default is "
-               "7d,4w."),
-          flag("off", "Remove the schedule. The backups stay.")},
+              "An existing directory, ideally on another machine. Omit it to show the schedule.")),
+          text("keep", "Days, weeks and months to keep, such as 7d,4w,12m (default: 7d,4w)."),
+          flag("off", "Remove the schedule, but keep the backups.")},
      .columns = {{"directory", "nightly backups in"}, {"keep", "kept"}}},
 
     {.name = "backup restore",
      .group = Group::data,
      .description =
-         "Restores the messages and the configuration of this machine, and starts the broker. "
-         "With --archive it rolls forward to any later moment. If something is wrong, nothing "
-         "is changed. In a pair the node then waits: 'promote --force' takes both nodes back "
-         "to the backup, 'demote' discards it.",
+         "Restores this machine's data and configuration, and starts the broker. With --archive it "
+         "rolls forward to a later time. On an error, nothing is changed. In a pair the node then "
+         "waits: 'promote --force' takes both nodes back to the backup, and 'demote' discards it.",
      .effect = Effect::changes,
      .place = Place::offline,
      .arguments = {path_word("file", "The backup: a tar file, or a directory with backup.json."),
@@ -133,13 +128,12 @@ constexpr Command kStoreCommands[] = {
                         "is started."),
                    path("archive", "Roll forward with the records in this store.archive_dir."),
                    text("until",
-                        "With --archive: up to this time, as 2026-11-21T10:00:00Z or in "
-                        "milliseconds since 1970; without it as far as the archive goes."),
-                   number(
-                       "timeline", 1'000'000,
-                       "With --archive: follow this timeline. By default the restore chooses the "
-                       "one that was in use at --until, or the newest that continues the backup."),
-                   flag("replace", "Move a store that is there to the quarantine in data.dir.")},
+                        "With --archive: stop at this time, such as 2026-11-21T10:00:00Z or "
+                        "milliseconds since 1970 (default: the end of the archive)."),
+                   number("timeline", 1'000'000,
+                          "With --archive: follow this timeline (default: the one in use at "
+                          "--until, or the newest that continues the backup)."),
+                   flag("replace", "Move an existing store to data.dir/quarantine.")},
      .columns = {{"position", "last record", Show::count},
                  {"last_at", "of", Show::time},
                  {"backup.created_at", "backup of", Show::time},
@@ -170,16 +164,16 @@ constexpr Command kStoreCommands[] = {
 
     {.name = "export",
      .group = Group::data,
-     .description =
-         "Writes sessions, subscriptions, queued and in-flight messages, retained messages "
-         "and wills as lines of JSON. The broker keeps running. Messages that are delivered "
-         "before their lines are written are not in the export.",
+     .description = "Exports sessions, subscriptions, messages and wills as JSON lines. This "
+                    "includes queued, in-flight and retained messages. The broker keeps running, "
+                    "so messages that it delivers meanwhile may be missing.",
      .effect = Effect::reads_sensitive,
      .response = Response::rows,
-     .arguments = {local(text("file", "Write to this file and not to the standard output.")),
+     .arguments = {local(text("file", "Write to this file instead of standard output.")),
                    text("client", "Only the session and the will of this client."),
                    flag("retained_only", "Only retained messages."),
-                   flag("sessions_only", "Only sessions, with what hangs on them, and wills.")},
+                   flag("sessions_only",
+                        "Only sessions, their subscriptions and queues, and wills.")},
      .columns = {{"type", "TYPE"},
                  {"client", "CLIENT"},
                  {"id", "ID"},
@@ -189,38 +183,32 @@ constexpr Command kStoreCommands[] = {
 
     {.name = "import",
      .group = Group::data,
-     .description =
-         "Imports the lines of an export into a running broker. Lines that cannot be imported "
-         "are listed with the reason, and the exit status is 1. All lines of a client that is "
-         "connected, or has a session already, are refused.",
+     .description = "Imports an export into a running broker. If lines cannot be imported, it "
+                    "lists them with the reason and exits with 1. Clients that are connected or "
+                    "already have a session are refused.",
      .effect = Effect::changes,
      .place = Place::assisted,
-     .arguments = {word("file", "The file; - is the standard input."), kImportReplace,
+     .arguments = {word("file", "The file, or - for standard input."), kImportReplace,
                    kImportDryRun},
      .columns = kImportColumns},
 
     {.name = "import mosquitto",
      .group = Group::data,
      .description =
-         "Moves from Mosquitto 2 to this broker: translates its configuration, lists options "
-         "without an equivalent, and imports sessions, subscriptions, queues, retained "
-         "messages and wills from its database. Stop Mosquitto before the import, and start "
-         "the broker after it. If the broker is running already, connected clients get their "
-         "waiting messages, too.",
+         "Migrates from Mosquitto 2. It translates the configuration, lists options without an "
+         "equivalent, and imports sessions, subscriptions, queues, retained messages and wills. "
+         "Stop Mosquitto first, and start the broker afterwards. If the broker is already running, "
+         "connected clients also get their queued messages.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments = {text("conf",
-                        "The mosquitto.conf; without --conf and --db that of /etc/mosquitto, and "
-                        "--out is /etc/tandemq/conf.d/60-mosquitto.conf."),
-                   text("db",
-                        "The mosquitto.db or mosquitto.sqlite3; without it the one that the "
-                        "configuration names."),
-                   text("out",
-                        "Write the configuration to this new file; without it it is printed."),
+                        "The mosquitto.conf. Without --conf and --db, the one in /etc/mosquitto is "
+                        "used, and --out is /etc/tandemq/conf.d/60-mosquitto.conf."),
+                   text("db", "The mosquitto.db or mosquitto.sqlite3 (default: as configured)."),
+                   text("out", "Write the configuration to this new file instead of printing it."),
                    path("config",
-                        "Import into the data.dir of this configuration, whose broker does not "
-                        "run. Without it, a running broker gets the data, or else the data.dir of "
-                        "/etc/tandemq/tandemq.conf."),
+                        "Import into the data.dir of this stopped broker (default: a running "
+                        "broker, or else the data.dir in /etc/tandemq/tandemq.conf)."),
                    flag("no_db", "Only translate the configuration."), kImportReplace,
                    kImportDryRun},
      .columns = kImportColumns},
@@ -229,16 +217,13 @@ constexpr Command kStoreCommands[] = {
      .group = Group::internal,
      .description = "Used by 'import' to send a part of a file: 1,000 lines or 1 MB at a time.",
      .effect = Effect::changes,
-     .arguments =
-         {word("lines",
-               "At most 1,000 lines of an export, each with a line feed between it and the next."),
-          number(
-              "import", UINT32_MAX,
-              "The import that these lines go on with, as the answer to its first lines named it."),
-          flag("last", "No lines follow."), kImportReplace,
-          flag("merge",
-               "Sessions that exist already get the subscriptions and messages that they lack, "
-               "also while their clients are connected.")},
+     .arguments = {word("lines", "Up to 1,000 lines of an export, separated by line feeds."),
+                   number("import", UINT32_MAX,
+                          "The import to continue, as the first response numbered it."),
+                   flag("last", "No lines follow."), kImportReplace,
+                   flag("merge",
+                        "Add missing subscriptions and messages to existing sessions, even of "
+                        "connected clients.")},
      .columns = kImportColumns},
 };
 

@@ -39,7 +39,7 @@ class Reply {
       if (result.wait_for(kCorePollInterval) == std::future_status::ready) return result.get();
       if (core.stopped()) return failure("The broker is stopping, or restarting with a new role.");
     }
-    return failure("The broker does not answer in time; a change may still happen.");
+    return failure("The broker does not respond in time; a change may still happen.");
   }
 
  private:

@@ -122,7 +122,7 @@ class BridgeTest {
       return true;
     add_standby_steps(rows, waited == std::future_status::ready
                                 ? standby_.get()
-                                : Result<Json>(failure("it does not answer in time")));
+                                : Result<Json>(failure("it does not respond in time")));
     if (!failed_.empty()) rows.push_back(Json{{"error", failed_}});
     return false;
   }

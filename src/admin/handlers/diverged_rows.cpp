@@ -96,7 +96,7 @@ Json describe(const Discarded& m) {
   return row_of_type("discarded", fmt::format("delivery {}", m.sequence));
 }
 Json describe(const IncomingAccepted& m) {
-  return row_of_type("QoS 2 taken", packet_id_text(m.packet_id));
+  return row_of_type("QoS 2 accepted", packet_id_text(m.packet_id));
 }
 Json describe(const IncomingReleased& m) {
   return row_of_type("QoS 2 released", packet_id_text(m.packet_id));
@@ -112,7 +112,7 @@ Json describe(const RetainedCleared& m) {
   return row;
 }
 Json describe(const RetainedProgress& m) {
-  Json row = row_of_type(m.done ? "retained messages sent" : "retained messages owed");
+  Json row = row_of_type(m.done ? "retained messages sent" : "retained messages pending");
   row["topic"] = m.filter;
   if (!m.from.empty()) row["detail"] = "from " + m.from;
   return row;
@@ -130,15 +130,15 @@ Json describe(const WillScheduled& m) {
   return row;
 }
 Json describe(const WillCleared& m) {
-  Json row = row_of_type("will published or gone");
+  Json row = row_of_type("will published or deleted");
   row["client"] = m.client_id;
   return row;
 }
 Json describe(const TermStart& m) {
-  return row_of_type("term begun", fmt::format("term {}", m.term.counter));
+  return row_of_type("term started", fmt::format("term {}", m.term.counter));
 }
 Json describe(const SiteMessageAccepted&) {
-  return row_of_type("message of another site taken");
+  return row_of_type("message from another site accepted");
 }
 Json describe(const BridgeSet& m) {
   return row_of_type(m.settings.empty() ? "bridge removed" : "bridge set", m.name);

@@ -364,7 +364,7 @@ Result<std::vector<Json>> explain_for_topic(const AdminContext& admin, const Exp
     add_note(fmt::format("These subscriptions were refused: {}.", listed(*denied)));
   if (!subscribed->near.empty())
     add_note(fmt::format("These subscriptions nearly match: {}.", listed(subscribed->near)));
-  if (!subscribed->whole) add_note("Only a part of the subscriptions was looked at.");
+  if (!subscribed->whole) add_note("Only some of the subscriptions were checked.");
   return lines;
 }
 

@@ -42,11 +42,11 @@ Result<Json> verify(const AdminContext& admin, const Json&) {
         ask(admin.runner, [&admin](Primary&, Instant) { return admin.runner.feed().comparison(); });
     if (!seen) return tl::unexpected(seen.error());
     if (seen->phase() == Comparison::Phase::broken)
-      return failure("The comparison came to no end: {}.", seen->why());
+      return failure("The comparison did not finish: {}.", seen->why());
     if (seen->phase() != Comparison::Phase::under_way) return to_json(*seen);
     std::this_thread::sleep_for(kVerifyPollInterval);
   }
-  return failure("The comparison takes longer than 25 s; it goes on. Ask again later.");
+  return failure("The comparison is still running after 25 s. Try again later.");
 }
 
 // Calls `request` on the core thread with the PairRequests and a Reply, and waits for that reply.

@@ -24,7 +24,7 @@ namespace {
 
 Result<Json> show_store(const AdminContext& admin, const Json& arguments) {
   if (arguments.contains("data_dir"))
-    return failure("The broker knows its own store only; tandemqctl looks into another data_dir.");
+    return failure("The broker reports only its own store; tandemqctl reads another data_dir.");
   struct Seen {
     std::uint64_t bodies = 0;
     std::uint64_t bodies_bytes = 0;

@@ -28,9 +28,8 @@ Result<int> AdminSocket::listen() {
   return failure(
       "admin.socket: {}.{}", opened.error().text,
       lacks_directory(path_)
-          ? " The directory of the socket does not exist. The service of the package "
-            "makes /run/tandemq; without it create the directory, or set admin.socket to "
-            "another path."
+          ? " The directory of the socket does not exist. The packaged service creates "
+            "/run/tandemq; otherwise create the directory, or set admin.socket to another path."
           : "");
 }
 

@@ -204,7 +204,7 @@ void ConsoleRequest::run_command(httplib::Response& response) {
     const std::string name(command.name);
     if (!is_on_console(command)) return failure("Run 'tandemqctl {}' on the node instead.", name);
     if (!session_.may_change && command.effect != Command::Effect::reads)
-      return failure("This session may only look, and '{}' needs an operator.", name);
+      return failure("This session is read-only, and '{}' needs an operator.", name);
     return {};
   };
   rights.is_still_valid = [this] {

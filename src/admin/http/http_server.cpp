@@ -131,7 +131,7 @@ void HttpServer::Http::route(const IncomingRequest& request, httplib::Response& 
     return refuse(
         response, 403,
         fmt::format(
-            "Without admin.http_token_file this is for 'localhost' or an address, not for '{}'.",
+            "Without admin.http_token_file the host must be 'localhost' or an address, not '{}'.",
             host));
   if (!token.empty() && !path.starts_with("/health/") && !is_token(request.bearer, token)) {
     response.set_header("WWW-Authenticate", "Bearer");
@@ -176,7 +176,7 @@ Result<void> HttpServer::open() {
   if (!listening) {
     const std::string what =
         errno == EADDRINUSE ? "in use by another process; stop that one ('ss -ltnp' shows it), or"
-                            : fmt::format("not to be had ({});", std::strerror(errno));
+                            : fmt::format("not available ({});", std::strerror(errno));
     return failure("admin.http: {} is {} choose another port in 'admin.http', or none at all",
                    config_.address, what);
   }

@@ -24,8 +24,7 @@ Result<void> set_socket_group(const std::string& socket_path, const std::string&
         socket_path);
   if (::chown(socket_path.c_str(), static_cast<uid_t>(-1), found->gr_gid) == 0) return {};
   return failure(
-      "admin.group = '{}': {} cannot be given to it: {}; the user of the broker has to be in this "
-      "group",
+      "admin.group = '{}': {} cannot be given to it: {}; the broker's user must be in this group",
       group, socket_path, std::strerror(errno));
 }
 

@@ -39,8 +39,8 @@ Result<void> AuditLog::open() {
   if (!active()) return {};
   if (config_.destination.starts_with('/') && !open_file())
     return failure(
-        "audit.destination = {} cannot be opened: {}; it has to be a file that this user may "
-        "write, in a directory that is there",
+        "audit.destination = {} cannot be opened: {}; its directory must exist, and this user must "
+        "be able to write the file",
         config_.destination, errno_words());
   worker_.start("audit");
   put_entry(Mark{"audit_started", callbacks_.now()});
@@ -150,7 +150,7 @@ void AuditLog::write_journal(const Json& fields) {
     return;
   }
   unwritten_ += fields.value("lost", std::uint64_t{0});
-  lose(1, "the journal does not take it: " + std::string(std::strerror(-error)));
+  lose(1, "the journal rejects it: " + std::string(std::strerror(-error)));
 }
 
 // Said once, and again when it has worked in between.

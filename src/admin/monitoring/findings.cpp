@@ -37,11 +37,11 @@ void add_rows(const Json& report, const std::string& node, std::vector<Json>& ro
     rows.push_back(std::move(row));
   }
   if (findings.empty())
-    rows.push_back({{"node", text_of(report, "node")},
-                    {"state", "ok"},
-                    {"finding", fmt::format("All {} checks are in order.",
-                                            report.value("checks", std::size_t{0}))},
-                    {"checked_at", report["checked_at"]}});
+    rows.push_back(
+        {{"node", text_of(report, "node")},
+         {"state", "ok"},
+         {"finding", fmt::format("All {} checks passed.", report.value("checks", std::size_t{0}))},
+         {"checked_at", report["checked_at"]}});
 }
 
 }  // namespace

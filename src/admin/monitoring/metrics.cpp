@@ -71,23 +71,23 @@ class MetricsPage {
 };
 
 void add_node(MetricsPage& page, const NodeStats& node) {
-  page.info("node_info", "Always 1; the labels say which node this is and how it is set up.",
+  page.info("node_info", "Always 1; the labels identify the node and its setup.",
             {{"version", node.version},
              {"node", node.node_id},
              {"cluster", node.cluster_id},
              {"mode", node.mode},
              {"policy", node.policy}});
-  page.gauge("core_up", "1 if the core thread answers, 0 if it does not.", node.core ? 1 : 0);
-  page.gauge("resident_memory_bytes", "Memory of the process that is in use.",
+  page.gauge("core_up", "1 if the core thread responds, otherwise 0.", node.core ? 1 : 0);
+  page.gauge("resident_memory_bytes", "Resident memory of the process.",
              static_cast<double>(node.resident_bytes));
-  page.gauge("disk_free_bytes", "What is free on the disk of data.dir.",
+  page.gauge("disk_free_bytes", "Free space on the disk of data.dir.",
              static_cast<double>(node.disk_free_bytes));
-  page.gauge("disk_low_bytes", "Free bytes below which nothing new is taken (store.low_bytes).",
+  page.gauge("disk_low_bytes", "Free space below which new messages are refused (store.low_bytes).",
              static_cast<double>(node.disk_low_bytes));
 }
 
 void add_role(MetricsPage& page, const CoreStats& core) {
-  constexpr const char* kRole = "1 at the role that this node has, 0 at the other one.";
+  constexpr const char* kRole = "1 for this node's role, 0 for the other role.";
   page.gauge("role", kRole, core.leads ? 1 : 0, {"role", "primary"});
   page.gauge("role", kRole, core.leads ? 0 : 1, {"role", "standby"});
   page.gauge("term", "The newest term that this node knows of; each new primary begins one.",
@@ -96,9 +96,8 @@ void add_role(MetricsPage& page, const CoreStats& core) {
              static_cast<double>(core.lsn));
   page.gauge("disk_stalled_seconds", "How long the disk has been stalled; 0 while it responds.",
              to_seconds(core.disk_stalled_for));
-  page.counter("role_changes_total", "Changes of this node's role since its process has started.",
-               core.role_changes);
-  page.counter("failovers_total", "Times that this node has begun to lead since then.",
+  page.counter("role_changes_total", "Role changes since the process started.", core.role_changes);
+  page.counter("failovers_total", "Times this node became the primary since the process started.",
                core.failovers);
   page.counter("heartbeat_near_misses_total",
                "Times that the primary was silent for half of heartbeat.timeout_ms or longer, but "
@@ -127,7 +126,7 @@ void add_peer(MetricsPage& page, const PeerStats& peer) {
              "after a promotion.",
              peer.standby_ready ? 1 : 0);
   page.gauge("different_settings",
-             "Settings, and files that they name, that should be alike on both nodes and are not.",
+             "Settings and files that should be equal on both nodes but differ.",
              static_cast<double>(peer.different_settings));
   page.gauge("replication_lag_records", "Records that the standby lacks, as far as is known.",
              static_cast<double>(peer.lag_records));
@@ -146,21 +145,22 @@ void add_peer(MetricsPage& page, const PeerStats& peer) {
                peer.second_path_age ? to_seconds(*peer.second_path_age)
                                     : std::numeric_limits<double>::infinity());
   if (peer.gateway_up)
-    page.gauge("gateway_up", "1 while one of failover.gateway answers.", *peer.gateway_up ? 1 : 0);
+    page.gauge("gateway_up", "1 while an address in failover.gateway responds.",
+               *peer.gateway_up ? 1 : 0);
   if (peer.witness_up)
-    page.gauge("witness_up", "1 while the witness answers, and its record is of use.",
+    page.gauge("witness_up", "1 while the witness responds and its record is usable.",
                *peer.witness_up ? 1 : 0);
   if (peer.witness_writable)
     page.gauge("witness_writable", "1 as long as the witness has not refused a write.",
                *peer.witness_writable ? 1 : 0);
   if (peer.witness_age)
-    page.gauge("witness_age_seconds", "How long ago the witness has answered.",
+    page.gauge("witness_age_seconds", "Time since the witness last responded.",
                to_seconds(*peer.witness_age));
 }
 
 void add_net(MetricsPage& page, const NetStats& net) {
   page.gauge("net_threads_in_use",
-             "Network threads that serve connections now. At a low load the core thread does.",
+             "Network threads in use. At low load the core thread does their work.",
              net.threads_in_use);
   for (std::size_t i = 0; i < kNetEvents; ++i) {
     const NetMetric& metric = net_metrics()[i];
@@ -169,7 +169,7 @@ void add_net(MetricsPage& page, const NetStats& net) {
   }
   for (const CertificateStats& certificate : net.certificates)
     page.gauge("tls_certificate_expires_seconds",
-               "How long the certificate of a listener is still valid; less than 0: it is not.",
+               "Time until a listener's certificate expires; negative once it has.",
                to_seconds(certificate.expires_in), {"listener", certificate.listener});
 }
 
@@ -178,25 +178,24 @@ void add_state(MetricsPage& page, const StatusReport& broker) {
     page.gauge(name, help, static_cast<double>(value));
   };
   page.gauge("uptime_seconds", "How long this node has been serving.", to_seconds(broker.uptime));
-  gauge("connections", "Connections of clients.", broker.connections);
+  gauge("connections", "Client connections.", broker.connections);
   gauge("connections_max", "Clients that can be connected at the same time.",
         broker.connections_max);
-  gauge("sessions", "Sessions, with those whose client is away.", broker.sessions);
+  gauge("sessions", "Sessions, including those of offline clients.", broker.sessions);
   gauge("subscriptions", "Subscriptions of all sessions.", broker.subscriptions);
   gauge("filters", "Distinct topic filters of all subscriptions.", broker.filters);
   gauge("subscription_bytes", "Memory of all subscriptions.", broker.subscription_bytes);
-  gauge("queued_messages", "Deliveries that wait for a client.", broker.queued_count);
+  gauge("queued_messages", "Messages queued for clients.", broker.queued_count);
   gauge("deepest_queue_messages", "Messages in the deepest queue of all sessions.",
         broker.deepest_queue);
   gauge("inflight_messages", "Deliveries that were sent and not acknowledged.",
         broker.inflight_count);
-  gauge("stored_messages", "Messages of which the log still holds the payload.",
-        broker.messages_stored);
+  gauge("stored_messages", "Messages whose payload is still stored.", broker.messages_stored);
   gauge("retained_messages", "Retained messages.", broker.retained_count);
   gauge("retained_bytes", "Bytes of the retained messages.", broker.retained_bytes);
-  gauge("wills", "Wills that have been left with the broker.", broker.wills);
+  gauge("wills", "Registered wills.", broker.wills);
   for (std::size_t i = 0; i < broker.queue_levels.size(); ++i)
-    page.gauge("filling_queues", "Sessions whose queue is at least so full, in percent.",
+    page.gauge("filling_queues", "Sessions whose queue is at least this many percent full.",
                static_cast<double>(broker.queue_levels[i]),
                {"percent", std::to_string(QueueLevels::kPercent[i])});
   gauge("blocked_publishers", "Publishers that wait for room in a full queue.",
@@ -220,13 +219,10 @@ void add_messages(MetricsPage& page, const StatusReport& broker) {
   page.counter("sent_bytes_total", "Payload of the PUBLISH packets to clients.",
                counters.bytes_sent);
   for (std::size_t i = 0; i < kCommitLevels; ++i)
-    page.counter("messages_acknowledged_total",
-                 "QoS 1 and 2 messages that were acknowledged to their publishers, by what that "
-                 "waited for.",
-                 counters.acknowledged[i],
-                 {"level", std::string(name(static_cast<CommitLevel>(i)))});
-  page.counter("messages_duplicate_total",
-               "Messages that bridges have brought, and this broker had already.",
+    page.counter(
+        "messages_acknowledged_total", "QoS 1 and 2 messages acknowledged to publishers, by level.",
+        counters.acknowledged[i], {"level", std::string(name(static_cast<CommitLevel>(i)))});
+  page.counter("messages_duplicate_total", "Duplicate messages received over bridges.",
                counters.messages_repeated);
   for (std::size_t i = 0; i < broker.drops.size(); ++i)
     page.counter("messages_dropped_total", "Messages that were not delivered, by reason.",
@@ -234,18 +230,16 @@ void add_messages(MetricsPage& page, const StatusReport& broker) {
 }
 
 void add_events(MetricsPage& page, const Counters& counters) {
-  page.counter("packets_received_total", "Packets of MQTT from clients.",
-               counters.packets_received);
-  page.counter("connections_opened_total", "Connections of TCP that were accepted.",
+  page.counter("packets_received_total", "MQTT packets from clients.", counters.packets_received);
+  page.counter("connections_opened_total", "TCP connections accepted.",
                counters.connections_opened);
   page.counter("connections_accepted_total", "Clients that were accepted.",
                counters.connections_accepted);
-  page.counter("connections_refused_total",
-               "Connections that were refused, or on which no CONNECT came.",
+  page.counter("connections_refused_total", "Connections that were refused or sent no CONNECT.",
                counters.connections_refused);
   page.counter("logins_failed_total", "Logins with a wrong password, token or proof.",
                counters.logins_failed);
-  page.counter("logins_repeated_total", "Of these, wrong ones that had been tried before.",
+  page.counter("logins_repeated_total", "Failed logins that repeated an earlier attempt.",
                counters.logins_repeated);
   page.counter("logins_throttled_total",
                "Logins refused without a check, after too many wrong guesses from the address.",
@@ -253,20 +247,18 @@ void add_events(MetricsPage& page, const Counters& counters) {
   page.counter("logins_busy_total", "Logins that could not be checked in time.",
                counters.logins_busy);
   page.counter("logins_checked_total",
-               "Logins whose password was hashed, whose token was verified, or about which "
-               "auth.http_url was asked.",
+               "Logins checked by a password hash, a token or auth.http_url.",
                counters.logins_checked);
-  page.counter("logins_cached_total", "Right passwords that needed no hash.",
+  page.counter("logins_cached_total", "Logins accepted from the cache, without a hash.",
                counters.logins_remembered);
   page.counter("session_takeovers_total",
-               "Connections that ended because their client connected once more.",
-               counters.takeovers);
+               "Connections replaced by a new one with the same client id.", counters.takeovers);
   page.counter("sessions_expired_total", "Sessions that have expired.", counters.sessions_expired);
-  page.counter("protocol_errors_total", "Connections that ended because a client broke a rule.",
+  page.counter("protocol_errors_total", "Connections closed for a protocol error.",
                counters.protocol_errors);
   page.counter("publisher_blocks_total", "Times that a publisher had to wait for a full queue.",
                counters.publishers_blocked);
-  page.counter("batches_total", "Batches of events that the core thread has worked through.",
+  page.counter("batches_total", "Batches of events that the core thread processed.",
                counters.batches);
   page.counter("table_rows_total", "Rows that were written to the tables or deleted there.",
                counters.table_rows);
@@ -275,17 +267,17 @@ void add_events(MetricsPage& page, const Counters& counters) {
 void add_limits(MetricsPage& page, const StatusReport& broker) {
   page.gauge("logins_waiting", "Logins that wait for a check.",
              static_cast<double>(broker.logins_waiting));
-  page.gauge("login_wait_seconds", "How long the first of them has waited.",
+  page.gauge("login_wait_seconds", "How long the oldest waiting login has waited.",
              to_seconds(broker.login_wait));
   for (std::size_t i = 0; i < kLimits; ++i)
     page.counter("limit_hits_total", "Times that a limit was reached, by the limit.",
                  broker.limit_hits[i], {"limit", std::string(name(static_cast<Limit>(i)))});
   for (std::size_t i = 0; i < kProblemKinds; ++i)
-    page.gauge("problems", "Problems that go on, by their kind: see 'tandemqctl problems'.",
+    page.gauge("problems", "Open problems, by kind; see 'tandemqctl problems'.",
                static_cast<double>(broker.problems[i]),
                {"kind", std::string(rule_of(static_cast<ProblemKind>(i)).name)});
   for (std::size_t i = 0; i < kProblemKinds; ++i)
-    page.counter("problems_seen_total", "Times that such a problem was seen, by its kind.",
+    page.counter("problems_seen_total", "Occurrences of problems, by kind.",
                  broker.problems_seen[i],
                  {"kind", std::string(rule_of(static_cast<ProblemKind>(i)).name)});
   page.gauge("memory_max_bytes", "The memory limit of the process (memory.max_bytes).",
@@ -294,7 +286,7 @@ void add_limits(MetricsPage& page, const StatusReport& broker) {
              "0: none; 1: the broker does not read from the clients that publish most; 2: new "
              "clients are refused, too.",
              static_cast<double>(broker.pressure));
-  page.gauge("paused_publishers", "Publishers that are not read from for lack of memory.",
+  page.gauge("paused_publishers", "Publishers paused for lack of memory.",
              static_cast<double>(broker.publishers_held));
 }
 
@@ -303,8 +295,9 @@ void add_followers(MetricsPage& page, const FollowersStats& followers) {
              static_cast<double>(followers.connected));
   page.gauge("follower_lag_records", "Committed records that a follower at another site lacks.",
              static_cast<double>(followers.lag_records));
-  page.gauge("follower_lag_bytes", "About their bytes.", static_cast<double>(followers.lag_bytes));
-  page.gauge("follower_lag_seconds", "The age of the oldest of them.",
+  page.gauge("follower_lag_bytes", "Approximate size of the records that a follower lacks.",
+             static_cast<double>(followers.lag_bytes));
+  page.gauge("follower_lag_seconds", "Age of the oldest record that a follower lacks.",
              to_seconds(followers.lag_time));
 }
 
@@ -366,7 +359,7 @@ void add_bridges(MetricsPage& page, const std::vector<BridgeReport>& bridges) {
                static_cast<double>(one.queued), std::move(label));
   });
   each([&](const BridgeReport& one, Label label) {
-    page.gauge("bridge_queued_bytes", "Their bytes, without those in flight.",
+    page.gauge("bridge_queued_bytes", "Bytes queued for a bridge, excluding those in flight.",
                static_cast<double>(one.queued_bytes), std::move(label));
   });
   each([&](const BridgeReport& one, Label label) {
@@ -378,8 +371,7 @@ void add_bridges(MetricsPage& page, const std::vector<BridgeReport>& bridges) {
                  one.status.counts.received, std::move(label));
   });
   each([&](const BridgeReport& one, Label label) {
-    page.counter("bridge_duplicates_total",
-                 "Of these, messages that had come by another path, or were from here.",
+    page.counter("bridge_duplicates_total", "Duplicate or looped messages that a bridge received.",
                  one.duplicates, std::move(label));
   });
   each([&](const BridgeReport& one, Label label) {
@@ -397,10 +389,10 @@ void add_bridges(MetricsPage& page, const std::vector<BridgeReport>& bridges) {
                  one.status.sessions_lost, std::move(label));
   });
   each([&](const BridgeReport& one, Label label) {
-    page.counter("bridge_dropped_total",
-                 "Messages of a bridge that were dropped: of QoS 0 because the other site was too "
-                 "slow, and those from it that this broker does not take.",
-                 one.status.counts.dropped, std::move(label));
+    page.counter(
+        "bridge_dropped_total",
+        "Messages that a bridge dropped: QoS 0 for a slow site, or incoming ones refused here.",
+        one.status.counts.dropped, std::move(label));
   });
   each([&](const BridgeReport& one, Label label) {
     page.counter("bridge_connects_total", "Connections to the other site of a bridge.",
@@ -417,12 +409,11 @@ std::string metrics_text(const NodeStats& node, const CommitTimings& timings) {
   if (node.core && node.core->followers) add_followers(page, *node.core->followers);
   if (node.core) add_net(page, node.core->net);
   add_bridges(page, node.bridges);
-  page.histogram("commit_duration_seconds",
-                 "How long answers waited for their record to be committed.", timings.commit_ns,
-                 kNs);
-  page.histogram("fsync_duration_seconds", "How long it took to force the log to the disk.",
+  page.histogram("commit_duration_seconds", "How long responses waited for their commit.",
+                 timings.commit_ns, kNs);
+  page.histogram("fsync_duration_seconds", "Duration of each fsync of the write-ahead log.",
                  timings.fsync_ns, kNs);
-  page.histogram("fsync_records", "Records that were forced to the disk at once.",
+  page.histogram("fsync_records", "Records per fsync of the write-ahead log.",
                  timings.group_records, 1);
   page.histogram("core_long_step_seconds", "CPU time of long steps of the core thread.",
                  timings.long_step_ns, kNs);

@@ -173,8 +173,8 @@ TEST_CASE("a file that cannot be opened stops the start with its key and name") 
   const auto opened = audit_to(path, warnings)->open();
   REQUIRE_FALSE(opened);
   CHECK(opened.error().text == "audit.destination = " + path +
-                                   " cannot be opened: No such file or directory; it has to be a "
-                                   "file that this user may write, in a directory that is there");
+                                   " cannot be opened: No such file or directory; its directory "
+                                   "must exist, and this user must be able to write the file");
 }
 
 TEST_CASE("with none nothing is kept") {

@@ -44,7 +44,7 @@ TEST_CASE("a machine in order has one row, and one that was not checked says how
   const auto lines = summary_of(findings);
   REQUIRE(lines.size() == 2);
   CHECK(lines[0].starts_with("the other node not checked: "));
-  CHECK(lines[1] == "a ok: All 1 checks are in order.");
+  CHECK(lines[1] == "a ok: All 1 checks passed.");
 }
 
 TEST_CASE("what is not a list of findings is refused, and the last ones stay") {

@@ -75,7 +75,7 @@ def test_a_link_slower_than_the_load_delays_acknowledgements_at_most_so_long(pai
         proxy.to["b"].bytes_per_s = 0
         one.await_sync()
     # Both nodes have this timeout, and either may be the first to end the link.
-    assert timeouts(one) or one.standby.says(f"has said nothing for {TIMEOUT_MS} ms"), one.text()
+    assert timeouts(one) or one.standby.says(f"has been silent for {TIMEOUT_MS} ms"), one.text()
     one.await_equal()
 
 

@@ -9,7 +9,7 @@ from support.ctl import ctl_of
 from support.wait import wait_until
 
 ANY_PORT = "--admin.http=127.0.0.1:0"
-NO_ANSWER = "does not answer in time"  # The core thread has stalled for a second.
+NO_ANSWER = "does not respond in time"  # The core thread has stalled for a second.
 PORT = re.compile(r"HTTP for monitoring on port (\d+) of ")
 
 
