@@ -105,7 +105,7 @@ void refuse_console(httplib::Response& response, int status, const std::string& 
 
 Json commands_json() {
   Json all = Json::array();
-  for (const Command& command : commands())
+  for (const Command& command : public_commands())
     if (is_on_console(command)) all.push_back(json_of(command));
   return all;
 }

@@ -164,6 +164,7 @@ TEST_CASE("the commands are listed with what a page needs to show them") {
     const Command* const known = find_command(text_of(command, "name"));
     REQUIRE(known != nullptr);
     CHECK(is_for_broker(*known));
+    CHECK(known->group != Command::Group::internal);
     CHECK(known->effect != Command::Effect::grants_access);
     CHECK_FALSE((command["changes"].get<bool>() && command["viewer"].get<bool>()));
     CHECK(command["columns"].size() == known->columns.size());
