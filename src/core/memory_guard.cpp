@@ -36,7 +36,7 @@ void set_allocator_decay(std::uint64_t max_bytes) {
   std::size_t size = sizeof count;
   mallctl("arenas.narenas", &count, &size, nullptr, 0);
   for (unsigned arena = 0; arena < count; ++arena)
-    mallctl((fmt::format("arena.{}.dirty_decay_ms", arena)).c_str(), nullptr, nullptr, &decay_ms,
+    mallctl(fmt::format("arena.{}.dirty_decay_ms", arena).c_str(), nullptr, nullptr, &decay_ms,
             sizeof decay_ms);
 }
 

@@ -13,6 +13,7 @@ namespace {
 constexpr std::uint32_t kAckPauseDivisor = 8;  // It lasts replication.timeout_ms divided by this.
 
 }  // namespace
+
 Standby::Standby(State& state, const Config& config, const Position& end, Lsn tables_at,
                  Term term_seen)
     : state_(state),

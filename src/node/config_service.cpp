@@ -156,7 +156,7 @@ Result<std::vector<ConfigPut>> ConfigService::prepare_lead() {
       return propose_config({all, author, parts_.runner.clock().now()}, in_force.local, history,
                             in_force);
     });
-    set_refusal({proposal ? "" : proposal.error().text, !edits});
+    configuration_.refusal = {proposal ? "" : proposal.error().text, !edits};
     if (proposal) {
       put_in_force(proposal->built);
       for (const Lines* const lines : {&proposal->setting_lines, &proposal->file_lines})
@@ -184,10 +184,6 @@ void ConfigService::note_lead() {
 
 // ---------------------------------------------------------------- this node's copies
 
-void ConfigService::set_refusal(Configuration::Refusal refusal) {
-  configuration_.refusal = std::move(refusal);
-}
-
 Result<std::vector<LocalCopy>> ConfigService::review_files(const View& view) {
   const LoadedConfig loaded = configuration_.reread();
   if (any_error(loaded.findings)) return failure(report_of(loaded.findings));
@@ -195,7 +191,7 @@ Result<std::vector<LocalCopy>> ConfigService::review_files(const View& view) {
   std::vector<LocalCopy> reviewed = configuration_.review(*local, view.history);
   if (const auto edits = edits_of(reviewed, view.history, false); edits && edits->empty())
     asio::post(parts_.io, [this] {
-      if (configuration_.refusal.is_about_copies) set_refusal({});
+      if (configuration_.refusal.is_about_copies) configuration_.refusal = {};
     });
   return reviewed;
 }
@@ -232,7 +228,7 @@ void ConfigService::run(std::string command, Json arguments, Done<Rows> done) {
 Result<ConfigService::Lines> ConfigService::reload_now(const View& view, bool force) {
   const auto note = [this](const Error& error, bool is_about_copies) {
     asio::post(parts_.io, [this, error, is_about_copies] {
-      set_refusal({error.text, is_about_copies});
+      configuration_.refusal = {error.text, is_about_copies};
     });
     return tl::unexpected(error);
   };
@@ -267,7 +263,8 @@ Result<ConfigService::Lines> ConfigService::reload_now(const View& view, bool fo
     if (std::string line = outdated_note(copy, view.history); !line.empty())
       lines.push_back(std::move(line));
   append_lines(lines, outcome->lines);
-  asio::post(parts_.io, [this] { set_refusal({}), configuration_.has_start_edits = false; });
+  asio::post(parts_.io,
+             [this] { configuration_.refusal = {}, configuration_.has_start_edits = false; });
   return lines;
 }
 

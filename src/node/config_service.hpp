@@ -81,7 +81,6 @@ class ConfigService {
   void post(std::function<Result<Value>(const View&)> job, Done<Value> done);
   void watch();
   void follow();
-  void set_refusal(Configuration::Refusal refusal);
 
   // ---- The worker.
   Result<Lines> reload_now(const View& view, bool force);

@@ -44,8 +44,8 @@ void LimitLog::poll(const LimitHits& hits, Instant now) {
     const std::uint64_t count = hits.count(limit);
     if (count == logged_[i]) continue;
     if (logged_[i] > 0 && now - logged_at_[i] < kLimitLineInterval) continue;
-    std::string text = fmt::format("{} was reached, {}: {}{}", key(limit), effect_of(limit),
-                                   count - logged_[i], logged_[i] > 0 ? " times more" : " times");
+    std::string text = fmt::format("{} was reached, {}: {} times{}", key(limit), effect_of(limit),
+                                   count - logged_[i], logged_[i] > 0 ? " more" : "");
     if (!hits.last(limit).empty()) text += fmt::format(", last '{}'", hits.last(limit));
     warn_(text);
     logged_[i] = count;

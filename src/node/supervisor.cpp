@@ -30,9 +30,8 @@ void Supervisor::report_progress(const std::string& status) {
 }
 
 void Supervisor::ready(const std::string& status) {
-  const std::string limit = std::to_string(limit_.count());
   notify(fmt::format("READY=1\nSTATUS={}{}", status,
-                     limit_.count() == 0 ? "" : "\nWATCHDOG_USEC=" + limit));
+                     limit_.count() == 0 ? "" : fmt::format("\nWATCHDOG_USEC={}", limit_.count())));
   feed_watchdog();
 }
 

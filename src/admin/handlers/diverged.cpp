@@ -25,13 +25,9 @@ std::string directory_of(const AdminContext& admin) {
   return admin.data_dir + "/diverged";
 }
 
-std::string name_in(const Json& arguments) {
-  return arguments.value("name", std::string());
-}
-
 Result<std::shared_ptr<DivergedReader>> open_tail(const AdminContext& admin,
                                                   const Json& arguments) {
-  const auto path = diverged_path(directory_of(admin), name_in(arguments));
+  const auto path = diverged_path(directory_of(admin), text_of(arguments, "name"));
   if (!path) return tl::unexpected(path.error());
   auto reader = std::make_shared<DivergedReader>();
   if (auto opened = reader->open(*path); !opened) return tl::unexpected(opened.error());
@@ -78,8 +74,8 @@ Result<RowSource> show(const AdminContext& admin, const Json& arguments) {
   return RowSource([reader = std::move(*opened), rows_of](std::vector<Json>& rows) {
     for (std::size_t bytes = 0; rows.size() < kOperatePage && bytes < kPageBytes;) {
       const auto record = reader->next();
-      if (!record) rows.push_back(Json{{"error", record.error().text}});
-      if (!record || !*record) return false;
+      if (!record) return end_with_error(rows, record.error());
+      if (!*record) return false;
       bytes += payload_bytes(**record);
       rows_of->append_rows(**record, rows);
     }
@@ -212,9 +208,9 @@ Result<RowSource> replay(const AdminContext& admin, const Json& arguments) {
 }
 
 Result<Json> delete_tail(const AdminContext& admin, const Json& arguments) {
-  if (auto done = delete_diverged(directory_of(admin), name_in(arguments)); !done)
+  if (auto done = delete_diverged(directory_of(admin), text_of(arguments, "name")); !done)
     return tl::unexpected(done.error());
-  return Json{{"deleted", name_in(arguments)}};
+  return Json{{"deleted", text_of(arguments, "name")}};
 }
 
 }  // namespace

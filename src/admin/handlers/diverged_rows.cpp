@@ -35,6 +35,11 @@ Json row_of_type(const char* text, std::string detail) {
   return Json{{"type", text}, {"detail", std::move(detail)}};
 }
 
+Json with_field(Json row, const char* key, Json value) {
+  row[key] = std::move(value);
+  return row;
+}
+
 void put_message(Json& row, const Message& message) {
   row["topic"] = message.topic;
   row["qos"] = static_cast<int>(message.qos);
@@ -63,9 +68,7 @@ Json describe(const Subscribed& m) {
   return row;
 }
 Json describe(const Unsubscribed& m) {
-  Json row = row_of_type("unsubscribed");
-  row["topic"] = m.filter;
-  return row;
+  return with_field(row_of_type("unsubscribed"), "topic", m.filter);
 }
 Json describe(const MessageStored& m) {
   Json row = row_of_type("message");
@@ -102,14 +105,10 @@ Json describe(const IncomingReleased& m) {
   return row_of_type("QoS 2 released", packet_id_text(m.packet_id));
 }
 Json describe(const RetainedSet& m) {
-  Json row = row_of_type("retained");
-  row["message"] = number(m.message);
-  return row;
+  return with_field(row_of_type("retained"), "message", number(m.message));
 }
 Json describe(const RetainedCleared& m) {
-  Json row = row_of_type("no longer retained");
-  row["topic"] = m.topic;
-  return row;
+  return with_field(row_of_type("no longer retained"), "topic", m.topic);
 }
 Json describe(const RetainedProgress& m) {
   Json row = row_of_type(m.done ? "retained messages sent" : "retained messages pending");
@@ -130,9 +129,7 @@ Json describe(const WillScheduled& m) {
   return row;
 }
 Json describe(const WillCleared& m) {
-  Json row = row_of_type("will published or deleted");
-  row["client"] = m.client_id;
-  return row;
+  return with_field(row_of_type("will published or deleted"), "client", m.client_id);
 }
 Json describe(const TermStart& m) {
   return row_of_type("term started", fmt::format("term {}", m.term.counter));
@@ -144,9 +141,7 @@ Json describe(const BridgeSet& m) {
   return row_of_type(m.settings.empty() ? "bridge removed" : "bridge set", m.name);
 }
 Json describe(const SparkplugNoted& m) {
-  Json row = row_of_type("note for Sparkplug hosts");
-  row["topic"] = m.topic;
-  return row;
+  return with_field(row_of_type("note for Sparkplug hosts"), "topic", m.topic);
 }
 // Only the number: the content has password hashes and keys.
 Json describe(const ConfigPut& m) {

@@ -89,9 +89,7 @@ RowSource pages(Runner& runner, std::uint64_t limit, List list, Keeps keeps = {}
 Result<RowSource> list_subscriptions(const AdminContext& admin, const Json& arguments) {
   if (!arguments.contains("client"))
     return pages<SubscriptionCursor>(admin.runner, limit_of(arguments),
-                                     [](const BrokerContext& context, SubscriptionCursor& cursor) {
-                                       return tandemq::list_subscriptions(context, cursor);
-                                     });
+                                     &tandemq::list_subscriptions);
   return pages<SubscriptionCursor>(admin.runner, limit_of(arguments),
                                    [client_id = arguments.value("client", std::string())](
                                        const BrokerContext& context, SubscriptionCursor& cursor) {
@@ -101,10 +99,7 @@ Result<RowSource> list_subscriptions(const AdminContext& admin, const Json& argu
 
 Result<RowSource> list_sessions(const AdminContext& admin, const Json& arguments) {
   if (!arguments.contains("idle"))
-    return pages<SessionCursor>(admin.runner, limit_of(arguments),
-                                [](const BrokerContext& context, SessionCursor& cursor) {
-                                  return tandemq::list_sessions(context, cursor);
-                                });
+    return pages<SessionCursor>(admin.runner, limit_of(arguments), &tandemq::list_sessions);
   const auto idle = parse_age(arguments.value("idle", std::string()));
   if (!idle) return tl::unexpected(idle.error());
   const auto now = ask(admin.runner, [](Primary&, Instant at) { return at; });
@@ -144,10 +139,8 @@ RowSource in_order(RowSource source, const Json& arguments, const std::string& d
     for (bool more = true; more;) {
       std::vector<Json> page;
       more = source(page);
-      if (!page.empty() && page.back().contains("error")) {
-        rows.push_back(page.back());
-        return false;
-      }
+      if (!page.empty() && page.back().contains("error"))
+        return end_with_error(rows, {text_of(page.back(), "error")});
       for (Json& row : page) top.add(std::move(row));
     }
     rows = top.take();
@@ -278,10 +271,7 @@ Result<RowSource> find_names(const AdminContext& admin, const Json& arguments) {
   if (!past) return tl::unexpected(past.error());
   std::vector<RowSource> sources = {
       pages<SessionCursor>(
-          admin.runner, UINT64_MAX,
-          [](const BrokerContext& context, SessionCursor& cursor) {
-            return tandemq::list_sessions(context, cursor);
-          },
+          admin.runner, UINT64_MAX, &tandemq::list_sessions,
           [text](const SessionReport& one) { return has_text(one.client_id, text); }),
       single_page(*past), single_page(*live),
       pages<TopicCursor>(

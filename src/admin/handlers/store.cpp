@@ -118,8 +118,7 @@ class BackupStream {
   }
 
   bool fail(std::vector<Json>& rows) const {
-    rows.push_back({{"error", path_ + " cannot be read"}});
-    return false;
+    return end_with_error(rows, {path_ + " cannot be read"});
   }
 
   const std::string directory_;

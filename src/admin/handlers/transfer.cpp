@@ -45,10 +45,8 @@ class ExportRows {
     const std::vector<MessageId> wanted = text_->missing_bodies(page->lines);
     BodiesRead read;
     if (!wanted.empty()) read = read_bodies(*admin_.data.store, wanted);
-    if (!read.error.empty()) {
-      rows.push_back(Json{{"error", fmt::format("The export is incomplete: {}.", read.error)}});
-      return false;
-    }
+    if (!read.error.empty())
+      return end_with_error(rows, {fmt::format("The export is incomplete: {}.", read.error)});
     for (const Line& line : text_->lines(std::move(page->lines), read.bodies))
       rows.push_back(line_json(line));
     if (cursor_.stage != ExportCursor::Stage::done) return true;

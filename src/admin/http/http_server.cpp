@@ -28,7 +28,6 @@ constexpr std::size_t kHttpThreads =
     HttpLoop::kQueues * HttpLoop::kWorkersPerQueue + ConsoleLimits::kInTotal;
 constexpr int kHttpBacklog = 4'096;  // A client that finds it full tries again only after a second.
 constexpr const char* kTextType = "text/plain; charset=utf-8";
-constexpr const char* kJsonPage = "application/json";
 constexpr const char* kMetricsType = "text/plain; version=0.0.4; charset=utf-8";
 constexpr const char* kIndex =
     "tandemq: /metrics /health/live /health/ready /health/primary /status\n";
@@ -77,15 +76,6 @@ bool is_foreign_host_name(const std::string& authority) {
 bool is_token(std::string_view shown, std::string_view token) {
   return shown.size() == token.size() &&
          CRYPTO_memcmp(shown.data(), token.data(), token.size()) == 0;
-}
-
-void answer_health(httplib::Response& response, const HealthReport& health, bool good) {
-  respond_text(response, good ? 200 : 503, json_text(to_json(health)) + "\n", kJsonPage);
-}
-
-void answer_status(httplib::Response& response, const Result<Json>& status) {
-  const Json body = status ? *status : Json{{"error", status.error().text}};
-  respond_text(response, status ? 200 : 503, json_text(body) + "\n", kJsonPage);
 }
 
 }  // namespace
@@ -146,12 +136,16 @@ void HttpServer::Http::route(const IncomingRequest& request, httplib::Response& 
   }
   if (path == "/") return respond_text(response, 200, kIndex, kTextType);
   if (path == "/metrics") return respond_text(response, 200, callbacks.metrics(), kMetricsType);
-  if (path == "/status") return answer_status(response, callbacks.status());
+  if (path == "/status") {
+    const Result<Json> status = callbacks.status();
+    if (status) return respond_json(response, 200, *status);
+    return respond_json(response, 503, Json{{"error", status.error().text}});
+  }
   const HealthReport health = callbacks.health();
   const bool good = path == "/health/live"    ? health.live
                     : path == "/health/ready" ? health.live && health.ready
                                               : health.live && health.primary;
-  answer_health(response, health, good);
+  respond_json(response, good ? 200 : 503, to_json(health));
 }
 
 void HttpServer::Http::serve(HttpConnection& connection) {

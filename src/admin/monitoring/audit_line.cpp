@@ -13,17 +13,6 @@
 namespace tandemq {
 namespace {
 
-constexpr std::string_view kDenied = "denied";
-constexpr std::string_view kRefused = "refused";
-
-Json begin_fields(std::string_view event, Instant at, std::string_view node_id) {
-  Json fields;
-  fields["time"] = format_rfc3339({wall_ms(at.ms)});
-  fields["node"] = node_id;
-  fields["event"] = event;
-  return fields;
-}
-
 void put_text(Json& fields, const char* name, const std::string& text) {
   if (!text.empty()) fields[name] = text;
 }
@@ -41,19 +30,19 @@ std::string pairs_of(const Json& fields) {
   std::string text = fields.at("event").get<std::string>();
   for (const auto& [name, value] : fields.items())
     if (name != "time" && name != "node" && name != "event")
-      text.append(" ").append(name).append("=").append(word_of(value));
+      text += fmt::format(" {}={}", name, word_of(value));
   return text;
 }
 
 // Whether a client was refused or denied something: worth a notice in the journal.
 bool is_refusal(std::string_view event) {
-  return event.ends_with(kDenied) || event.ends_with(kRefused) || event == "login_throttled";
+  return event.ends_with("denied") || event.ends_with("refused") || event == "login_throttled";
 }
 
 }  // namespace
 
 Json audit_fields(const AuditEvent& event, std::string_view node_id) {
-  Json fields = begin_fields(name(event.kind), event.at, node_id);
+  Json fields = audit_fields(name(event.kind), event.at, node_id);
   fields["client"] = event.client_id;
   put_text(fields, "user", event.user_name);
   put_text(fields, "address", event.address);
@@ -69,7 +58,7 @@ Json audit_fields(const AuditEvent& event, std::string_view node_id) {
 }
 
 Json audit_fields(const AdminCall& call, std::string_view node_id) {
-  Json fields = begin_fields("admin_command", call.at, node_id);
+  Json fields = audit_fields("admin_command", call.at, node_id);
   put_text(fields, "forwarded_by", call.forwarded_by);
   if (call.peer) {
     fields["uid"] = call.peer->uid;
@@ -87,7 +76,11 @@ Json audit_fields(const AdminCall& call, std::string_view node_id) {
 }
 
 Json audit_fields(std::string_view event, Instant at, std::string_view node_id) {
-  return begin_fields(event, at, node_id);
+  Json fields;
+  fields["time"] = format_rfc3339({wall_ms(at.ms)});
+  fields["node"] = node_id;
+  fields["event"] = event;
+  return fields;
 }
 
 std::string audit_json(const Json& fields) {
@@ -102,13 +95,11 @@ std::string audit_text(const Json& fields) {
 std::vector<std::string> audit_journal(const Json& fields) {
   const bool refusal = is_refusal(fields.at("event").get<std::string>());
   std::vector<std::string> lines{"MESSAGE=" + pairs_of(fields),
-                                 std::string("PRIORITY=") + (refusal ? "5" : "6"),
+                                 refusal ? "PRIORITY=5" : "PRIORITY=6",
                                  "SYSLOG_IDENTIFIER=tandemqd"};
-  for (const auto& [name, value] : fields.items()) {
-    std::string line = "TANDEMQ_" + to_upper(name);
-    line += "=" + (value.is_string() ? value.get<std::string>() : json_text(value));
-    lines.push_back(std::move(line));
-  }
+  for (const auto& [name, value] : fields.items())
+    lines.push_back(fmt::format("TANDEMQ_{}={}", to_upper(name),
+                                value.is_string() ? value.get<std::string>() : json_text(value)));
   return lines;
 }
 

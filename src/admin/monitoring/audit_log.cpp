@@ -15,10 +15,6 @@ namespace {
 
 constexpr mode_t kAuditMode = 0640;
 
-std::string errno_words() {
-  return std::strerror(errno);
-}
-
 }  // namespace
 
 AuditLog::AuditLog(const AuditConfig& config, std::string node_id, Callbacks callbacks)
@@ -41,7 +37,7 @@ Result<void> AuditLog::open() {
     return failure(
         "audit.destination = {} cannot be opened: {}; its directory must exist, and this user must "
         "be able to write the file",
-        config_.destination, errno_words());
+        config_.destination, std::strerror(errno));
   worker_.start("audit");
   put_entry(Mark{"audit_started", callbacks_.now()});
   return {};
@@ -70,7 +66,7 @@ void AuditLog::reopen() {
     drain();
     file_.reset();
     torn_ = false;
-    if (!open_file()) lose(0, "it cannot be opened: " + errno_words());
+    if (!open_file()) lose(0, fmt::format("it cannot be opened: {}", std::strerror(errno)));
   });
 }
 
@@ -116,7 +112,7 @@ void AuditLog::write_batch() {
     if (count <= 0) break;
     written += static_cast<std::size_t>(count);
   }
-  const std::string reason = written < batch_.size() ? errno_words() : "";
+  const std::string reason = written < batch_.size() ? std::strerror(errno) : "";
   std::uint64_t lost = 0;        // Lines of this batch.
   std::uint64_t unreported = 0;  // Of those before it that one of them was to tell of.
   std::size_t whole = 0;         // Where the last line ends that was written.

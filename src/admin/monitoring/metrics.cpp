@@ -28,9 +28,10 @@ class MetricsPage {
  public:
   // A number that comes and goes, and one that only rises. More values of a family that was added
   // last carry another label.
-  void gauge(const char* name, const char* help, double value, Label label = {}) {
+  template <class Number>
+  void gauge(const char* name, const char* help, Number value, Label label = {}) {
     ClientMetric& metric = add(name, help, MetricType::Gauge, std::move(label));
-    metric.gauge.value = value;
+    metric.gauge.value = static_cast<double>(value);
   }
   void counter(const char* name, const char* help, std::uint64_t value, Label label = {}) {
     ClientMetric& metric = add(name, help, MetricType::Counter, std::move(label));
@@ -78,12 +79,10 @@ void add_node(MetricsPage& page, const NodeStats& node) {
              {"mode", node.mode},
              {"policy", node.policy}});
   page.gauge("core_up", "1 if the core thread responds, otherwise 0.", node.core ? 1 : 0);
-  page.gauge("resident_memory_bytes", "Resident memory of the process.",
-             static_cast<double>(node.resident_bytes));
-  page.gauge("disk_free_bytes", "Free space on the disk of data.dir.",
-             static_cast<double>(node.disk_free_bytes));
+  page.gauge("resident_memory_bytes", "Resident memory of the process.", node.resident_bytes);
+  page.gauge("disk_free_bytes", "Free space on the disk of data.dir.", node.disk_free_bytes);
   page.gauge("disk_low_bytes", "Free space below which new messages are refused (store.low_bytes).",
-             static_cast<double>(node.disk_low_bytes));
+             node.disk_low_bytes);
 }
 
 void add_role(MetricsPage& page, const CoreStats& core) {
@@ -91,9 +90,8 @@ void add_role(MetricsPage& page, const CoreStats& core) {
   page.gauge("role", kRole, core.leads ? 1 : 0, {"role", "primary"});
   page.gauge("role", kRole, core.leads ? 0 : 1, {"role", "standby"});
   page.gauge("term", "The newest term that this node knows of; each new primary begins one.",
-             static_cast<double>(core.term));
-  page.gauge("log_position", "The number of the last record of this node's log.",
-             static_cast<double>(core.lsn));
+             core.term);
+  page.gauge("log_position", "The number of the last record of this node's log.", core.lsn);
   page.gauge("disk_stalled_seconds", "How long the disk has been stalled; 0 while it responds.",
              to_seconds(core.disk_stalled_for));
   page.counter("role_changes_total", "Role changes since the process started.", core.role_changes);
@@ -127,12 +125,12 @@ void add_peer(MetricsPage& page, const PeerStats& peer) {
              peer.standby_ready ? 1 : 0);
   page.gauge("different_settings",
              "Settings and files that should be equal on both nodes but differ.",
-             static_cast<double>(peer.different_settings));
+             peer.different_settings);
   page.gauge("replication_lag_records", "Records that the standby lacks, as far as is known.",
-             static_cast<double>(peer.lag_records));
+             peer.lag_records);
   if (peer.lag_bytes)
     page.gauge("replication_lag_bytes", "Bytes of the records that the standby lacks.",
-               static_cast<double>(*peer.lag_bytes));
+               *peer.lag_bytes);
   if (peer.lag_time)
     page.gauge("replication_lag_seconds",
                "How long the oldest record that the standby has not acknowledged has waited.",
@@ -174,32 +172,28 @@ void add_net(MetricsPage& page, const NetStats& net) {
 }
 
 void add_state(MetricsPage& page, const StatusReport& broker) {
-  const auto gauge = [&](const char* name, const char* help, auto value) {
-    page.gauge(name, help, static_cast<double>(value));
-  };
   page.gauge("uptime_seconds", "How long this node has been serving.", to_seconds(broker.uptime));
-  gauge("connections", "Client connections.", broker.connections);
-  gauge("connections_max", "Clients that can be connected at the same time.",
-        broker.connections_max);
-  gauge("sessions", "Sessions, including those of offline clients.", broker.sessions);
-  gauge("subscriptions", "Subscriptions of all sessions.", broker.subscriptions);
-  gauge("filters", "Distinct topic filters of all subscriptions.", broker.filters);
-  gauge("subscription_bytes", "Memory of all subscriptions.", broker.subscription_bytes);
-  gauge("queued_messages", "Messages queued for clients.", broker.queued_count);
-  gauge("deepest_queue_messages", "Messages in the deepest queue of all sessions.",
-        broker.deepest_queue);
-  gauge("inflight_messages", "Deliveries that were sent and not acknowledged.",
-        broker.inflight_count);
-  gauge("stored_messages", "Messages whose payload is still stored.", broker.messages_stored);
-  gauge("retained_messages", "Retained messages.", broker.retained_count);
-  gauge("retained_bytes", "Bytes of the retained messages.", broker.retained_bytes);
-  gauge("wills", "Registered wills.", broker.wills);
+  page.gauge("connections", "Client connections.", broker.connections);
+  page.gauge("connections_max", "Clients that can be connected at the same time.",
+             broker.connections_max);
+  page.gauge("sessions", "Sessions, including those of offline clients.", broker.sessions);
+  page.gauge("subscriptions", "Subscriptions of all sessions.", broker.subscriptions);
+  page.gauge("filters", "Distinct topic filters of all subscriptions.", broker.filters);
+  page.gauge("subscription_bytes", "Memory of all subscriptions.", broker.subscription_bytes);
+  page.gauge("queued_messages", "Messages queued for clients.", broker.queued_count);
+  page.gauge("deepest_queue_messages", "Messages in the deepest queue of all sessions.",
+             broker.deepest_queue);
+  page.gauge("inflight_messages", "Deliveries that were sent and not acknowledged.",
+             broker.inflight_count);
+  page.gauge("stored_messages", "Messages whose payload is still stored.", broker.messages_stored);
+  page.gauge("retained_messages", "Retained messages.", broker.retained_count);
+  page.gauge("retained_bytes", "Bytes of the retained messages.", broker.retained_bytes);
+  page.gauge("wills", "Registered wills.", broker.wills);
   for (std::size_t i = 0; i < broker.queue_levels.size(); ++i)
     page.gauge("filling_queues", "Sessions whose queue is at least this many percent full.",
-               static_cast<double>(broker.queue_levels[i]),
-               {"percent", std::to_string(QueueLevels::kPercent[i])});
-  gauge("blocked_publishers", "Publishers that wait for room in a full queue.",
-        broker.publishers_blocked);
+               broker.queue_levels[i], {"percent", std::to_string(QueueLevels::kPercent[i])});
+  page.gauge("blocked_publishers", "Publishers that wait for room in a full queue.",
+             broker.publishers_blocked);
 }
 
 void add_messages(MetricsPage& page, const StatusReport& broker) {
@@ -265,38 +259,35 @@ void add_events(MetricsPage& page, const Counters& counters) {
 }
 
 void add_limits(MetricsPage& page, const StatusReport& broker) {
-  page.gauge("logins_waiting", "Logins that wait for a check.",
-             static_cast<double>(broker.logins_waiting));
+  page.gauge("logins_waiting", "Logins that wait for a check.", broker.logins_waiting);
   page.gauge("login_wait_seconds", "How long the oldest waiting login has waited.",
              to_seconds(broker.login_wait));
   for (std::size_t i = 0; i < kLimits; ++i)
     page.counter("limit_hits_total", "Times that a limit was reached, by the limit.",
                  broker.limit_hits[i], {"limit", std::string(name(static_cast<Limit>(i)))});
   for (std::size_t i = 0; i < kProblemKinds; ++i)
-    page.gauge("problems", "Open problems, by kind; see 'tandemqctl problems'.",
-               static_cast<double>(broker.problems[i]),
+    page.gauge("problems", "Open problems, by kind; see 'tandemqctl problems'.", broker.problems[i],
                {"kind", std::string(rule_of(static_cast<ProblemKind>(i)).name)});
   for (std::size_t i = 0; i < kProblemKinds; ++i)
     page.counter("problems_seen_total", "Occurrences of problems, by kind.",
                  broker.problems_seen[i],
                  {"kind", std::string(rule_of(static_cast<ProblemKind>(i)).name)});
   page.gauge("memory_max_bytes", "The memory limit of the process (memory.max_bytes).",
-             static_cast<double>(broker.memory_max_bytes));
+             broker.memory_max_bytes);
   page.gauge("memory_pressure",
              "0: none; 1: the broker does not read from the clients that publish most; 2: new "
              "clients are refused, too.",
-             static_cast<double>(broker.pressure));
-  page.gauge("paused_publishers", "Publishers paused for lack of memory.",
-             static_cast<double>(broker.publishers_held));
+             broker.pressure);
+  page.gauge("paused_publishers", "Publishers paused for lack of memory.", broker.publishers_held);
 }
 
 void add_followers(MetricsPage& page, const FollowersStats& followers) {
   page.gauge("followers_connected", "Followers at other sites that are connected.",
-             static_cast<double>(followers.connected));
+             followers.connected);
   page.gauge("follower_lag_records", "Committed records that a follower at another site lacks.",
-             static_cast<double>(followers.lag_records));
+             followers.lag_records);
   page.gauge("follower_lag_bytes", "Approximate size of the records that a follower lacks.",
-             static_cast<double>(followers.lag_bytes));
+             followers.lag_bytes);
   page.gauge("follower_lag_seconds", "Age of the oldest record that a follower lacks.",
              to_seconds(followers.lag_time));
 }
@@ -346,58 +337,45 @@ CoreStats core_stats(const NodeStatus& status) {
 }
 
 void add_bridges(MetricsPage& page, const std::vector<BridgeReport>& bridges) {
-  const auto each = [&bridges](auto add) {
-    for (const BridgeReport& one : bridges) add(one, Label{"bridge", one.status.name});
-  };
-  each([&](const BridgeReport& one, Label label) {
+  const auto label = [](const BridgeReport& one) { return Label{"bridge", one.status.name}; };
+  for (const BridgeReport& one : bridges)
     page.gauge("bridge_up", "1 while a bridge is connected to its other site.",
-               one.status.state == BridgeState::connected ? 1 : 0, std::move(label));
-  });
-  each([&](const BridgeReport& one, Label label) {
+               one.status.state == BridgeState::connected ? 1 : 0, label(one));
+  for (const BridgeReport& one : bridges)
     page.gauge("bridge_queued_messages",
-               "Messages that the other site of a bridge has not acknowledged.",
-               static_cast<double>(one.queued), std::move(label));
-  });
-  each([&](const BridgeReport& one, Label label) {
+               "Messages that the other site of a bridge has not acknowledged.", one.queued,
+               label(one));
+  for (const BridgeReport& one : bridges)
     page.gauge("bridge_queued_bytes", "Bytes queued for a bridge, excluding those in flight.",
-               static_cast<double>(one.queued_bytes), std::move(label));
-  });
-  each([&](const BridgeReport& one, Label label) {
+               one.queued_bytes, label(one));
+  for (const BridgeReport& one : bridges)
     page.counter("bridge_sent_total", "Messages to the other site of a bridge.",
-                 one.status.counts.sent, std::move(label));
-  });
-  each([&](const BridgeReport& one, Label label) {
+                 one.status.counts.sent, label(one));
+  for (const BridgeReport& one : bridges)
     page.counter("bridge_received_total", "Messages from the other site of a bridge.",
-                 one.status.counts.received, std::move(label));
-  });
-  each([&](const BridgeReport& one, Label label) {
+                 one.status.counts.received, label(one));
+  for (const BridgeReport& one : bridges)
     page.counter("bridge_duplicates_total", "Duplicate or looped messages that a bridge received.",
-                 one.duplicates, std::move(label));
-  });
-  each([&](const BridgeReport& one, Label label) {
+                 one.duplicates, label(one));
+  for (const BridgeReport& one : bridges)
     page.counter("bridge_refused_total", "Messages that the other site of a bridge has refused.",
-                 one.status.counts.refused, std::move(label));
-  });
-  each([&](const BridgeReport& one, Label label) {
+                 one.status.counts.refused, label(one));
+  for (const BridgeReport& one : bridges)
     page.gauge("bridge_refused_messages",
                "Refused messages that are kept until an operator sends them again.",
-               static_cast<double>(one.refused_kept), std::move(label));
-  });
-  each([&](const BridgeReport& one, Label label) {
+               one.refused_kept, label(one));
+  for (const BridgeReport& one : bridges)
     page.counter("bridge_sessions_lost_total",
                  "Sessions of a bridge that the other site has forgotten.",
-                 one.status.sessions_lost, std::move(label));
-  });
-  each([&](const BridgeReport& one, Label label) {
+                 one.status.sessions_lost, label(one));
+  for (const BridgeReport& one : bridges)
     page.counter(
         "bridge_dropped_total",
         "Messages that a bridge dropped: QoS 0 for a slow site, or incoming ones refused here.",
-        one.status.counts.dropped, std::move(label));
-  });
-  each([&](const BridgeReport& one, Label label) {
+        one.status.counts.dropped, label(one));
+  for (const BridgeReport& one : bridges)
     page.counter("bridge_connects_total", "Connections to the other site of a bridge.",
-                 one.status.connects, std::move(label));
-  });
+                 one.status.connects, label(one));
 }
 
 std::string metrics_text(const NodeStats& node, const CommitTimings& timings) {
