@@ -14,167 +14,173 @@ constexpr std::array<std::string_view, 5> kPolicies = {"auto", "heartbeat", "gat
 constexpr ConfigOption kPairOptions[] = {
     {"replication.listen", [](Config& c) -> ConfigField { return &c.replication.listen; }, any(),
      kAfterRestart,
-     "The address on which the other node of the pair connects, HOST:PORT; an IPv6 address is "
-     "in brackets. Needs replication.secret_file. Empty, like replication.peer: a single node."},
+     "The address on which this node accepts the other node of the pair, as HOST:PORT with an IPv6 "
+     "address in brackets. Requires replication.secret_file. Leave this key and replication.peer "
+     "empty to run a single node."},
     {"replication.peer", [](Config& c) -> ConfigField { return &c.replication.peer; }, any(),
      kAfterRestart,
-     "The replication.listen of the other node, HOST:PORT. Both nodes need both keys, because "
-     "each of them may become the primary."},
+     "The address of the other node, as HOST:PORT: the value of its replication.listen. Set both "
+     "keys on both nodes, because either node can become the primary."},
     {"replication.fallback_listen",
      [](Config& c) -> ConfigField { return &c.replication.fallback_listen; }, any(), kAfterRestart,
-     "Another address on which the other node may connect, HOST:PORT. Repeat the key for more. The "
-     "node starts even if the machine no longer has this address. 'tandemqctl pair set' keeps the "
-     "previous address here."},
+     "An additional HOST:PORT on which this node accepts the other node. Repeat the key for more "
+     "addresses. The node starts even if the machine no longer has the address. 'tandemqctl pair "
+     "set' keeps the previous address here."},
     {"replication.fallback_peer",
      [](Config& c) -> ConfigField { return &c.replication.fallback_peer; }, any(), kAfterRestart,
-     "Another address of the other node, HOST:PORT, which is tried if replication.peer does not "
-     "answer. Repeat the key for more."},
+     "An additional HOST:PORT of the other node, which is tried if replication.peer does not "
+     "respond. Repeat the key for more addresses."},
     {"replication.mode", [](Config& c) -> ConfigField { return &c.replication.mode; },
      words(kModes), kAfterRestart,
-     "What an acknowledgement waits for while the standby is in sync. async: only this node; "
-     "messages that the standby has not received yet are lost with the machine. received: the "
-     "standby has the message in memory; losing the machine of the primary loses nothing. "
-     "written: the standby has written it to its log; losing either machine, or a crash of "
-     "both processes, loses nothing. flushed: it is on both disks; a power loss on both "
-     "machines at once loses nothing."},
+     "How far a message must get before it is acknowledged, while the standby is in sync. async "
+     "waits for the primary only; if its machine is lost, so are the messages that the standby has "
+     "not yet received. received waits until the standby has the message in memory, which survives "
+     "the loss of the primary's machine. written waits until the standby has written it to its "
+     "WAL, which survives the loss of either machine or a crash of both processes. flushed waits "
+     "until it is on both disks, which survives a power failure on both machines at once."},
     {"ack", [](Config& c) -> ConfigField { return &c.acks; }, any(), kLive,
-     "The acknowledgement level of some messages, where it is not replication.mode: 'LEVEL "
-     "topic FILTER' or 'LEVEL user NAME'. Repeat the key for more. LEVEL is memory: does not "
-     "wait; a crash of the process may lose the message. local: waits for the disk of this "
-     "node, or for what replication.mode asks if that comes first. standby: both nodes have "
-     "written the message. standby_flushed: it is on both disks. A rule for the topic counts "
-     "before one for the user, and that before the listener (?ack=LEVEL in its URL); the first "
-     "filter that matches counts. Without a standby in sync, the last three wait for the disk "
-     "of this node. Acknowledgements to one client stay in order, so one that waits longer "
-     "delays the next ones. A rule with 'immediate' in place of LEVEL keeps the level, and exempts "
-     "its messages from store.commit_window_ms."},
+     "Overrides replication.mode for some messages: 'LEVEL topic FILTER' or 'LEVEL user NAME'. "
+     "Repeat the key for more rules. There are four levels. memory does not wait, so a crash of "
+     "the process can lose the message. local waits for this node's disk or for replication.mode, "
+     "whichever comes first. standby waits until both nodes have written the message, and "
+     "standby_flushed until it is on both disks. Without a standby in sync, all levels except "
+     "memory wait for this node's disk. The first matching topic rule applies, otherwise a user "
+     "rule, otherwise the listener's ?ack=LEVEL. A client gets its acknowledgements in order, so a "
+     "slow one delays those after it. Write 'immediate' in place of LEVEL to keep the level but "
+     "exempt the messages from store.commit_window_ms."},
     {"replication.secret_file", [](Config& c) -> ConfigField { return &c.replication.secret_file; },
      any(), kAfterRestart,
-     "A file whose first line, 16 bytes or more, is the secret by which the two nodes "
-     "recognise each other, the same on both. To make it: openssl rand -hex 32 > FILE. It is "
-     "never sent."},
+     "A file whose first line is the shared secret with which the two nodes authenticate each "
+     "other, at least 16 bytes long. Create it with 'openssl rand -hex 32 > FILE' and copy it to "
+     "both nodes. The secret itself is never sent over the replication link."},
     {"replication.encrypt", [](Config& c) -> ConfigField { return &c.replication.encrypt; }, any(),
      kAfterRestart,
-     "Whether the link between the nodes is encrypted (TLS 1.3), with replication.tls.* or "
-     "else with a key from the secret."},
+     "Whether the link between the nodes is encrypted with TLS 1.3. It uses the certificates in "
+     "replication.tls.* if they are set, and otherwise a key derived from the shared secret."},
     {"replication.tls.cert", [](Config& c) -> ConfigField { return &c.replication.tls_cert; },
      any(), kAfterRestart,
-     "The certificate of this node for the link between the nodes, in PEM. Set all three of "
-     "replication.tls.*, or none."},
+     "A PEM file with this node's certificate for the link between the nodes. Set either all three "
+     "replication.tls.* keys or none."},
     {"replication.tls.key", [](Config& c) -> ConfigField { return &c.replication.tls_key; }, any(),
-     kAfterRestart, "The private key of that certificate, in PEM."},
+     kAfterRestart, "A PEM file with the private key for replication.tls.cert."},
     {"replication.tls.ca", [](Config& c) -> ConfigField { return &c.replication.tls_ca; }, any(),
      kAfterRestart,
-     "The authority that signed the certificate of the other node, in PEM. Use an authority "
-     "that signs no other certificates."},
+     "A PEM file with the CA certificate that verifies the other node. Use a CA that signs "
+     "certificates for these two nodes only."},
     {"replication.timeout_ms", [](Config& c) -> ConfigField { return &c.replication.timeout; },
      number(100, 60'000), kAfterRestart,
-     "Milliseconds without an answer after which the other node counts as lost. "
-     "Acknowledgements may wait for it this long. A node's own disk counts as stalled when a write "
-     "takes this long, and at least 1000 ms; a primary then hands over to its standby."},
+     "How long the other node may fail to respond before it counts as lost, in milliseconds. "
+     "Acknowledgements can be delayed for this long. A node also considers its own disk stalled "
+     "when a write takes this long (but at least 1000 ms); a primary then hands over to its "
+     "standby."},
     {"replication.max_lag_bytes",
      [](Config& c) -> ConfigField { return &c.replication.max_lag_bytes; },
      size(64 * kKilo, kKilo* kGiga), kAfterRestart,
-     "With replication.mode = async, bytes of the log that a standby may lag behind. Beyond "
+     "The amount of WAL by which the standby may lag behind with replication.mode = async. Beyond "
      "that, publishers are slowed down."},
     {"replication.log_keep_bytes",
      [](Config& c) -> ConfigField { return &c.replication.log_keep_bytes; },
      size(kMega, kKilo* kGiga), kAfterRestart,
-     "Bytes of the log that are kept for a standby that is away. A standby that needs an older "
-     "part gets a full sync."},
+     "The amount of WAL that is kept for a disconnected standby. A standby that falls further "
+     "behind gets a full sync."},
     {"replication.full_sync_bytes_per_s",
      [](Config& c) -> ConfigField { return &c.replication.full_sync_bytes_per_s; },
      size(0, kKilo* kGiga), kAfterRestart,
-     "The speed limit of a full sync, in bytes a second. 0: no limit."},
+     "The maximum speed of a full sync, in bytes per second. 0 means no limit."},
 
     {"follower.listen", [](Config& c) -> ConfigField { return &c.follower.listen; }, any(), kLive,
-     "The address on which followers at other sites connect while this node leads, such as "
-     "0.0.0.0:7402. They get everything that is committed, and no acknowledgement waits for "
-     "them. They need the same cluster.id, and follower.key_file. A wildcard address "
-     "applies to both nodes of a pair. Empty: off."},
+     "The address on which this node accepts followers from other sites while it is the primary, "
+     "such as 0.0.0.0:7402. Followers receive everything that is committed, and acknowledgements "
+     "never wait for them. They need the same cluster.id and a follower.key_file. A wildcard "
+     "address applies to both nodes of a pair. If empty, no followers are accepted."},
     {"follower.of", [](Config& c) -> ConfigField { return &c.follower.of; }, any(), kAfterRestart,
-     "Makes this node a follower at another site: the follower.listen of the node that it "
-     "follows, HOST:PORT. Repeat the key for the second node of the pair. A follower leads "
-     "only after 'tandemqctl promote'. Leave replication.peer empty."},
+     "Makes this node a follower of a pair at another site. The value is the HOST:PORT of that "
+     "pair's follower.listen; give the key once for each of its nodes. A follower becomes a "
+     "primary only through 'tandemqctl promote'. Leave replication.peer empty."},
     {"follower.key_file", [](Config& c) -> ConfigField { return &c.follower.key_file; }, any(),
      kAfterRestart,
      "On a follower, the file with the key that 'tandemqctl pair follower-key' prints. The key "
-     "authenticates the link between the sites and nothing else, so a follower does not need the "
-     "secret of the pair. Empty: the key is derived from replication.secret_file."},
+     "authenticates only the link between the sites, so the follower does not need the pair's "
+     "secret. If empty, the key is derived from replication.secret_file."},
 
     {"failover.policy", [](Config& c) -> ConfigField { return &c.failover.policy; },
      words(kPolicies), kAfterRestart,
-     "When a standby in sync takes over from a primary that is dead or does not answer, if no "
-     "witness decides (witness.etcd). heartbeat: at once; if the network between two healthy "
-     "nodes is cut, both lead until it is back, then the newer term wins and the other node "
-     "exports what only it has acknowledged. gateway: if a failover.gateway answers; a primary "
-     "that reaches neither its standby nor a gateway stops, so a node that is cut off from "
-     "everything does not lead. fence: after failover.fence_command has switched the other "
-     "node off; a primary that loses its standby does the same before it goes on alone, so "
-     "there are never two primaries. manual: only after 'tandemqctl promote'. auto: gateway if "
-     "failover.gateway is set, otherwise heartbeat. The same on both nodes."},
+     "When an in-sync standby takes over from a primary that is dead or unresponsive, unless a "
+     "witness decides (see witness.etcd). With heartbeat, it takes over at once. If the network "
+     "between two healthy nodes is cut, both are primaries until it returns; the newer term then "
+     "wins, and the other node exports the messages that only it acknowledged. With gateway, it "
+     "takes over if a failover.gateway responds, and a primary that reaches neither its standby "
+     "nor a gateway steps down, so an isolated node does not serve. With fence, it takes over "
+     "after failover.fence_command has shut the other node down; a primary that loses its standby "
+     "also fences before it continues alone, so there are never two primaries. With manual, it "
+     "waits for 'tandemqctl promote'. auto means gateway if failover.gateway is set, and heartbeat "
+     "otherwise. Use the same value on both nodes."},
     {"failover.gateway", [](Config& c) -> ConfigField { return &c.failover.gateways; }, any(),
      kAfterRestart,
-     "An IPv4 or IPv6 address that answers pings while this machine has a network, such as a "
-     "router. Repeat the key for several; one that answers is enough."},
+     "An IPv4 or IPv6 address, such as a router's, that responds to ping whenever this machine's "
+     "network works. Repeat the key for more addresses; a response from any one of them is "
+     "enough."},
     {"failover.fence_command", [](Config& c) -> ConfigField { return &c.failover.fence_command; },
      any(), kAfterRestart,
-     "The program that switches the other node off, or cuts it off from its clients and disks, "
-     "and then ends with exit code 0: its path and arguments, separated by blanks. It is not "
-     "run by a shell. It may take 30 seconds."},
+     "A command that powers the other node off, or cuts it off from its clients and disks, and "
+     "then exits with status 0 within 30 seconds. Give the absolute path and the arguments, "
+     "separated by spaces. No shell is used."},
     {"heartbeat.interval_ms",
      [](Config& c) -> ConfigField { return &c.replication.heartbeat_interval; }, number(10, 10'000),
-     kAfterRestart, "Milliseconds between two heartbeats of the primary."},
+     kAfterRestart, "The interval between the primary's heartbeats, in milliseconds."},
     {"heartbeat.timeout_ms", [](Config& c) -> ConfigField { return &c.failover.heartbeat_timeout; },
      number(50, 60'000), kAfterRestart,
-     "Milliseconds without a heartbeat after which the primary counts as lost. Must be less "
-     "than replication.timeout_ms, after which a primary may go on without its standby. If "
-     "only the process of the primary dies, the standby notices it at once."},
+     "How long the standby waits for a heartbeat before the primary counts as lost, in "
+     "milliseconds. It must be less than replication.timeout_ms, after which a primary may "
+     "continue without its standby. If only the primary's process dies, the standby notices at "
+     "once."},
     {"heartbeat.listen", [](Config& c) -> ConfigField { return &c.failover.heartbeat_listen; },
      any(), kAfterRestart,
-     "The address of this node for a second path between the nodes, over UDP, HOST:PORT; best "
-     "in another network than replication.listen. A node counts as lost only if both paths are "
-     "silent. Empty: no second path."},
+     "This node's UDP address for a second heartbeat path, as HOST:PORT, preferably on a different "
+     "network from replication.listen. A node then counts as lost only if both paths are silent. "
+     "If empty, there is no second path."},
     {"heartbeat.peer", [](Config& c) -> ConfigField { return &c.failover.heartbeat_peer; }, any(),
-     kAfterRestart, "The heartbeat.listen of the other node, HOST:PORT."},
+     kAfterRestart,
+     "The other node's UDP address for the second path: the value of its heartbeat.listen."},
     {"witness.etcd", [](Config& c) -> ConfigField { return &c.witness.etcd; }, any(), kAfterRestart,
-     "The witness that makes failover safe in every network partition: an etcd 3.4 or later "
-     "that does not run on either node, http://HOST:PORT or https://HOST:PORT. Repeat the key "
-     "for each member of its cluster. 'tandemqctl witness add' adds it to a running pair. With a "
-     "witness, "
-     "failover.policy = fence still runs the command before a takeover, and manual still waits "
-     "for the operator."},
+     "The URL of a witness, which makes failover safe in any network partition: http://HOST:PORT "
+     "or https://HOST:PORT of etcd 3.4 or later, which must not run on either node. Repeat the key "
+     "for each member of the etcd cluster. 'tandemqctl witness add' adds a witness to a running "
+     "pair. With a witness, failover.policy = fence still runs its command before a takeover, and "
+     "manual still waits for the operator."},
     {"witness.etcd_user", [](Config& c) -> ConfigField { return &c.witness.etcd_user; }, any(),
-     kAfterRestart, "The user name for etcd. Empty: etcd needs no login."},
+     kAfterRestart, "The user name for etcd. If empty, the node does not log in."},
     {"witness.etcd_password_file",
      [](Config& c) -> ConfigField { return &c.witness.etcd_password_file; }, any(), kAfterRestart,
      "A file whose first line is the password of witness.etcd_user."},
     {"witness.etcd_ca", [](Config& c) -> ConfigField { return &c.witness.etcd_ca; }, any(),
      kAfterRestart,
-     "The authority that signed the certificate of etcd, in PEM. Empty: the authorities that "
-     "this machine trusts."},
+     "A PEM file with the CA certificates that verify etcd. If empty, the system's trusted CAs are "
+     "used."},
     {"witness.etcd_cert", [](Config& c) -> ConfigField { return &c.witness.etcd_cert; }, any(),
-     kAfterRestart, "The client certificate of this node for etcd, in PEM. Empty: none."},
+     kAfterRestart,
+     "A PEM file with this node's client certificate for etcd, if etcd requires one."},
     {"witness.etcd_key", [](Config& c) -> ConfigField { return &c.witness.etcd_key; }, any(),
-     kAfterRestart, "The private key of that certificate, in PEM."},
+     kAfterRestart, "A PEM file with the private key for witness.etcd_cert."},
     {"vip.role_file", [](Config& c) -> ConfigField { return &c.failover.vip_role_file; }, any(),
      kAfterRestart,
-     "The file from which keepalived reads whether this node may hold the virtual IP address: 1 "
-     "while this node leads, otherwise 0. Its directory must be in /run. docs/OPERATIONS.md "
-     "explains the keepalived.conf that reads it. Empty: no keepalived."},
+     "The file that tells keepalived whether this node may hold the virtual IP address. The node "
+     "writes 1 to it while it is the primary, and 0 otherwise. Its directory must be under /run. "
+     "docs/OPERATIONS.md explains the matching keepalived.conf. Leave empty without keepalived."},
     {"vip.claim_file", [](Config& c) -> ConfigField { return &c.failover.vip_claim_file; }, any(),
      kAfterRestart,
-     "The file by which a node that takes over gets the virtual IP address from a node that "
-     "hangs."},
+     "A second file that keepalived reads. After a takeover, the new primary uses it to claim the "
+     "virtual IP address from a node that hangs."},
     {"vip.address", [](Config& c) -> ConfigField { return &c.failover.vip_address; }, any(),
      kAfterRestart,
-     "The virtual IP address, such as 192.0.2.10/24. Several addresses, IPv4 and IPv6, are "
-     "separated by blanks. The node checks whether it has them."},
+     "The virtual IP address of the pair, such as 192.0.2.10/24. Separate several IPv4 or IPv6 "
+     "addresses with spaces. The node checks whether they are assigned to its machine."},
     {"vip.command", [](Config& c) -> ConfigField { return &c.failover.vip_command; }, any(),
      kAfterRestart,
-     "A program that moves the virtual IP address where keepalived cannot, as in clouds. It is "
-     "run with 'take ADDRESS' when this node begins to lead, and with 'release ADDRESS' when "
-     "it stops leading. Its path and arguments, separated by blanks; it is not run by a shell."},
+     "A command that moves the virtual IP address where keepalived cannot, such as in a cloud. The "
+     "node runs it with 'take ADDRESS' when it becomes the primary, and with 'release ADDRESS' "
+     "when it steps down. Give the absolute path and the arguments, separated by spaces. No shell "
+     "is used."},
 };
 
 }  // namespace
