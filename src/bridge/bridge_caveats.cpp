@@ -8,13 +8,6 @@
 #include <fmt/core.h>
 
 namespace tandemq {
-namespace {
-
-bool is_both_with_qos0(const BridgeTopic& row) {
-  return row.direction == BridgeDirection::both && row.qos == 0;
-}
-
-}  // namespace
 
 bool has_round_trip_topics(const std::vector<BridgeTopic>& rows) {
   return std::ranges::any_of(rows, [&rows](const BridgeTopic& out) {
@@ -37,7 +30,7 @@ std::vector<std::string> caveats_of(const BridgeSettings& settings, const SiteLi
   if (std::ranges::any_of(rows, [&site](const BridgeTopic& row) { return row.qos > site.qos_max; }))
     caveats.emplace_back(
         site.qos_max == 0
-            ? "QoS 0 is all that the other site takes or max_qos allows, so messages in flight are "
+            ? "QoS 0 is the most that the other site or max_qos allows, so messages in flight are "
               "lost when the link fails."
             : "QoS 2 is carried as QoS 1, so a message can arrive twice when the link fails.");
   if (site.qos_max == 2 && site.lacks_bridge_flag &&
@@ -52,6 +45,9 @@ std::vector<std::string> caveats_of(const BridgeSettings& settings, const SiteLi
     caveats.emplace_back(
         "Retained messages of the other site may arrive as ordinary ones, because MQTT 3.1.1 "
         "clears their flag. The bridge asks for those of 'in' lines again at each connection.");
+  const auto is_both_with_qos0 = [](const BridgeTopic& row) {
+    return row.direction == BridgeDirection::both && row.qos == 0;
+  };
   if (std::ranges::any_of(rows, is_both_with_qos0))
     caveats.emplace_back(
         "Retained values that change at the other site while the link is down do not arrive by a "

@@ -59,7 +59,7 @@ Result<BridgeFiles> read_bridge_files(const BridgeSettings& settings,
     for (const char c : address.alpn) list.push_back(static_cast<unsigned char>(c));
     if (SSL_CTX_set_alpn_protos(files.server.tls->native_handle(), list.data(),
                                 static_cast<unsigned>(list.size())) != 0)
-      return failure("alpn: it is not accepted by OpenSSL");
+      return failure("alpn: OpenSSL rejects the value");
   }
   if (const X509* const own = SSL_CTX_get0_certificate(files.server.tls->native_handle())) {
     files.certificate_error = certificate_date_error(own);

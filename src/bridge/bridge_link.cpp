@@ -52,10 +52,6 @@ BridgeLink::~BridgeLink() {
   close();
 }
 
-void BridgeLink::start() {
-  dial();
-}
-
 void BridgeLink::retry_now() {
   if (!remote_ && status_.state != BridgeState::connecting) dial();
 }
@@ -358,14 +354,10 @@ void BridgeLink::fail(const std::string& error, bool refused, std::optional<std:
   if (others) return dial();
   // Not all bridges of a site that is back should come at the same moment.
   const auto spread = std::uniform_int_distribution<std::int64_t>(0, delay.count() / 4)(random_);
-  retry_in(delay - Milliseconds(spread));
-}
-
-void BridgeLink::retry_in(Milliseconds delay) {
-  retry_timer_.expires_after(delay);
+  retry_timer_.expires_after(delay - Milliseconds(spread));
   ++attempt_;
-  retry_timer_.async_wait(guarded([this](const asio::error_code& error) {
-    if (!error) dial();
+  retry_timer_.async_wait(guarded([this](const asio::error_code& cancelled) {
+    if (!cancelled) dial();
   }));
 }
 

@@ -83,7 +83,7 @@ class BridgeLink {
   BridgeLink(const BridgeLink&) = delete;
   BridgeLink& operator=(const BridgeLink&) = delete;
 
-  void start();
+  void start() { dial(); }
   void retry_now();  // If it waits for its next try.
   void reconnect();  // An operator has paused or resumed it.
   void tick();       // Checks timeouts and reports drops. The link calls it once a second.
@@ -110,7 +110,6 @@ class BridgeLink {
   // `next`: of the addresses, after a pause.
   void fail(const std::string& error, bool refused = false, std::optional<std::size_t> next = {});
   void record_failure(const std::string& error, bool refused);
-  void retry_in(Milliseconds delay);
   void widen_window();
   [[nodiscard]] std::optional<std::size_t> find_address(const std::string& server) const;
   // Calls `then` if the link is still there, and at the same try.

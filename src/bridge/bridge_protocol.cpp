@@ -1,5 +1,6 @@
 #include "bridge/bridge_protocol.hpp"
 
+#include "base/excerpt.hpp"
 #include "base/shell_word.hpp"
 #include "bridge/bridge_echoes.hpp"
 #include "bridge/bridge_suspects.hpp"
@@ -20,7 +21,7 @@ using mqtt::PropertyId;
 using mqtt::QoS;
 using mqtt::ReasonCode;
 
-constexpr std::size_t kQuotedMax = 200;  // Bytes of a text from outside, in logs and reports.
+constexpr std::size_t kQuotedMax = 203;  // Bytes of external text in a log, with "...".
 
 // The same message may be taken later.
 bool is_temporary(ReasonCode reason) {
@@ -34,10 +35,9 @@ void strip_connection_properties(mqtt::Properties& properties) {
   const auto is_ours = [](const mqtt::Property& one) {
     return one.id == PropertyId::subscription_identifier || one.id == PropertyId::topic_alias;
   };
-  const auto& list = properties.list();
-  if (std::none_of(list.begin(), list.end(), is_ours)) return;
+  if (std::ranges::none_of(properties.list(), is_ours)) return;
   mqtt::Properties kept;
-  for (const mqtt::Property& one : list)
+  for (const mqtt::Property& one : properties.list())
     if (!is_ours(one)) kept.add(one);
   properties = std::move(kept);
 }
@@ -52,13 +52,6 @@ std::size_t size_on_wire(const mqtt::Publish& packet, mqtt::Version version) {
   if (packet.qos != QoS::at_most_once) body += 2;
   if (version == mqtt::Version::v5) body += with_length(properties_size(packet.properties));
   return 1 + with_length(body);
-}
-
-std::string shortened(std::string_view text) {
-  if (text.size() <= kQuotedMax) return std::string(text);
-  std::size_t size = kQuotedMax;
-  while (size > 0 && (static_cast<unsigned char>(text[size]) & 0xC0U) == 0x80U) --size;  // UTF-8.
-  return std::string(text.substr(0, size)) + "...";
 }
 
 }  // namespace
@@ -115,7 +108,7 @@ void BridgeProtocol::drop(std::string_view topic, std::string_view reason) {
   ++counts_.dropped;
   auto same = std::ranges::find(dropped_, reason, &Dropped::reason);
   if (same == dropped_.end()) same = dropped_.insert(same, {reason, {}, 0});
-  same->topic = shortened(topic);
+  same->topic = excerpt(topic, kQuotedMax);
   ++same->count;
   warn(fmt::format("a message of '{}' is dropped: {}", same->topic, reason));
 }
@@ -230,7 +223,7 @@ void BridgeProtocol::record_server_reference(const mqtt::Properties& properties)
   const std::string* const server = properties.text(PropertyId::server_reference);
   if (server == nullptr) return;
   end_->server_reference = *server;
-  end_->error += "; it names the server " + shortened(*server);
+  end_->error += "; it names the server " + excerpt(*server, kQuotedMax);
 }
 
 void BridgeProtocol::on_packet_while_serving(mqtt::Packet&& packet) {
@@ -363,7 +356,7 @@ void BridgeProtocol::on_local_packet(mqtt::Packet&& packet) {
 std::string_view BridgeProtocol::send_error(const mqtt::Publish& packet) {
   if (size_on_wire(packet, options_.dialect.version) >
       std::min(limits_.packet_size_max, options_.bounds.encoded_size))
-    return "it is larger than the other site takes";
+    return "it is larger than the other site accepts";
   if (options_.suspects == nullptr) return {};
   const bool lacked_qos2 = options_.suspects->lacks_qos2();
   const std::string_view error =
@@ -394,7 +387,7 @@ void BridgeProtocol::on_local_publish(mqtt::Publish&& packet) {
     if (packet.qos == QoS::at_most_once) return drop(before, rejection);
     if (topic) ++counts_.refused;
     warn(fmt::format("a message of '{}' is not sent, and kept in '{}/refused': {}",
-                     shortened(before), client_of(settings_), rejection));
+                     excerpt(before, kQuotedMax), client_of(settings_), rejection));
     return reject_local(packet, rejection);
   }
   if (packet.qos == QoS::at_most_once) return transmit(std::move(packet));

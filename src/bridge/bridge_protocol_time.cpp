@@ -56,7 +56,7 @@ void BridgeProtocol::check_deadlines() {
   }
   const Milliseconds keep_alive = Seconds(limits_.keep_alive_s);
   if (keep_alive > 0ms && silence > keep_alive * 3 / 2)
-    return finish(End::Kind::lost, fmt::format("it has said nothing for {} s", silence / 1s));
+    return finish(End::Kind::lost, fmt::format("it has sent nothing for {} s", silence / 1s));
   // The acknowledgement may still be on its way, unless the response to a later PINGREQ has come.
   if (!is_idle() && now_ - acks_.at > kResponseTimeout &&
       (acks_.last_answered_ping > acks_.at || silence > kResponseTimeout))

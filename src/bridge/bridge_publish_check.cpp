@@ -46,7 +46,7 @@ BridgePublishCheck::BridgePublishCheck(const BridgeSettings& settings, std::stri
 mqtt::Publish BridgePublishCheck::message(const std::string& level, std::uint8_t qos) {
   mqtt::Publish packet;
   packet.topic = fmt::format("{}/{}", topic_, level);
-  packet.payload = std::string(kTestPayload) + std::to_string(++message_count_);
+  packet.payload = fmt::format("{}{}", kTestPayload, ++message_count_);
   packet.qos = static_cast<mqtt::QoS>(qos);
   packet.packet_id = qos == 0 ? 0 : static_cast<std::uint16_t>(message_count_);
   return packet;

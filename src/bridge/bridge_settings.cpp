@@ -185,24 +185,20 @@ std::vector<std::string> words_of(std::string_view text) {
   return words;
 }
 
-bool is_prefix(std::string_view text) {
-  return text.find_first_of("+#") == std::string_view::npos && is_mqtt_utf8(text);
-}
-
 Result<BridgeTopic> parse_topic(std::string_view text) {
-  constexpr std::array<std::string_view, 3> kDirections = {"out", "in", "both"};
   constexpr std::string_view kForm =
-      "expected FILTER out|in|both QOS, and perhaps a prefix here and one there";
+      "expected FILTER out|in|both QOS, then optionally a local and a remote prefix";
   std::vector<std::string> words = words_of(text);
   // In quotation marks the word is a prefix.
   const bool demand = words.size() > 3 && words.back() == "demand" && !text.ends_with('"');
   if (demand) words.pop_back();
   if (words.size() < 3 || words.size() > 5) return failure(std::string(kForm));
-  const auto direction = std::find(kDirections.begin(), kDirections.end(), words[1]);
-  if (direction == kDirections.end()) return failure("{}: {}", quote(words[1]), kForm);
+  const auto direction =
+      std::find(kBridgeDirectionNames.begin(), kBridgeDirectionNames.end(), words[1]);
+  if (direction == kBridgeDirectionNames.end()) return failure("{}: {}", quote(words[1]), kForm);
   BridgeTopic topic;
   topic.filter = words[0];
-  topic.direction = static_cast<BridgeDirection>(direction - kDirections.begin());
+  topic.direction = static_cast<BridgeDirection>(direction - kBridgeDirectionNames.begin());
   topic.demand = demand;
   if (demand && topic.direction != BridgeDirection::in)
     return failure("'demand' needs the direction 'in', not " + quote(words[1]));
@@ -212,7 +208,8 @@ Result<BridgeTopic> parse_topic(std::string_view text) {
   if (words.size() > 4) topic.remote_prefix = words[4];
   for (const std::string& prefix : {topic.local_prefix, topic.remote_prefix}) {
     const std::string whole = prefix + topic.filter;
-    if (!is_prefix(prefix) || !is_valid_filter(whole) || is_shared(whole))
+    const bool is_prefix = prefix.find_first_of("+#") == std::string::npos && is_mqtt_utf8(prefix);
+    if (!is_prefix || !is_valid_filter(whole) || is_shared(whole))
       return failure(quote(whole) + " is not a topic filter that a bridge can have");
   }
   return topic;
@@ -255,17 +252,11 @@ Result<void> set_key(BridgeSettings& bridge, std::string_view key, std::string_v
   return failure(
       "the key is not known: expected address, topic, client_id, resume, user, password_file, "
       "max_inflight, keep_alive_s, session_expiry_s, queue.messages, queue.bytes, queue.qos0, "
-      "protocol, "
-      "try_private, clean_session, retain, max_qos, max_packet_size or state_topic");
+      "protocol, try_private, clean_session, retain, max_qos, max_packet_size or state_topic");
 }
 
 bool is_name(std::string_view name) {
   return !name.empty() && name.size() <= kNameMax && is_alphanumeric_or("_-.", name);
-}
-
-std::string missing_part(const BridgeSettings& bridge) {
-  if (bridge.addresses.empty()) return "address";
-  return bridge.topics.empty() ? "topic" : "";
 }
 
 // Each would end the connection of the other one.
@@ -291,12 +282,11 @@ Result<std::vector<BridgeSettings>> parse_bridges(std::string_view text, const s
     if (line.size() > kLineBytesMax) return failure(place + "the line has more than 60,000 bytes");
     if (line.front() == '[') {
       const std::string_view name = line.substr(1, line.size() - (line.ends_with(']') ? 2 : 1));
-      const bool known = std::any_of(bridges.begin(), bridges.end(),
-                                     [&](const BridgeSettings& one) { return one.name == name; });
+      const bool known = std::ranges::count(bridges, name, &BridgeSettings::name) > 0;
       if (!line.ends_with(']') || !is_name(name) || known)
         return failure(
-            "{}{}: expected [NAME], another one each time, of letters, digits, '_', '-' and '.'",
-            place, quote(line));
+            "{}{}: expected [NAME] with a unique name of letters, digits, '_', '-' and '.'", place,
+            quote(line));
       bridges.emplace_back().name = name;
       bridges.back().client_id = fmt::format("{}.{}", cluster, name);
       bridges.back().text = std::string(line) + "\n";
@@ -309,11 +299,12 @@ Result<std::vector<BridgeSettings>> parse_bridges(std::string_view text, const s
     const std::string_view value = trim(line.substr(equals + 1), kBlanksAndCr);
     if (auto applied = set_key(bridges.back(), key, value); !applied)
       return failure("{}{}: {}", place, key, applied.error().text);
-    bridges.back().text.append(key).append(" = ").append(value).append("\n");
+    bridges.back().text += fmt::format("{} = {}\n", key, value);
   }
   for (const BridgeSettings& bridge : bridges)
-    if (const std::string missing = missing_part(bridge); !missing.empty())
-      return failure("{}: the bridge {} has no line with {}", path, quote(bridge.name), missing);
+    if (bridge.addresses.empty() || bridge.topics.empty())
+      return failure("{}: the bridge {} has no line with {}", path, quote(bridge.name),
+                     bridge.addresses.empty() ? "address" : "topic");
   for (std::size_t i = 0; i < bridges.size(); ++i)
     for (std::size_t k = 0; k < i; ++k)
       if (share_session(bridges[k], bridges[i]))

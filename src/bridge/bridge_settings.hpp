@@ -12,6 +12,7 @@
 #include "base/result.hpp"
 #include "mqtt/packet.hpp"
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -21,6 +22,7 @@
 namespace tandemq {
 
 enum class BridgeDirection : std::uint8_t { out, in, both };
+inline constexpr std::array<std::string_view, 3> kBridgeDirectionNames = {"out", "in", "both"};
 
 struct BridgeTopic {
   std::string filter;

@@ -40,7 +40,7 @@ std::string_view BridgeSuspects::check(const mqtt::Publish& packet, Instant now,
     }
     if (lowered_id_ == packet.packet_id) lowered_id_ = 0;  // Its QoS was not the cause.
     blame_message(packet, now);
-    return "the other site closes the connection each time that it gets it";
+    return "the other site closes the connection each time it receives this message";
   }
   const auto applies = [&](const Bans& bans) {
     for (std::size_t i = 0; i < bans.size(); ++i)

@@ -30,23 +30,18 @@ BridgeSettings login_test_settings(BridgeSettings settings, const BridgeConnectO
 }
 
 std::string describe_limits(const SiteLimits& limits) {
-  std::string text = fmt::format("the bridge sends {} unanswered messages, QoS up to {}",
+  std::string text = fmt::format("the bridge sends up to {} unacknowledged messages, QoS up to {}",
                                  limits.window, limits.qos_max);
   if (limits.packet_size_max != UINT32_MAX)
     text += fmt::format(", packets of up to {} bytes", limits.packet_size_max);
   return text + (limits.retains ? "" : ", no retained messages");
 }
 
-// "0.4 ms"
-std::string in_tenths_of_ms(Microseconds time) {
-  const std::int64_t tenths = std::max<std::int64_t>(1, time / 100us);
-  return fmt::format("{}.{} ms", tenths / 10, tenths % 10);
-}
-
 std::string round_trip_text(Microseconds time, std::uint16_t window) {
   const std::int64_t most = window * 1s / std::max(1us, time);
-  return fmt::format("{}: a window of {} gives at most {} messages a second", in_tenths_of_ms(time),
-                     window, most);
+  const std::int64_t tenths = std::max<std::int64_t>(1, time / 100us);
+  return fmt::format("{}.{} ms: a window of {} gives at most {} messages a second", tenths / 10,
+                     tenths % 10, window, most);
 }
 
 }  // namespace

@@ -4,7 +4,6 @@
 #include "topic/name.hpp"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include <fmt/core.h>
@@ -22,10 +21,10 @@ std::optional<std::string> renamed(std::string_view topic, const BridgeTopic& ro
 
 // As it stands in the file.
 std::string text_of(const BridgeTopic& row) {
-  constexpr std::array<std::string_view, 3> kDirections = {"out", "in", "both"};
   const auto word = [](const std::string& text) { return text.empty() ? "\"\"" : text; };
-  std::string text = fmt::format("{} {} {}", word(row.filter),
-                                 kDirections[static_cast<std::size_t>(row.direction)], row.qos);
+  std::string text =
+      fmt::format("{} {} {}", word(row.filter),
+                  kBridgeDirectionNames[static_cast<std::size_t>(row.direction)], row.qos);
   if (!row.local_prefix.empty() || !row.remote_prefix.empty())
     text += fmt::format(" {} {}", word(row.local_prefix), word(row.remote_prefix));
   return row.demand ? text + " demand" : text;

@@ -43,11 +43,11 @@ Result<AckRule> parse_ack_rule(std::string_view text) {
   rule.name = parts.name;
   if (parts.scope == "user") {
     rule.scope = AckRule::Scope::user;
-    if (rule.name.empty()) return refused("expected the name of a user behind 'user'");
+    if (rule.name.empty()) return refused("expected a user name after 'user'");
     return rule;
   }
   if (parts.scope != "topic")
-    return refused("expected 'topic FILTER' or 'user NAME' behind the level");
+    return refused("expected 'topic FILTER' or 'user NAME' after the level");
   if (!is_rule_filter(rule.name))
     return refused(
         fmt::format("'{}' is not a topic filter{}", rule.name,

@@ -37,7 +37,6 @@ class Checker {
     check_listeners();
     check_logins();
     check_sizes();
-    check_threads();
     check_store();
     check_replication();
     check_failover();
@@ -60,7 +59,7 @@ class Checker {
       error(fmt::format("node.id = '{}': expected 1 to 32 letters, digits, '-' or '_'", id));
     const std::string& cluster = config_.cluster_id;
     if (cluster.empty() || cluster.size() > kClusterIdSizeMax)
-      error(fmt::format("cluster.id = '{}': expected a text of 1 to 255 bytes", cluster));
+      error(fmt::format("cluster.id = '{}': expected 1 to 255 bytes", cluster));
     const std::string& path = config_.admin_socket;
     if (path.empty() || path.size() > kUnixPathSizeMax)
       error(fmt::format("admin.socket = '{}': expected a path of 1 to 107 bytes", path));
@@ -87,8 +86,9 @@ class Checker {
     if (prefix.find_first_of("+#") != std::string::npos)
       error(fmt::format("mqtt.dead_letter_topic = '{}': a topic cannot contain + or #", prefix));
     if (prefix.starts_with('$'))
-      error(fmt::format("mqtt.dead_letter_topic = '{}': topics that begin with $ are the server's",
-                        prefix));
+      error(fmt::format(
+          "mqtt.dead_letter_topic = '{}': topics that begin with $ are reserved for the server",
+          prefix));
     if (prefix.size() > kDeadLetterTopicSizeMax)
       error(fmt::format("mqtt.dead_letter_topic: expected at most 1024 bytes, it has {}",
                         prefix.size()));
@@ -123,11 +123,10 @@ class Checker {
       return (!listener.tls->psk.empty() || listener.tls->client_cert != ClientCertificate::none) &&
              listener.tls->user_from != UserFrom::none;
     };
-    const auto open =
-        std::find_if(listeners.begin(), listeners.end(), [&](const ListenerConfig& listener) {
-          return auth_of(config_, listener).anonymous == "true" && !is_local(listener) &&
-                 !requires_tls_credentials(listener);
-        });
+    const auto open = std::ranges::find_if(listeners, [&](const ListenerConfig& listener) {
+      return auth_of(config_, listener).anonymous == "true" && !is_local(listener) &&
+             !requires_tls_credentials(listener);
+    });
     if (open != listeners.end())
       warning(fmt::format("auth.anonymous = true: any client that reaches '{}' can connect",
                           open->url));
@@ -139,11 +138,10 @@ class Checker {
           own.anonymous == "true" || (own.anonymous == "loopback" && is_local(listener));
       return own.password_file.empty() && !allows_anonymous && !names_users(listener);
     };
-    const auto closed = std::find_if(listeners.begin(), listeners.end(), is_closed);
+    const auto closed = std::ranges::find_if(listeners, is_closed);
     if (closed == listeners.end()) return;
     const std::string anonymous = auth_of(config_, *closed).anonymous;
-    const bool all =
-        anonymous == "false" && std::all_of(listeners.begin(), listeners.end(), is_closed);
+    const bool all = anonymous == "false" && std::ranges::all_of(listeners, is_closed);
     warning(fmt::format(
         "auth.anonymous = {} and no auth.password_file or auth.jwt_keys: no client can connect{}",
         anonymous, all ? "" : fmt::format(" to '{}'", closed->url)));
@@ -170,9 +168,6 @@ class Checker {
           fmt::format("limits.max_queued_bytes ({}) is less than limits.max_packet_size ({}): the "
                       "largest messages do not fit into an empty queue",
                       shown("limits.max_queued_bytes"), shown("limits.max_packet_size")));
-  }
-
-  void check_threads() {
     if (const auto count = parse_net_threads(config_.threads_net, 1); !count)
       error(count.error().text);
   }
@@ -184,8 +179,8 @@ class Checker {
       error(window.error().text);
     if (store.min_free_bytes > store.low_bytes)
       error(
-          fmt::format("store.min_free_bytes ({}) is more than store.low_bytes ({}): the node would "
-                      "not start where it still served",
+          fmt::format("store.min_free_bytes ({}) is more than store.low_bytes ({}): a node could "
+                      "keep running with too little space to restart",
                       shown("store.min_free_bytes"), shown("store.low_bytes")));
   }
 
@@ -201,15 +196,11 @@ class Checker {
     check_follower();
     if (!config_.follower.of.empty()) return;
     if (replication.listen.empty() && replication.peer.empty()) return;
-    if (replication.listen.empty())
-      error("replication.peer is set and replication.listen is not: both nodes need both");
-    if (replication.peer.empty())
-      error("replication.listen is set and replication.peer is not: both nodes need both");
+    check_both_set("replication", replication.listen, replication.peer);
     if (replication.secret_file.empty())
       error(
           "replication.secret_file is empty: make a secret with 'openssl rand -hex 32 > FILE', "
-          "copy "
-          "it to both nodes and set replication.secret_file = FILE on both. It is needed with "
+          "copy it to both nodes and set replication.secret_file = FILE on both. It is needed with "
           "replication.tls.* too, because any certificate of the same authority would be accepted");
   }
 
@@ -242,12 +233,13 @@ class Checker {
     const FailoverConfig& failover = config_.failover;
     const ReplicationConfig& replication = config_.replication;
     if (failover.policy == FailoverPolicy::fence && failover.fence_command.empty())
-      error("failover.policy = 'fence': set failover.fence_command, which ends the other node");
+      error(
+          "failover.policy = 'fence': set failover.fence_command, which shuts the other node down");
     if (failover.policy == FailoverPolicy::gateway && failover.gateways.empty())
       error("failover.policy = 'gateway': set failover.gateway, an address that answers a ping");
     if (failover.heartbeat_timeout < 2 * replication.heartbeat_interval)
       error(fmt::format(
-          "heartbeat.timeout_ms = '{}': expected twice heartbeat.interval_ms or more, which is {}",
+          "heartbeat.timeout_ms = '{}': expected at least twice heartbeat.interval_ms, which is {}",
           failover.heartbeat_timeout.count(), replication.heartbeat_interval.count()));
     // What no policy acts upon may stand as it likes.
     if (failover.policy != FailoverPolicy::manual && !replication.peer.empty() &&
@@ -279,8 +271,8 @@ class Checker {
                         gateway));
     if (uses_gateways && config_.replication.timeout < 2 * failover.heartbeat_timeout)
       error(
-          fmt::format("replication.timeout_ms = '{}': with failover.gateway expected twice "
-                      "heartbeat.timeout_ms or more, which is {}",
+          fmt::format("replication.timeout_ms = '{}': with failover.gateway, expected at least "
+                      "twice heartbeat.timeout_ms, which is {}",
                       config_.replication.timeout.count(), failover.heartbeat_timeout.count()));
   }
 
@@ -289,16 +281,19 @@ class Checker {
     check_address("heartbeat.listen", failover.heartbeat_listen, 0);
     check_address("heartbeat.peer", failover.heartbeat_peer, 1);
     if (failover.heartbeat_listen.empty() && failover.heartbeat_peer.empty()) return;
-    if (failover.heartbeat_listen.empty())
-      error("heartbeat.peer is set and heartbeat.listen is not: both nodes need both");
-    if (failover.heartbeat_peer.empty())
-      error("heartbeat.listen is set and heartbeat.peer is not: both nodes need both");
+    check_both_set("heartbeat", failover.heartbeat_listen, failover.heartbeat_peer);
     if (failover.heartbeat_listen == failover.heartbeat_peer)
       error(fmt::format(
           "heartbeat.peer = '{}': this is the address of this node, expected that of the other one",
           failover.heartbeat_peer));
     if (config_.replication.peer.empty())
       error("heartbeat.peer is set and replication.peer is not: there is no other node");
+  }
+
+  void check_both_set(std::string_view group, const std::string& local, const std::string& peer) {
+    if (local.empty() == peer.empty()) return;
+    error(fmt::format("{0}.{1} is set and {0}.{2} is not: both nodes need both", group,
+                      peer.empty() ? "listen" : "peer", peer.empty() ? "peer" : "listen"));
   }
 
   void check_address(std::string_view key, const std::string& value, std::uint16_t port_min) {
@@ -322,8 +317,8 @@ class Checker {
     for (const ListenerConfig& listener : config_.listeners)
       if (listener.tls && !listener.tls->ca.empty() && listener.tls->ca == replication.tls_ca)
         warning(
-            fmt::format("replication.tls.ca = '{}' is also the authority of clients of '{}': use "
-                        "an authority that signs certificates of the two nodes only",
+            fmt::format("replication.tls.ca = '{}' is also the CA for clients of '{}': use a CA "
+                        "that signs certificates for the two nodes only",
                         replication.tls_ca, listener.url));
   }
 

@@ -18,12 +18,12 @@ constexpr std::string_view kShellCharacters = "'\"`$|&;<>()*?\\~#";
 Result<std::vector<std::string>> parse_command(const std::string& text) {
   if (text.find_first_of(kShellCharacters) != std::string::npos)
     return failure(
-        "'{}': expected a program and its arguments, separated by blanks, without quotes, "
-        "variables or wildcards; write what needs a shell into a script and name that",
+        "'{}': expected a program and its arguments, separated by spaces, without quotes, "
+        "variables or wildcards; put anything that needs a shell into a script",
         text);
   std::vector<std::string> words = split_words(text, kBlanks);
   if (words.empty() || !words[0].starts_with('/'))
-    return failure("'{}': expected the whole path of a program, then its arguments", text);
+    return failure("'{}': expected the absolute path of a program, then its arguments", text);
   if (::access(words[0].c_str(), X_OK) != 0)
     return failure("'{}': {} cannot be run: {}", text, words[0], std::strerror(errno));
   return words;

@@ -9,10 +9,7 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
-#include <cerrno>
-#include <cstddef>
 #include <filesystem>
-#include <fstream>
 #include <string_view>
 #include <system_error>
 
@@ -46,7 +43,7 @@ void check_private(const std::string& key, const std::string& path,
   if (error || others == perms::none) return;
   findings.push_back(
       {Finding::Severity::warning,
-       fmt::format("{}others than its owner may read '{}'; chmod 600 it", key, path)});
+       fmt::format("{}users other than its owner may read '{}'; chmod 600 it", key, path)});
 }
 
 void check_secret(const std::string& path, std::vector<Finding>& findings) {
@@ -63,9 +60,8 @@ void check_listeners(const Config& config, std::vector<Finding>& findings) {
   for (const ListenerConfig& listener : tls_listeners(config)) {
     const auto made = make_listener_context(listener);
     if (!made) findings.push_back({Finding::Severity::error, made.error().text});
-    if (made && !made->warning.empty())
-      findings.push_back({Finding::Severity::warning, made->warning});
     if (!made) continue;
+    if (!made->warning.empty()) findings.push_back({Finding::Severity::warning, made->warning});
     for (const std::string& note : made->notes)
       findings.push_back({Finding::Severity::warning, note});
     if (!listener.tls->psk.empty())

@@ -2,21 +2,19 @@
 
 #include <algorithm>
 
+#include <fmt/core.h>
+
 namespace tandemq {
 
 bool any_error(const std::vector<Finding>& findings) {
-  return std::any_of(findings.begin(), findings.end(), [](const Finding& finding) {
-    return finding.severity == Finding::Severity::error;
-  });
+  return std::ranges::count(findings, Finding::Severity::error, &Finding::severity) > 0;
 }
 
 std::string report_of(const std::vector<Finding>& findings) {
   std::string report;
-  for (const Finding& finding : findings) {
-    report += finding.severity == Finding::Severity::error ? "error: " : "warning: ";
-    report += finding.text;
-    report += '\n';
-  }
+  for (const auto& [severity, text] : findings)
+    report +=
+        fmt::format("{}: {}\n", severity == Finding::Severity::error ? "error" : "warning", text);
   return report;
 }
 

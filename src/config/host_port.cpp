@@ -35,7 +35,7 @@ std::string_view host_error(const HostParts& parts) {
                        is_alphanumeric_or(punctuation, parts.host);
   if (!is_host) return "HOST is neither a name nor an IPv4 address nor an IPv6 address in brackets";
   if (parts.bracketed && parts.host.find(':') == std::string_view::npos)
-    return "only an IPv6 address stands in brackets";
+    return "only an IPv6 address may be in brackets";
   return {};
 }
 

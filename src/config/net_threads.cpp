@@ -3,7 +3,6 @@
 #include "base/text.hpp"
 
 #include <algorithm>
-#include <string>
 
 namespace tandemq {
 namespace {

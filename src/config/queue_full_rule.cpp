@@ -18,7 +18,7 @@ Result<QueueFullRule> parse_queue_full_rule(std::string_view text) {
     return refused("expected reject, drop_oldest, drop_newest or block before 'topic FILTER'");
   if (parts.scope != "topic")
     return refused(fmt::format(
-        "expected 'topic FILTER' behind '{}'; for all topics set limits.queue_full", parts.word));
+        "expected 'topic FILTER' after '{}'; for all topics set limits.queue_full", parts.word));
   if (!is_rule_filter(parts.name))
     return refused(fmt::format("'{}' is not a topic filter", parts.name));
   return QueueFullRule{static_cast<QueueFull>(found - kQueueFullNames.begin()),

@@ -31,14 +31,15 @@ Result<EtcdUrl> parse_etcd_url(const std::string& text) {
 
 Result<HttpLoginUrl> parse_http_login_url(const std::string& text) {
   constexpr std::string_view kMark = "://";
+  const auto malformed =
+      failure("auth.http_url = '{}': expected http://HOST:PORT/PATH or https://…", text);
   const std::size_t mark = text.find(kMark);
   const std::string scheme = text.substr(0, mark);
-  if (mark == std::string::npos || (scheme != "http" && scheme != "https"))
-    return failure("auth.http_url = '{}': expected http://HOST:PORT/PATH or https://…", text);
+  if (mark == std::string::npos || (scheme != "http" && scheme != "https")) return malformed;
   for (const char c : text)
     if (static_cast<unsigned char>(c) <= ' ' || c == '#' || c == '@' || c == '\x7F')
       return failure(
-          "auth.http_url = '{}': no blanks, no '#', and no user name before '@' may stand there",
+          "auth.http_url = '{}': the URL must not contain spaces, '#', or a user name before '@'",
           text);
   const std::size_t host = mark + kMark.size();
   const std::size_t slash = std::min(text.find('/', host), text.size());
@@ -47,8 +48,7 @@ Result<HttpLoginUrl> parse_http_login_url(const std::string& text) {
   if (colon == std::string::npos || authority.ends_with(']'))
     authority += scheme == "http" ? ":80" : ":443";
   auto server = parse_etcd_url(fmt::format("{}://{}", scheme, authority));
-  if (!server)
-    return failure("auth.http_url = '{}': expected http://HOST:PORT/PATH or https://…", text);
+  if (!server) return malformed;
   const std::string path = text.substr(slash);
   return HttpLoginUrl{std::move(*server), path.empty() ? "/" : path};
 }

@@ -43,7 +43,7 @@ std::string unknown_key(const std::string& key) {
   const std::string_view nearest = nearest_key(key);
   std::string text = fmt::format("unknown key '{}'", key);
   if (key == "port") return text + "; a port belongs to a listener: listener = mqtt://0.0.0.0:1883";
-  if (!nearest.empty()) text.append(", did you mean '").append(nearest).append("'?");
+  if (!nearest.empty()) text += fmt::format(", did you mean '{}'?", nearest);
   return text;
 }
 
@@ -101,8 +101,7 @@ class LineParser {
     } catch (const po::error&) {
       // Mosquitto writes "listener 1883", without '='.
       const std::string first = text.substr(0, text.find(' '));
-      const bool is_mosquitto = std::find(std::begin(kMosquittoKeys), std::end(kMosquittoKeys),
-                                          first) != std::end(kMosquittoKeys);
+      const bool is_mosquitto = std::ranges::count(kMosquittoKeys, first) > 0;
       add_error(fmt::format(
           "'{}' is neither key = value nor [section]{}", text,
           is_mosquitto ? "; this looks like a mosquitto.conf: 'tandemqctl import mosquitto' "
@@ -136,9 +135,7 @@ std::string advice_for_word(std::string_view word) {
 void add_option(const po::option& option, const std::vector<CommandSwitch>& switches,
                 SettingList& list) {
   const std::string value = option.value.empty() ? std::string() : option.value.front();
-  const bool is_switch =
-      std::any_of(switches.begin(), switches.end(),
-                  [&](const CommandSwitch& extra) { return extra.name == option.string_key; });
+  const bool is_switch = std::ranges::count(switches, option.string_key, &CommandSwitch::name) > 0;
   if (option.position_key >= 0)
     list.findings.push_back(error_at(
         kCommandLine, fmt::format("'{}' is not an option{}", value, advice_for_word(value))));

@@ -31,12 +31,6 @@ Result<SettingList> read_matching(const std::string& pattern) {
   return all;
 }
 
-SettingList list_with_error(const Error& error) {
-  SettingList list;
-  list.findings.push_back({Finding::Severity::error, error.text});
-  return list;
-}
-
 }  // namespace
 
 SettingList read_settings_file(const std::string& path) {
@@ -45,7 +39,8 @@ SettingList read_settings_file(const std::string& path) {
     return read_matching(std::filesystem::path(path).parent_path() / pattern);
   };
   const auto text = read_text_file(path);
-  return text ? parse_config_text(*text, path, read_included) : list_with_error(text.error());
+  if (!text) return {{}, {}, {Finding{Finding::Severity::error, text.error().text}}};
+  return parse_config_text(*text, path, read_included);
 }
 
 }  // namespace tandemq

@@ -47,8 +47,7 @@ bool is_pair_setting(std::string_view key) {
 }
 
 bool is_shared(const ConfigOption& option) {
-  return is_pair_setting(option.key) ||
-         std::find(kKeys.begin(), kKeys.end(), option.key) != kKeys.end() ||
+  return is_pair_setting(option.key) || std::ranges::count(kKeys, option.key) > 0 ||
          std::any_of(kGroups.begin(), kGroups.end(),
                      [&](std::string_view group) { return option.key.starts_with(group); });
 }

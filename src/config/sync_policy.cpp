@@ -2,8 +2,6 @@
 
 #include "base/text.hpp"
 
-#include <string>
-
 namespace tandemq {
 namespace {
 

@@ -70,7 +70,7 @@ Result<std::vector<std::string>> read_secrets(const std::string& path) {
   if (std::string old = take_line(rest); !old.empty()) secrets.push_back(std::move(old));
   for (std::size_t i = 0; i < secrets.size(); ++i)
     if (secrets[i].size() < kSecretSizeMin)
-      return failure("line {} of '{}' has {} bytes, a secret has 16 or more{}", i + 1, path,
+      return failure("line {} of '{}' has {} bytes, a secret needs 16 or more{}", i + 1, path,
                      secrets[i].size(), secret_remedy(path, false));
   return secrets;
 }

@@ -1,5 +1,6 @@
 #include "sink/database.hpp"
 
+#include "base/c_ptr.hpp"
 #include "base/text.hpp"
 #include "base/time.hpp"
 #include "config/text_files.hpp"
@@ -15,10 +16,7 @@
 namespace tandemq {
 namespace {
 
-struct Clear {
-  void operator()(PGresult* result) const { PQclear(result); }
-};
-using QueryResult = std::unique_ptr<PGresult, Clear>;
+using QueryResult = CPtr<PGresult, PQclear>;
 
 // On one line: libpq ends some texts with a new line, and begins others with a hint.
 std::string one_line(std::string text) {
@@ -66,15 +64,10 @@ Result<void> Database::connect() {
       "fallback_application_name", "connect_timeout",  "keepalives_idle",
       "keepalives_interval",       "tcp_user_timeout", "dbname",
       "client_encoding",           "password",         nullptr};
-  const std::array<const char*, 9> values = {"tandemq-sink-postgresql",
-                                             "10",
-                                             "30",
-                                             "10",
-                                             "60000",
-                                             settings_.database.c_str(),
-                                             "UTF8",
-                                             password.empty() ? nullptr : password.c_str(),
-                                             nullptr};
+  const char* const dbname = settings_.database.c_str();
+  const char* const secret = password.empty() ? nullptr : password.c_str();
+  const std::array<const char*, 9> values = {
+      "tandemq-sink-postgresql", "10", "30", "10", "60000", dbname, "UTF8", secret, nullptr};
   connection_.reset(PQconnectdbParams(keys.data(), values.data(), 1));
   if (PQstatus(connection_.get()) == CONNECTION_OK) {
     // Notices, such as of a table that exists, are not for the log.

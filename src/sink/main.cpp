@@ -14,7 +14,6 @@
 #include <exception>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include <asio/io_context.hpp>
 #include <asio/signal_set.hpp>

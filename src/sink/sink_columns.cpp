@@ -110,21 +110,19 @@ std::string quoted_table(std::string_view table) {
 }
 
 std::string insert_statement(std::string_view table) {
-  const std::string columns(kColumnNames);
   return fmt::format(
       "INSERT INTO {} ({}) SELECT m.time, topic, value, m.json::jsonb, payload, cluster, id FROM "
       "unnest({}) AS m ({}){}",
-      quoted_table(table), columns, kColumnArrays, columns, kOnlyOnce);
+      quoted_table(table), kColumnNames, kColumnArrays, kColumnNames, kOnlyOnce);
 }
 
 std::string probe_statement(std::string_view table, std::int64_t time_ms) {
   const std::string name = quoted_table(table);
-  const std::string columns(kColumnNames);
   return fmt::format(
       "BEGIN; SET CONSTRAINTS ALL IMMEDIATE; WITH newest_row AS (SELECT {} FROM {} ORDER BY time "
       "DESC LIMIT 1), probe AS (INSERT INTO {} ({}) SELECT greatest(now(), to_timestamp({} / "
       "1000.0)), topic, value, json, payload, cluster, {} FROM newest_row) SELECT FROM newest_row",
-      columns, name, name, columns, time_ms, INT64_MAX);
+      kColumnNames, name, name, kColumnNames, time_ms, INT64_MAX);
 }
 
 std::string refused_table(std::string_view table) {
@@ -138,23 +136,35 @@ std::string keep_statement(std::string_view refused) {
 
 // It must accept every row, so json is text, and topic has no index.
 std::string create_refused_statement(std::string_view refused) {
-  return fmt::format(
-      "CREATE TABLE {} (\n  time timestamptz NOT NULL,\n  topic text NOT NULL,\n  value double "
-      "precision,\n  json text,\n  payload bytea NOT NULL,\n  cluster text NOT NULL,\n  id bigint "
-      "NOT NULL,\n  reason text NOT NULL,       -- why the first table has refused the row\n  "
-      "UNIQUE (time, cluster, id)\n);\n",
-      quoted_table(refused));
+  constexpr std::string_view kStatement = R"(CREATE TABLE {} (
+  time timestamptz NOT NULL,
+  topic text NOT NULL,
+  value double precision,
+  json text,
+  payload bytea NOT NULL,
+  cluster text NOT NULL,
+  id bigint NOT NULL,
+  reason text NOT NULL,       -- why the main table refused the row
+  UNIQUE (time, cluster, id)
+);
+)";
+  return fmt::format(kStatement, quoted_table(refused));
 }
 
 std::string create_statement(std::string_view table) {
-  return fmt::format(
-      "CREATE TABLE {} (\n  time timestamptz NOT NULL,  -- of publication\n  topic text NOT "
-      "NULL,\n  value double precision,     -- the payload, if it is a number, true or false\n  "
-      "json jsonb,                 -- the payload, if it is JSON\n  payload bytea NOT NULL,     -- "
-      "the payload as it came\n  cluster text NOT NULL,      -- cluster.id of the broker\n  id "
-      "bigint NOT NULL,         -- rises in the order of publication\n  UNIQUE (time, cluster, id) "
-      " -- so each message is here once\n);\nCREATE INDEX ON {} (topic, time DESC);\n",
-      quoted_table(table), quoted_table(table));
+  constexpr std::string_view kStatement = R"(CREATE TABLE {0} (
+  time timestamptz NOT NULL,  -- when the message was published
+  topic text NOT NULL,
+  value double precision,     -- the payload, if it is a number, true or false
+  json jsonb,                 -- the payload, if it is JSON
+  payload bytea NOT NULL,     -- the unchanged payload
+  cluster text NOT NULL,      -- the broker's cluster.id
+  id bigint NOT NULL,         -- increases in the order of publication
+  UNIQUE (time, cluster, id)  -- stores each message only once
+);
+CREATE INDEX ON {0} (topic, time DESC);
+)";
+  return fmt::format(kStatement, quoted_table(table));
 }
 
 }  // namespace tandemq

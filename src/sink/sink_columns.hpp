@@ -5,7 +5,6 @@
 //   | count elements: i32 size, -1 for null | bytes
 #pragma once
 
-#include "base/result.hpp"
 #include "sink/sink_store.hpp"
 
 #include <span>

@@ -16,7 +16,7 @@ constexpr std::string_view kCompareTable =
 constexpr std::array kAdvice = {
     Advice{"42501",
            "grant the user INSERT and SELECT on the table, or CREATE on the schema, and check the "
-           "policies of row security"},
+           "row security policies"},
     Advice{"3F000", "create the schema"},
     Advice{"42", kCompareTable},
     Advice{"22", kCompareTable},
@@ -25,7 +25,7 @@ constexpr std::array kAdvice = {
     Advice{"53100", "free disk space on the database server"},
     Advice{"53300", "raise max_connections of the database server"},
     Advice{"25006",
-           "this server only reads: name all servers of the database, and add "
+           "this server is read-only: name all servers of the database, and add "
            "target_session_attrs=read-write"},
 };
 

@@ -3,7 +3,6 @@
 
 #include "sink/sink_store.hpp"
 
-#include <string>
 #include <string_view>
 
 namespace tandemq {

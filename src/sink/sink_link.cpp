@@ -31,10 +31,6 @@ SinkLink::~SinkLink() {
   if (connection_) connection_->close();
 }
 
-void SinkLink::start() {
-  dial();
-}
-
 void SinkLink::acknowledge(const std::vector<std::uint16_t>& packet_ids) {
   if (!protocol_) return;
   protocol_->acknowledge(packet_ids);

@@ -40,7 +40,7 @@ class SinkLink {
   SinkLink(const SinkLink&) = delete;
   SinkLink& operator=(const SinkLink&) = delete;
 
-  void start();
+  void start() { dial(); }
   // Of the present connection. Also reads on if there was no room.
   void acknowledge(const std::vector<std::uint16_t>& packet_ids);
   // Reports the problem to the broker, also on later connections. An empty text ends it.

@@ -36,8 +36,7 @@ std::string refusal(ReasonCode reason) {
 }
 
 bool announces(const mqtt::Connack& packet, std::string_view property) {
-  const auto& list = packet.properties.list();
-  return std::any_of(list.begin(), list.end(), [property](const mqtt::Property& one) {
+  return std::ranges::any_of(packet.properties.list(), [property](const mqtt::Property& one) {
     return one.id == PropertyId::user_property && one.text == property;
   });
 }
@@ -80,8 +79,7 @@ void SinkProtocol::on_connack(const mqtt::Connack& packet) {
   old.packet_id = kUnsubscribeId;
   for (const mqtt::Property& one : packet.properties.list()) {
     const bool is_filter = one.id == PropertyId::user_property && one.text == mqtt::kFilterProperty;
-    const auto& wanted = settings_.topics;
-    if (is_filter && std::find(wanted.begin(), wanted.end(), one.value) == wanted.end())
+    if (is_filter && std::ranges::count(settings_.topics, one.value) == 0)
       old.filters.push_back(one.value);
   }
   ungranted_ = settings_.topics;
@@ -106,7 +104,7 @@ void SinkProtocol::subscribe() {
 void SinkProtocol::on_suback(const mqtt::SubscriptionAck& packet) {
   if (packet.type != PacketType::suback) return;
   if (packet.reasons.size() != ungranted_.size())
-    return fail("the broker answers SUBSCRIBE with another number of reasons");
+    return fail("the broker sends a SUBACK with the wrong number of reason codes");
   const std::vector<std::string> requested = std::exchange(ungranted_, {});
   std::string problem;
   for (std::size_t i = 0; i < requested.size(); ++i) {

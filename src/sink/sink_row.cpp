@@ -6,7 +6,6 @@
 #include "sink/sink_json.hpp"
 
 #include <algorithm>
-#include <cmath>
 #include <utility>
 
 namespace tandemq {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <memory>
 #include <utility>
 
 #include <asio/post.hpp>
@@ -115,9 +114,9 @@ void SinkService::set_database_state(const std::string& reason) {
   const bool is_new = reason != database_error_;
   database_error_ = reason;
   if (is_new && reason.empty())
-    callbacks_.inform(fmt::format("The database takes rows for {}.", settings_.table));
+    callbacks_.inform(fmt::format("The database accepts rows for {}.", settings_.table));
   if (is_new && !reason.empty())
-    callbacks_.warn("The database takes no rows, so messages wait in the broker: " + reason);
+    callbacks_.warn("The database accepts no rows, so messages wait in the broker: " + reason);
   pause_ = reason.empty() ? 0ms : std::clamp(pause_ * 2, kPauseMin, kPauseMax);
   if (!is_new && reason.empty()) return;
   link_.report(mqtt::SinkReport::stalled, reason);
@@ -139,20 +138,20 @@ void SinkService::log_broker_state() {
   if (link_.connected()) {
     callbacks_.inform(fmt::format("Connected to the broker at {}.", settings_.broker));
   } else {
-    callbacks_.inform(fmt::format("Waits for the broker at {}, as on the standby of a pair: {}",
+    callbacks_.inform(fmt::format("Waiting for the broker at {}, which is normal on a standby: {}",
                                   settings_.broker, link_.last_error()));
   }
   update_status();
 }
 
 void SinkService::update_status() {
-  std::string status = fmt::format("Writes to {}: {} rows.", settings_.table, rows_);
+  std::string status = fmt::format("Writing to {}: {} rows.", settings_.table, rows_);
   if (!refused_.empty()) status += fmt::format(" Refused rows: {}.", refused_);
   if (const std::string filter = link_.unsubscribed(); !filter.empty())
     status += fmt::format(" Cannot subscribe to {}.", filter);
-  if (!link_.connected()) status = "Waits for the broker: " + link_.last_error();
+  if (!link_.connected()) status = "Waiting for the broker: " + link_.last_error();
   if (database_error_.value_or("") != "")
-    status = "Messages wait, the database takes none: " + *database_error_;
+    status = "Messages wait because the database accepts no rows: " + *database_error_;
   if (std::exchange(status_, status) != status) callbacks_.set_status(status);
 }
 

@@ -108,8 +108,7 @@ Result<void> parse_line(SinkSettings& settings, std::string_view line) {
   const std::size_t equals = line.find('=');
   if (equals == std::string_view::npos) return failure(quote(line) + ": expected KEY = VALUE");
   const std::string_view name = trim(line.substr(0, equals), kBlanksAndCr);
-  const auto key =
-      std::find_if(kKeys.begin(), kKeys.end(), [&](const Key& one) { return one.name == name; });
+  const auto key = std::ranges::find(kKeys, name, &Key::name);
   const std::string place = std::string(name) + ": ";
   if (key == kKeys.end()) return failure(place + unknown_key_error(name));
   const auto parsed = key->parse(settings, trim(line.substr(equals + 1), kBlanksAndCr));

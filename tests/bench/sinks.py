@@ -118,7 +118,7 @@ def measure_steady(postgres, seconds=STEADY_S):
                        "the last rows", sink.text)
 
         client.connect()
-        sink.await_text("The database takes rows")
+        sink.await_text("The database accepts rows")
         sink_us = cpu_during([sink.process.pid, *postgres.pids()], publish) / count
     assert postgres.count() == count
     [[transactions]] = postgres.sql("SELECT count(DISTINCT xmin::text) FROM mqtt")

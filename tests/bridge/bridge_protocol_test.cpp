@@ -208,7 +208,7 @@ TEST_CASE("the limits of the other site are kept") {
   CHECK(is_error(talk.here<Ack>().reason));
   CHECK(talk.protocol.take_warnings()[0] ==
         "a message of 'b' is not sent, and kept in '$bridge/west/refused': it is larger than the "
-        "other site takes");
+        "other site accepts");
 }
 
 TEST_CASE("a site that says nothing, or acknowledges nothing, is given up") {
@@ -226,7 +226,7 @@ TEST_CASE("a site that says nothing, or acknowledges nothing, is given up") {
     talk.protocol.tick(talk.now + 89s);
     CHECK_FALSE(talk.protocol.end());
     talk.protocol.tick(talk.now + 91s);
-    CHECK(talk.protocol.end()->error == "it has said nothing for 91 s");
+    CHECK(talk.protocol.end()->error == "it has sent nothing for 91 s");
   }
   SUBCASE("with a message on its way") {
     talk.begin();

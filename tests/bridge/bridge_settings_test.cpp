@@ -64,7 +64,8 @@ TEST_CASE("what is wrong in a file of bridges is named with its line") {
   CHECK(
       complaint("address = mqtt://w\n").starts_with("b.conf:1: 'address = mqtt://w': expected ["));
   CHECK(complaint("[a b]\n").starts_with("b.conf:1: '[a b]': expected [NAME]"));
-  CHECK(complaint_about("[west]").starts_with("b.conf:4: '[west]': expected [NAME], another one"));
+  CHECK(complaint_about("[west]").starts_with(
+      "b.conf:4: '[west]': expected [NAME] with a unique name"));
   CHECK(complaint("[west]\ntopic = a out 0\n") ==
         "b.conf: the bridge 'west' has no line with address");
   CHECK(complaint("[west]\naddress = mqtt://w\n") ==

@@ -161,7 +161,7 @@ TEST_CASE("the settings of the store fit each other") {
 
 TEST_CASE("a cluster has a name of 1 to 255 bytes") {
   CHECK(report_with(&Config::cluster_id, std::string()) ==
-        "error: cluster.id = '': expected a text of 1 to 255 bytes\n");
+        "error: cluster.id = '': expected 1 to 255 bytes\n");
   CHECK(report_with(&Config::cluster_id, std::string(255, 'a')).empty());
   CHECK(report_with(&Config::cluster_id, std::string(256, 'a')).starts_with("error: cluster.id"));
 }

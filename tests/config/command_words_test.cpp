@@ -35,9 +35,9 @@ TEST_CASE("a command that would need a shell, or is no program, is refused in wo
     REQUIRE_FALSE(parsed.has_value());
     CHECK_MESSAGE(parsed.error().text.find(words) != std::string::npos, parsed.error().text);
   };
-  says("", "the whole path of a program");
-  says("move-ip now", "the whole path of a program");
-  says("/bin/echo 'a b'", "write what needs a shell into a script");
+  says("", "the absolute path of a program");
+  says("move-ip now", "the absolute path of a program");
+  says("/bin/echo 'a b'", "put anything that needs a shell into a script");
   says("/bin/echo $HOME", "without quotes, variables or wildcards");
   says("/nowhere/program x", "/nowhere/program cannot be run: No such file or directory");
   says(plain, "cannot be run: Permission denied");

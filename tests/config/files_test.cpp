@@ -125,7 +125,7 @@ TEST_CASE("a secret that is short or missing is refused with the way to make one
   const std::string remedy =
       "; make it with 'openssl rand -hex 32 > " + path + "' and copy it to both nodes";
   CHECK(read_secret(path).error().text ==
-        "line 1 of '" + path + "' has 15 bytes, a secret has 16 or more" + remedy);
+        "line 1 of '" + path + "' has 15 bytes, a secret needs 16 or more" + remedy);
   CHECK(secret_remedy("s", true) == "; give it to the user of tandemqd: chown tandemq s");
   fs::remove(path);
   CHECK(read_secret(path).error().text ==
@@ -143,7 +143,7 @@ TEST_CASE("the files of replication are asked for, and a secret that others may 
   for (const fs::perms others : {fs::perms::group_read, fs::perms::others_read}) {
     fs::permissions(config.replication.secret_file, fs::perms::owner_read | others);
     CHECK(report_of(check_files(config)) ==
-          "warning: replication.secret_file: others than its owner may read '" +
+          "warning: replication.secret_file: users other than its owner may read '" +
               config.replication.secret_file + "'; chmod 600 it\n");
   }
   config.replication.tls_key = config.replication.secret_file = directory.file("missing");

@@ -25,7 +25,7 @@ TEST_CASE("a text that is not a rule for full queues is refused with the reason"
       {"", "expected reject, drop_oldest, drop_newest or block before 'topic FILTER'"},
       {"drop topic a", "expected reject, drop_oldest, drop_newest or block"},
       {"block", "for all topics set limits.queue_full"},
-      {"block user a", "expected 'topic FILTER' behind 'block'"},
+      {"block user a", "expected 'topic FILTER' after 'block'"},
       {"block topic", "'' is not a topic filter"},
       {"block topic $share/g/a", "'$share/g/a' is not a topic filter"},
   };

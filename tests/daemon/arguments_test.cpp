@@ -128,7 +128,7 @@ TEST_CASE("a configuration that the daemon would refuse is not valid") {
   for (const auto& [option, words] :
        {std::pair("--auth.http_url=ftp://auth.example", "expected http://HOST:PORT/PATH"),
         std::pair("--witness.etcd=192.0.2.3:2379", "witness.etcd: '192.0.2.3:2379' does not begin"),
-        std::pair("--failover.fence_command=ipmi off", "expected the whole path of a program"),
+        std::pair("--failover.fence_command=ipmi off", "expected the absolute path of a program"),
         std::pair("--auth.jwt_keys=/dev/null", "auth.jwt_keys = /dev/null: "),
         std::pair("--auth.acl_file=Makefile", "auth.acl_file = Makefile: "),
         std::pair("--auth.password_file=Makefile", "auth.password_file = Makefile: ")}) {

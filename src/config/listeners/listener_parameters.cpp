@@ -21,15 +21,6 @@
 namespace tandemq {
 namespace {
 
-Result<std::uint8_t> choice_of(std::string_view value, std::span<const std::string_view> words) {
-  const auto found = std::find(words.begin(), words.end(), value);
-  if (found != words.end()) return static_cast<std::uint8_t>(found - words.begin());
-  std::string allowed;
-  for (const std::string_view word : words)
-    allowed += (allowed.empty() ? "" : word == words.back() ? " or " : ", ") + std::string(word);
-  return failure("'{}', expected {}", value, allowed);
-}
-
 Result<void> set_text(std::string& text, std::string value) {
   if (value.empty()) return failure("it is empty");
   text = std::move(value);
@@ -49,9 +40,11 @@ Result<void> parse_networks(std::vector<IpNetwork>& networks, const std::string&
 template <class Choice>
 Result<void> parse_choice(Choice& choice, std::string_view value,
                           std::span<const std::string_view> words) {
-  const auto seen = choice_of(value, words);
-  if (!seen) return tl::unexpected(seen.error());
-  choice = static_cast<Choice>(*seen);
+  const auto found = std::find(words.begin(), words.end(), value);
+  if (found == words.end())
+    return failure("'{}', expected {} or {}", value, join(words.first(words.size() - 1)),
+                   words.back());
+  choice = static_cast<Choice>(found - words.begin());
   return {};
 }
 
@@ -62,8 +55,7 @@ Result<void> parse_origins(std::vector<std::string>& origins, std::string_view v
     const bool has_host = one.find("://") != std::string_view::npos && host < one.size();
     if (one != "null" && (!has_host || one.find('/', host) != std::string_view::npos))
       return failure(
-          "'{}', expected SCHEME://HOST or SCHEME://HOST:PORT without a path, several divided by "
-          "','",
+          "'{}', expected SCHEME://HOST or SCHEME://HOST:PORT without a path, separated by ','",
           one);
     origins.emplace_back(one);
   }
@@ -108,11 +100,11 @@ Result<void> parse_versions(MqttVersions& versions, std::string_view value) {
   while (!value.empty()) {
     const std::string_view one = take_until(value, ',');
     if (one != "3.1" && one != "3.1.1" && one != "5")
-      return failure("'{}', expected 3.1, 3.1.1 or 5, several divided by ','", one);
+      return failure("'{}', expected 3.1, 3.1.1 or 5, separated by ','", one);
     (one == "5" ? versions.v5 : one == "3.1" ? versions.v31 : versions.v311) = true;
   }
   if (versions.v31 || versions.v311 || versions.v5) return {};
-  return failure("it is empty, expected 3.1, 3.1.1 or 5, several divided by ','");
+  return failure("it is empty, expected 3.1, 3.1.1 or 5, separated by ','");
 }
 
 // As the beginning of a topic: "kitchen/".
@@ -136,6 +128,11 @@ Result<void> limit(ListenerConfig& to, std::string value) {
   return add_limit(to, kLimits[number], std::move(value));
 }
 
+template <std::string ListenerTls::*kField>
+Result<void> set_tls_text(ListenerConfig& to, std::string value) {
+  return set_text((*to.tls).*kField, std::move(value));
+}
+
 struct Parameter {
   std::string_view name;
   bool needs_tls;
@@ -151,16 +148,10 @@ constexpr Parameter kParameters[] = {
        to.ack = *level;
        return {};
      }},
-    {"cert", true,
-     [](ListenerConfig& to, std::string value) {
-       return set_text(to.tls->cert, std::move(value));
-     }},
-    {"key", true,
-     [](ListenerConfig& to, std::string value) { return set_text(to.tls->key, std::move(value)); }},
-    {"ca", true,
-     [](ListenerConfig& to, std::string value) { return set_text(to.tls->ca, std::move(value)); }},
-    {"crl", true,
-     [](ListenerConfig& to, std::string value) { return set_text(to.tls->crl, std::move(value)); }},
+    {"cert", true, set_tls_text<&ListenerTls::cert>},
+    {"key", true, set_tls_text<&ListenerTls::key>},
+    {"ca", true, set_tls_text<&ListenerTls::ca>},
+    {"crl", true, set_tls_text<&ListenerTls::crl>},
     {"client_cert", true,
      [](ListenerConfig& to, std::string value) {
        return parse_choice(to.tls->client_cert, value, kCertificates);
@@ -173,25 +164,15 @@ constexpr Parameter kParameters[] = {
      [](ListenerConfig& to, std::string value) {
        return parse_choice(to.tls->only_tls13, value, kVersions);
      }},
-    {"ciphers", true,
-     [](ListenerConfig& to, std::string value) {
-       return set_text(to.tls->ciphers, std::move(value));
-     }},
+    {"ciphers", true, set_tls_text<&ListenerTls::ciphers>},
     {"origin", false,
      [](ListenerConfig& to, std::string value) {
        return parse_origins(to.websocket->origins, value);
      },
      Transport::websocket},
-    {"psk", true,
-     [](ListenerConfig& to, std::string value) { return set_text(to.tls->psk, std::move(value)); }},
-    {"psk_hint", true,
-     [](ListenerConfig& to, std::string value) {
-       return set_text(to.tls->psk_hint, std::move(value));
-     }},
-    {"ocsp", true,
-     [](ListenerConfig& to, std::string value) {
-       return set_text(to.tls->ocsp, std::move(value));
-     }},
+    {"psk", true, set_tls_text<&ListenerTls::psk>},
+    {"psk_hint", true, set_tls_text<&ListenerTls::psk_hint>},
+    {"ocsp", true, set_tls_text<&ListenerTls::ocsp>},
     {"proxy", false,
      [](ListenerConfig& to, std::string value) { return parse_networks(to.proxies, value); },
      Transport::ip},
@@ -259,8 +240,7 @@ Result<void> parse_parameter(std::string_view pair, ListenerConfig& listener,
                              std::vector<std::string_view>& seen) {
   const std::string_view key = pair.substr(0, pair.find('='));
   const auto refused = [&](std::string_view reason) { return failure("'{}' {}", key, reason); };
-  const auto* const known = std::find_if(std::begin(kParameters), std::end(kParameters),
-                                         [&](const Parameter& one) { return one.name == key; });
+  const auto* const known = std::ranges::find(kParameters, key, &Parameter::name);
   if (known == std::end(kParameters)) {
     std::string names;
     for (const Parameter& one : kParameters)
@@ -274,7 +254,7 @@ Result<void> parse_parameter(std::string_view pair, ListenerConfig& listener,
                    : known->transport == Transport::unix_socket
                        ? "is a parameter of unix://"
                        : "is a parameter of ws:// and wss://");
-  if (std::find(seen.begin(), seen.end(), key) != seen.end()) return refused("stands twice");
+  if (std::find(seen.begin(), seen.end(), key) != seen.end()) return refused("is given twice");
   seen.push_back(key);
   auto value = decode_url_value(pair.substr(std::min(key.size() + 1, pair.size())));
   const Result<void> done =
@@ -284,13 +264,11 @@ Result<void> parse_parameter(std::string_view pair, ListenerConfig& listener,
 
 Result<void> check_psk_parameters(const ListenerTls& tls,
                                   const std::vector<std::string_view>& seen) {
-  const auto has = [&](std::string_view key) {
-    return std::find(seen.begin(), seen.end(), key) != seen.end();
-  };
+  const auto has = [&](std::string_view key) { return std::ranges::count(seen, key) > 0; };
   if (tls.client_cert != ClientCertificate::none || has("ca") || has("crl"))
-    return failure("psk and the certificates of clients: each needs a listener of its own");
+    return failure("psk and client certificates need separate listeners");
   if (has("user_from") && tls.user_from != UserFrom::none)
-    return failure("user_from: with psk the identity is the user; only none can be said instead");
+    return failure("user_from: with psk the identity is the user; the only other value is none");
   return {};
 }
 
@@ -299,7 +277,7 @@ Result<void> check_tls_parameters(const ListenerTls& tls,
   const bool both = !tls.cert.empty() && !tls.key.empty();
   if (!both && (tls.psk.empty() || !tls.cert.empty() || !tls.key.empty()))
     return failure("TLS needs cert=FILE and key=FILE, or psk=FILE");
-  if (!tls.ocsp.empty() && !both) return failure("'ocsp' is about the certificate of cert=FILE");
+  if (!tls.ocsp.empty() && !both) return failure("'ocsp' needs cert=FILE");
   if (tls.psk.empty() && !tls.psk_hint.empty()) return failure("psk_hint needs psk=FILE");
   if (!tls.psk.empty()) return check_psk_parameters(tls, seen);
   if (tls.client_cert != ClientCertificate::none) {
@@ -308,8 +286,8 @@ Result<void> check_tls_parameters(const ListenerTls& tls,
   }
   for (const std::string_view key : {"ca", "crl", "user_from"})
     if (std::find(seen.begin(), seen.end(), key) != seen.end())
-      return failure(
-          "'{}' is about the certificates of clients: say client_cert=required, or optional", key);
+      return failure("'{}' applies to client certificates: set client_cert=required, or optional",
+                     key);
   return {};
 }
 
@@ -318,7 +296,9 @@ Result<void> check_proxy_parameters(const ListenerConfig& listener) {
   if (listener.proxies.empty())
     return failure("proxy_user needs proxy=ADDRESS, the proxy that sends the names");
   if (listener.tls && listener.tls->client_cert != ClientCertificate::none)
-    return failure("proxy_user and client_cert: either the proxy asks for certificates, or we do");
+    return failure(
+        "proxy_user and client_cert: either the proxy or the broker asks for certificates, not "
+        "both");
   return {};
 }
 
@@ -345,7 +325,7 @@ Result<std::string> decode_url_value(std::string_view value) {
     }
     const std::string byte = decode_hex(value.substr(i + 1, 2)).value_or("");
     if (byte.empty() || byte[0] == '\0')
-      return failure("two hexadecimal digits follow a %, and %25 is one itself");
+      return failure("a % must be followed by two hexadecimal digits; write %25 for % itself");
     text += byte;
     i += 2;
   }

@@ -77,7 +77,7 @@ Result<ListenerConfig> parse_listener_url(std::string_view url) {
     return listener;
   }
   if (listener.websocket && !take_path(authority, listener.websocket->path))
-    return refused("the /path has other characters than a URL may have, or more than 255");
+    return refused("the /path has characters that a URL does not allow, or more than 255");
   if (authority.ends_with('/')) authority.remove_suffix(1);
   if (authority.find('/') != std::string_view::npos) return refused("a listener has no /path");
 

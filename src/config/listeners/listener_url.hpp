@@ -6,7 +6,6 @@
 #include "config/host_port.hpp"
 #include "config/listeners/listener_config.hpp"
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 

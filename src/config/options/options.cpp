@@ -12,7 +12,6 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
-#include <numeric>
 #include <optional>
 #include <type_traits>
 
@@ -37,6 +36,11 @@ std::string number_text(std::uint64_t number, bool is_size) {
   }
   return std::to_string(number);
 }
+
+template <class Pointer>
+constexpr bool kIsList = false;
+template <class Item>
+constexpr bool kIsList<std::vector<Item>*> = true;
 
 template <class Enum>
 concept Words = std::is_enum_v<Enum>;  // A field whose value is written as a word.
@@ -213,8 +217,7 @@ std::span<const ConfigOption> config_options() {
 
 const ConfigOption* find_option(std::string_view key) {
   const auto options = config_options();
-  const auto found = std::find_if(options.begin(), options.end(),
-                                  [&](const ConfigOption& option) { return option.key == key; });
+  const auto found = std::ranges::find(options, key, &ConfigOption::key);
   return found == options.end() ? nullptr : &*found;
 }
 
@@ -256,12 +259,7 @@ void clear_value(Config& config, const ConfigOption& option) {
 
 bool is_repeatable(const ConfigOption& option) {
   Config any;
-  const ConfigField field = option.field(any);
-  return std::holds_alternative<std::vector<ListenerConfig>*>(field) ||
-         std::holds_alternative<std::vector<AckRule>*>(field) ||
-         std::holds_alternative<std::vector<QueueFullRule>*>(field) ||
-         std::holds_alternative<std::vector<TrustRule>*>(field) ||
-         std::holds_alternative<std::vector<std::string>*>(field);
+  return std::visit([](auto* field) { return kIsList<decltype(field)>; }, option.field(any));
 }
 
 std::vector<std::string> values_of(const Config& config, const ConfigOption& option) {

@@ -55,8 +55,9 @@ Result<void> use_keys(const ListenerConfig& listener, const TlsFile& file,
   const auto is_short = [](const auto& one) { return one.second.size() < kPskSizeRecommended; };
   if (const auto one = std::find_if(result.psk.begin(), result.psk.end(), is_short);
       one != result.psk.end())
-    result.notes.push_back(fmt::format(
-        "{}: the key of '{}' has less than 16 bytes and can be tried out", file.name, one->first));
+    result.notes.push_back(
+        fmt::format("{}: the key of '{}' is shorter than 16 bytes and open to brute force",
+                    file.name, one->first));
   SSL_CTX* const context = result.context.get();
   // A shared key of TLS 1.3 goes with SHA-256 only, and the broker chooses the cipher.
   if (tls.ciphers.empty())

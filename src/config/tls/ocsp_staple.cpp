@@ -75,7 +75,7 @@ Result<OcspStaple> read_ocsp_staple(const TlsFile& file, const X509* certificate
   ASN1_GENERALIZEDTIME* until = nullptr;
   const int cert_status = OCSP_single_get0_status(single, nullptr, nullptr, &from, &until);
   if (cert_status != V_OCSP_CERTSTATUS_GOOD)
-    return refused(std::string("says of the certificate: ") + OCSP_cert_status_str(cert_status));
+    return refused(std::string("reports the certificate as ") + OCSP_cert_status_str(cert_status));
   constexpr std::int64_t kForever = std::numeric_limits<std::int64_t>::max();
   return OcspStaple{std::move(*der), unix_time_of(from, kForever), unix_time_of(until, kForever)};
 }

@@ -15,7 +15,7 @@ Result<void> parse_psk_line(std::string_view line, PskKeys& keys) {
   if (colon == std::string_view::npos || colon == 0) return failure("expected IDENTITY:KEY");
   const std::string_view identity = line.substr(0, colon);
   if (!is_mqtt_utf8(identity) || identity.size() > kIdentitySizeMax)
-    return failure("an identity is a text in UTF-8 of at most {} bytes", kIdentitySizeMax);
+    return failure("an identity must be UTF-8 of at most {} bytes", kIdentitySizeMax);
   auto key = decode_hex(line.substr(colon + 1));
   if (!key || key->empty() || key->size() > kPskSizeMax)
     return failure(
@@ -23,7 +23,7 @@ Result<void> parse_psk_line(std::string_view line, PskKeys& keys) {
         "32' makes one",
         identity, 2 * kPskSizeMax);
   if (keys.emplace(identity, std::move(*key)).second) return {};
-  return failure("'{}' stands twice", identity);
+  return failure("'{}' is listed twice", identity);
 }
 
 }  // namespace

@@ -65,7 +65,7 @@ TEST_CASE("a limit of a listener is checked as the option is") {
             .find("limits.max_packet_size = '1': expected") != std::string::npos);
   CHECK(limit_complaint("mqtt://localhost?message_rate=fast").find("'fast': expected") !=
         std::string::npos);
-  CHECK(limit_complaint("mqtt://localhost?message_rate=1&message_rate=2").find("stands twice") !=
+  CHECK(limit_complaint("mqtt://localhost?message_rate=1&message_rate=2").find("is given twice") !=
         std::string::npos);
   // A session outlives its connection, and so does its queue.
   CHECK(limit_complaint("mqtt://localhost?max_queued_messages=1").find("is not a parameter") !=

@@ -127,7 +127,7 @@ TEST_CASE("shared keys need no certificate, and a short one is told") {
   CHECK(made->certificate.empty());
   CHECK(made->warning.empty());
   REQUIRE(made->notes.size() == 1);
-  CHECK(made->notes[0].find("the key of 'short' has less than 16 bytes") != std::string::npos);
+  CHECK(made->notes[0].find("the key of 'short' is shorter than 16 bytes") != std::string::npos);
   std::ofstream(listener.tls->psk) << "long\n";
   CHECK(complaint_about(listener) == "listener = 'mqtts://h?psk=keys': psk = '" +
                                          listener.tls->psk + "': line 1: expected IDENTITY:KEY");

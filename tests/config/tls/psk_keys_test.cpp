@@ -38,9 +38,9 @@ TEST_CASE("a bad line of a file of shared keys is named, with what is expected")
       {"a:-1\n", "line 1: the key of 'a': expected 2 to 128 hexadecimal digits"},
       {"a:00 \n", "line 1: the key of 'a': expected 2 to 128 hexadecimal digits"},
       {"a:" + std::string(130, '0') + "\n", "line 1: the key of 'a'"},
-      {"\xFF:00\n", "line 1: an identity is a text in UTF-8"},
-      {std::string(129, 'a') + ":00\n", "line 1: an identity is a text in UTF-8"},
-      {"a:00\nb:00\na:11\n", "line 3: 'a' stands twice"},
+      {"\xFF:00\n", "line 1: an identity must be UTF-8"},
+      {std::string(129, 'a') + ":00\n", "line 1: an identity must be UTF-8"},
+      {"a:00\nb:00\na:11\n", "line 3: 'a' is listed twice"},
   };
   for (const Row& row : rows) {
     CAPTURE(row.text);

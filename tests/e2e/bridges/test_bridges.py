@@ -130,7 +130,7 @@ def test_a_message_that_is_too_large_for_the_site_holds_up_none(daemon, tmp_path
             sender.publish("a", "x" * 2_000, 1)
             sender.publish("a", "small", 1)
             there.take("small")
-        one.await_text("'$bridge/west/refused': it is larger than the other site takes")
+        one.await_text("'$bridge/west/refused': it is larger than the other site accepts")
     finally:
         edge.stop()
 

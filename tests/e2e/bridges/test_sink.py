@@ -240,7 +240,7 @@ def test_any_payload_is_in_the_table_and_stops_none_behind_it(daemon, postgres, 
 def test_refused_rows_are_kept_and_reported_until_they_are_replayed(daemon, postgres, sink):
     one = daemon()
     program = sink(one)
-    program.await_text("The database takes rows")
+    program.await_text("The database accepts rows")
     postgres.sql("""ALTER TABLE mqtt ADD CONSTRAINT small CHECK (value < 100);
         CREATE UNIQUE INDEX ON mqtt (payload); ALTER TABLE mqtt ENABLE ROW LEVEL SECURITY,
         FORCE ROW LEVEL SECURITY; CREATE POLICY open ON mqtt USING (topic <> 'closed')""")
@@ -316,7 +316,7 @@ def test_a_bridged_message_has_its_time_of_publication_and_one_row(pair, postgre
     one = pair()
     one.await_sync()
     first = Sink(tmp_path / "first", one.primary.port, postgres)
-    first.await_text("The database takes rows")
+    first.await_text("The database accepts rows")
     wait_until(lambda: subscribed(one.primary), "the subscription")
     first.stop()
     with Client(one.port) as bridge, Client(one.port) as device, Client(one.port) as reader:
@@ -367,7 +367,7 @@ def test_messages_wait_while_the_database_is_away(daemon, postgres, sink):
     with one.connected() as client:
         for number in range(3_000):
             client.publish("a", str(number), 1)
-    program.await_text("The database takes no rows, so messages wait in the broker: ")
+    program.await_text("The database accepts no rows, so messages wait in the broker: ")
     program.await_text("Connection refused")  # The first attempt may have had the old connection.
     postgres.start()
     wait_until(lambda: postgres.count() == 3_000, "the rows", program.text)

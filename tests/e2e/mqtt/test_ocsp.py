@@ -58,6 +58,6 @@ def test_an_answer_about_another_certificate_stops_the_start(door, tmp_path):
 def test_an_answer_that_is_not_good_stops_the_start(door, tmp_path):
     door.authority.revoke(door.server)
     door.authority.ocsp(door.server)
-    assert "says of the certificate: revoked" in refusal(tmp_path, door.option())
+    assert "reports the certificate as revoked" in refusal(tmp_path, door.option())
     door.parameters["ocsp"] = tmp_path / "none"
     assert "cannot be read: No such file" in refusal(tmp_path, door.option())

@@ -134,7 +134,7 @@ def test_keys_are_read_again(door):
 
 @pytest.mark.parametrize("text, why", [
     ("sensor", "line 1: expected IDENTITY:KEY"),
-    ("a:00\na:11", "line 2: 'a' stands twice"),
+    ("a:00\na:11", "line 2: 'a' is listed twice"),
     ("", "it holds no line IDENTITY:KEY"),
     (None, "cannot be read"),
 ])
@@ -149,9 +149,9 @@ def test_a_bad_file_of_keys_stops_the_start(tmp_path, text, why):
 @pytest.mark.parametrize("query, why", [
     ("psk_hint=h&cert=c&key=k", "psk_hint needs psk=FILE"),
     ("psk=p&cert=c", "needs cert=FILE and key=FILE, or psk=FILE"),
-    ("psk=p&client_cert=required&ca=a", "each needs a listener of its own"),
+    ("psk=p&client_cert=required&ca=a", "need separate listeners"),
     ("psk=p&user_from=cn", "with psk the identity is the user"),
-    ("psk=p&ocsp=o", "'ocsp' is about the certificate"),
+    ("psk=p&ocsp=o", "'ocsp' needs cert=FILE"),
 ])
 def test_parameters_that_do_not_fit_are_told(tmp_path, query, why):
     assert why in refusal(tmp_path, f"--listener=mqtts://127.0.0.1:1?{query}")
