@@ -122,8 +122,7 @@ std::string wait_reason(Role role, const Facts& facts, const Settings& settings,
     case PromotionBlocker::peer_damaged:
       return "The other node is damaged, and may have acknowledged messages that are missing here. "
              "If this persists, run 'tandemqctl promote --force' here; the other node then keeps "
-             "the "
-             "readable ones in 'tandemqctl diverged list'.";
+             "the readable ones in 'tandemqctl diverged list'.";
     case PromotionBlocker::peer_returns:
       return "The other node has started again and leads in a moment.";
     case PromotionBlocker::empty:

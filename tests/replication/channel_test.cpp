@@ -61,8 +61,8 @@ struct Pair {
       const std::string to_acceptor = dialler.said();
       const std::string to_dialler = acceptor.said();
       if (to_acceptor.empty() && to_dialler.empty()) return;
-      acceptor.set_input(to_acceptor);
-      dialler.set_input(to_dialler);
+      acceptor.give(to_acceptor);
+      dialler.give(to_dialler);
     }
   }
   [[nodiscard]] bool opened() const {
@@ -104,7 +104,7 @@ std::string greeting(Side side, const Channel::Identity& us) {
 
 void expect_refused(const std::string& bytes, const std::string& why) {
   End acceptor(Side::acceptor, identity("b", 'B'));
-  CHECK_FALSE(acceptor.set_input(bytes));
+  CHECK_FALSE(acceptor.give(bytes));
   INFO(acceptor.error);
   CHECK(acceptor.error.starts_with("the peer "));
   CHECK(acceptor.error.find(why) != std::string::npos);
@@ -148,9 +148,9 @@ TEST_CASE("the handshake and the frames have the bytes that the README draws") {
   End acceptor(Side::acceptor, them);
   const std::string greetings = greeting(Side::dialler, us) + greeting(Side::acceptor, them);
   CHECK(acceptor.said() == greeting(Side::acceptor, them));
-  REQUIRE(acceptor.set_input(greeting(Side::dialler, us)));
+  REQUIRE(acceptor.give(greeting(Side::dialler, us)));
   CHECK(acceptor.said().empty());
-  REQUIRE(acceptor.set_input(hmac_sha256(us.secret, "tandemq proof of the dialler" + greetings)));
+  REQUIRE(acceptor.give(hmac_sha256(us.secret, "tandemq proof of the dialler" + greetings)));
   CHECK(acceptor.said() == hmac_sha256(us.secret, "tandemq proof of the acceptor" + greetings));
   CHECK(acceptor.channel.is_open());
 
@@ -168,7 +168,7 @@ TEST_CASE("the handshake and the frames have the bytes that the README draws") {
   acceptor.send(Ping{5});
   acceptor.send(Ping{6});
   CHECK(acceptor.said() == framed("acceptor", 0, Ping{5}) + framed("acceptor", 1, Ping{6}));
-  REQUIRE(acceptor.set_input(framed("dialler", 0, Ping{7}) + framed("dialler", 1, Ping{8})));
+  REQUIRE(acceptor.give(framed("dialler", 0, Ping{7}) + framed("dialler", 1, Ping{8})));
   REQUIRE(acceptor.frames.size() == 2);
   CHECK((acceptor.frames[1] == Frame(Ping{8})));
 }
@@ -178,7 +178,7 @@ TEST_CASE("however the bytes are cut, the same frames come") {
     Pair pair;
     const auto deliver = [&](const std::string& bytes, End& to) {
       for (std::size_t at = 0; at < bytes.size(); at += piece)
-        REQUIRE(to.set_input(ByteView(bytes).substr(at, piece)));
+        REQUIRE(to.give(ByteView(bytes).substr(at, piece)));
     };
     const auto both = [&] {
       deliver(pair.dialler.said(), pair.acceptor);
@@ -195,13 +195,13 @@ TEST_CASE("however the bytes are cut, the same frames come") {
 
 TEST_CASE("frames may stand in the same bytes as the proof before them") {
   Pair pair;
-  pair.acceptor.set_input(pair.dialler.said());
-  pair.dialler.set_input(pair.acceptor.said());
-  pair.acceptor.set_input(pair.dialler.said());
+  pair.acceptor.give(pair.dialler.said());
+  pair.dialler.give(pair.acceptor.said());
+  pair.acceptor.give(pair.dialler.said());
   REQUIRE(pair.acceptor.channel.is_open());
   pair.acceptor.send(Ping{1});
   pair.acceptor.send(Ping{2});
-  CHECK(pair.dialler.set_input(pair.acceptor.said()));
+  CHECK(pair.dialler.give(pair.acceptor.said()));
   CHECK(pair.dialler.frames.size() == 2);
 }
 
@@ -213,7 +213,7 @@ TEST_CASE("a large frame comes whole out of many pieces, and a small one behind 
   const std::string bytes = pair.dialler.said();
   constexpr std::size_t kPiece = 65'536;
   for (std::size_t at = 0; at < bytes.size(); at += kPiece)
-    REQUIRE(pair.acceptor.set_input(ByteView(bytes).substr(at, kPiece)));
+    REQUIRE(pair.acceptor.give(ByteView(bytes).substr(at, kPiece)));
   REQUIRE(pair.acceptor.frames.size() == 2);
   CHECK((pair.acceptor.frames[0] == large));
   CHECK((pair.acceptor.frames[1] == Frame(Ping{9})));
@@ -234,9 +234,9 @@ TEST_CASE("what is to be sent is appended, and taken once") {
 TEST_CASE("an acceptor gives nothing but its greeting to who has not proved itself") {
   End acceptor(Side::acceptor, identity("b", 'B'));
   acceptor.said();
-  CHECK(acceptor.set_input(greeting(Side::dialler, identity("a", 'A'))));
+  CHECK(acceptor.give(greeting(Side::dialler, identity("a", 'A'))));
   CHECK(acceptor.said().empty());
-  CHECK_FALSE(acceptor.set_input(std::string(kSha256Size, 'x')));
+  CHECK_FALSE(acceptor.give(std::string(kSha256Size, 'x')));
   CHECK(acceptor.said() == std::string(kSha256Size, '\0'));
 }
 
@@ -309,16 +309,16 @@ TEST_CASE("a newer node that still speaks our version is understood") {
       greeting(kProtocolNewest, 99, Side::dialler, us, "what version 99 has added");
   End acceptor(Side::acceptor, identity("b", 'B'));
   const std::string greetings = theirs + acceptor.said();
-  REQUIRE(acceptor.set_input(theirs));
+  REQUIRE(acceptor.give(theirs));
   CHECK(acceptor.channel.version() == kProtocolNewest);
-  REQUIRE(acceptor.set_input(hmac_sha256(us.secret, "tandemq proof of the dialler" + greetings)));
+  REQUIRE(acceptor.give(hmac_sha256(us.secret, "tandemq proof of the dialler" + greetings)));
   CHECK(acceptor.channel.is_open());
 }
 
 TEST_CASE("what a side has said is refused when it comes back to it") {
   for (const Side side : {Side::dialler, Side::acceptor}) {
     End end(side, identity("a", 'A'));
-    CHECK_FALSE(end.set_input(end.said()));
+    CHECK_FALSE(end.give(end.said()));
     CHECK(end.error.find("our own greeting") != std::string::npos);
   }
   // Another connection of the same node, in the other direction.
@@ -329,7 +329,7 @@ TEST_CASE("what a side has said is refused when it comes back to it") {
 
   Pair opened = open_pair();
   opened.dialler.send(Ping{1});
-  CHECK_FALSE(opened.dialler.set_input(opened.dialler.said()));
+  CHECK_FALSE(opened.dialler.give(opened.dialler.said()));
   CHECK(opened.dialler.frames.empty());
 }
 
@@ -355,7 +355,7 @@ struct FlippedPair {
       }
       carried_ += bytes.size();
     }
-    of(sender == Side::dialler ? Side::acceptor : Side::dialler).set_input(bytes);
+    of(sender == Side::dialler ? Side::acceptor : Side::dialler).give(bytes);
     return !bytes.empty();
   }
 
@@ -410,12 +410,12 @@ TEST_CASE("a frame that is replayed, left out, out of order or of the other dire
                                 frame_bytes(pair, Ping{2}), pair.acceptor.said()};
     std::string bytes;
     for (const int index : order) bytes += sent[index];
-    CHECK_FALSE(pair.acceptor.set_input(bytes));
+    CHECK_FALSE(pair.acceptor.give(bytes));
     CHECK(pair.acceptor.error.find("with a wrong tag") != std::string::npos);
     CHECK(pair.acceptor.frames.size() == visible);
     // Nor is anything taken afterwards, not even what would have been right.
-    CHECK_FALSE(pair.acceptor.set_input(sent[visible]));
-    CHECK_FALSE(pair.acceptor.set_input(""));
+    CHECK_FALSE(pair.acceptor.give(sent[visible]));
+    CHECK_FALSE(pair.acceptor.give(""));
     CHECK_FALSE(pair.acceptor.channel.is_open());
     CHECK(pair.acceptor.frames.size() == visible);
   };
@@ -431,18 +431,18 @@ TEST_CASE("a recorded connection means nothing to another one") {
   recorded.dialler.send(Ping{1});
   recorded.acceptor.send(Ping{1});
   End acceptor(Side::acceptor, identity("b", 'C'));
-  CHECK_FALSE(acceptor.set_input(recorded.dialler.all_said));
+  CHECK_FALSE(acceptor.give(recorded.dialler.all_said));
   CHECK(acceptor.error.find("replication.secret_file") != std::string::npos);
   CHECK(acceptor.frames.empty());
   End dialler(Side::dialler, identity("a", 'C'));
-  CHECK_FALSE(dialler.set_input(recorded.acceptor.all_said));
+  CHECK_FALSE(dialler.give(recorded.acceptor.all_said));
   CHECK(dialler.frames.empty());
 
   // The greetings anew and the frames of before.
   Pair pair(identity("a", 'C'), identity("b", 'D'));
   pair.talk();
   const std::string old_frame = frame_bytes(recorded, Ping{2});
-  CHECK_FALSE(pair.acceptor.set_input(old_frame));
+  CHECK_FALSE(pair.acceptor.give(old_frame));
   CHECK(pair.acceptor.frames.empty());
 }
 
@@ -452,8 +452,8 @@ TEST_CASE("who forwards a handshake without the secret can add no frame to it") 
   std::string forged;
   Writer(forged).u32(static_cast<std::uint32_t>(body.size()));
   forged += body + std::string(16, 'x');
-  CHECK_FALSE(pair.acceptor.set_input(forged));
-  CHECK_FALSE(pair.dialler.set_input(forged));
+  CHECK_FALSE(pair.acceptor.give(forged));
+  CHECK_FALSE(pair.dialler.give(forged));
   CHECK(pair.acceptor.frames.empty());
   CHECK(pair.dialler.frames.empty());
 }
@@ -464,10 +464,10 @@ TEST_CASE("who forwards proofs between two connections of its own opens neither"
   dialler.said();
   acceptor.said();
   // To both it has greeted with a nonce that it chose.
-  REQUIRE(dialler.set_input(greeting(Side::acceptor, identity("b", 'M'))));
-  REQUIRE(acceptor.set_input(greeting(Side::dialler, identity("a", 'M'))));
-  CHECK_FALSE(acceptor.set_input(dialler.said()));
-  CHECK_FALSE(dialler.set_input(acceptor.said()));
+  REQUIRE(dialler.give(greeting(Side::acceptor, identity("b", 'M'))));
+  REQUIRE(acceptor.give(greeting(Side::dialler, identity("a", 'M'))));
+  CHECK_FALSE(acceptor.give(dialler.said()));
+  CHECK_FALSE(dialler.give(acceptor.said()));
   CHECK_FALSE(acceptor.channel.is_open());
   CHECK_FALSE(dialler.channel.is_open());
 }
@@ -476,7 +476,7 @@ TEST_CASE("a frame over the limit is refused before it has come") {
   Pair pair = open_pair();
   std::string length;
   Writer(length).u32(static_cast<std::uint32_t>(kFrameBytesMax + 1));
-  CHECK_FALSE(pair.acceptor.set_input(length));
+  CHECK_FALSE(pair.acceptor.give(length));
   CHECK(pair.acceptor.error ==
         "the peer 'a' announces a frame of 536870913 bytes, at most 536870912 are allowed");
 }
@@ -486,11 +486,11 @@ TEST_CASE("a frame with a true tag that is not valid is refused with its kind") 
   End acceptor(Side::acceptor, identity("b", 'B'));
   const std::string greetings = greeting(Side::dialler, us) + acceptor.said();
   const std::string proof = hmac_sha256(us.secret, "tandemq proof of the dialler" + greetings);
-  REQUIRE(acceptor.set_input(greeting(Side::dialler, us) + proof));
+  REQUIRE(acceptor.give(greeting(Side::dialler, us) + proof));
   const std::string key = hmac_sha256(us.secret, "tandemq frames of the dialler" + greetings);
   const std::string frame("\0\0\0\2\6\x80", 6);
   const std::string tag = hmac_sha256(key, std::string(8, '\0') + frame).substr(0, 16);
-  CHECK_FALSE(acceptor.set_input(frame + tag));
+  CHECK_FALSE(acceptor.give(frame + tag));
   CHECK(acceptor.error ==
         "the peer 'a' sent frame 0 that is not valid: Ping: its field 'committed' is cut short or "
         "out of "

@@ -199,7 +199,7 @@ TEST_CASE("a field outside of its bounds is an error that names it") {
                }),
                "StateDigest", "first session");
   for (const auto& [kind, name, field] :
-       {std::tuple{3, "Refused", "why"}, std::tuple{2, "Welcome", "way"}}) {
+       {std::tuple{3, "Refused", "why"}, std::tuple{2, "Welcome", "method"}}) {
     std::string bytes = bytes_of(sample_frames()[static_cast<std::size_t>(kind) - 1]);
     bytes[kind == 3 ? 1 : 11] = 9;
     expect_error(bytes, name, field);
