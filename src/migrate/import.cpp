@@ -17,8 +17,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::string_view kConnected = " is connected here; what it has is not touched.";
-constexpr std::string_view kReplace = " --replace puts the imported one in its place.";
+constexpr std::string_view kConnected = " is connected here; its session is left unchanged.";
+constexpr std::string_view kReplace = " Use --replace to overwrite it.";
 
 std::string client_of(std::string_view client) {
   return "The client " + in_quotes(client);
@@ -36,7 +36,7 @@ std::string rejection_of(const Step& step, const Session& session, const Subscri
   if (!is_valid_filter(inner, {limits.max_topic_levels, UINT16_MAX}))
     return "The filter has more levels than limits.max_topic_levels.";
   if (session.filters.size() >= limits.max_subscriptions && !session.filters.contains(line.filter))
-    return client_of(line.client) + " has limits.max_subscriptions subscriptions.";
+    return client_of(line.client) + " has reached limits.max_subscriptions.";
   return {};
 }
 
@@ -45,9 +45,9 @@ std::string rejection_of(const Step& step, const Session& session, const QueuedL
   if (static_cast<std::uint8_t>(line.qos) > step.context.policy.config.limits.max_qos)
     return "mqtt.max_qos does not allow its QoS.";
   if (line.qos == mqtt::QoS::at_most_once && !step.context.policy.config.mqtt.queue_qos0)
-    return "mqtt.queue_qos0 is off, so a message of QoS 0 does not wait.";
+    return "mqtt.queue_qos0 is off, so QoS 0 messages are not queued.";
   if (line.packet_id == 0) return {};
-  if (outgoing.queued_count() > 0) return "What is in flight stands before what waits.";
+  if (outgoing.queued_count() > 0) return "In-flight messages must precede queued ones.";
   if (outgoing.find_inflight(line.packet_id))
     return client_of(line.client) + " has a delivery with this packet id already.";
   return {};
@@ -61,9 +61,9 @@ bool has_newer(const Step& step, const Message& retained) {
 std::string rejection_of(const Step& step, const Message& message) {
   const Config& config = step.context.policy.config;
   if (!config.mqtt.retain_available) return "mqtt.retain_available is off.";
-  if (message.payload.empty()) return "An empty message cannot be a retained one.";
+  if (message.payload.empty()) return "An empty message cannot be retained.";
   if (has_newer(step, message))
-    return fmt::format("The retained message that {} has here is newer; it stays.",
+    return fmt::format("The existing retained message on {} is newer and is kept.",
                        in_quotes(message.topic));
   if (const auto limit = exceeded_retained_limit(step.context, message.topic, message.size()))
     return std::string(retained_limit_text(*limit)) + ".";
@@ -170,11 +170,11 @@ Result<Importer::Outcome> Importer::import_line(Step& step, const SessionLine& l
 Result<const Session*> Importer::session_of(const Step& step, std::string_view client) const {
   const Session* session = step.state.find_session(client);
   if (session == nullptr)
-    return failure(client_of(client) + " has no session; its line stands before what names it.");
+    return failure(client_of(client) + " has no session; its session line must come first.");
   if (on_existing_ == ExistingSession::merge) return is_imported(*session) ? session : nullptr;
   if (is_connected(step, *session)) return failure(client_of(client) + std::string(kConnected));
   if (!is_imported(*session))
-    return failure(client_of(client) + " has a session here that is not of this import.");
+    return failure(client_of(client) + " has a session that this import did not create.");
   return session;
 }
 
@@ -229,7 +229,7 @@ Result<MessageId> Importer::store(Step& step, KnownMessage& known, bool with_bod
     return known.stored;
   // It is new, or all its receivers have acknowledged it since.
   if (!known.body)
-    return failure("Its message stands more than 64 MB before this line; move it nearer.");
+    return failure("Its message line is more than 64 MB before this line; move it closer.");
   auto message = std::make_shared<Message>(*known.body);
   message->id = known.stored = step.state.next_message_id();
   step.apply(MessageStored{std::move(message)});
@@ -304,7 +304,7 @@ Result<Importer::Outcome> Importer::import_line(Step& step, const WillLine& line
   if (session != nullptr && is_connected(step, *session))
     return failure(client_of(client) + std::string(kConnected));
   if (session != nullptr && !is_imported(*session))
-    return failure(client_of(client) + " has a session here that is not of this import.");
+    return failure(client_of(client) + " has a session that this import did not create.");
   if (step.state.wills().contains(client) && on_existing_ != ExistingSession::replace)
     return failure("{} has a will here.{}", client_of(client), kReplace);
   mqtt::Will will;

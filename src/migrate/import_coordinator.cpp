@@ -42,7 +42,7 @@ Result<ImportPage> parse_import_page(const Json& arguments, Milliseconds ahead) 
   page.last = arguments.value("last", false);
   std::string_view text = arguments.find("lines")->get_ref<const std::string&>();
   for (std::size_t index = 0; !text.empty(); ++index) {
-    if (index == kImportPageLines) return failure("These are more than 1,000 lines.");
+    if (index == kImportPageLines) return failure("A request may have at most 1,000 lines.");
     auto line = parse_line(take_until(text, '\n'));
     if (line) {
       convert_to_log_time(*line, ahead);
@@ -60,8 +60,7 @@ Result<ImportResponse> ImportCoordinator::apply(Step& step, const ImportPage& pa
   if (page.import != 0 && (!importer_ || number_ != page.import))
     return failure("Import {} is not under way.", page.import);
   if (page.import == 0 && importer_ && !expired)
-    return failure(
-        "Another import is under way. One that has stopped is forgotten after a minute.");
+    return failure("Another import is under way. An abandoned one expires after a minute.");
   if (page.import == 0) {
     importer_.emplace(page.on_existing);
     ++number_;
@@ -69,7 +68,7 @@ Result<ImportResponse> ImportCoordinator::apply(Step& step, const ImportPage& pa
   used_at_ = step.now;
   auto report = importer_->apply(step, page.lines);
   if (!report || page.last) importer_.reset();
-  if (!report) return failure(report.error().text + " Nothing of these lines was imported.");
+  if (!report) return failure(report.error().text + " None of these lines was imported.");
   return ImportResponse{number_, std::move(*report)};
 }
 

@@ -155,7 +155,7 @@ Line parse_queued_line(LineFields& fields) {
   if (line.message == MessageId::none && !line.released)
     fields.fail("message", "the id of a message, unless released is true");
   if (line.qos == mqtt::QoS::at_most_once && line.packet_id != 0)
-    fields.fail("packet_id", "none, the qos is 0");
+    fields.fail("packet_id", "none, because qos is 0");
   if (line.released && (line.qos != mqtt::QoS::exactly_once || line.packet_id == 0))
     fields.fail("released", "false, unless qos is 2 and there is a packet_id");
   return line;

@@ -52,7 +52,7 @@ Result<void> LineCheck::check_line(const QueuedLine& line) {
     (*queue)->has_queued = true;
     return {};
   }
-  if ((*queue)->has_queued) return failure("What is in flight stands before what waits.");
+  if ((*queue)->has_queued) return failure("In-flight messages must precede queued ones.");
   if ((*queue)->packet_ids.insert(line.packet_id).second) return {};
   return failure("The client {} has a delivery with this packet id already.",
                  in_quotes(line.client));

@@ -131,7 +131,7 @@ LineFields::LineFields(const Json& object) : object_(object) {
 
 void LineFields::fail(std::string_view key, std::string_view expected) {
   if (!error_.empty()) return;
-  error_ = fmt::format("{}: expected is {}", key, expected);
+  error_ = fmt::format("{}: expected {}", key, expected);
 }
 
 Result<void> LineFields::end() {
@@ -176,7 +176,7 @@ std::vector<std::uint32_t> LineFields::numbers(std::string_view key, std::uint32
            value.get<std::uint64_t>() <= max;
   };
   if (!list->is_array() || !std::all_of(list->begin(), list->end(), is_allowed)) {
-    fail(key, "a list, each of it " + between(min, max));
+    fail(key, "a list in which each item is " + between(min, max));
     return numbers;
   }
   for (const Json& value : *list) numbers.push_back(value.get<std::uint32_t>());
@@ -203,13 +203,13 @@ const std::string* LineFields::find_text(std::string_view key, bool is_optional)
   const Json* value = find(key);
   if (value == nullptr && is_optional) return nullptr;
   if (value != nullptr && is_text(*value)) return value->get_ptr<const std::string*>();
-  fail(key, "a text of at most 65535 bytes");
+  fail(key, "a string of at most 65535 bytes");
   return nullptr;
 }
 
 std::string LineFields::text(std::string_view key) {
   const std::string* text = find_text(key, false);
-  if (text != nullptr && text->empty()) fail(key, "a text that is not empty");
+  if (text != nullptr && text->empty()) fail(key, "a non-empty string");
   return text == nullptr ? std::string() : *text;
 }
 
@@ -243,7 +243,7 @@ std::string LineFields::bytes(std::string_view key) {
   const std::string encoded_key = std::string(key).append(kBase64);
   const Json* text = find(key);
   const Json* encoded = find(encoded_key);
-  if (text != nullptr && encoded != nullptr) fail(key, "nothing beside " + encoded_key);
+  if (text != nullptr && encoded != nullptr) fail(key, "no value together with " + encoded_key);
   if (text != nullptr) {
     if (text->is_string()) return text->get<std::string>();
     fail(key, "a text");
@@ -261,7 +261,7 @@ std::string LineFields::properties() {
     if (!forwarded)
       fail("properties",
            "an object with some of payload_format (0 or 1), content_type, response_topic, "
-           "correlation_base64 and user (a list of pairs of texts)");
+           "correlation_base64 and user (a list of pairs of strings)");
     return std::move(forwarded).value_or(std::string());
   }
   const std::string encoded = bytes("properties");

@@ -23,14 +23,14 @@ void BridgeProbe::request(Reply reply) {
 
 void BridgeProbe::on_link_lost() {
   if (const Reply reply = std::exchange(reply_, nullptr))
-    reply(failure("the connection to the standby was lost before its answer"));
+    reply(failure("the connection to the standby was lost before it responded"));
 }
 
 std::vector<std::string> BridgeProbe::errors() const {
   std::vector<std::string> messages;
   for (const BridgeProbes::Step& step : result_)
     if (!step.passed)
-      messages.push_back(fmt::format("the standby does not reach {} of bridge '{}': {}: {}",
+      messages.push_back(fmt::format("the standby cannot reach {} of bridge '{}': {}: {}",
                                      step.address, step.bridge, step.step, step.found));
   return messages;
 }

@@ -23,9 +23,10 @@ tl::unexpected<Error> unknown_outcome(const std::string& cause) {
 
 Result<Json> parse_page(const Result<PartedText>& parts) {
   if (!parts) return tl::unexpected(parts.error());
-  if (parts->empty()) return failure("The answer is too large for the link: ask the primary.");
+  if (parts->empty())
+    return failure("The response is too large to forward: run it on the primary.");
   Result<Json> page = parse_json(join_parts(*parts));
-  if (!page || !page->is_object()) return unknown_outcome("The primary's answer is malformed.");
+  if (!page || !page->is_object()) return unknown_outcome("The primary's response is malformed.");
   if (page->contains("error")) return failure(text_of(*page, "error"));
   return page;
 }
@@ -49,7 +50,7 @@ Result<Json> CommandForwarder::fetch(std::uint64_t number, PartedText request) {
       deadline = Clock::now() + kForwardTimeout;
     if (Clock::now() >= deadline)
       return unknown_outcome(
-          fmt::format("The primary has not answered for {} s.", kForwardTimeout.count()));
+          fmt::format("The primary has not responded for {} s.", kForwardTimeout.count()));
   }
   return parse_page(page.get());
 }

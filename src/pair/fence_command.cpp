@@ -28,8 +28,8 @@ void FenceCommand::request(bool force, PairReply reply) {
   if (words_.empty()) return reply(failure("failover.fence_command is not set."));
   if (pair_.links().is_in_sync() && !force)
     return reply(
-        failure("The node {} is connected and in sync: 'tandemqctl switchover' moves the "
-                "leadership without ending it, 'fence --force' ends it.",
+        failure("The node {} is connected and in sync: 'tandemqctl switchover' swaps the roles "
+                "without fencing it; 'fence --force' fences it anyway.",
                 controller_.peer().node));
   const auto begun = controller_.fence();
   pair_.schedule_actions();

@@ -56,7 +56,7 @@ bool ForwardedCommands::on_frame(Frame& frame) {
 void ForwardedCommands::begin(std::uint64_t number, PartedText request) {
   if (request.empty()) return refuse(number, "The command is too large: run it on the primary.");
   if (jobs_.size() >= kForwardedMax || jobs_.contains(number))
-    return refuse(number, "The command was not run: the primary runs too many forwarded ones.");
+    return refuse(number, "The command was not run: too many forwarded ones are running.");
   const auto link = link_.lock();
   if (!link) return;
   run(number, jobs_[number] = std::make_shared<Job>(),

@@ -141,7 +141,7 @@ Result<void> LogReceiver::request_switchover() {
 
 void LogReceiver::decline(const std::string& reason) {
   if (stopped_ || !std::exchange(offered_, false)) return;
-  log_->warn("replication: {} wants this node to lead, and it does not: {}", peer_, reason);
+  log_->warn("replication: {} has offered this node the lead, and it declines: {}", peer_, reason);
   standby_.decline(reason);
   drain();
 }
@@ -200,7 +200,8 @@ void LogReceiver::execute(StandbyAction&& demand) {
   if (const auto* term = std::get_if<PersistTerm>(&demand)) {
     require(controller_.record_following(term->term));
   } else if (std::holds_alternative<PersistOutdated>(demand)) {
-    log_->warn("replication: the primary goes on alone: this node may lack what it acknowledges");
+    log_->warn(
+        "replication: the primary continues alone: this node may lack acknowledged messages");
     note_outdated();
   } else if (std::holds_alternative<PersistInSync>(demand)) {
     note_in_sync();
@@ -257,7 +258,7 @@ Result<void> LogReceiver::export_tail(Lsn from, const Position& end) {
                    exported.error().text);
   log_->error(
       "replication: records {} to {} of term {} are not in the log of {}: they are exported and "
-      "cut off",
+      "truncated",
       from, end.lsn, end.term.counter, peer_);
   log_->warn("replication: see 'tandemqctl diverged list': {}", *exported);
   return {};
@@ -288,7 +289,7 @@ void LogReceiver::execute(const CutTail& cut) {
             [this, from] {
               data_.store->cut(from);
               data_.store->sync();
-              pair_.restart("a tail was cut off");
+              pair_.restart("a diverged log tail was truncated");
             });
 }
 
@@ -345,9 +346,8 @@ bool LogReceiver::has_room(const SnapshotBegin& snapshot) {
   retry_sync_at_ = clock_.now() + kFullSyncRetry;
   const bool is_new = sync_error_.empty();
   sync_error_ = fmt::format(
-      "it waits for room for a full sync beside its own data: {} have to be free on the disk of "
-      "data.dir, and {} are: make room ('tandemqctl diverged list', data.dir/quarantine, old "
-      "backups)",
+      "it is waiting for disk space for a full sync: {} must be free on the disk of data.dir, but "
+      "only {} are: make room ('tandemqctl diverged list', data.dir/quarantine, old backups)",
       format_bytes(wanted), format_bytes(free));
   if (is_new) log_->error("replication: this node does not follow yet: {}", sync_error_);
   drop_link("there is no room for a full sync");
@@ -395,7 +395,7 @@ void LogReceiver::on_installed(const Position& at) {
   const Position end = standby_.end();
   if (store_saver())
     log_->warn(
-        "replication: {} lacks some of what this node had: all of it is kept, see 'tandemqctl "
+        "replication: {} lacks some of this node's old data: a full copy is kept, see 'tandemqctl "
         "diverged list'",
         peer_);
   stop();
@@ -406,7 +406,7 @@ void LogReceiver::on_installed(const Position& at) {
   };
   save_then(save, [this] {
     require(file_.change([](NodeState& state) { state.sync = NodeState::Sync::installing; }));
-    pair_.restart("a full sync was taken");
+    pair_.restart("a full sync has completed");
   });
 }
 

@@ -132,7 +132,7 @@ void LogSender::apply_quorum_change(Instant now) {
   last_error_.clear();
   feed_.confirm_change(now);
   if (change == QuorumChange::alone) {
-    log_->warn("replication: this node goes on alone; each commit waits for its own disk");
+    log_->warn("replication: this node continues alone; each commit waits for its own disk");
   } else {
     log_->info("replication: {} is in sync", peer_);
   }

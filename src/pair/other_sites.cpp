@@ -124,8 +124,8 @@ void OtherSites::on_other_primary(const std::string& node) {
 std::string_view OtherSites::next_steps() const {
   if (is_drill_)
     return "The other site leads, too. Bridges are paused here: 'tandemqctl bridge resume' is only "
-           "for the case that the other site has ended. To end the drill, stop this node, delete "
-           "its data.dir and start it.";
+           "for when the other site has stopped. To end the drill, stop this node, delete its "
+           "data.dir and start it.";
   return "Let clients connect to this site. Before the other site starts again, keep tandemqd from "
          "starting there ('systemctl disable tandemq'), or both lead. Then let its nodes follow "
          "this one: see docs/guides/going-home.md.";

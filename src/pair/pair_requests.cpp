@@ -34,7 +34,7 @@ std::string PairRequests::describe_data() const {
     known += "; the peer cannot read the end of its log";
   } else {
     known += peer ? "; the peer's was last seen at " + format_position(*peer)
-                  : "; of the peer's data nothing is known";
+                  : "; nothing is known about the peer's data";
   }
   if (standby.last_frame_at().ms > 0)
     known += fmt::format(", {} s ago", (node_.clock.now() - standby.last_frame_at()) / 1s);
@@ -90,7 +90,7 @@ std::optional<Result<Json>> PairRequests::advance_promotion() {
   }
   if (step.kind == Kind::wait) return std::nullopt;
   if (step.kind == Kind::refuse)
-    return failure(step.by_force ? fmt::format("{} {} 'promote --force' leads nevertheless.",
+    return failure(step.by_force ? fmt::format("{} {} 'promote --force' promotes it anyway.",
                                                step.why, describe_data())
                                  : step.why);
   Json status = to_json(pair_.callbacks().status());
@@ -154,7 +154,7 @@ Result<Json> PairRequests::leave_witness() {
 
 void PairRequests::probe_bridges(PairReply reply) {
   if (!links_.leads()) return reply(Json::array());  // This node is the standby.
-  if (!links_.has_link()) return reply(failure("the standby is away"));
+  if (!links_.has_link()) return reply(failure("the standby is not connected"));
   parts_.bridge_probe.request([reply = std::move(reply), node = controller_.peer().node](
                                   const Result<BridgeProbe::Steps>& steps) {
     if (!steps) return reply(tl::unexpected(steps.error()));

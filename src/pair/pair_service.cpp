@@ -322,7 +322,7 @@ void PairService::follow_primary_clock(Milliseconds ahead) {
   const auto written =
       node_.file.change([log_ahead](NodeState& state) { state.log_ahead = log_ahead; });
   if (!written) node_.log->error("{}", written.error().text);
-  restart(fmt::format("its clock is {} s from that of the primary, by which it goes now",
+  restart(fmt::format("its clock differs by {} s from the primary's, which it follows from now on",
                       std::chrono::abs(ahead) / 1s));
 }
 

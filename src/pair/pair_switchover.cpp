@@ -47,12 +47,13 @@ Result<void> PairSwitchover::begin(const std::string& reach) {
   if (auto may = controller_.hand_over(reach); !may) return may;
   Result<void> begun;
   node_.runner.run([&](Primary&, Instant now) { begun = links_.feed().begin_switchover(now); });
-  if (begun) node_.log->info("switchover: {} is to lead; clients wait", links_.standby());
+  if (begun)
+    node_.log->info("switchover: handing over to {}; clients are paused", links_.standby());
   return begun;
 }
 
 void PairSwitchover::await(PairReply reply) {
-  fail("It was asked for once more.");
+  fail("A newer request has replaced this one.");
   requested_at_ = node_.clock.now();
   reply_ = std::move(reply);
 }

@@ -139,7 +139,7 @@ void PeerConnector::await_hello(const Link& link) {
     const Link one = weak.lock();
     if (!one || !forget(one)) return;
     if (auto* hello = std::get_if<Hello>(&frame)) return links_.on_accepted(one, std::move(*hello));
-    warn_throttled(fmt::format("replication: {} has not said Hello first: refused", one->address()),
+    warn_throttled(fmt::format("replication: {} did not send Hello first: refused", one->address()),
                    one->address());
     one->close();
   };

@@ -109,7 +109,7 @@ void SiteLogSender::await_hello(const Link& link) {
     const Link one = weak.lock();
     if (!one || std::erase(waiting_, one) == 0) return;
     if (const auto* hello = std::get_if<Hello>(&frame)) return on_hello(one, *hello);
-    refuse(one->address() + " has not said Hello first");
+    refuse(one->address() + " did not send Hello first");
     one->close();
   };
   handlers.closed = [this, weak](const std::string& reason, bool) {
@@ -184,7 +184,7 @@ void SiteLogSender::on_frame(Remote& remote, Frame&& frame) {
 
 void SiteLogSender::disconnect(Remote& remote, const std::string& reason) {
   if (remote.feed.status().newer_term == 0)
-    log_->warn("followers: {} is away: {}", remote.node, reason);
+    log_->warn("followers: {} has disconnected: {}", remote.node, reason);
   if (const Link link = std::exchange(remote.link, nullptr)) link->close();
   remote.feed.disconnected(clock_.now());
   forward_handover_events(remote);

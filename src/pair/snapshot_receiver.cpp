@@ -54,7 +54,7 @@ void SnapshotReceiver::finish(const SnapshotEnd& end, std::function<Result<void>
     if (const auto finished = target_->finish(end); !finished) return fail(finished.error().text);
     if (const auto verified = verify(at_); !verified) return fail(verified.error().text);
     if (const auto saved = save_old ? save_old() : Result<void>(); !saved)
-      return fail("what is here cannot be kept: " + saved.error().text);
+      return fail("the existing data cannot be saved: " + saved.error().text);
     target_.reset();
     store_.reset();
     complete_ = true;
@@ -69,7 +69,7 @@ Result<void> SnapshotReceiver::verify(const Position& at) {
   const Recovery recovery = recover(*store_, state, options);
   if (!recovery.damage.empty() || !recovery.broken.empty()) return failure(report_of(recovery));
   if (recovery.position == at) return {};
-  return failure("it stands at another position than it says");
+  return failure("its log position is not the announced one");
 }
 
 void SnapshotReceiver::fail(const std::string& error) {

@@ -36,7 +36,7 @@ bool Archive::advance() {
   located_ = false;
   if (!set_error(more.error().text))
     callbacks_.log_error(
-        "the log cannot be archived, and keeps what the archive lacks until it can: " +
+        "the log cannot be archived, and is retained until archiving works again: " +
         more.error().text);
   return false;
 }
@@ -172,8 +172,8 @@ Result<void> Archive::set_aside(const Segment& segment) {
   std::error_code error;
   fs::create_directories(aside, error);
   if (!error) fs::rename(segment.path, fs::path(aside) / fs::path(segment.path).filename(), error);
-  if (error) return failure("{} cannot take a damaged segment: {}", aside, error.message());
-  callbacks_.log_info("a segment of the archive without a whole record was moved to " + aside);
+  if (error) return failure("a damaged segment cannot be moved to {}: {}", aside, error.message());
+  callbacks_.log_info("a segment of the archive without a complete record was moved to " + aside);
   return sync_directory(directory_);
 }
 

@@ -49,7 +49,7 @@ Result<Backup> fill(const RocksStore& store, const std::string& directory, const
   const auto verified = verify_directory(copy, progress);
   if (!verified) return tl::unexpected(verified.error());
   if (!verified->valid())
-    return failure("the copy is not sound, and neither is the store: " + report_of(*verified));
+    return failure("the copy is damaged, and so is the store: " + report_of(*verified));
   Backup backup;
   backup.created_at = now;
   backup.node = node;
@@ -89,9 +89,10 @@ Result<Backup> read_backup(const std::string& directory) {
 
 Result<Backup> parse_backup(const std::string& text, const std::string& path) {
   const Json json = parse_json(text).value_or(Json());
-  if (!json.is_object()) return failure(path + " cannot be understood: it is not a JSON object");
+  if (!json.is_object()) return failure(path + " cannot be parsed: it is not a JSON object");
   if (const std::uint64_t format = number_of(json, "format"); format != kBackupFormat)
-    return failure("{} is of format {}, which is not known; {} is", path, format, kBackupFormat);
+    return failure("{} has format {}, but only format {} is supported", path, format,
+                   kBackupFormat);
   const Json position = json.value("position", Json::object());
   Backup backup;
   backup.created_at.ms = static_cast<std::int64_t>(number_of(json, "created_at"));

@@ -225,7 +225,7 @@ Result<std::optional<OpenedRecord>> DivergedReader::next() {
 }
 
 Result<std::string> DivergedReader::read_bytes(std::uint64_t size) {
-  const std::string after = previous_ ? fmt::format(" behind record {}", previous_->lsn) : "";
+  const std::string after = previous_ ? fmt::format(" after record {}", previous_->lsn) : "";
   if (size > left_) return failure("{} is damaged: it is cut short{}.", path_, after);
   std::string bytes(size, '\0');
   file_.read(bytes.data(), static_cast<std::streamsize>(size));

@@ -95,11 +95,11 @@ class Restorer {
     fs::create_directories(data_dir_, error);
     if (error) return failure("{} cannot be made: {}", request_.data_dir, error.message());
     if (is_in_use(path("store")))
-      return failure("a node runs on {}: stop it first", request_.data_dir);
+      return failure("a node is running on {}: stop it first", request_.data_dir);
     const bool occupied = exists(path("store")) || exists(path("store.new"));
     if (occupied && !request_.replace)
       return failure(request_.data_dir +
-                     " holds a store already; --replace moves it to the quarantine there");
+                     " holds a store already; --replace moves it to data.dir/quarantine");
     return {};
   }
 
@@ -179,7 +179,7 @@ class Restorer {
       if (!read) return tl::unexpected(read.error());
     }
     if (request_.until && *request_.until < search.backup_at)
-      return failure("the backup already holds what came after --until: take an older one");
+      return failure("the backup has changes made after --until: use an older one");
     progress_("searching the archive");
     const ActingAs reader(archive_.owner());
     auto history = find_history(archive_.for_owner(), search);
@@ -195,7 +195,7 @@ class Restorer {
     if (!verified) return tl::unexpected(verified.error());
     if (!verified->valid()) return failure("the backup is damaged:\n" + report_of(*verified));
     if (result_.archived == 0 && verified->digest != result_.backup.digest)
-      return failure("the backup is not what backup.json says: the digests differ");
+      return failure("the backup does not match backup.json: the digests differ");
     result_.position = verified->position;
     result_.last_at = verified->last_at;
     result_.sessions = verified->sessions;

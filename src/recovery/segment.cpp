@@ -76,7 +76,8 @@ Result<Lsn> read_segment_header(const std::string& path, ByteView header) {
   const Lsn first = reader.u64();
   if (!ours || !reader.ok()) return failure(path + " is not part of an archive");
   if (format != kSegmentFormat)
-    return failure("{} is of format {}, which is not known; {} is", path, format, kSegmentFormat);
+    return failure("{} has format {}, but only format {} is supported", path, format,
+                   kSegmentFormat);
   return first;
 }
 

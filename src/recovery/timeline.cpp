@@ -179,7 +179,7 @@ class HistoryFinder {
       text += fmt::format(". To restore as far as possible, use --until={}{}",
                           format_rfc3339(*best.at), is_one ? "" : " --timeline=" + timeline);
     if (!is_one && !best.at)
-      text += ". Use a later backup, or an earlier --until, or another --timeline than " + timeline;
+      text += ". Use a later backup, or an earlier --until, or a --timeline other than " + timeline;
     return text;
   }
 

@@ -196,7 +196,7 @@ TEST_CASE("a session that is here stays, and all lines of its client are refused
   const Lines reasons = import_into(lab, lines);
   CHECK(reasons.size() == 3);
   CHECK(has(reasons, "The client 'c' has a session here. --replace"));
-  CHECK(has(reasons, "has a session here that is not of this import"));
+  CHECK(has(reasons, "has a session that this import did not create"));
   CHECK(lab.state().find_session("c")->outgoing.size() == 0);
   CHECK(lab.state().message_count() == 0);
 }
@@ -211,7 +211,7 @@ TEST_CASE("with replace a session that is away makes room, one that is connected
                        queued_line("away", 1), queued_line("connected", 1)};
   const Lines reasons = import_into(lab, lines, ExistingSession::replace);
   CHECK(reasons.size() == 2);
-  CHECK(has(reasons, "The client 'connected' is connected here; what it has is not touched."));
+  CHECK(has(reasons, "The client 'connected' is connected here; its session is left unchanged."));
   CHECK(lab.state().find_session("away")->filters.empty());
   CHECK(lab.state().find_session("away")->outgoing.size() == 1);
   CHECK(lab.state().find_session("connected")->filters.size() == 1);
@@ -334,7 +334,7 @@ TEST_CASE("what is in flight stands before what waits, with a packet id of its o
             queued_line("c", 1, R"(,"packet_id":6)")});
   CHECK(reasons.size() == 2);
   CHECK(has(reasons, "has a delivery with this packet id already"));
-  CHECK(has(reasons, "What is in flight stands before what waits."));
+  CHECK(has(reasons, "In-flight messages must precede queued ones."));
 }
 
 TEST_CASE("a retained message that is newer here stays, an older one is replaced") {
@@ -343,7 +343,7 @@ TEST_CASE("a retained message that is newer here stays, an older one is replaced
   const std::string before = R"(,"published_at":)" + std::to_string(lab.now.ms - 1);
   const std::string after = R"(,"published_at":)" + std::to_string(lab.now.ms + 1);
   CHECK(has(import_into(lab, {message_line(1, "t", "older", before), retained_line(1)}),
-            "The retained message that 't' has here is newer; it stays."));
+            "The existing retained message on 't' is newer and is kept."));
   CHECK(lab.state().find_retained("t")->payload == "here");
   CHECK(import_into(lab, {message_line(1, "t", "newer", after), retained_line(1)}).empty());
   CHECK(lab.state().find_retained("t")->payload == "newer");

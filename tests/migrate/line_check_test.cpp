@@ -72,7 +72,7 @@ TEST_CASE("a session, a message and a packet id stand there once") {
 
 TEST_CASE("what is in flight stands before what waits, and a session outlives its connection") {
   CHECK(verdict_on_last({session("c"), message(1), queued("c", 1), queued("c", 1, 5)}) ==
-        "What is in flight stands before what waits.");
+        "In-flight messages must precede queued ones.");
   CHECK(verdict_on_last({session("c", 0)}) == "The session of 'c' ends with its connection.");
 }
 

@@ -136,7 +136,7 @@ TEST_CASE("properties come back byte for byte, also in an order that an object c
 TEST_CASE("an error names the line, the key and what is expected") {
   const std::string error = error_of(R"({"type":"retained","message":"4"})");
   CHECK(error.find(R"({"type":"retained","message":"4"})") != std::string::npos);
-  CHECK(error.find("message: expected is a number from 1 to") != std::string::npos);
+  CHECK(error.find("message: expected a number from 1 to") != std::string::npos);
   CHECK(error_of("{" + std::string(1000, ' ')).size() < 300);
   CHECK(error_of("\x01\xFF").find('\x01') == std::string::npos);
 }
@@ -149,7 +149,7 @@ TEST_CASE("what is no line is refused") {
   expect_error("{}", "type: expected");
   expect_error(R"({"type":1})", "type: expected");
   expect_error(R"({"type":"letter"})", "header, session, subscription");
-  expect_error(R"({"type":"header","format":2})", "format: expected is a number from 1 to 1");
+  expect_error(R"({"type":"header","format":2})", "format: expected a number from 1 to 1");
   expect_error(R"({"type":"retained","message":1,"colour":"red"})", "colour");
 }
 

@@ -251,7 +251,7 @@ TEST_CASE("a file of another format is not read as an archive") {
   fs::create_directories(lab.path);
   REQUIRE(write_file(segment_path(lab.path, 1), std::string("TQLOG\x09") + std::string(8, '\0')));
   CHECK(lab.read().empty());
-  CHECK(lab.error.find("is of format 9, which is not known") != std::string::npos);
+  CHECK(lab.error.find("has format 9, but only format 1") != std::string::npos);
   Lab stranger;
   fs::create_directories(stranger.path);
   REQUIRE(write_file(segment_path(stranger.path, 1), "something else altogether"));

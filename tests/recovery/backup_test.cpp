@@ -110,7 +110,7 @@ TEST_CASE("backup.json says what the backup is, and without it there is none") {
   fs::remove(lab.backup + "/backup.json");
   CHECK(problem(lab.restore()).find("holds no backup") != std::string::npos);
   REQUIRE(write_file(lab.backup + "/backup.json", "{\"format\": 77}"));
-  CHECK(problem(lab.restore()).find("is of format 77") != std::string::npos);
+  CHECK(problem(lab.restore()).find("has format 77") != std::string::npos);
 }
 
 TEST_CASE("a backup is not made where something is already") {
@@ -214,7 +214,7 @@ TEST_CASE("a backup is not taken back to a time before it") {
   Lab lab;
   REQUIRE(lab.create());
   lab.archive_all();
-  CHECK(problem(lab.restore(lab.until(2'999))).find("take an older one") != std::string::npos);
+  CHECK(problem(lab.restore(lab.until(2'999))).find("use an older one") != std::string::npos);
   CHECK(lab.restore(lab.until(3'000)));
 }
 

@@ -117,7 +117,7 @@ TEST_CASE("a damaged tail is listed with a sentence, and what stands before the 
   SUBCASE("cut short") {
     rewrite(path, whole.substr(0, whole.size() - 1));
     CHECK(read_all(path).records.size() == 2);
-    CHECK(read_all(path).damage == path + " is damaged: it is cut short behind record 5.");
+    CHECK(read_all(path).damage == path + " is damaged: it is cut short after record 5.");
   }
   SUBCASE("a bit flipped in its last record") {
     std::string flipped = whole;

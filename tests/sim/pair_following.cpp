@@ -110,7 +110,7 @@ void PairNode::cut_tail(Lsn lsn) {
     store_->cut(lsn + 1);
     store_->sync();
   }
-  restart("a tail was cut off");
+  restart("a diverged log tail was truncated");
 }
 
 // ---------------------------------------------------------------- the snapshot
@@ -181,7 +181,7 @@ void PairNode::installed(const Position& at) {
     world_.judge.exported(index_, rescue_->end(), life.standby->snapshot_fork() + 1);
   static_cast<void>(
       life.file->change([](NodeState& state) { state.sync = NodeState::Sync::installing; }));
-  restart("a full sync was taken");
+  restart("a full sync has completed");
 }
 
 }  // namespace tandemq::sim

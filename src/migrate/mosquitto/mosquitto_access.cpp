@@ -72,8 +72,8 @@ class AccessTranslator {
                           (!dynamics_.empty() && !(passwords_.empty() && rules_.empty()));
     if (combined) {
       access_.error =
-          "its users or rules come from several places together, which is not possible here. Put "
-          "them into one password file and one ACL file, then add the listener.";
+          "its users or rules come from several sources, which tandemq does not support. Put them "
+          "into one password file and one ACL file, then add the listener.";
       return access_;
     }
     if (!passwords_.empty() && !needs_certificate) translate_passwords(*passwords_.front());
@@ -137,7 +137,7 @@ class AccessTranslator {
     access_.password_file =
         files_.add(valid_passwords(*text, left_out), kPasswordSuffix, file.value, true);
     files_.note(Kind::left_out,
-                fmt::format("{}these users have no password that can be checked, or stand there "
+                fmt::format("{}these users have no password that can be checked, or are listed "
                             "twice: {}. Add them with 'tandemqctl passwd set'.",
                             file.place, join(left_out)));
   }
@@ -146,7 +146,7 @@ class AccessTranslator {
     auto text = files_.read(file.value);
     if (!is_readable(text, file)) return;
     if (const auto parsed = Acl::parse(*text); !parsed) {
-      access_.error = "its rules are not understood. " + parsed.error().text;
+      access_.error = "its access rules cannot be parsed. " + parsed.error().text;
       return;
     }
     const bool is_user_id = listener_.own.is_true("use_username_as_clientid");
@@ -155,9 +155,10 @@ class AccessTranslator {
                                       : files_.add(named, kRuleSuffix, file.value, false);
     const auto has = [&](std::string_view word) { return text->find(word) != std::string::npos; };
     if (has("pattern deny"))
-      files_.note(Kind::differs, file.place +
-                                     "a 'pattern deny' also holds where a rule of the user "
-                                     "allows it; in Mosquitto the rule of the user wins.");
+      files_.note(
+          Kind::differs,
+          file.place +
+              "a 'pattern deny' overrides a user's own rule; in Mosquitto the user's rule wins.");
     if (has("user ") && passwords_.empty() && access_.anonymous)
       files_.note(Kind::differs,
                   file.place +
@@ -170,7 +171,7 @@ class AccessTranslator {
     if (!is_readable(text, file)) return;
     auto users = translate_dynamic_security(text->empty() ? "{}" : *text);
     if (!users) {
-      access_.error = fmt::format("'{}' is not understood: {}.", file.value, users.error().text);
+      access_.error = fmt::format("'{}' cannot be parsed: {}.", file.value, users.error().text);
       return;
     }
     access_.password_file = files_.add(users->passwords, kPasswordSuffix, file.value, true);
@@ -190,7 +191,7 @@ class AccessTranslator {
     files_.note(Kind::left_out,
                 fmt::format("{}the plugin {} is not translated, and it may have controlled logins "
                             "and access rights. So clients need a password (auth.password_file or "
-                            "auth.http_url), and may do nothing before you write rules into {}.",
+                            "auth.http_url), and have no rights until you add rules to {}.",
                             unknown_.front()->place, name, access_.acl_file));
     if (unused_rules.empty()) return;
     const MosquittoValue& source = *(rules_.empty() ? dynamics_ : rules_).front();

@@ -148,7 +148,7 @@ class BridgeTranslator {
   // The password must not go to a site that Mosquitto would have refused.
   [[nodiscard]] Result<void> check() const {
     if (!value("bridge_psk").empty())
-      return failure("bridges have no shared keys (bridge_psk): use certificates.");
+      return failure("bridges do not support pre-shared keys (bridge_psk): use certificates.");
     if (own_.is_true("bridge_require_ocsp"))
       return failure(
           "bridges do not check OCSP, so a revoked certificate would be accepted. If that is "
@@ -221,7 +221,7 @@ class BridgeTranslator {
     if (version.empty())
       differs("bridge_protocol_version",
               "the bridge uses MQTT 5 if the other site has it, and Mosquitto used 3.1.1. With "
-              "MQTT 5 the properties of messages cross, too, and the other site keeps the session "
+              "MQTT 5 message properties are forwarded too, and the other site keeps the session "
               "for 7 days at most. 'protocol = 3.1.1' prevents that.");
     else  // parse_bridges() refuses any other version.
       add("protocol", is_v5()                 ? "5"
@@ -292,15 +292,15 @@ class BridgeTranslator {
                 "the topic {} is not published, because state_topic {}. 'tandemqctl bridge list' "
                 "and the metric tandemq_bridge_up show the state.",
                 topic,
-                is_local ? "publishes at both sites" : "takes only topics that clients may use"));
+                is_local ? "publishes at both sites" : "accepts only topics that clients may use"));
   }
 
   // Mosquitto also carries the topic `a` for the filter "#" with the prefix "a/".
   void note_parent_topic(const TopicLine& line, const std::string& prefix) {
     if (line.filter != "#" || !prefix.ends_with('/')) return;
     differences_.push_back(
-        fmt::format("{}the topic {} itself does not cross, only those below it. If you use it, add "
-                    "a line for it.",
+        fmt::format("{}the topic {} itself is not forwarded, only those below it. If you use it, "
+                    "add a line for it.",
                     line.place, in_quotes(prefix.substr(0, prefix.size() - 1))));
   }
 

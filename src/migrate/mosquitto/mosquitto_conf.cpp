@@ -107,7 +107,7 @@ class ConfTranslator {
     }
     if (served.empty()) {
       note(Kind::left_out,
-           fmt::format("No listener could be brought over. Without one tandemqd listens on {}.",
+           fmt::format("No listener could be imported. Without one tandemqd listens on {}.",
                        kDefaultListener));
       settings_["auth.anonymous"] = "false";  // Also on that one.
       return;
@@ -247,10 +247,9 @@ class ConfTranslator {
       if (before == settings_.end() ||
           parse_number<std::uint64_t>(before->second).value_or(0) > size)
         set_number(kKey, size, payload->place);
-      note(Kind::differs,
-           payload->place +
-               "limits.max_packet_size stands for it, with room for topic and properties. A client "
-               "that sends more is disconnected.");
+      note(Kind::differs, payload->place +
+                              "limits.max_packet_size replaces it, with room for topic and "
+                              "properties. A client that sends more is disconnected.");
     } else if (before == settings_.end() && !given_.is_2_1) {
       settings_[std::string(kKey)] = std::to_string(kNoPacketLimit);  // 2.0 has no limit.
     }
@@ -281,13 +280,14 @@ class ConfTranslator {
     MosquittoBridges bridges = translate_bridges(given_, target_.host, files_);
     if (bridges.text.empty()) return;
     const std::string path =
-        files_.add(std::move(bridges.text), ".bridges", "the connections of Mosquitto", false);
+        files_.add(std::move(bridges.text), ".bridges", "Mosquitto's connection blocks", false);
     conf_.bridge_sessions = std::move(bridges.sessions);
     if (target_.current.bridge_file.empty() || target_.current.bridge_file == path) {
       settings_["bridge.file"] = path;
     } else {
-      note(Kind::left_out, fmt::format("bridge.file is {} and stays so: add the lines of {} to it.",
-                                       target_.current.bridge_file, path));
+      note(Kind::left_out,
+           fmt::format("bridge.file is {} and is left unchanged: add the lines of {} to it.",
+                       target_.current.bridge_file, path));
     }
   }
 
@@ -339,7 +339,7 @@ MosquittoConf translate_mosquitto_conf(const std::vector<MosquittoText>& texts,
 }
 
 std::string report_of(const MosquittoConf& conf) {
-  std::string report = "CAME OVER\n";
+  std::string report = "IMPORTED\n";
   for (const std::string& line : conf.lines) report += fmt::format("  {}\n", line);
   for (const MosquittoCopy& file : conf.files)
     report += fmt::format("  {}, from {}\n", file.path, file.from);

@@ -17,13 +17,13 @@ constexpr std::uint64_t kNoLimitBytes = 1'099'511'627'776;
 constexpr std::uint64_t kNoLimitPacket = 268'435'460;
 
 constexpr std::string_view kDurable =
-    "not needed, what is acknowledged is on the disk already; see store.sync.";
+    "not needed, acknowledged messages are already on disk; see store.sync.";
 constexpr std::string_view kLog =
     "not needed, the log goes to the standard error output and from there to systemd's journal; "
     "see log.level.";
-constexpr std::string_view kSystemd = "not needed, the service file of the package does it.";
+constexpr std::string_view kSystemd = "not needed, the package's systemd unit handles it.";
 constexpr std::string_view kWebsockets =
-    "not needed, a request for a WebSocket has at most 8 KB, and log.level is for all.";
+    "not needed, a WebSocket handshake is limited to 8 KB, and log.level covers all listeners.";
 constexpr std::string_view kInternal =
     "not needed, it has no equivalent and nothing depends on it.";
 constexpr std::string_view kBridgeCiphers =
@@ -171,9 +171,8 @@ constexpr Option kOptions[] = {
     advised("upgrade_outgoing_qos",
             "a message is never sent with a higher QoS than it was published with.", Kind::differs),
     unless("false", advised("use_username_as_clientid",
-                            "client ids stay what the clients say. Their rights follow from the "
-                            "user name: %c in the "
-                            "ACL file has become %u.",
+                            "clients keep the client ids that they send. Their rights depend on "
+                            "the user name: %c in the ACL file has become %u.",
                             Kind::differs, Scope::listener)),
 
     custom("connection", Scope::bridge, Value::word),
@@ -209,12 +208,12 @@ constexpr Option kOptions[] = {
     custom("try_private", Scope::bridge, Value::flag),
     custom("username", Scope::bridge),
     bridge_advice("bridge_bind_address",
-                  "the routes of this machine decide; on a pair both nodes need "
-                  "a way to the other site.",
+                  "the routing table selects the source address; in a pair, both nodes need a "
+                  "route to the other site.",
                   Kind::left_out),
     unless("false", bridge_advice("bridge_insecure",
-                                  "the certificate of the other site must have the name of the "
-                                  "address: connect by that name.",
+                                  "the certificate of the other site must match the host name in "
+                                  "the address: connect by that name.",
                                   Kind::left_out)),
     unless(
         "tlsv1.2",

@@ -14,7 +14,7 @@ constexpr std::uint64_t kReleaseEvery = 10'000;  // Chunks.
 struct ChunkReader {
   void add(const MosquittoConfiguration& chunk) { configuration = chunk; }
   void add(const MosquittoDamage&) {
-    lines.notes().skip("Chunk", "its fields do not fit", "damage");
+    lines.notes().skip("Chunk", "its fields exceed its length", "damage");
   }
   void add(const MosquittoUnknownChunk& chunk) {
     lines.notes().skip("Chunk", "its kind is not known", fmt::format("kind {}", chunk.kind));
@@ -45,12 +45,12 @@ Result<std::vector<std::string>> read_mosquitto_db(ByteView database,
   std::vector<std::string> report = lines.finish(sinks);
   if (chunks->torn_size() > 0)
     report.push_back(
-        fmt::format("The file ends inside a chunk, {} bytes after its begin: what followed is "
-                    "lost. Compare it with a backup.",
+        fmt::format("The file ends inside a chunk, {} bytes after its start: the rest is lost. "
+                    "Compare it with a backup.",
                     chunks->torn_size()));
   if (!reader.configuration.is_clean_shutdown)
     report.emplace_back(
-        "Mosquitto saved this file while it ran. What it received later is not in the file.");
+        "Mosquitto saved this file while running. Anything that it received later is missing.");
   report.emplace_back(
       "A mosquitto.db holds no wills, and no sessions that began with a clean start.");
   if (!has_shared)

@@ -85,8 +85,8 @@ Result<MosquittoChunksView> MosquittoChunksView::open(ByteView database) {
   if (!reader.ok()) return failure("It ends within its header.");
   if (format < kFormatMin || format > kFormatMax)
     return failure(
-        "It has format {}, formats 5 (Mosquitto 1.6) and 6 (2.0 and 2.1) can be read. Start "
-        "Mosquitto 2.0 with it once and stop it again, it then writes format 6.",
+        "It has format {}, but only formats 5 (Mosquitto 1.6) and 6 (2.0 and 2.1) can be read. To "
+        "convert it to format 6, start Mosquitto 2.0 with it and stop it again.",
         format);
   MosquittoChunksView view(reader.remaining());
   view.format_ = format;

@@ -241,7 +241,7 @@ void MosquittoLines::add(const MosquittoRetained& chunk) {
 void MosquittoLines::route(const PendingPublish& pending) {
   const auto found = messages_.find(pending.message);
   if (found == messages_.end())
-    return notes_.skip("Message on its way to the broker", kMessageGone, pending.client);
+    return notes_.skip("Incoming QoS 2 message", kMessageGone, pending.client);
   const MosquittoMessage& message = found->second;
   std::set<std::string> groups;
   for (auto& [name, client] : clients_) offer(client, message, name == pending.client, groups);

@@ -244,8 +244,8 @@ class DynamicSecurity {
     const auto parsed = PasswordFile::parse(entry);
     if (!parsed || parsed->find(user) == nullptr)
       return note(
-          fmt::format("The user '{}' is left out: it has no password that can be taken over. Add "
-                      "it with 'tandemqctl passwd set'.",
+          fmt::format("The user '{}' is left out: it has no password that can be imported. Add it "
+                      "with 'tandemqctl passwd set'.",
                       user));
     out_.passwords += entry + "\n";
     line("user " + user);

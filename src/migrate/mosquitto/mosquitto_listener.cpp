@@ -46,19 +46,18 @@ class ListenerTranslator {
     for (const MosquittoScope* scope : {&settings_.global, &own_})
       if (auto known = scope->check_known(); !known) return known;
     if (has("protocol") && value("protocol") != "mqtt" && !is_websocket())
-      return failure("of the protocols only mqtt and websockets exist here.");
-    if (is_unix() && is_websocket())
-      return failure("WebSocket on a unix socket does not exist here.");
+      return failure("only the protocols mqtt and websockets are supported.");
+    if (is_unix() && is_websocket()) return failure("WebSocket on a unix socket is not supported.");
     if (listener_.port == "0" && !is_unix())
       return failure("port 0 is for a unix socket, and its path is missing.");
     if (has("bind_interface") && listener_.host.empty())
       return failure(
-          "a listener names an address and no interface here. Add it with the address of "
+          "a listener binds to an address here, not to an interface. Add it with the address of "
           "the interface.");
     if (own_.is_true("proxy_protocol_v2_require_tls") && !listener_.has_users_from_proxy())
       return failure(
-          "whether a proxy has used TLS is not checked here. Add the listener with "
-          "?proxy=ADDRESS of a proxy that takes TLS only.");
+          "tandemq does not check whether a proxy has used TLS. Add the listener with "
+          "?proxy=ADDRESS of a proxy that accepts only TLS.");
     return {};
   }
 
@@ -107,8 +106,8 @@ class ListenerTranslator {
     if (version == "tlsv1.3") add("min_version", "1.3");
     if (version != "tlsv1.3" && version != "tlsv1.2")
       note(Kind::differs,
-           "clients need TLS 1.2 or later. Mosquitto takes 1.1, too, where OpenSSL "
-           "still has it.");
+           "clients need TLS 1.2 or later. Mosquitto also accepts 1.1 if OpenSSL still supports "
+           "it.");
     std::string ciphers = value("ciphers");
     if (has("ciphers_tls1.3")) append_item(ciphers, value("ciphers_tls1.3"), ":");
     if (!ciphers.empty()) add("ciphers", ciphers);
@@ -187,8 +186,8 @@ class ListenerTranslator {
     if (file == nullptr) file = settings_.global.find("psk_file");
     if (file == nullptr)
       return failure(
-          "its shared keys come from a plugin. Write them into a file "
-          "and add it as mqtts://HOST:PORT?psk=FILE.");
+          "its pre-shared keys come from a plugin. Write them into a file and add it as "
+          "mqtts://HOST:PORT?psk=FILE.");
     auto path = files_.copy(file->value, ".psk", true);
     if (!path) return failure("psk_file cannot be used. " + path.error().text);
     add("psk", *path);
@@ -249,7 +248,8 @@ class ListenerTranslator {
     std::string versions;
     for (const auto& [level, version] : kVersions)
       if (levels.find(level) != std::string::npos) append_item(versions, version, ",");
-    if (versions.empty()) return failure("Mosquitto refuses all its clients: it takes no version.");
+    if (versions.empty())
+      return failure("Mosquitto refuses all its clients: it accepts no version.");
     add("versions", versions);
     return {};
   }

@@ -74,7 +74,7 @@ class Rows {
   }
   [[nodiscard]] Result<void> end() const {
     if (result_ == SQLITE_DONE) return {};
-    return failure("SQLite says: {}.", sqlite3_errmsg(database_));
+    return failure("SQLite reports: {}.", sqlite3_errmsg(database_));
   }
   template <class Number>
   [[nodiscard]] Number number(int column) const {
@@ -283,8 +283,8 @@ Result<std::vector<std::string>> read_mosquitto_sqlite(const std::string& path,
   auto report = SqliteReader(opened, options).read(is_clean_shutdown, sinks);
   if (report && !is_clean_shutdown)
     report->emplace_back(
-        "Mosquitto was not stopped, or has crashed. What it received in its last 5 seconds, or "
-        "since then, may be missing.");
+        "Mosquitto was not stopped, or has crashed. Anything that it received in its last 5 "
+        "seconds, or since then, may be missing.");
   return report;
 }
 

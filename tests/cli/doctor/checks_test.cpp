@@ -56,7 +56,7 @@ TEST_CASE("a bridge that would fail, here or on the standby, is named before it 
   CHECK(found(facts, "bridges", Diagnosis::Level::error, "has expired"));
   facts.bridges[1].problem = "ca = 'x' cannot be read";
   CHECK(found(facts, "bridges", Diagnosis::Level::error, "could not connect from this node: ca"));
-  facts.unreachable_sites = {"the standby does not reach mqtts://w"};
+  facts.unreachable_sites = {"the standby cannot reach mqtts://w"};
   CHECK(found(facts, "bridges", Diagnosis::Level::warning, "After a failover"));
 }
 

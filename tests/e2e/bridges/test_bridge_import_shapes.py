@@ -41,9 +41,9 @@ SHAPES = {
     "state": Shape(("topic a/# out 0", "topic b/# in 0", V311, "notifications true",
                     "notification_topic link/up"), [], ["changed"]),
 }
-REPORTED = {"property": "the properties of messages cross, too",
+REPORTED = {"property": "message properties are forwarded too",
             "qos2 from edge": "QoS 2 goes out as QoS 1",
-            "parent": "itself does not cross",
+            "parent": "itself is not forwarded",
             "waiting from edge": "Mosquitto dropped them"}
 BROKER = ("allow_anonymous true", "set_tcp_nodelay true")
 EVERYTHING = ("#", "$SYS/broker/connection/#")

@@ -135,8 +135,8 @@ def test_a_store_is_replaced_only_on_demand_and_never_under_a_broker(started, tm
     backup = str(tmp_path / "backup")
     ctl.text("backup", "create", backup)
     publish(one, "later")
-    assert "a node runs on" in ctl.refused("backup", "restore", backup, data_dir(one))
-    assert "a node runs on" in ctl.refused("backup", "restore", backup, data_dir(one), "--replace")
+    assert "a node is running on" in ctl.refused("backup", "restore", backup, data_dir(one))
+    assert "is running on" in ctl.refused("backup", "restore", backup, data_dir(one), "--replace")
     one.kill()
     assert "holds a store already" in ctl.refused("backup", "restore", backup, data_dir(one))
     one.start()
@@ -203,7 +203,7 @@ def test_a_point_in_time_is_brought_back(daemon, tmp_path):
     assert "timeline 2 begins" in one.text()
     done, payloads = restore()
     assert payloads == ["1", "2", "other"]
-    assert "take an older one" in ctl.refused(
+    assert "use an older one" in ctl.refused(
         "backup", "restore", backup, data_dir(one), "--replace", f"--archive={archive}",
         "--until=2001-01-01T00:00:00Z")
     assert "is not a time" in ctl.refused("backup", "restore", backup, data_dir(one), "--replace",

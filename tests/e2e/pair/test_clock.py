@@ -72,7 +72,7 @@ def test_a_standby_goes_by_the_time_of_its_primary(pair, library):
     one.await_sync()
     leave_a_message(one)
     restart_ahead(one.standby, library, DAY_S)
-    one.standby.await_text("from that of the primary, by which it goes now")
+    one.standby.await_text("from the primary's, which it follows from now on")
     one.await_sync()
     one.primary.kill()
     fetch_it(one.await_takeover())

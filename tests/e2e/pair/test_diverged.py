@@ -75,9 +75,9 @@ def test_a_former_primary_follows_a_forced_one_that_calls_it_first(pair, proxy):
     one = pair(peer_ports=proxy.between)
     a, b = one.nodes
     one.await_equal()
-    alone = a.says("goes on alone")
+    alone = a.says("continues alone")
     b.kill()
-    one.until(lambda: a.says("goes on alone") > alone, "a to go on alone")
+    one.until(lambda: a.says("continues alone") > alone, "a to go on alone")
     a.kill()
     b.launch()
     one.promote(b, "--force")

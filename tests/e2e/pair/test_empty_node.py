@@ -139,10 +139,10 @@ def test_without_room_for_a_full_sync_beside_its_data_a_node_waits_and_says_so(w
     b.launch()
     b.fill_disk(210 * megabyte)
     pair.heal()
-    pair.until(lambda: "waits for room" in b.status()["peer"].get("problem", ""), "b to wait")
-    b.await_text("it waits for room for a full sync")
-    assert b.says("it waits for room for a full sync") == 1
-    assert "waits for room" in b.ctl("doctor").stdout
+    pair.until(lambda: "for disk space" in b.status()["peer"].get("problem", ""), "b to wait")
+    b.await_text("it is waiting for disk space for a full sync")
+    assert b.says("it is waiting for disk space for a full sync") == 1
+    assert "for disk space" in b.ctl("doctor").stdout
     b.empty_disk()
     pair.await_sync()
     assert len(rows(a, "retained", "list", "large/#")) == 1000

@@ -36,7 +36,7 @@ BAD_FRAMES = {
     "an unknown kind": (lambda peer: peer.say(b"\x63"), "that is not valid"),
     "an empty frame": (lambda peer: peer.say(b""), "that is not valid"),
     "records before Hello": (lambda peer: peer.say(b"\x04\x01\x00\x00\x00"),
-                             "has not said Hello first"),
+                             "did not send Hello first"),
     "a truncated Hello": (lambda peer: peer.say(b"\x01\x01\x00\x00"), "that is not valid"),
     "a huge frame": (lambda peer: peer.say(b"", HUGE), f"announces a frame of {HUGE} bytes"),
     "a wrong tag": (lambda peer: peer.send(b"\x00\x00\x00\x01\x06" + bytes(16)), "wrong tag"),

@@ -56,7 +56,7 @@ def test_restart_ends_if_the_standby_refuses_to_lead(pair, tmp_path, monkeypatch
         one.primary.await_text("b could not take over")
         done = one.primary.ctl("restart", "--timeout=2s")
     assert done.returncode == 1 and "is in use by another process" in done.stderr, done
-    assert one.primary.says("is to lead; clients wait") <= 7
+    assert one.primary.says("; clients are paused") <= 7
 
 
 def test_the_secret_is_changed_without_an_outage(pair):

@@ -49,7 +49,7 @@ def test_a_primary_whose_disk_hangs_hands_over_and_only_catches_up(on_disks, pai
             old.process.wait()
             old.launch()
     one.await_equal()
-    assert one.primary is not old and not old.says("a full sync") and not old.says("cut off")
+    assert one.primary is not old and not old.says("a full sync") and not old.says("truncated")
     queue.expect_all(one, flow)
 
 

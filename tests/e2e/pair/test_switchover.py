@@ -108,10 +108,10 @@ def test_a_switchover_that_is_interrupted_by_a_crash_loses_nothing(pair, victim)
             wanted = flow.acknowledged + 50
             one.until(lambda: flow.acknowledged >= wanted, "traffic")
             dies, leads = getattr(one, victim), one.primary
-            begun = leads.says("clients wait") + 1
+            begun = leads.says("clients are paused") + 1
             words = [CTL, f"--socket={leads.directory / 'admin.sock'}", "switchover"]
             with subprocess.Popen(words, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):
-                one.until(lambda: leads.says("clients wait") >= begun, "the switchover to begin")
+                one.until(lambda: leads.says("clients are paused") >= begun, "the switchover to begin")
                 time.sleep(delay_ms / 1000)  # Into the middle of it.
                 dies.kill()
             dies.launch()

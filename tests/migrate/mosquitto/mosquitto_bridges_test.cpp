@@ -123,7 +123,7 @@ TEST_CASE("addresses and topics are read as Mosquitto reads them") {
   CHECK(gives("topic \"\" in 1 x demand", "topic = \"\" in 1 x \"demand\""));
   CHECK(gives("topic a out 1 \"\" \"\"\ntopic a out 1 \"\" y/",
               "topic = a out 1 \"\" y/\ntopic = t out 0\ntopic = a out 1"));
-  CHECK(says("topic # out 1 hall/ plant/", "'hall' itself does not cross"));
+  CHECK(says("topic # out 1 hall/ plant/", "'hall' itself is not forwarded"));
   CHECK(translated("connection o # office\naddress b\ntopic t\n")
             .bridge_sessions.contains("local.host.o"));
 }

@@ -182,7 +182,7 @@ TEST_CASE("the report is a list to be checked off") {
   const std::string report = report_of(translated(
       "listener 1 ::1\nconnection office\nuser x\npid_file y\nupgrade_outgoing_qos true\n"));
   CHECK(report ==
-        "CAME OVER\n"
+        "IMPORTED\n"
         "  listener = mqtt://[::1]:1\n"
         "  auth.anonymous = false\n"
         "  limits.max_packet_size = 268435456\n"

@@ -354,7 +354,7 @@ TEST_CASE("a QoS 2 message that was taken over is given to its subscribers once"
   CHECK(deliveries_of(db, "two").empty());
   CHECK(all_of<RetainedLine>(db).size() == 1);
   CHECK(all_of<MessageLine>(db).size() == 1);
-  CHECK(reports(db, "Message on its way to the broker"));
+  CHECK(reports(db, "Incoming QoS 2 message"));
   CHECK_FALSE(reports(db, "no shared subscriptions"));
 }
 
@@ -391,7 +391,7 @@ TEST_CASE("what is not valid stays behind alone") {
   CHECK(all_of<SubscriptionLine>(db).size() == 2);
   REQUIRE(all_of<MessageLine>(db).size() == 1);
   CHECK(all_of<MessageLine>(db)[0].message->forwarded.empty());
-  CHECK(reports(db, "Chunk left out, because its fields do not fit: 1"));
+  CHECK(reports(db, "Chunk left out, because its fields exceed its length: 1"));
   CHECK(reports(db, "Chunk left out, because its kind is not known: 1, the first is 'kind 99'"));
   CHECK(reports(db, "topic or QoS is not valid: 2"));
   CHECK(reports(db, "Properties of a message left out"));
@@ -469,6 +469,6 @@ TEST_CASE("queues that are nearly full are named, and a file that was saved on t
   builder.delivery("fine", 1, 0, 1, 11);
   const MosquittoDb db = read(builder.bytes(), kNow, 10);
   CHECK(reports(db, "Queues that are nearly full: 'full' (8 messages). If"));
-  CHECK(reports(db, "Mosquitto saved this file while it ran"));
-  CHECK_FALSE(reports(read(DbBuilder().bytes()), "while it ran"));
+  CHECK(reports(db, "Mosquitto saved this file while running"));
+  CHECK_FALSE(reports(read(DbBuilder().bytes()), "while running"));
 }
