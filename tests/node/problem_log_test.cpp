@@ -40,7 +40,7 @@ TEST_CASE("a standby that stays away is a problem, one that comes back is none")
   note_nodes(problems, "a", pair, start + 5'000ms);
   REQUIRE(problems.list().size() == 1);
   CHECK(finding_of(problems.list()[0]) ==
-        "The other node of the pair is not connected (it does not answer).");
+        "The other node of the pair is not connected (it does not respond).");
   pair.peer.connected = true;
   note_nodes(problems, "a", pair, start + 20'000ms);
   static_cast<void>(problems.poll(start + 20'000ms));

@@ -13,7 +13,7 @@ namespace {
 
 using Show = CommandColumn::Show;
 
-constexpr std::uint64_t kNeverExpires_s = 0xFFFFFFFF;
+constexpr std::uint64_t kNeverSeconds = 0xFFFFFFFF;
 constexpr std::string_view kNoValue = "-";
 constexpr std::size_t kGap = 2;                // Between columns.
 constexpr std::size_t kWrappedMin = 24;        // Characters of a column that is wrapped,
@@ -49,7 +49,7 @@ std::string show_number(const Json& value, Show show, Instant now) {
     case Show::duration:
       return format_duration(Milliseconds(number));
     case Show::seconds:
-      return positive == kNeverExpires_s ? "never" : format_duration(Seconds(number));
+      return positive == kNeverSeconds ? "never" : format_duration(Seconds(number));
     case Show::text:
     case Show::payload:
       break;
