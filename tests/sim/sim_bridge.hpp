@@ -35,7 +35,7 @@ class SimBridge {
   // The other site deletes the session of this bridge. Call act() until it serves again: MQTT shows
   // that a session is new in the first CONNACK only, so a bridge that loses that one cannot know.
   void lose_session(Instant now);
-  [[nodiscard]] bool serves() const { return protocol_ && protocol_->serves(); }
+  [[nodiscard]] bool serves() const { return protocol_ && protocol_->is_serving(); }
   [[nodiscard]] bool is_quiet() const;
 
  private:
