@@ -1,6 +1,11 @@
-// Access: decides logins and access rights for the broker. It is immutable, and a reload replaces
-// it. It reads no files. decide_login() never hashes a password or verifies a signature: it returns
-// a PasswordCheck, which a worker thread runs.
+// The access directory decides who may connect and what a client may do: password files, tokens,
+// SCRAM, ACL rules and the throttling of password guesses. Nothing in it reads a file, a clock or a
+// socket, so every decision can be tested with plain values. Slow work is returned to the caller
+// instead of being done, because the core thread must never wait for a hash.
+//
+// Access decides logins and access rights for the broker. It is immutable, so any thread may use
+// it, and a reload replaces it. The broker holds the current one. decide_login() never hashes a
+// password or verifies a signature: it returns a PasswordCheck, which a worker thread runs.
 #pragma once
 
 #include "access/acl.hpp"
@@ -22,10 +27,10 @@ namespace tandemq {
 
 class LoginMemory;
 
-// Where clients without a user name may connect, see AuthConfig::anonymous.
+// The listeners on which clients without a user name may connect. See AuthConfig::anonymous.
 enum class Anonymous : std::uint8_t { loopback, everywhere, nowhere };
 
-// From "loopback", "true" or "false".
+// Parses "loopback", "true" or "false". Any other text is an error.
 Result<Anonymous> parse_anonymous(std::string_view text);
 
 // Requirements for tokens that are used as passwords.
@@ -43,15 +48,17 @@ struct ListenerPolicy {
 
 struct Policy {
   Anonymous anonymous = Anonymous::loopback;
-  std::shared_ptr<const PasswordFile> passwords;       // Null: no file is configured.
-  std::shared_ptr<const Acl> acl;                      // Null: everything is allowed.
-  std::shared_ptr<const TokenRules> tokens = nullptr;  // Null: a token is a password like others.
-  bool uses_http = false;                   // Users that are in no file are checked there.
-  std::string dead_letter_topic{};          // mqtt.dead_letter_topic
-  std::vector<ListenerPolicy> listeners{};  // By ListenerConfig::number, from 1 on.
+  std::shared_ptr<const PasswordFile> passwords;  // Null: no file is configured.
+  std::shared_ptr<const Acl> acl;                 // Null: everything is allowed.
+  // The rules for tokens. Null: a token is treated as an ordinary password.
+  std::shared_ptr<const TokenRules> tokens = nullptr;
+  bool uses_http = false;  // Whether auth.http_url checks the users that are in no password file.
+  std::string dead_letter_topic{};  // mqtt.dead_letter_topic
+  // The overrides of each listener; the first is for ListenerConfig::number 1.
+  std::vector<ListenerPolicy> listeners{};
 };
 
-// Must not outlive the strings that it refers to.
+// The credentials and the origin of a CONNECT. Must not outlive the strings that it refers to.
 struct LoginRequestView {
   std::string_view client_id;
   std::optional<std::string_view> user_name;
@@ -62,7 +69,7 @@ struct LoginRequestView {
   std::string_view address{};
   std::string_view listener{};
   bool foreign_page = false;          // See Origin in broker/event.hpp.
-  std::uint16_t listener_number = 0;  // See ListenerConfig; 0: of none.
+  std::uint16_t listener_number = 0;  // ListenerConfig::number, or 0 for no listener.
 };
 
 // A login that an HTTP service decides.
@@ -77,42 +84,44 @@ struct RemoteLogin {
 // The result of a PasswordCheck.
 struct CheckResult {
   bool granted = false;
-  std::string user;                       // With granted; never empty for a token.
-  std::string reason;                     // If refused: for log and Reason String.
-  Instant expires_at = Instant::never();  // With granted: when the login ends.
-  bool unavailable = false;               // The service did not answer.
-  std::vector<std::string> roles{};       // With granted: of the ACL, for this login.
+  std::string user;    // The authenticated user, if granted. Never empty for a token.
+  std::string reason;  // The cause of a refusal, for the log and the Reason String.
+  Instant expires_at = Instant::never();  // The time at which a granted login ends.
+  bool unavailable = false;  // Whether the check itself failed: no HTTP response, or no memory.
+  std::vector<std::string> roles{};  // The ACL roles that a granted login supplies.
 };
 
 inline constexpr const char* kWrongPassword = "user name or password is wrong";
 
-// One password to be checked, with all that is needed for it.
+// A self-contained job that checks one password or token, so that it can run on another thread.
 class PasswordCheck {
  public:
-  // A wrong password is also checked against `decoy`, only to take its time.
+  // Checks a password against `entry`. A wrong password is also hashed for `decoy`, so that the
+  // response takes as long as for an unknown user.
   PasswordCheck(PasswordEntry entry, std::string password, std::optional<PasswordEntry> decoy = {});
   [[nodiscard]] const std::optional<PasswordEntry>& decoy() const { return decoy_; }
-  // The password is a token. Without a user name, the token may name any user.
+  // Checks a token. If `user_name` is empty, the token may name any user.
   PasswordCheck(std::shared_ptr<const TokenRules> rules, std::string_view user_name,
                 std::string token, Instant now);
   explicit PasswordCheck(RemoteLogin login);
 
-  // If set, ask the HTTP service instead of calling run().
+  // Returns the login to send to the HTTP service instead of calling run(), or null.
   [[nodiscard]] const RemoteLogin* remote() const { return std::get_if<RemoteLogin>(&source_); }
 
-  // Identifies the login in LoginMemory. It changes when the stored hash changes.
+  // Returns the key of this login in LoginMemory. The key changes when the stored hash changes.
   [[nodiscard]] std::array<char, 16> digest(LoginMemory& memory) const;
-  // True if the result stays the same until the stored hash changes. The result for a token, or
-  // from an HTTP service, may differ next time.
+  // Returns whether the result stays the same until the stored hash changes. The result for a
+  // token, or from an HTTP service, may differ next time.
   [[nodiscard]] bool is_cacheable() const { return std::holds_alternative<PasswordEntry>(source_); }
 
-  // Slow: never on a core or net thread. For an unknown user it takes as long, and grants nothing.
+  // Performs the check. It is slow, so never call it on a core or net thread. For an unknown user
+  // it takes just as long, and grants nothing.
   CheckResult run() const;
 
  private:
   struct Token {
     std::shared_ptr<const TokenRules> rules;
-    std::string user_name;  // Of the CONNECT; empty: none.
+    std::string user_name;  // The user name in the CONNECT, or empty.
     Instant now;
   };
   CheckResult verify_token(const Token& token) const;
@@ -124,59 +133,61 @@ class PasswordCheck {
 
 struct Login {
   enum class Kind : std::uint8_t {
-    granted,          // As `user`.
-    bad_credentials,  // CONNACK 0x86, for MQTT 3 code 4.
-    not_authorized,   // CONNACK 0x87, for MQTT 3 code 5.
-    must_verify,      // Run `check` elsewhere; what it does not grant is bad_credentials.
+    granted,          // The client is logged in as `user`.
+    bad_credentials,  // Refuse with CONNACK 0x86 (code 4 in MQTT 3).
+    not_authorized,   // Refuse with CONNACK 0x87 (code 5 in MQTT 3).
+    must_verify,      // Run `check` on a worker; a refusal means bad_credentials.
   };
   Kind kind = Kind::not_authorized;
-  std::string user;                    // With granted; empty: anonymous.
-  std::string reason;                  // With a refusal: why, for log and Reason String.
-  std::optional<PasswordCheck> check;  // With must_verify.
+  std::string user;                    // The user of a granted login; empty if anonymous.
+  std::string reason;                  // The cause of a refusal, for the log and the Reason String.
+  std::optional<PasswordCheck> check;  // The check to run for must_verify.
 };
 
 class Access {
  public:
   explicit Access(Policy policy);
 
-  // If a client's certificate or pre-shared key names a user, the client is that user. The user
-  // name and password in its CONNECT are ignored.
-  // A password that looks like a token has to be a valid one if there are keys for tokens.
-  // A client without a user name is anonymous, and so is one with an empty user name where
-  // anonymous clients are allowed. If no password can be checked, every client is anonymous: the
-  // user name then proves nothing and gives no rights.
+  // Grants or refuses a login, or returns the check that decides it.
+  // If a client's certificate or pre-shared key names a user, the client is that user, and the user
+  // name and password in its CONNECT are ignored. If token keys are configured, a password that
+  // looks like a token must be a valid token. A client without a user name is anonymous, and so is
+  // one with an empty user name where anonymous clients are allowed. If no password can be checked,
+  // every client is anonymous: the user name then proves nothing and gives no rights.
   Login decide_login(const LoginRequestView& request) const;
 
-  // Whether a login can supply roles. They belong to the connection, so they are unknown while the
-  // client is offline.
+  // Returns whether a login can supply roles. Such roles belong to the connection, so they are
+  // unknown while the client is offline.
   [[nodiscard]] bool logins_supply_roles() const;
-  // The roles that the ACL does not define.
+  // Returns those of `roles` that the listener's ACL does not define.
   std::vector<std::string> unknown_roles(const std::vector<std::string>& roles,
                                          std::uint16_t listener) const;
 
-  // For ScramServer; null if the listener has no file, and then AUTH is not offered.
+  // Returns the listener's password file, or null if it has none. SCRAM needs one.
   [[nodiscard]] const PasswordFile* passwords(std::uint16_t listener) const {
     return rules_of(listener).passwords.get();
   }
 
-  [[nodiscard]] PasswordWork password_work() const;  // Of all password files together.
+  // Returns the cost of checking every user of all password files once.
+  [[nodiscard]] PasswordWork password_work() const;
 
-  // False: every client may do everything, so no check is needed.
+  // Returns whether any listener has an ACL. If none has, clients may do everything.
   [[nodiscard]] bool has_rules() const {
     return rules_differ() || offline_rules_.front() != nullptr;
   }
-  // True: what a client may do depends on the listener of its connection.
+  // Returns whether a client's rights depend on the listener that it connects to.
   [[nodiscard]] bool rules_differ() const { return offline_rules_.size() > 1; }
-  // An operator may do everything. Receiving a dead letter requires the right to receive the
+  // Returns whether the ACL of the client's listener allows the action, and by which rule. An
+  // operator may do everything. Receiving a dead letter also requires the right to receive the
   // original message.
   Verdict check(const PrincipalView& client, Action action, std::string_view topic) const;
   bool may_publish(const PrincipalView& client, std::string_view topic) const;
   bool may_receive(const PrincipalView& client, std::string_view topic) const;
-  // Checks an offline client. It may reconnect to any listener, so one listener that allows the
-  // action is enough. If logins supply roles, only a deny rule refuses. Messages that pass are
-  // checked again at delivery.
+  // Returns whether an offline client may perform the action. It may reconnect to any listener, so
+  // one listener that allows the action is enough. If logins supply roles, only a deny rule
+  // refuses. Messages that pass are checked again at delivery.
   bool may_while_offline(const PrincipalView& client, Action action, std::string_view topic) const;
-  // Null: every client may do everything.
+  // Returns the listener's ACL, or null if its clients may do everything.
   [[nodiscard]] const Acl* acl(std::uint16_t listener) const {
     return rules_of(listener).acl.get();
   }
@@ -196,8 +207,9 @@ class Access {
   [[nodiscard]] std::string_view topic_of_dead_letter(std::string_view topic) const;
 
   Policy policy_;
-  std::vector<Rules> rules_;               // Of the node, then of each listener.
-  std::vector<const Acl*> offline_rules_;  // Of all listeners, each once; null: one has none.
+  std::vector<Rules> rules_;  // The node's rules, followed by each listener's.
+  // The distinct ACLs of all listeners. A null entry stands for listeners without an ACL.
+  std::vector<const Acl*> offline_rules_;
 };
 
 }  // namespace tandemq

@@ -34,7 +34,7 @@ struct RuleView {
   std::string_view filter;
 };
 
-// What follows "topic" or "pattern". A filter may hold spaces, but only after a kind.
+// Parses the text after "topic" or "pattern". A filter may contain spaces only if a kind is given.
 Result<RuleView> parse_rule(std::string_view text) {
   RuleView rule{RuleKind::read_write, text};
   std::string_view rest = text;
@@ -60,7 +60,7 @@ Verdict decide(std::uint32_t allow, std::uint32_t deny) {
 
 }  // namespace
 
-// Goes through the file once; roles are given when all of them are known.
+// Reads the file in one pass, and assigns roles at the end, when all of them are known.
 class Acl::Parser {
  public:
   Result<Acl> run(std::string_view text) {
@@ -103,7 +103,7 @@ class Acl::Parser {
   struct Grant {
     std::uint32_t line;
     std::string role;
-    std::string user;  // One of the two.
+    std::string user;  // Either `user` or `group` is set.
     std::string group;
   };
 
@@ -112,7 +112,7 @@ class Acl::Parser {
     return failure("ACL file, line {}, {}: {}.", number, in_quotes(line), error.text);
   }
 
-  // Takes one line that is neither empty nor a comment.
+  // Parses one line that is neither empty nor a comment.
   Result<void> add(std::string_view line, std::uint32_t number) {
     if (!is_mqtt_utf8(line)) return failure("this is not UTF-8");
     std::string_view rest = line;
@@ -183,8 +183,8 @@ class Acl::Parser {
 
   Acl acl_;
   Section section_ = Section::none;
-  std::string name_;        // Of the section.
-  std::uint32_t tree_ = 0;  // Of a role or group.
+  std::string name_;        // The name of the current section.
+  std::uint32_t tree_ = 0;  // The index in shared_ of the current role or group.
   std::map<std::string, Group> groups_;
   std::vector<Grant> grants_;
 };
@@ -261,7 +261,7 @@ std::string Acl::explain_ignored_pattern(const PrincipalView& client) const {
   const auto contains = [](std::string_view text, std::string_view part) {
     return text.find(part) != std::string_view::npos;
   };
-  bool shared = false;  // Below a role or a group line.
+  bool shared = false;  // Whether the line is in a role or group section.
   LinesView lines(text_);
   while (lines.next()) {
     std::string_view rest = lines.line();

@@ -32,19 +32,20 @@ enum class Action : std::uint8_t { publish, subscribe, receive };
 
 struct Verdict {
   bool allowed = false;
-  std::uint32_t line = 0;  // Of the rule that decided; 0: none did.
+  std::uint32_t line = 0;  // The line of the deciding rule, or 0 if no rule matched.
 };
 
 class Acl {
  public:
-  // The error names the first line that is wrong, its text, and why.
+  // Compiles the text of an ACL file. The error quotes the first invalid line and gives the reason.
   static Result<Acl> parse(std::string_view text);
 
-  // publish needs a write rule, receive a read rule that matches the topic name. subscribe takes
-  // a topic filter, also "$share/GROUP/FILTER", and is refused only if no read rule matches any
-  // topic of the filter, or one deny rule matches all of them; what may not be read of the rest is
-  // held back at delivery. A client with subscribe rules may subscribe only to filters that one of
-  // them covers as a whole.
+  // Returns whether the client may perform the action, and the line of the deciding rule.
+  // Publishing needs a write rule that matches the topic name, and receiving needs a read rule. For
+  // subscribing, `topic` is a filter or "$share/GROUP/FILTER". A subscription is refused only if no
+  // read rule matches any topic of the filter, or if one deny rule matches all of them. Messages
+  // that the client may not read are withheld at delivery. A client with subscribe rules may
+  // subscribe only to filters that one of these rules covers completely.
   //
   // A rule whose first level is a wildcard does not match topics that begin with '$'. A pattern
   // with %u does not apply to anonymous clients. A client id or user name with '/' expands to
@@ -53,31 +54,33 @@ class Acl {
   Verdict check(const PrincipalView& client, Action action, std::string_view topic) const;
 
   [[nodiscard]] bool has_role(std::string_view name) const { return roles_.contains(name); }
-  // A rule's section ("role viewer", "user ann", "pattern") and its text, for display.
+  // A rule's section ("role viewer", "user ann", "anonymous", "everybody") and text, for display.
   struct RuleSource {
     std::string section;
     std::string text;
   };
+  // Returns the rule on this line of the file. Both fields are empty for a comment or blank line.
   [[nodiscard]] RuleSource source_of(std::uint32_t line) const;
   // Explains why rules that seem to apply to this client do not. Empty if there are no such rules.
   [[nodiscard]] std::string explain_ignored_rules(const PrincipalView& client) const;
 
  private:
-  // The first pattern that allows nothing to this client because of its names.
+  // Describes the first pattern that cannot apply to the client's id or user name, or returns "".
   [[nodiscard]] std::string explain_ignored_pattern(const PrincipalView& client) const;
 
   class Parser;
   struct User {
     RuleTree own;
-    std::vector<std::uint32_t> shared;  // Of roles and groups, in shared_.
+    std::vector<std::uint32_t> shared;  // The indices in shared_ of the user's roles and groups.
   };
   template <class Value>
   using ByName = std::unordered_map<std::string, Value, TextHash, std::equal_to<>>;
 
-  // Those of the client, its groups and roles, without the patterns for all clients.
+  // Calls `use` with the rules of the client, its groups and its roles, but not the global
+  // patterns.
   template <class Use>
   void for_each_tree(const PrincipalView& client, Use use) const;
-  // What the patterns for all clients say about this client: see check().
+  // Returns `hits` without its allowing rules if the client id or user name is unsafe. See check().
   static RuleHits without_unsafe_grants(RuleHits hits, const PrincipalView& client);
 
   RuleTree anonymous_;

@@ -12,9 +12,9 @@
 namespace tandemq {
 namespace {
 
-constexpr std::uint32_t kBlocksOfLane = 8;  // KiB; less is not allowed (RFC 9106 section 3.1).
+constexpr std::uint32_t kBlocksOfLane = 8;  // The minimum KiB per lane (RFC 9106 section 3.1).
 
-// "m=123" at the front; the comma behind it is taken too.
+// Parses a field such as "m=123" at the start of `text`, and removes it with the comma after it.
 bool parse_cost_field(std::string_view& text, char name, std::uint32_t most, std::uint32_t& out) {
   if (text.size() < 3 || text[0] != name || text[1] != '=' || text[2] == '0') return false;
   text.remove_prefix(2);
@@ -27,7 +27,7 @@ bool parse_cost_field(std::string_view& text, char name, std::uint32_t most, std
   return divided && !text.empty();
 }
 
-// The library wipes it after each hash.
+// The memory that a thread reuses for its hashes. The library wipes it after each hash.
 struct WorkingMemory {
   std::unique_ptr<std::uint8_t[]> bytes;
   std::size_t size = 0;
@@ -46,7 +46,7 @@ int allocate_memory(std::uint8_t** memory, std::size_t size) {
 
 void keep_memory(std::uint8_t*, std::size_t) {}
 
-std::uint8_t* as_input(std::string_view text) {  // The library only reads them.
+std::uint8_t* as_input(std::string_view text) {  // The library only reads its input.
   return const_cast<std::uint8_t*>(reinterpret_cast<const std::uint8_t*>(text.data()));
 }
 

@@ -31,12 +31,12 @@ class ConsoleLogins {
     maybe_used,  // The code may have been used before a restart, or on a peer that is not
                  // connected.
     expired,     // Expired, or all sessions have been ended since.
-    throttled,   // Too many wrong ones came from this address.
+    throttled,   // Too many invalid codes or tokens came from this address.
   };
   template <class T>
   using Outcome = tl::expected<T, Refusal>;
 
-  // The keys from console_key(). The first one signs passes. Any of them can verify a pass.
+  // Takes keys from console_key(). The first one signs passes, and any of them can verify a pass.
   explicit ConsoleLogins(std::vector<std::string> keys) : keys_(std::move(keys)) {}
 
   struct CodeRequest {
@@ -44,6 +44,7 @@ class ConsoleLogins {
     std::string user;
     Milliseconds session_length = kSessionLength;
   };
+  // Returns a signed one-time code that is valid for kCodeLifetime. `number` must be random.
   [[nodiscard]] std::string make_code(const CodeRequest& request, std::uint64_t number,
                                       Instant wall);
 
@@ -51,18 +52,20 @@ class ConsoleLogins {
     std::string token;
     ConsolePass pass;
   };
-  // `address`: see network_of(). `informed_since`: the wall time since which this object has
-  // learned of every code that the peer has used; never() without a connected peer.
+  // Exchanges a code for a session token. `address` is the client's (see network_of()).
+  // `informed_since` is the wall time since which this object has learned of every code that the
+  // peer has used, or never() without a connected peer.
   Outcome<Session> log_in(std::string_view code, std::string_view address,
                           const LoginThrottle::Rules&, Instant wall,
                           Instant informed_since = Instant::never());
-  // The pass of a token.
+  // Verifies a session token and returns its pass.
   Outcome<ConsolePass> find(std::string_view token, std::string_view address,
                             const LoginThrottle::Rules&, Instant wall);
 
   // ---- State that is shared with the peer.
-  void end_before(Instant wall);  // Revokes the passes issued until then.
+  void end_before(Instant wall);  // Revokes the passes issued up to `wall`.
   [[nodiscard]] std::int64_t ended_ms() const { return ended_ms_; }
+  // Records that the code with this number has been used.
   void use(std::uint64_t code, std::int64_t ends_at_ms);
   [[nodiscard]] const std::map<std::uint64_t, std::int64_t>& used() const { return used_; }
 
@@ -72,8 +75,9 @@ class ConsoleLogins {
 
   const std::vector<std::string> keys_;
   std::int64_t ended_ms_ = 0;
-  std::map<std::uint64_t, std::int64_t> used_;    // Codes, and when they end.
-  std::map<std::uint64_t, std::int64_t> issued_;  // The same, for the codes of make_code().
+  std::map<std::uint64_t, std::int64_t> used_;  // The used codes, with their expiry times.
+  // The unused codes from make_code(), with their expiry times.
+  std::map<std::uint64_t, std::int64_t> issued_;
   LoginThrottle throttle_;
 };
 

@@ -19,22 +19,23 @@ struct ConsolePass {
 
   Kind kind{};
   Role role{};
-  std::int64_t made_at_ms = 0;  // Wall time, as the next one.
+  std::int64_t made_at_ms = 0;  // Wall time, like ends_at_ms.
   std::int64_t ends_at_ms = 0;
-  Milliseconds session_length{};  // Of a code: how long the session is going to last.
-  std::uint64_t number = 0;       // Random; detects the reuse of a code.
+  Milliseconds session_length{};  // The length of the session that a code starts.
+  std::uint64_t number = 0;       // A random number that detects the reuse of a code.
   std::string user;               // The system user that ran `tandemqctl console`.
   bool operator==(const ConsolePass&) const = default;
 };
 
-inline constexpr std::size_t kConsoleUserSizeMax = 32;  // Bytes; a longer name is cut.
+inline constexpr std::size_t kConsoleUserSizeMax = 32;  // Bytes; a longer name is truncated.
 
 std::string_view name(ConsolePass::Role role);
 
 // Derives the key from the secret that the nodes share.
 std::string console_key(std::string_view secret);
-std::string sign(const ConsolePass& pass, std::string_view key);  // Letters, digits, '-' and '_'.
-// Empty if the text is not a pass signed with this key. The caller checks the expiry.
+// Returns the pass and its signature in base64url: letters, digits, '-' and '_'.
+std::string sign(const ConsolePass& pass, std::string_view key);
+// Returns the pass, or nothing if the text is not one signed with this key. Ignores the expiry.
 std::optional<ConsolePass> read_console_pass(std::string_view text, std::string_view key);
 
 }  // namespace tandemq

@@ -32,7 +32,7 @@ std::string digest(const EVP_MD* kind, std::string_view data) {
 std::string hmac(const EVP_MD* kind, std::string_view key, std::string_view data) {
   Block out{};
   unsigned int size = 0;
-  // A null key would mean the one used before.
+  // OpenSSL would treat a null key as "reuse the previous key".
   const void* key_bytes = key.empty() ? "" : key.data();
   const auto* done = HMAC(kind, key_bytes, static_cast<int>(key.size()), bytes_of(data),
                           data.size(), out.data(), &size);
@@ -74,12 +74,12 @@ HmacSha256::HmacSha256(std::string_view key) {
   EVP_MAC* kind = EVP_MAC_fetch(nullptr, OSSL_MAC_NAME_HMAC, nullptr);
   ENSURE(kind != nullptr, "OpenSSL has HMAC");
   context_.reset(EVP_MAC_CTX_new(kind));
-  EVP_MAC_free(kind);  // The context keeps it.
+  EVP_MAC_free(kind);  // The context holds its own reference.
   ENSURE(context_ != nullptr, "OpenSSL has memory for an HMAC");
   char name[] = "SHA256";
   const OSSL_PARAM params[] = {OSSL_PARAM_construct_utf8_string(OSSL_MAC_PARAM_DIGEST, name, 0),
                                OSSL_PARAM_construct_end()};
-  // A null key would mean the one used before.
+  // OpenSSL would treat a null key as "reuse the previous key".
   const auto* key_bytes = key.empty() ? bytes_of("") : bytes_of(key);
   const int done = EVP_MAC_init(context_.get(), key_bytes, key.size(), params);
   ENSURE(done == 1, "OpenSSL takes the key of an HMAC");

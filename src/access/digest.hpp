@@ -1,6 +1,6 @@
-// The few cryptographic functions that passwords and the link between the nodes need, over bytes in
-// strings. OpenSSL is included by digest.cpp and verify_key.cpp alone. Pure: the caller supplies
-// salts and nonces.
+// digest: the hash functions that passwords and the replication link need. Inputs and results are
+// raw bytes in strings. This header hides OpenSSL from its users. Pure: the caller supplies salts
+// and nonces. Any thread.
 #pragma once
 
 #include <array>
@@ -27,7 +27,7 @@ class HmacSha256 {
  public:
   explicit HmacSha256(std::string_view key);
   void add(std::string_view bytes);
-  // Of what was added since the last one.
+  // Returns the HMAC of the bytes added since the last call, and starts a new message.
   std::array<char, kSha256Size> finish();
 
  private:
@@ -37,7 +37,7 @@ class HmacSha256 {
   std::unique_ptr<evp_mac_ctx_st, Free> context_;
 };
 
-// PBKDF2 (RFC 8018) with HMAC. Slow on purpose: about a microsecond an iteration.
+// Derives a key with PBKDF2 (RFC 8018). Deliberately slow: about a microsecond per iteration.
 std::string pbkdf2_sha256(std::string_view password, std::string_view salt,
                           std::uint32_t iterations);
 std::string pbkdf2_sha512(std::string_view password, std::string_view salt,

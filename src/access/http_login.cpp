@@ -62,7 +62,7 @@ CheckResult parse_http_login_response(const RemoteLogin& login, int status, std:
 
 std::string HttpLoginCache::key_of(const RemoteLogin& login) const {
   HmacSha256 hash(secret_);
-  // Each with its size before it, so that nothing moves from one to the next.
+  // Prefix each part with its size, so that different parts cannot give the same input.
   for (const std::string& part :
        {login.user_name, login.password, login.client_id,
         login.address.substr(0, login.address.rfind(':')), login.listener}) {

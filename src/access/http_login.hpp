@@ -1,11 +1,11 @@
 // http_login: the login request that is sent to auth.http_url, and its responses:
 //   {"username":…,"password":…,"clientid":…,"address":"192.0.2.7:50123","listener":"mqtt://…"}
-//   200 {"result":"allow","user":…,"roles":[…]}     user and roles may be missing
-//   200 {"result":"deny","reason":…}                reason may be missing; it is for the log. Any
-//   other answer means that the login could not be checked.
-// HttpLoginCache: caches responses under a keyed hash of the request, so no password is stored. An
+//   200 {"result":"allow","user":…,"roles":[…]}     user and roles are optional
+//   200 {"result":"deny","reason":…}                reason is optional, and is for the log
+// Any other response means that the login could not be checked.
+// HttpLoginCache caches responses under a keyed hash of the request, so no password is stored. An
 // "allow" is cached for a minute, a "deny" only briefly.
-// Pure: the caller supplies the time and the key. Owned by one thread.
+// Pure: the caller supplies the time and the key. Owned by HttpLogins, and used on its thread.
 #pragma once
 
 #include "access/access.hpp"
@@ -20,9 +20,10 @@
 
 namespace tandemq {
 
-std::string http_login_request(const RemoteLogin& login);  // JSON.
+std::string http_login_request(const RemoteLogin& login);  // Returns the JSON body of the request.
+// Converts a response into a result. An invalid response gives one with `unavailable` set.
 CheckResult parse_http_login_response(const RemoteLogin& login, int status, std::string_view body);
-// The same when there is no answer; `reason` is a clause.
+// Returns the result for a login that the service could not check. `reason` is a clause.
 CheckResult http_login_unavailable(const std::string& reason);
 
 class HttpLoginCache {
@@ -31,11 +32,13 @@ class HttpLoginCache {
   static constexpr Seconds kGrantLifetime = 60s;
   static constexpr Seconds kDenialLifetime = 5s;
 
-  explicit HttpLoginCache(std::string key) : secret_(std::move(key)) {}  // The key is random.
+  explicit HttpLoginCache(std::string key) : secret_(std::move(key)) {}  // `key` must be random.
 
-  // The cache key covers everything but the client's port, which changes with each connection.
+  // Returns the cache key. It covers all but the client's port, which changes with each connection.
   [[nodiscard]] std::string key_of(const RemoteLogin& login) const;
-  [[nodiscard]] const CheckResult* find(const std::string& key, Instant now);  // Null: ask.
+  // Returns the cached result, or null if there is none or it has expired.
+  [[nodiscard]] const CheckResult* find(const std::string& key, Instant now);
+  // Caches the result unless it is `unavailable`. A full cache evicts its oldest entry.
   void put(const std::string& key, const CheckResult& result, Instant now);
   [[nodiscard]] std::size_t count() const { return entries_.size(); }
 

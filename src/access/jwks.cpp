@@ -11,7 +11,7 @@
 namespace tandemq {
 namespace {
 
-// The bytes of a member in base64url.
+// Decodes a base64url member. Fails if it is missing or empty.
 Result<std::string> bytes_member(const StrictJson& jwk, const char* name) {
   const std::string* text = text_member(jwk, name);
   auto bytes = text == nullptr ? std::nullopt : decode_base64url(*text);
@@ -24,7 +24,7 @@ bool is_text(const StrictJson& jwk, const char* name, std::string_view wanted) {
   return text != nullptr && *text == wanted;
 }
 
-// The algorithm that its type and curve mean; nothing: it is of no use here.
+// Returns the algorithm for the key's type and curve, or nothing if it is not supported.
 std::optional<SignatureAlgorithm> algorithm_of(const StrictJson& jwk) {
   if (is_text(jwk, "kty", "oct")) return SignatureAlgorithm::hs256;
   if (is_text(jwk, "kty", "RSA")) return SignatureAlgorithm::rs256;
@@ -34,7 +34,7 @@ std::optional<SignatureAlgorithm> algorithm_of(const StrictJson& jwk) {
   return std::nullopt;
 }
 
-// What its use, key_ops and alg say; each of them may be missing.
+// Returns whether the optional members use, key_ops and alg allow verification.
 bool may_verify(const StrictJson& jwk, SignatureAlgorithm algorithm) {
   if (jwk.contains("use") && !is_text(jwk, "use", "sig")) return false;
   if (jwk.contains("alg") && !is_text(jwk, "alg", name(algorithm))) return false;
@@ -65,7 +65,7 @@ Result<VerifyKey> key_of(const StrictJson& jwk, SignatureAlgorithm algorithm) {
   return failure("its algorithm is unknown");
 }
 
-// Adds the key of a JWK, if it is one for us.
+// Adds the key of a JWK to `keys`, unless it is for another purpose or algorithm.
 Result<void> add_jwk(const StrictJson& jwk, JwtKeys& keys) {
   if (!jwk.is_object()) return failure("it is not a JSON object");
   const auto algorithm = algorithm_of(jwk);

@@ -36,7 +36,7 @@ Result<StrictJson> parse_part(std::string_view part, const std::string& name) {
   return object;
 }
 
-// Whether a key of ours has signed it, with the algorithm that is the key's own.
+// Checks that one of the keys has signed the token, using that key's own algorithm.
 Result<void> check_signature(const TokenView& token, const StrictJson& header,
                              const JwtKeys& keys) {
   if (header.contains("crit"))
@@ -63,7 +63,7 @@ Result<void> check_signature(const TokenView& token, const StrictJson& header,
   return failure("the token's signature is wrong");
 }
 
-// Seconds since 1970, maybe with a fraction (NumericDate). What is too large is never.
+// Parses a NumericDate: seconds since 1970, possibly fractional. A huge value becomes never().
 std::optional<Instant> numeric_date(const StrictJson& value) {
   constexpr double kSecondsMax = 9e15;
   if (!value.is_number()) return std::nullopt;
@@ -103,7 +103,7 @@ Result<void> check_parties(const StrictJson& claims, const JwtPolicy& policy) {
   const auto audience = claims.find("aud");
   if (policy.audience.empty()) {
     if (audience == claims.end()) return {};
-    // RFC 7519 section 4.1.3: a recipient that is not among them must refuse it.
+    // RFC 7519 section 4.1.3: a recipient that is not in the audience must refuse the token.
     return failure("the token has an aud, and auth.jwt_audience is not set");
   }
   if (audience == claims.end() || !is_meant_for(*audience, policy.audience))
@@ -135,7 +135,7 @@ Result<JwtClaims> verify_jwt(std::string_view token, const JwtKeys& keys, const 
   if (!parts) return failure("the token does not have three parts");
   const auto header = parse_part(parts->header, "header");
   if (!header) return tl::unexpected(header.error());
-  // Nothing of the payload is believed, or even read, before the signature.
+  // The payload is not trusted, or even parsed, until the signature has been verified.
   if (const auto good = check_signature(*parts, *header, keys); !good)
     return tl::unexpected(good.error());
   const auto claims = parse_part(parts->payload, "payload");

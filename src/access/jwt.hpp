@@ -1,8 +1,8 @@
-// JSON Web Tokens (RFC 7519), signed, as the password of a CONNECT: the user and the expiry, signed
-// by the holder of the key. Three parts in base64url with dots between them:
-//   {"alg":…,"kid":…} . {"sub":…,"exp":…,"nbf":…,"iss":…,"aud":…} . signature of what is before
-// Pure: the caller supplies the time and the keys (access/jwks). A key that a token embeds or
-// points to (jwk, jku, x5c, x5u) is ignored.
+// jwt: verifies signed JSON Web Tokens (RFC 7519) that clients send as the password of a CONNECT. A
+// token names a user and an expiry time. It has three base64url parts, separated by dots:
+//   {"alg":…,"kid":…} . {"sub":…,"exp":…,"nbf":…,"iss":…,"aud":…} . signature of both parts
+// A key that a token embeds or points to (jwk, jku, x5c, x5u) is ignored. Pure: the caller supplies
+// the time and the keys (access/jwks). Any thread.
 #pragma once
 
 #include "access/jwks.hpp"
@@ -17,26 +17,27 @@
 namespace tandemq {
 
 struct JwtPolicy {
-  std::string issuer;              // Empty: any.
-  std::string audience;            // Empty: only tokens that name no audience.
+  std::string issuer;              // The required issuer. Empty accepts any.
+  std::string audience;            // The required audience. Empty accepts only tokens without one.
   std::string user_claim = "sub";  // The claim with the user name.
-  Seconds leeway = 60s;            // For clocks that differ.
+  Seconds leeway = 60s;            // The tolerance for clock differences.
   std::string roles_claim{};       // The claim with a list of roles; empty: none.
 };
 
 struct JwtClaims {
-  std::string user;                  // Never empty.
-  Instant expires_at;                // From then on the token is refused; the leeway is in it.
-  std::vector<std::string> roles{};  // Empty if it does not have the claim.
+  std::string user;    // Never empty.
+  Instant expires_at;  // The time from which the token is refused, including the leeway.
+  std::vector<std::string> roles{};  // Empty if the token has no roles claim.
 };
 
 constexpr std::size_t kJwtSizeMax = 8'192;  // Bytes.
 
-// Whether a password looks like a token: three parts in base64url, with a header that begins like a
-// JSON object. This check is cheap and does not validate the token.
+// Returns whether a password looks like a token: three base64url parts, with a header that begins
+// like a JSON object. This check is cheap and does not validate the token.
 bool looks_like_jwt(std::string_view password);
 
-// The error is a clause for the log and for the client, and quotes nothing of the token.
+// Verifies the signature, times, issuer and audience, and returns the claims. The error is a clause
+// for the log and for the client, and never quotes the token.
 Result<JwtClaims> verify_jwt(std::string_view token, const JwtKeys& keys, const JwtPolicy& policy,
                              Instant now);
 

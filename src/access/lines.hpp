@@ -1,5 +1,5 @@
-// Iterates over the lines of a password or ACL file, trimmed and numbered from 1. Skips empty lines
-// and comments. Must not outlive the text.
+// LinesView iterates over the lines of a password or ACL file, trimmed and numbered from 1. It
+// skips empty lines and comments, and must not outlive the text. Pure; any thread.
 #pragma once
 
 #include <cstddef>
@@ -13,7 +13,7 @@ class LinesView {
  public:
   explicit LinesView(std::string_view text) : rest_(text) {}
 
-  // Moves on to the next line; false at the end.
+  // Advances to the next line. Returns false at the end.
   bool next();
 
   std::string_view line() const { return line_; }
@@ -28,8 +28,8 @@ class LinesView {
 // Returns the position of the first password hash in the text, or npos.
 std::size_t find_password_hash(std::string_view text);
 
-// The text between quotes, fit for a log: shortened, UTF-8, '?' for control characters. It ends
-// before a password hash.
+// Quotes the text for a log message: shortens it, replaces control characters and invalid UTF-8
+// with '?', and cuts it off before a password hash.
 std::string in_quotes(std::string_view text);
 
 }  // namespace tandemq

@@ -42,7 +42,7 @@ LoginMemory::LoginMemory(std::string secret, std::string salt)
     : secret_(std::move(secret)), salt_(std::move(salt)), hmac_(hmac_of(secret_, salt_)) {}
 
 LoginDigest LoginMemory::digest_of(std::initializer_list<std::string_view> parts) {
-  // Each with its size before it, so that nothing moves from one to the next.
+  // Prefix each part with its size, so that different parts cannot give the same input.
   for (const std::string_view part : parts) {
     hmac_.add(fmt::format("{}:", part.size()));
     hmac_.add(part);
@@ -70,7 +70,7 @@ void LoginMemory::restore(std::string_view saved, Saver saver) {
   if (saved.size() >= kSaltSize) {
     set_salt(std::string(saved.substr(0, kSaltSize)));
     learn(saved.substr(kSaltSize));
-    // Digests behind an incomplete one could not be read again.
+    // Digests that are appended after an incomplete one could not be read again.
     if ((saved.size() - kSaltSize) % sizeof(LoginDigest) == 0) saved_bytes_ = saved.size();
   }
   saver_ = std::move(saver);

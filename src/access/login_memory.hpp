@@ -1,11 +1,11 @@
-// LoginMemory: a cache of verified logins, so that none is hashed twice. It keeps a digest of each:
-// HMAC-SHA256 under a random key over user, password and stored hash, truncated to 128 bits.
-// A password change alters the digest, so old entries no longer match. Successful and failed logins
-// have separate tables, so failures never evict a successful login. The successful ones outlive the
-// process in node/login_cache, which is never on a disk.
+// LoginMemory is a cache of checked logins, so that no password is hashed twice. It keeps a digest
+// of each: HMAC-SHA256 under a random key over user, password and stored hash, truncated to 128
+// bits. A password change alters the digest, so old entries no longer match. Successful and failed
+// logins have separate tables, so failures never evict a successful login. The successful ones
+// survive a restart in node/login_cache, which is never on a disk.
 // The standby receives the digests of successful logins over the replication link. Both nodes
 // derive the key from the pair's secret and a random salt. Only the salt is sent.
-// Pure: the caller supplies the salt. Owned by node, after promotion by BrokerContext; core thread.
+// Pure: the caller supplies the salt. Owned by Node, after promotion by BrokerContext; core thread.
 #pragma once
 
 #include "access/digest.hpp"
@@ -38,8 +38,9 @@ class LoginMemory {
   explicit LoginMemory(std::string secret = {}, std::string salt = {});
 
   [[nodiscard]] LoginDigest digest_of(std::initializer_list<std::string_view> parts);
+  // Returns the cached verdict, and marks the entry as recently used.
   [[nodiscard]] Verdict find(const LoginDigest& digest);
-  // True: it was not known, or something else was.
+  // Records whether a login is valid. Returns true if the verdict is new or has changed.
   bool put(const LoginDigest& digest, bool valid);
   [[nodiscard]] std::size_t valid_count() const { return valid_.count(); }
 
@@ -50,15 +51,16 @@ class LoginMemory {
   // that are too short for a salt are ignored.
   void restore(std::string_view saved, Saver saver);
 
-  // ---- Of the primary: what a standby is sent.
+  // ---- For the primary, which sends the digests to a standby.
   [[nodiscard]] const std::string& salt() const { return salt_; }
-  void begin_sharing();  // A standby has connected: it needs all right ones.
+  void begin_sharing();  // Queues all valid digests, and later ones, for a new standby.
   void end_sharing();
-  // The next digests, one behind the other, of `count_max` logins at the most.
+  // Removes up to `count_max` queued digests, and returns them concatenated.
   [[nodiscard]] std::string take_unshared(std::size_t count_max);
 
-  // ---- Of the standby.
-  void set_salt(std::string salt);  // Another one: all that was known is useless.
+  // ---- For the standby.
+  void set_salt(std::string salt);  // Sets the salt. A different salt empties the cache.
+  // Records concatenated digests as valid logins. An incomplete one at the end is ignored.
   void learn(std::string_view digests);
 
  private:
@@ -73,7 +75,7 @@ class LoginMemory {
   class Recent {
    public:
     explicit Recent(std::size_t max) : half_(max / 2) {}
-    bool put(const LoginDigest& digest);  // True: it is new.
+    bool put(const LoginDigest& digest);  // Returns true if the digest is new.
     [[nodiscard]] bool find(const LoginDigest& digest);
     void erase(const LoginDigest& digest);
     [[nodiscard]] std::size_t count() const { return young_.size() + old_.size(); }
@@ -95,7 +97,8 @@ class LoginMemory {
   bool shares_ = false;
   std::vector<LoginDigest> unshared_;
   Saver saver_;
-  std::size_t saved_bytes_ = 0;  // Including the salt; 0: the saver does not have this salt.
+  // The number of bytes that the saver has, including the salt. 0: it does not have this salt.
+  std::size_t saved_bytes_ = 0;
 };
 
 }  // namespace tandemq

@@ -31,18 +31,20 @@ class LoginQueue {
   LoginQueue(const LoginQueue&) = delete;
   LoginQueue& operator=(const LoginQueue&) = delete;
 
-  // False: there is no room for it. `known`: its session has subscriptions.
+  // Queues a login, or returns false if there is no room. `known` says that the client's session
+  // has subscriptions.
   [[nodiscard]] bool put(const Login& login, const std::string& network, bool known);
   [[nodiscard]] std::optional<ConnectionId> take_next();
-  void remove(ConnectionId connection);  // If it waits.
+  void remove(ConnectionId connection);  // Does nothing if the login is not queued.
 
   [[nodiscard]] std::size_t size() const { return positions_.size(); }
-  [[nodiscard]] Instant oldest() const;  // Since when it waits; never() if none does.
+  // Returns the arrival time of the oldest login, or never() if the queue is empty.
+  [[nodiscard]] Instant oldest() const;
 
  private:
   using Line = std::list<Login>;
   struct Group {
-    std::map<std::string, Line> lines;  // By network.
+    std::map<std::string, Line> lines;  // The waiting logins of each network.
     std::string served;                 // The network that had the last turn.
   };
   struct Position {
@@ -51,7 +53,7 @@ class LoginQueue {
     Line::iterator login;
   };
 
-  std::array<Group, 2> groups_;  // Known clients, others.
+  std::array<Group, 2> groups_;  // The known clients, then the others.
   std::unordered_map<ConnectionId, Position> positions_;
   std::size_t turns_ = 0;
 };

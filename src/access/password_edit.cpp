@@ -9,15 +9,15 @@
 namespace tandemq {
 namespace {
 
-// Of a line that PasswordFile takes; empty for one that says nothing.
+// Returns the user name of a valid line, or "" for a blank line or a comment.
 std::string_view user_of_line(std::string_view line) {
   const std::string_view text = trim(line);
   if (text.empty() || text.front() == '#') return {};
   return text.substr(0, text.find(':'));
 }
 
-// Puts each of `lines` in the place of its user's line, and removes it from `lines`. An empty line
-// deletes the user.
+// Replaces each user's line with the one in `lines`, and removes that from `lines`. An empty
+// replacement deletes the user.
 std::string replace_lines(std::string_view file, UserLines& lines) {
   std::string out;
   for (const std::string_view each : split_lines(file)) {
@@ -42,7 +42,7 @@ Result<std::vector<PasswordUser>> password_users(std::string_view file) {
     const std::string_view line = trim(each);
     const std::string_view user = user_of_line(line);
     if (user.empty()) continue;
-    const std::string_view hash = line.substr(user.size() + 2);  // Behind ":$".
+    const std::string_view hash = line.substr(user.size() + 2);  // Skips ":$".
     users.push_back({std::string(user), std::string(hash.substr(0, hash.find('$')))});
   }
   return users;

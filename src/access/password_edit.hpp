@@ -1,5 +1,5 @@
-// password_edit: adds, changes or removes users in the text of a password file. All other lines
-// are preserved, including comments. Does no file I/O.
+// password_edit: adds, changes or removes users in the text of a password file. All other lines are
+// preserved, including comments. Pure functions; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -14,10 +14,10 @@ namespace tandemq {
 
 struct PasswordUser {
   std::string name;
-  std::string kind;  // As it stands in the file: "argon2id", "scram-sha-256", "7", "6".
+  std::string kind;  // The hash type as written: "argon2id", "scram-sha-256", "7" or "6".
 };
 
-// In the order of the file, which has to be a good one.
+// Returns the users in the order of the file. Fails if the file is invalid.
 Result<std::vector<PasswordUser>> password_users(std::string_view file);
 
 struct PasswordEdit {
@@ -25,13 +25,13 @@ struct PasswordEdit {
   std::string_view done;  // "added", "replaced" or "deleted".
 };
 
-// `line` is of make_argon2id_entry() or make_scram_entry() for this user; empty: the user is
-// deleted. The error says what is wrong with the file as it is, or that there is no such user to
-// delete.
+// Adds or replaces the user's line, or deletes it if `line` is empty. `line` comes from
+// make_argon2id_entry() or make_scram_entry(). Fails if the file is invalid, or if the user to
+// delete does not exist.
 Result<PasswordEdit> change_user(std::string_view file, std::string_view user,
                                  std::string_view line);
 
-using UserLines = std::map<std::string, std::string, std::less<>>;  // By user.
+using UserLines = std::map<std::string, std::string, std::less<>>;  // Lines by user name.
 // Returns the file with these lines. Unless `replaces` is set, an existing user is an error.
 Result<std::string> add_users(std::string_view file, UserLines lines, bool replaces);
 

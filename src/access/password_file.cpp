@@ -23,7 +23,7 @@ constexpr std::string_view kArgon2Mark = "argon2id";
 constexpr std::size_t kArgon2SaltMin = 8;
 constexpr std::size_t kArgon2HashMin = 16;
 constexpr std::size_t kArgon2HashMax = 64;
-constexpr std::size_t kArgon2HashSize = 32;  // Of new ones.
+constexpr std::size_t kArgon2HashSize = 32;  // The size of new hashes.
 constexpr std::size_t kUsualSaltSize = 16;
 
 Result<std::uint32_t> parse_iterations(std::string_view text, std::uint32_t least) {
@@ -73,10 +73,10 @@ Result<PasswordEntry> parse_argon2id(std::string_view user,
   return entry;
 }
 
-// What stands between the first '$' of a hash and its salt.
+// The layout of a hash, as selected by the name after its first '$'.
 struct Head {
   PasswordKind kind;
-  std::uint32_t iterations_min;  // 0: there is no such field.
+  std::uint32_t iterations_min;  // 0 if the hash has no iteration count.
   std::size_t hash_size;
   bool has_server_key;
 };

@@ -1,13 +1,11 @@
-// Users and the hashes of their passwords: the password file, parsed. A line is "USER:HASH"; empty
-// lines and lines that begin with '#' are skipped. HASH is one of
-//   $6$SALT$HASH                              SHA-512 of password and salt, as Mosquitto 1.x has
-//   it;
-//                                             read, and written for generated passwords
-//   $7$ITERATIONS$SALT$HASH                   Mosquitto 2.x: PBKDF2 with HMAC-SHA-512; read
-//   $argon2id$v=19$m=KIB,t=PASSES,p=LANES$SALT$HASH     RFC 9106; read and written
+// PasswordFile is a parsed password file: users and the hashes of their passwords. A line is
+// "USER:HASH". Empty lines and lines that begin with '#' are skipped. HASH is one of
+//   $6$SALT$HASH               Mosquitto 1.x: SHA-512; read, and written for generated passwords
+//   $7$ITERATIONS$SALT$HASH    Mosquitto 2.x: PBKDF2 with HMAC-SHA-512; only read
+//   $argon2id$v=19$m=KIB,t=PASSES,p=LANES$SALT$HASH      RFC 9106; read and written
 //   $scram-sha-256$ITERATIONS$SALT$STOREDKEY$SERVERKEY   RFC 5803's values; read and written
-// with SALT, HASH and keys in base64, of Argon2id without padding. Reads no file itself. An
-// immutable value.
+// SALT, HASH and the keys are in base64, for Argon2id without padding. Does no file I/O. Shared by
+// Access objects and immutable once loaded; any thread.
 #pragma once
 
 #include "access/argon2.hpp"
@@ -32,12 +30,12 @@ struct PasswordEntry {
   PasswordKind kind = PasswordKind::scram_sha_256;
   std::uint32_t iterations = 0;  // 0 for sha512 and argon2id.
   Argon2Cost cost;               // For argon2id only.
-  std::string salt;              // Bytes, as all below.
-  std::string hash;              // For scram_sha_256 the StoredKey.
+  std::string salt;              // Raw bytes, like the two fields below.
+  std::string hash;              // The hash, or the StoredKey for scram_sha_256.
   std::string server_key;        // For scram_sha_256 only.
 };
 
-// Bounds for what a line may say, so that a slip of the pen does not stop a worker for minutes.
+// Limits for the values in a line, so that a typo cannot block a worker for minutes.
 constexpr std::uint32_t kPasswordIterationsMax = 10'000'000;
 constexpr std::uint32_t kScramIterationsMin = 4'096;  // RFC 7677 section 4.
 constexpr std::size_t kPasswordSaltSizeMax = 64;
@@ -51,17 +49,17 @@ struct PasswordWork {
 
 class PasswordFile {
  public:
-  // The error names the first line that is wrong, and says why. It does not quote hashes.
+  // Parses the file's text. The error names the first invalid line, and never quotes a hash.
   static Result<PasswordFile> parse(std::string_view text);
 
-  // Null if the user is not in the file.
+  // Returns the user's entry, or null if the user is not in the file.
   const PasswordEntry* find(std::string_view user) const;
 
-  // An entry for a user that is not in the file: as costly to check as the file's first entry of
-  // this kind, always the same for one user and key, and opened by no password. Answers built from
-  // it do not show an attacker which users exist.
+  // Returns a fake entry for a user that is not in the file, so that responses do not show an
+  // attacker which users exist. It is as costly to check as the file's first entry of this kind, is
+  // always the same for one user and key, and matches no password.
   PasswordEntry decoy(std::string_view user, PasswordKind kind) const;
-  // Should outlive changes of the file, as the salts of real users do.
+  // Sets the seed of decoys. It should survive changes of the file, as the salts of real users do.
   void set_decoy_key(std::string key) { secret_ = std::move(key); }
   // Returns the kind of the user's decoy: that of some entry with a slow hash, always the same one.
   // Without slow hashes it is sha512, and in an empty file scram_sha_256.
@@ -71,7 +69,7 @@ class PasswordFile {
   [[nodiscard]] const PasswordWork& work() const { return work_; }
 
  private:
-  // What an onlooker sees of an entry, or could measure.
+  // The properties of an entry that an attacker can see or measure.
   struct Shape {
     std::uint32_t iterations;
     std::size_t salt_size;
@@ -82,20 +80,20 @@ class PasswordFile {
   Result<void> add(PasswordEntry entry);
 
   std::map<std::string, PasswordEntry, std::less<>> entries_;
-  std::map<PasswordKind, Shape> shapes_;  // Of each kind's first entry.
-  std::vector<PasswordKind> kinds_;       // Of all entries with a slow hash.
+  std::map<PasswordKind, Shape> shapes_;  // The shape of the first entry of each kind.
+  std::vector<PasswordKind> kinds_;       // The kind of each entry with a slow hash.
   std::string secret_;                    // The seed of decoys.
   PasswordWork work_;
 };
 
-// Whether the password is the entry's; none if there was no memory to find out. Slow on purpose, up
-// to seconds for a large number of iterations: never to be called on a core or net thread.
+// Returns whether the password matches the entry, or nothing if there is not enough memory. This is
+// deliberately slow, up to seconds, so never call it on a core or net thread.
 std::optional<bool> verify(const PasswordEntry& entry, std::string_view password);
 
-// A line "USER:$scram-sha-256$..." without its end. As slow as verify. The salt is random bytes
-// of the caller (16 are usual). An error if a line cannot hold the user name, or the numbers are
-// out of bounds. The password is hashed as it is written: no SASLprep, see scram.hpp.
-// make_argon2id_entry() is the same for "USER:$argon2id$...".
+// These two return a line "USER:$argon2id$..." or "USER:$scram-sha-256$...", without a line feed.
+// They are as slow as verify(). The caller supplies a random salt, usually of 16 bytes. They fail
+// if the user name cannot appear in a line, or if a number is out of range. The password is hashed
+// as it is, without SASLprep (see scram.hpp).
 Result<std::string> make_argon2id_entry(std::string_view user, std::string_view password,
                                         std::string_view salt);
 Result<std::string> make_scram_entry(std::string_view user, std::string_view password,

@@ -1,4 +1,5 @@
-// Parses a list of role names from untrusted JSON: a token's claim or an HTTP response.
+// role_list: parses role names from untrusted JSON, which is a token's claim or an HTTP response.
+// Pure; any thread.
 #pragma once
 
 #include "access/strict_json.hpp"
@@ -10,10 +11,11 @@
 
 namespace tandemq {
 
-constexpr std::size_t kRolesMax = 32;         // Of one login: each costs at every check.
+constexpr std::size_t kRolesMax = 32;  // Per login, because each role slows down every check.
 constexpr std::size_t kRoleNameSizeMax = 64;  // Bytes.
 
-// Accepts an array of strings or one string. The error is a clause to append to a name.
+// Returns the distinct names in an array of strings, or in one string. The error is a clause to
+// append to the name of the value.
 Result<std::vector<std::string>> parse_role_list(const StrictJson& value);
 
 }  // namespace tandemq

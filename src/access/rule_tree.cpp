@@ -16,13 +16,13 @@ bool contains_text(std::string_view pattern, std::string_view what) {
   return pattern.find(what) != std::string_view::npos;
 }
 
-// True if the level of a pattern can be filled in for this client.
+// Returns whether the placeholders in a pattern's level can be filled in for this client.
 bool applies_to(std::string_view level, const PrincipalView& client) {
   if (contains_text(level, kClient) && is_unsafe_name(client.client_id)) return false;
   return !contains_text(level, kUser) || (!client.user.empty() && !is_unsafe_name(client.user));
 }
 
-// True if the level of a pattern becomes several levels for this client.
+// Returns whether a pattern's level expands to several levels for this client.
 bool becomes_several(std::string_view level, const PrincipalView& client) {
   return (contains_text(level, kClient) && contains_text(client.client_id, "/")) ||
          (contains_text(level, kUser) && contains_text(client.user, "/"));
@@ -42,7 +42,7 @@ std::string filled(std::string_view pattern, const PrincipalView& client) {
   return text;
 }
 
-// True if the level of a pattern, filled in for this client, is the level of the topic.
+// Returns whether a pattern's level, filled in for this client, equals the topic's level.
 bool fills_to(std::string_view pattern, const PrincipalView& client, std::string_view level) {
   while (!pattern.empty()) {
     const std::string_view part = take_expanded(pattern, client);
@@ -73,8 +73,8 @@ void note(RuleHits& rules, RuleKind kind, std::uint32_t line) {
 
 }  // namespace
 
-// A walk down the tree along a topic. Each node stands for one number of levels, so it is visited
-// once at the most, and the depth is that of the deepest rule.
+// Walks down the tree along a topic. Each node corresponds to a fixed number of levels, so it is
+// visited at most once. The recursion is no deeper than the deepest rule.
 class RuleTree::Match {
  public:
   Match(const RuleTree& tree, const PrincipalView& client, std::string_view topic, RuleHits& hits)
@@ -114,8 +114,8 @@ class RuleTree::Match {
   const bool is_reserved_;
 };
 
-// The same along a filter, whose wildcards may go several ways. `covers` says that every topic
-// which the filter's levels so far describe is described by the rule's, too.
+// Walks down the tree along a filter, whose wildcards can follow several branches. `covers` is true
+// while the rule's levels match every topic that the filter's levels so far match.
 class RuleTree::Overlap {
  public:
   Overlap(const RuleTree& tree, const PrincipalView& client, std::string_view filter,
@@ -180,7 +180,8 @@ class RuleTree::Overlap {
         visit(child, rest, false);
   }
 
-  // All rules here and below meet the filter's "#"; only "#" covers it, and visit has taken that.
+  // Adds all rules here and below, which overlap the filter's "#". Only a "#" rule covers that
+  // filter, and visit() has already added it.
   void visit_all_below(std::uint32_t index) {
     const Node& node = tree_.nodes_[index];
     add_hits(node.here, false);
@@ -244,7 +245,8 @@ void RuleTree::overlap(std::string_view filter, const PrincipalView& client, Rul
 void RuleTree::add(std::string_view filter, bool is_pattern, RuleKind kind, std::uint32_t line) {
   ENSURE(is_valid_filter(filter), "a rule has a valid filter");
   if (kind == RuleKind::subscribe) has_subscribe_rules_ = true;
-  if (filter == "+/#") filter = "#";  // The same topics; so overlap sees what covers "#".
+  // Both match the same topics, and overlap() recognises only "#" as covering "#".
+  if (filter == "+/#") filter = "#";
   std::uint32_t index = kRoot;
   for (LevelsView levels(filter); !levels.at_end();) {
     const std::string_view level = levels.next();

@@ -1,5 +1,6 @@
-// RuleTree: the ACL rules of one user, or all patterns, as a tree of topic levels. The cost of a
-// check depends on the topic's levels, not on the number of rules. Built once, then read-only.
+// RuleTree holds the ACL rules of one user, group or role, or all patterns, as a tree of topic
+// levels. The cost of a check depends on the topic's levels, not on the number of rules. Owned by
+// an Acl. It is built once, and then any thread may read it.
 #pragma once
 
 #include <cstddef>
@@ -20,11 +21,13 @@ struct PrincipalView {
   std::string_view user;  // Empty: anonymous.
   // Roles supplied by the login. Roles that the ACL assigns are looked up by user name.
   std::span<const std::string> roles{};
-  bool is_operator = false;    // tandemqctl or one of our bridges: exempt from all rules.
-  std::uint16_t listener = 0;  // Number of the listener whose rules hold; 0: those of the node.
+  // True for tandemqctl and our own bridges, which are exempt from all rules.
+  bool is_operator = false;
+  // The number of the listener whose rules apply, or 0 for the node's rules.
+  std::uint16_t listener = 0;
 };
 
-// For hash tables of strings that are asked with string views.
+// A transparent hash, so that tables with string keys can be searched with a string_view.
 struct TextHash {
   using is_transparent = void;
   std::size_t operator()(std::string_view text) const {
@@ -32,8 +35,9 @@ struct TextHash {
   }
 };
 
-// A client id or user name with '+' or '#' is not put into a pattern: it would reach further than
-// the pattern means. One with '/' stands for several levels.
+// Returns whether a client id or user name must not be substituted into a pattern: it contains '+'
+// or '#', which would act as wildcards, or has more than 1,024 bytes. A name with '/' is safe, and
+// expands to several levels.
 bool is_unsafe_name(std::string_view name);
 
 enum class RuleKind : std::uint8_t { read, write, read_write, subscribe, deny };
@@ -53,7 +57,7 @@ class RuleTree {
 
   // Adds a rule for a valid filter.
   void add_topic(std::string_view filter, RuleKind kind, std::uint32_t line);
-  // The same with %c and %u for the client id and the user name.
+  // Adds a rule in which %c stands for the client id and %u for the user name.
   void add_pattern(std::string_view pattern, RuleKind kind, std::uint32_t line);
 
   // Adds to `hits` every rule that matches the topic.
@@ -61,11 +65,11 @@ class RuleTree {
   // Adds every read and write rule that matches some topic of the filter, and every subscribe and
   // deny rule that matches all of them.
   void overlap(std::string_view filter, const PrincipalView& client, RuleHits& hits) const;
-  [[nodiscard]] bool empty() const { return nodes_.size() == 1; }  // The root.
+  [[nodiscard]] bool empty() const { return nodes_.size() == 1; }  // Only the root exists.
   [[nodiscard]] bool has_subscribe_rules() const { return has_subscribe_rules_; }
 
  private:
-  static constexpr std::uint32_t kRoot = 0;  // No node's child.
+  static constexpr std::uint32_t kRoot = 0;  // Never a child, so it also means "no child".
 
   using Children = std::unordered_map<std::string, std::uint32_t, TextHash, std::equal_to<>>;
   // A prefix of filters. Children are indices of nodes_; kRoot means none.
@@ -73,19 +77,19 @@ class RuleTree {
     Children literals;
     Children templates;  // Levels with %c or %u.
     std::uint32_t plus = 0;
-    RuleHits here;   // Of filters that end with this level.
-    RuleHits below;  // Of filters that end with "#" after this level.
+    RuleHits here;   // The rules whose filter ends with this level.
+    RuleHits below;  // The rules whose filter ends with "#" after this level.
   };
   class Match;
   class Overlap;
 
   void add(std::string_view filter, bool is_pattern, RuleKind kind, std::uint32_t line);
   std::uint32_t obtain_child(std::uint32_t parent, std::string_view level, bool is_template);
-  // Applies to clients whose name must not be put into a pattern, see acl.hpp.
+  // Adds a deny hit if a deny pattern needs a name of the client that is unsafe. See acl.hpp.
   void deny_unsafe(const PrincipalView& client, RuleHits& hits) const;
 
   std::vector<Node> nodes_;
-  // The first deny patterns that name the client id, the user.
+  // The lines of the first deny patterns with %c and with %u.
   std::uint32_t deny_by_client_ = RuleHits::kNoLine;
   std::uint32_t deny_by_user_ = RuleHits::kNoLine;
   bool has_subscribe_rules_ = false;

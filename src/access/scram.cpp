@@ -22,8 +22,8 @@ using Reply = ScramServer::Reply;
 // broker store.
 constexpr std::size_t kMessageSizeMax = 4'096;
 
-// The values of server-error in RFC 5802 section 7 that we send. An unknown user gets the same
-// answer as a wrong password.
+// Returns a failure with a server-error value of RFC 5802 section 7. An unknown user gets the same
+// error as a wrong password.
 Reply failed(std::string_view error) {
   return {Reply::Kind::failure, std::string("e=").append(error), {}};
 }
@@ -34,13 +34,13 @@ bool is_nonce(std::string_view text) {
   });
 }
 
-// The value of an attribute like "r=VALUE"; nothing if it is another one.
+// Returns the value of a field such as "r=VALUE", or nothing if it has another attribute.
 std::optional<std::string_view> value_of(std::string_view field, char attribute) {
   if (field.size() < 2 || field[0] != attribute || field[1] != '=') return std::nullopt;
   return field.substr(2);
 }
 
-// A saslname: "=2C" stands for ',' and "=3D" for '='.
+// Decodes a saslname, in which "=2C" stands for ',' and "=3D" for '='.
 std::optional<std::string> decode_name(std::string_view text) {
   std::string name;
   while (!text.empty()) {

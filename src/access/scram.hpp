@@ -1,10 +1,10 @@
-// The server's side of SCRAM-SHA-256 (RFC 5802, RFC 7677) for MQTT 5 AUTH: bytes of the client in,
-// reply out. Holds a copy of the one entry it needs, so the password file may be replaced between
-// two steps. Cheap (a few HMACs): the client does the slow work. Owned by a connection; its thread.
+// ScramServer is the server's side of SCRAM-SHA-256 (RFC 5802, RFC 7677) for MQTT 5 AUTH. It copies
+// the one entry that it needs, so the password file may be replaced between two steps. A step costs
+// only a few HMACs, because the client does the slow work. Owned by a connection; core thread.
 //
-// No channel binding is offered: the client's flags "n" and "y" are accepted, "p=" is refused. An
-// authorization identity must be absent or the user name. Names and passwords are compared as the
-// bytes they are, without SASLprep, which changes nothing for ASCII.
+// No channel binding is offered: the client's flags "n" and "y" are accepted, and "p=" is refused.
+// An authorization identity must be absent or equal to the user name. Names and passwords are
+// compared as bytes, without SASLprep, which makes no difference for ASCII.
 #pragma once
 
 #include "access/password_file.hpp"
@@ -26,34 +26,34 @@ class ScramServer {
     };
     Kind kind = Kind::failure;
     std::string data;
-    std::string user;  // Only with success.
+    std::string user;  // The authenticated user, on success.
   };
 
-  // The nonce: printable ASCII without ',', at least 18 random characters, new for each exchange.
+  // `nonce` must be new for each exchange: at least 18 random printable ASCII characters, no ','.
   explicit ScramServer(std::string nonce);
 
-  // Takes the client's next message. The password file is looked at in the first step only. After
-  // success or failure the exchange is over and every further step is a failure.
+  // Processes the client's next message and returns the reply. Only the first step reads the
+  // password file. After a success or a failure, every further step fails.
   Reply step(const PasswordFile& passwords, std::string_view client_data);
 
-  // The user that the client claims to be, whose proof comes in the next step. Empty: none.
+  // Returns the user that the client claims to be while its proof is awaited, and "" otherwise.
   [[nodiscard]] std::string_view user() const {
     return phase_ == Phase::awaits_final ? std::string_view(entry_.user) : std::string_view{};
   }
 
  private:
   enum class Phase {
-    awaits_first,  // Nothing has come yet.
-    awaits_final,  // The challenge is sent, the proof is awaited.
-    finished,      // Succeeded or failed.
+    awaits_first,  // No message has arrived yet.
+    awaits_final,  // The challenge has been sent, and the proof is awaited.
+    finished,      // The exchange has succeeded or failed.
   };
 
   Reply first(const PasswordFile& passwords, std::string_view message);
   Reply final(std::string_view message);
 
   Phase phase_ = Phase::awaits_first;
-  std::string nonce_;         // Ours; after the first step the client's and ours.
-  std::string gs2_header_;    // As the client sent it; it must repeat it.
+  std::string nonce_;         // Our nonce; after the first step, the client's followed by ours.
+  std::string gs2_header_;    // The header of the first message, which the client must repeat.
   std::string auth_message_;  // client-first-message-bare "," server-first-message.
   PasswordEntry entry_;
 };

@@ -10,9 +10,9 @@ namespace {
 
 constexpr int kDepthMax = 16;
 
-// Sees each name while the library parses.
+// A parser callback that detects duplicate keys and excessive nesting.
 struct NameWatch {
-  std::vector<std::set<std::string>> open;  // The names of each object that is not closed yet.
+  std::vector<std::set<std::string>> open;  // The keys of each object that is still open.
   bool twice = false;
   bool deep = false;
 
@@ -22,7 +22,7 @@ struct NameWatch {
     if (event == StrictJson::parse_event_t::object_end) open.pop_back();
     if (event == StrictJson::parse_event_t::key)
       twice = !open.back().insert(value.get_ref<const std::string&>()).second || twice;
-    return !deep;  // Nothing is kept of it.
+    return !deep;  // False makes the parser discard the value.
   }
 };
 

@@ -1,5 +1,5 @@
-// Strict JSON: parses untrusted objects, and refuses input that two parsers could read differently.
-// Duplicate names and excessive nesting are errors.
+// strict_json: parses untrusted JSON objects, and refuses input that two parsers could read
+// differently. Duplicate keys and excessive nesting are errors. Pure; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -10,13 +10,13 @@
 
 namespace tandemq {
 
-// Finds a name quickly, however many an object has.
+// A JSON type with sorted keys, so that lookups stay fast in a large object.
 using StrictJson = nlohmann::json;
 
-// The error says what is wrong and never quotes the text, which may be a secret.
+// Parses a JSON object. The error never quotes the text, which may be a secret.
 Result<StrictJson> parse_strict_object(std::string_view text);
 
-// A member that is a text; null if it is not there or is something else.
+// Returns the string member `name`, or null if it is missing or not a string.
 const std::string* text_member(const StrictJson& object, const char* name);
 
 }  // namespace tandemq

@@ -25,7 +25,7 @@ namespace {
 
 constexpr std::array<std::string_view, 4> kAlgorithmNames = {"HS256", "RS256", "ES256", "EdDSA"};
 constexpr std::string_view kP256 = "prime256v1";  // OpenSSL's name for the curve P-256.
-constexpr std::size_t kCoordinateSize = 32;       // Of P-256, and of r and s.
+constexpr std::size_t kCoordinateSize = 32;       // Bytes of a P-256 coordinate, and of r and s.
 constexpr std::string_view kPemBegin = "-----BEGIN ";
 
 using Bio = CPtr<BIO, BIO_free>;
@@ -44,7 +44,7 @@ BigNumber big_number(std::string_view big_endian) {
   return BigNumber(BN_bin2bn(octets_of(big_endian), static_cast<int>(big_endian.size()), nullptr));
 }
 
-// Null if the parameters make no key.
+// Returns null if the parameters do not form a key.
 EVP_PKEY* key_from(const char* kind, OSSL_PARAM* params) {
   const KeyContext context(EVP_PKEY_CTX_new_from_name(nullptr, kind, nullptr));
   EVP_PKEY* key = nullptr;
@@ -53,7 +53,7 @@ EVP_PKEY* key_from(const char* kind, OSSL_PARAM* params) {
   return key;
 }
 
-// OpenSSL wants the signature of ES256 in DER; empty if it cannot be one.
+// Converts an ES256 signature to DER, which OpenSSL expects. Returns "" if its size is wrong.
 std::string ecdsa_der(std::string_view raw) {
   if (raw.size() != 2 * kCoordinateSize) return {};
   EcdsaSignature pair(ECDSA_SIG_new());
@@ -61,7 +61,7 @@ std::string ecdsa_der(std::string_view raw) {
   BigNumber s = big_number(raw.substr(kCoordinateSize));
   ENSURE(pair != nullptr && r != nullptr && s != nullptr, "OpenSSL has memory for a signature");
   ECDSA_SIG_set0(pair.get(), r.release(), s.release());
-  std::array<unsigned char, 2 * kCoordinateSize + 16> der{};  // Two heads and signs are 8 bytes.
+  std::array<unsigned char, 2 * kCoordinateSize + 16> der{};  // DER adds at most 8 bytes.
   unsigned char* end = der.data();
   const int size = i2d_ECDSA_SIG(pair.get(), &end);
   ENSURE(size > 0, "OpenSSL writes a signature");
@@ -108,7 +108,7 @@ Result<std::vector<VerifyKey>> VerifyKey::from_pem(std::string_view text) {
 Result<VerifyKey> VerifyKey::from_pem_block(std::string_view block) {
   std::string_view label = block.substr(kPemBegin.size());
   label = label.substr(0, label.find("-----"));
-  // OpenSSL would take the public part of a private key, which has no business here.
+  // OpenSSL would accept a private key and use its public part, but none belongs in this file.
   if (label != "PUBLIC KEY" && label != "RSA PUBLIC KEY")
     return failure(
         "this is not a PUBLIC KEY; to extract one from a private key or a certificate, run openssl "
@@ -135,7 +135,7 @@ Result<VerifyKey> VerifyKey::from_rsa(std::string_view modulus, std::string_view
 Result<VerifyKey> VerifyKey::from_p256(std::string_view x, std::string_view y) {
   if (x.size() != kCoordinateSize || y.size() != kCoordinateSize)
     return failure("x and y of a P-256 key must have 32 bytes each");
-  std::string point("\x04");  // Not compressed.
+  std::string point("\x04");  // The prefix of an uncompressed point.
   point.append(x).append(y);
   std::string curve(kP256);
   OSSL_PARAM params[] = {
@@ -191,7 +191,7 @@ bool VerifyKey::verify(std::string_view message, std::string_view signature) con
   ENSURE(begun == 1, "OpenSSL verifies with a key that it has taken");
   const int verdict = EVP_DigestVerify(context.get(), octets_of(signature), signature.size(),
                                        octets_of(message), message.size());
-  ERR_clear_error();  // A wrong signature leaves errors in the queue of OpenSSL.
+  ERR_clear_error();  // A wrong signature leaves errors in OpenSSL's queue.
   return verdict == 1;
 }
 

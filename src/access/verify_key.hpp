@@ -18,28 +18,28 @@ namespace tandemq {
 
 enum class SignatureAlgorithm : std::uint8_t { hs256, rs256, es256, eddsa };
 
-// As RFC 7518 and RFC 8037 spell it.
+// Returns the name that RFC 7518 and RFC 8037 use, such as "ES256".
 std::string_view name(SignatureAlgorithm algorithm);
 std::optional<SignatureAlgorithm> signature_algorithm(std::string_view name);
 
-// RFC 7518 sections 3.2 and 3.3.
+// The minimum key sizes of RFC 7518 sections 3.2 and 3.3.
 constexpr std::size_t kSigningSecretSizeMin = 32;
 constexpr int kRsaBitsMin = 2'048;
 
 class VerifyKey {
  public:
   static Result<VerifyKey> from_secret(std::string secret);
-  // One key for each block of a public key; all have to be sound.
+  // Returns one key for each PEM block. Fails unless every block is a valid public key.
   static Result<std::vector<VerifyKey>> from_pem(std::string_view text);
-  // Big-endian numbers, as in a JWK.
+  // These three take the decoded members of a JWK, and fail for an invalid or weak key.
   static Result<VerifyKey> from_rsa(std::string_view modulus, std::string_view exponent);
   static Result<VerifyKey> from_p256(std::string_view x, std::string_view y);
   static Result<VerifyKey> from_ed25519(std::string_view x);
 
   [[nodiscard]] SignatureAlgorithm algorithm() const { return algorithm_; }
 
-  // The signature is as a JWS has it: of ES256 r and s of 32 bytes each. Slow for all but HS256, a
-  // tenth of a millisecond.
+  // Returns whether the signature is valid. It has the JWS format: for ES256, r and s with 32 bytes
+  // each. Takes about 0.1 ms, except for HS256, which is fast.
   [[nodiscard]] bool verify(std::string_view message, std::string_view signature) const;
 
  private:
@@ -53,12 +53,12 @@ class VerifyKey {
   static Result<VerifyKey> from_pem_block(std::string_view block);
 
   SignatureAlgorithm algorithm_ = SignatureAlgorithm::hs256;
-  std::string secret_;  // Of HS256.
-  Handle key_;          // Of the others.
+  std::string secret_;  // The secret, for HS256.
+  Handle key_;          // The public key, for the other algorithms.
 };
 
-// True for a public key without its PEM header and footer, as some consoles show it. It must not be
-// used as a secret.
+// Returns whether the text is a public key without its PEM header and footer, as some web consoles
+// show it. Such a text must not be used as a secret.
 bool is_bare_public_key(std::string_view text);
 
 }  // namespace tandemq

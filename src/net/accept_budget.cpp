@@ -13,7 +13,7 @@ void AcceptBudget::set_rate(std::uint32_t per_second) {
 
 Instant AcceptBudget::next_at(Instant now) {
   if (rate_ == 0) return now;
-  // A pause of a second fills every bucket; the bound keeps the product small.
+  // One second fills any bucket, and this limit keeps the product from overflowing.
   const Milliseconds elapsed = std::clamp(now - filled_at_, 0ms, 1'000ms);
   filled_at_ = now;
   parts_ = std::min(parts_max_, parts_ + elapsed.count() * rate_);

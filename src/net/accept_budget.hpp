@@ -1,6 +1,6 @@
-// AcceptBudget: how many connections may be accepted now, so that a storm of them leaves time for
-// those that are open. A bucket that fills at the rate and holds what comes in 100 ms, at least
-// one. Pure: time comes in as a value. Owned by Acceptor.
+// AcceptBudget limits the rate of new connections, so that a connection storm leaves time for the
+// open ones. It is a token bucket that holds the connections of 100 ms, and at least one. Pure: the
+// caller supplies the time. Owned by Acceptor, and used on its thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -13,15 +13,15 @@ class AcceptBudget {
  public:
   explicit AcceptBudget(std::uint32_t per_second) { set_rate(per_second); }
 
-  void set_rate(std::uint32_t per_second);  // 0: no limit.
-  // When the next may be accepted: now, or later.
+  void set_rate(std::uint32_t per_second);  // Sets the rate and fills the bucket. 0 means no limit.
+  // Returns the earliest time, `now` or later, at which the next connection may be accepted.
   [[nodiscard]] Instant next_at(Instant now);
-  void consume();  // It was accepted.
+  void consume();  // Records an accepted connection.
 
  private:
-  static constexpr std::int64_t kOne = 1'000;  // A connection, in parts that come in a ms.
+  static constexpr std::int64_t kOne = 1'000;  // The number of parts that make one connection.
 
-  std::int64_t rate_ = 0;  // Parts a millisecond, which is connections a second.
+  std::int64_t rate_ = 0;  // Parts per millisecond, which equals connections per second.
   std::int64_t parts_max_ = kOne;
   std::int64_t parts_ = kOne;
   Instant filled_at_;

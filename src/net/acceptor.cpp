@@ -8,7 +8,7 @@
 namespace tandemq {
 namespace {
 
-constexpr Milliseconds kFullPause = 2ms;  // Until newcomers have been let in or refused.
+constexpr Milliseconds kFullPause = 2ms;  // Time for newcomers to be admitted or refused.
 
 }  // namespace
 

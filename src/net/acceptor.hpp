@@ -1,8 +1,7 @@
-// Acceptor: where all listeners bring their new sockets. It keeps their rate within its limits and
-// hands them to the hubs in turn. Beyond limits.max_connections there are some places for
-// newcomers: what becomes of them is decided when they have sent their CONNECT (broker/admit).
-// While those are taken as well, newcomers wait in the kernel. Owned by MqttServer; the thread of
-// the listeners.
+// Acceptor receives the new sockets of all listeners, limits their rate, and hands them to the hubs
+// in turn. It admits some newcomers beyond limits.max_connections, because the broker decides about
+// them only when their CONNECT has arrived. When these spare slots are taken as well, new
+// connections wait in the kernel's backlog. Owned by MqttServer; the listeners' thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -24,26 +23,31 @@ namespace tandemq {
 
 class Acceptor {
  public:
-  // The hubs outlive it. `warn` is called at most once a second.
+  // The hubs must outlive this object. `warn` is called at most once a second.
   Acceptor(std::vector<Hub*> hubs, const ListenerLimits& limits, std::uint32_t newcomers_max,
            std::function<void(const std::string&)> warn);
 
   void set_limits(const ListenerLimits& limits);
 
-  // When the listener may accept its next connection: now, or later.
+  // Returns the earliest time, `now` or later, at which the listener may accept a connection. If
+  // the listener or the node is full, asks the hubs to make room.
   [[nodiscard]] Instant next_at(std::uint16_t listener, Instant now);
+  // Passes an accepted socket, and its ownership, to the next hub.
   void dispatch(int socket, std::unique_ptr<Origin> origin, Transport transport);
-  // It comes to a listener for proxies and is none of them. Closes the socket.
+  // Closes, counts and logs a connection to a proxy listener that does not come from a listed
+  // proxy.
   void refuse_unlisted(Descriptor socket, const Origin& origin, Instant now);
   void warn_rate_limited(const std::string& reason, Instant now);
 
-  [[nodiscard]] std::uint64_t connections(std::uint16_t listener = 0) const;  // Of all hubs.
-  [[nodiscard]] NetCounts events() const;  // The same; any thread.
-  [[nodiscard]] Traffic traffic() const;   // The same.
+  // Returns the number of connections of a listener, or of all listeners for 0.
+  [[nodiscard]] std::uint64_t connections(std::uint16_t listener = 0) const;
+  [[nodiscard]] NetCounts events() const;  // Returns the sums over all hubs. Any thread.
+  [[nodiscard]] Traffic traffic() const;   // Returns the sums over all hubs. Any thread.
 
  private:
   void consume_budget(std::uint16_t listener);
-  [[nodiscard]] bool is_full(std::uint16_t listener) const;  // 0: all of them.
+  // Listener 0 stands for the whole node.
+  [[nodiscard]] bool is_full(std::uint16_t listener) const;
   [[nodiscard]] AcceptBudget& budget_of(std::uint16_t listener) {
     return budgets_[listener < budgets_.size() ? listener : 0];
   }
@@ -52,7 +56,7 @@ class Acceptor {
   std::size_t next_hub_ = 0;
   ListenerLimits limits_;
   const std::uint32_t newcomers_max_;
-  std::vector<AcceptBudget> budgets_;  // The first is that of all, then each listener's.
+  std::vector<AcceptBudget> budgets_;  // The node's budget, followed by each listener's.
   Entropy entropy_;
   std::function<void(const std::string&)> warn_;
   Instant warned_at_;

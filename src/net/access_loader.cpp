@@ -19,8 +19,8 @@ tl::unexpected<Error> in_file(const std::string& key, const std::string& path, E
   return failure("{} = {}: {}", key, path, error.text);
 }
 
-// Salts of users that do not exist come from it. Those of real users stay when the password file
-// changes, so it has to stay too; and a client must not see which node it talks to.
+// Returns the key from which the salts of unknown users are derived. It must survive changes of the
+// password file, as real salts do, and be the same on both nodes.
 Result<std::string> load_decoy_key(const Config& config) {
   if (!config.replication.secret_file.empty()) return read_secret(config.replication.secret_file);
   const std::string path = config.data_dir + "/decoy.key";
@@ -33,13 +33,13 @@ Result<std::string> load_decoy_key(const Config& config) {
   return read_file(path);
 }
 
-// Reads each file once, also if several listeners name it.
+// Reads each file once, even if several listeners name it.
 class Loader {
  public:
   Loader(const Config& config, const FileContents& contents)
       : config_(config), contents_(contents) {}
 
-  // Null for an empty path.
+  // Returns null for an empty path.
   Result<std::shared_ptr<const PasswordFile>> passwords(const std::string& key,
                                                         const std::string& path) {
     std::shared_ptr<const PasswordFile>& kept = passwords_[path];

@@ -1,5 +1,5 @@
-// access_loader: the files with users and their rights, read and made into an Access. At start, and
-// again on reload. Any thread.
+// access_loader: reads the password, ACL and token key files, and builds an Access from them. It
+// runs at startup and on each reload. Any thread.
 #pragma once
 
 #include "access/access.hpp"
@@ -12,7 +12,7 @@ namespace tandemq {
 
 struct Config;
 
-// The error names the file and what is wrong with it.
+// Loads the files of the node and of each listener. The error names the file and its fault.
 Result<std::shared_ptr<const Access>> load_access(const Config& config,
                                                   const FileContents& contents = {});
 

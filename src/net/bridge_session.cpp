@@ -15,7 +15,7 @@
 namespace tandemq {
 namespace {
 
-// Empty: there is no such bridge.
+// Returns the stored settings of a bridge, or "" if there is no such bridge.
 std::string text_in_force(const State& state, const std::string& name) {
   const auto found = state.bridges().find(name);
   return found == state.bridges().end() ? "" : found->second.settings;
@@ -49,7 +49,8 @@ void add_difference(std::vector<std::string>& lines, const char* sign, const std
       lines.push_back(fmt::format("{}{}", sign, line));
 }
 
-// "12", or "up to 12" if some are on the disk only, or too many to look at now. Empty: none.
+// Counts the queued messages that no topic line of `next` carries. Returns "12", "" for none, or
+// "up to 12" if some are only on disk or there are too many to examine.
 std::string count_without_line(const Outgoing& queue, const BridgeSettings& next) {
   constexpr std::size_t kLookedAtMax = 50'000;
   const std::size_t looked_at = std::min(queue.size(), kLookedAtMax);

@@ -1,6 +1,6 @@
-// bridge_session: what the State holds of a bridge: its settings and its session. Both are in the
-// log, so a standby takes over with the bridges of the primary, whatever its own file says.
-// Between two batches of the core thread.
+// bridge_session: reads and changes the settings and sessions of bridges in the State. Both are in
+// the write-ahead log, so a standby takes over with the primary's bridges, whatever its own file
+// says. Core thread, between two batches.
 #pragma once
 
 #include "bridge/bridge_protocol.hpp"
@@ -14,19 +14,21 @@
 
 namespace tandemq {
 
-// In the order of their names. `cluster`: cluster.id.
+// Returns the settings of the active bridges, sorted by name. `cluster` is cluster.id.
 std::vector<BridgeSettings> bridges_in_force(const State& state, const std::string& cluster);
 // Reports a problem for each bridge that is not in force because its settings cannot be parsed.
 void note_invalid_bridges(BrokerContext& context, Instant now);
 
-bool are_in_force(const State& state, const std::vector<BridgeSettings>& wanted);  // And no others.
-// What set_bridges() would change and lose, in lines for an operator. Empty: nothing.
+// Returns whether exactly these bridges are in force, with exactly these settings.
+bool are_in_force(const State& state, const std::vector<BridgeSettings>& wanted);
+// Returns lines for the operator that say what set_bridges() would change and lose, if anything.
 std::vector<std::string> bridge_changes(const BrokerContext& context,
                                         const std::vector<BridgeSettings>& wanted);
 // Puts these in force, and returns the changes. Other bridges are removed, but keep their queues.
 std::vector<std::string> set_bridges(Step& step, const std::vector<BridgeSettings>& wanted);
 
-// The session is opened if there is none. `entropy`: for the name of this site, if it has none yet.
+// Returns the bridge's session, and opens it if there is none. `entropy` is used to name this site
+// if it has no name yet.
 BridgeSession bridge_session(Primary& primary, const BridgeSettings& settings, Instant now,
                              const std::array<std::uint8_t, 16>& entropy);
 

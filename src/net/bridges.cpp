@@ -27,12 +27,12 @@ using OnCompared = std::function<void(std::set<std::string>)>;
 struct CompareJob {
   std::string client_id;
   std::vector<std::string> filters;
-  TopicCursor cursor;  // In the last filter.
+  TopicCursor cursor;  // The position within the last filter.
   Seeding seeding;
   OnCompared reply;
 };
 
-// In pages, because clients come at the same time.
+// Compares one page at a time, so that the core thread keeps serving clients.
 void compare_page(Runner& runner, const std::shared_ptr<CompareJob>& work) {
   runner.post([&runner, work](Primary& primary, Instant now) {
     if (work->filters.empty()) return work->reply(std::move(work->seeding.common_topics));
@@ -52,7 +52,8 @@ std::vector<std::string> pause_bridges(Step& step, const std::string& cluster) {
   for (const BridgeSettings& one : bridges_in_force(step.state, cluster))
     prepare_session(step, client_of(one), local_subscriptions(one));
   std::vector<std::string> names;
-  for (const auto& [name, bridge] : step.state.bridges()) {  // Stopped ones may be applied again.
+  // This includes stopped bridges, because they may be applied again.
+  for (const auto& [name, bridge] : step.state.bridges()) {
     const std::string client_id = std::string(kBridgePrefix) + name;
     if (step.state.find_session(client_id) == nullptr) continue;
     set_mark(step, client_id, client_id + std::string(kPausedMark), true);
@@ -116,7 +117,7 @@ void Bridges::update_links(std::vector<BridgeSettings> settings) {
   for (auto link = links_.begin(); link != links_.end();) {
     const auto same = std::find(settings.begin(), settings.end(), (*link)->settings());
     if (same != settings.end()) {
-      (*link)->retry_now();  // A file that it names may have been mended.
+      (*link)->retry_now();  // A file that it names may have been fixed.
       settings.erase(same);
       ++link;
       continue;
@@ -146,7 +147,7 @@ void Bridges::watch_demand() {
   if (any) scan(scans_, {});
 }
 
-// The core thread and this one take turns, a page each.
+// Scans for demand. The core thread and the worker thread alternate, one page at a time.
 void Bridges::scan(std::uint64_t number, DemandCursor cursor) {
   runner_.post([this, number, cursor](Primary& primary, Instant) mutable {
     std::vector<std::string> page = scan_demand(primary.broker().state(), cursor);
@@ -166,7 +167,7 @@ void Bridges::want(const std::vector<std::string>& filters, bool ends_scan) {
   for (const auto& link : links_) link->add_demand(filters, ends_scan);
 }
 
-// A new link of the same name takes its session over, so it need not wait.
+// Stops a link. A new link of the same name need not wait, because it takes over the session.
 void Bridges::retire(std::unique_ptr<BridgeLink> link) {
   BridgeLink* const stopping = stopping_.emplace_back(std::move(link)).get();
   stopping->stop([this, stopping] {
@@ -202,7 +203,7 @@ void Bridges::stop() {
     scan_timer_.cancel();
     ++scans_;
   });
-  worker_.exit_when_idle();  // The thread ends when the last link has.
+  worker_.exit_when_idle();  // The thread ends after the last link has stopped.
 }
 
 void Bridges::watch() {

@@ -1,6 +1,6 @@
-// Bridges: the links of this node to other sites, on a thread of their own. A node has them while
-// it serves clients. Without bridges there is no thread.
-// Owned by MqttServer; core thread, but for status().
+// Bridges runs this node's links to other sites while the node serves clients. The links have their
+// own thread, which starts with the first bridge. Owned by MqttServer; core thread, except where a
+// method says otherwise.
 #pragma once
 
 #include "bridge/bridge_link.hpp"
@@ -22,27 +22,28 @@
 
 namespace tandemq {
 
-// Of data that come from a backup: the broker that they are a copy of may still be connected, and
-// both have the same client id. Returns their names.
+// Pauses all bridges and returns their names. Call it for data restored from a backup: the original
+// broker may still be connected to the other sites, with the same client ids.
 std::vector<std::string> pause_bridges(Step& step, const std::string& cluster);
 
 class Bridges {
  public:
-  // `open_here`: see BridgeCallbacks.
+  // `open_here` connects a link to this broker; see BridgeCallbacks.
   Bridges(Runner& runner, const Clock& clock, std::shared_ptr<spdlog::logger> log,
           std::uint32_t packet_size_max, std::function<Result<int>()> open_here);
   ~Bridges();
 
-  // Starts new bridges, and restarts changed ones; stops the others.
+  // Starts new bridges, restarts changed ones, and stops those that are no longer in force.
   void apply(const State& state, const std::string& cluster);
   // Sets limits.max_packet_size. If it differs, the links reconnect to announce it.
   void set_packet_size_max(std::uint32_t bytes);
-  // An operator has paused or resumed it. Any thread.
+  // Tells a link that an operator has paused or resumed its bridge. Any thread.
   void on_pause_changed(const std::string& name);
-  // Ends all of them and does not wait: the destructor does, a second at most.
+  // Stops all links without waiting. The destructor waits for them, for at most a second.
   void stop();
 
-  // Any thread. An error: the thread of the bridges has not answered within a second.
+  // Returns the status of each link. Fails if their thread does not respond in a second. Any
+  // thread.
   [[nodiscard]] Result<std::vector<BridgeStatus>> status();
 
  private:
@@ -50,7 +51,7 @@ class Bridges {
 
   void update_links(std::vector<BridgeSettings> settings);
   void retire(std::unique_ptr<BridgeLink> link);
-  void watch_demand();  // The links have changed.
+  void watch_demand();  // Restarts the scans for subscribers' demand after the links have changed.
   void scan(std::uint64_t number, DemandCursor cursor);
   void want(const std::vector<std::string>& filters, bool ends_scan);
   void watch();  // Reports bridges without a connection, and refused messages, as problems.
@@ -61,10 +62,11 @@ class Bridges {
   WorkerThread worker_;
   asio::steady_timer watch_timer_{worker_.io()};
   asio::steady_timer scan_timer_{worker_.io()};
-  std::uint64_t scans_ = 0;           // The number of the series of scans that goes on. Others end.
-  Links links_;                       // The thread's own.
-  Links stopping_;                    // The same; they say goodbye.
-  std::atomic<bool> running_{false};  // The thread does.
+  // The number of the current series of scans. Scans of older series stop.
+  std::uint64_t scans_ = 0;
+  Links links_;                       // The active links; only the worker thread uses them.
+  Links stopping_;                    // The links that are disconnecting; worker thread only.
+  std::atomic<bool> running_{false};  // Whether the worker thread serves links.
 };
 
 }  // namespace tandemq

@@ -5,11 +5,12 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kUnsentMax = 256U << 10U;  // Bytes; records are not kept waiting for longer.
+// The largest backlog in bytes that WAL records have to wait behind.
+constexpr std::size_t kUnsentMax = 256U << 10U;
 
 }  // namespace
 
-// This wakes no thread: what has changed goes with the next batch, or with the next ping.
+// A change wakes no thread: it is sent with the next batch or the next ping.
 ClientRegistry::ClientRegistry() : changes_(kUnbounded, [] {}) {}
 
 void ClientRegistry::opened(ConnectionId client, const FourTuple& tuple) {

@@ -1,6 +1,5 @@
-// ClientRegistry: which clients are connected, as the ends of their TCP connections, from the hubs
-// to the link to the standby. It decides nothing. Owned by PairLinks; the core thread, but for
-// opened() and closed(), which any thread may call.
+// ClientRegistry collects the TCP endpoints of connected clients from the hubs, and sends them to
+// the standby. Owned by PairLinks; core thread, but any thread may call opened() and closed().
 #pragma once
 
 #include "base/ids.hpp"
@@ -20,20 +19,20 @@ class ClientRegistry {
   void opened(ConnectionId client, const FourTuple& tuple);
   void closed(ConnectionId client);
 
-  void begin() { tuples_.begin(); }  // A standby has connected.
+  void begin() { tuples_.begin(); }  // Starts a full update for a newly connected standby.
   void end() { tuples_.end(); }
-  // What the standby does not know, as far as the link takes it without a queue. Null: there is
-  // none.
+  // Sends the changes that the standby lacks, while the link's backlog is small. `link` may be
+  // null.
   void send_changes(PeerLink* link);
 
  private:
   struct Change {
     ConnectionId client{};
-    std::optional<FourTuple> tuple;  // Of one that was opened.
+    std::optional<FourTuple> tuple;  // Set if the connection was opened, empty if it was closed.
   };
 
   Mailbox<Change> changes_;
-  std::vector<Change> drained_;  // Kept for its capacity.
+  std::vector<Change> drained_;  // A member only to keep its capacity.
   ClientTuples tuples_;
 };
 

@@ -17,10 +17,10 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kViewsMax = 64;  // Of one sendmsg; more leave with the next one.
+constexpr std::size_t kViewsMax = 64;  // Buffers per sendmsg(); the rest go with the next call.
 
-// The functions of the C library are points of cancellation, which costs them four locked
-// instructions each; no thread of ours is ever cancelled.
+// These call the kernel directly. The C library's wrappers are cancellation points, which costs
+// four locked instructions per call, and we never cancel a thread.
 ssize_t receive(int socket, std::span<char> buffer) {
   return ::syscall(SYS_recvfrom, socket, buffer.data(), buffer.size(), 0, nullptr, nullptr);
 }
@@ -45,12 +45,12 @@ ClientSocket::ClientSocket(ConnectionId connection, int socket, std::unique_ptr<
       phase(stream ? Phase::handshaking : Phase::serving),
       tls(std::move(stream)) {
   const int on = 1;
-  // Fails only for sockets that are not TCP, which have no delay to switch off.
+  // This fails only for sockets that are not TCP, which have no delay to turn off.
   ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
 }
 
 ClientSocket::~ClientSocket() {
-  // TLS has a last word. Its stream is taken down behind us, but must not write any more.
+  // Send close_notify now. The stream must not write during its own destruction.
   if (tls) tls->shut_output();
 }
 
@@ -99,7 +99,7 @@ std::optional<FourTuple> ends_of(int socket) {
 
 bool ClientSocket::shut_output() {
   if (tls && !tls->shut_output()) return false;
-  ::shutdown(descriptor.number(), SHUT_WR);  // A peer that is gone is found by reading.
+  ::shutdown(descriptor.number(), SHUT_WR);  // If the peer has gone, a later read finds out.
   return true;
 }
 

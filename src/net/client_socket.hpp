@@ -1,6 +1,6 @@
-// ClientSocket: one socket of a client with what belongs to it alone. It reads and sends when its
-// hub says so and decides nothing. While it is idle it holds no buffer.
-// Owned by a Hub; its thread.
+// ClientSocket is a client's socket together with its per-connection state. It reads and sends when
+// its hub tells it to, and makes no decisions. An idle one holds no buffer. Owned by a Hub, and
+// used on its thread.
 #pragma once
 
 #include "base/ids.hpp"
@@ -29,77 +29,81 @@ class ClientSocket {
   using TimePoint = std::chrono::steady_clock::time_point;
 
   enum class Phase : std::uint8_t {
-    proxy_header,  // The PROXY header is read. The core does not know the connection yet.
-    handshaking,   // Of TLS. The same.
-    upgrading,     // To WebSocket. The same.
+    proxy_header,  // Reading the PROXY header. The core learns of the connection only in `serving`.
+    handshaking,   // In the TLS handshake.
+    upgrading,     // In the WebSocket upgrade.
     serving,       // Packets go both ways.
-    flushing,      // Close has come: the outbox is sent, nothing that comes is handed on.
-    lingering,  // Our side is shut; what comes is thrown away until the peer closes too, so that it
-                // reads our last packet and not a reset.
+    flushing,      // Closing: the outbox is sent, and input is no longer passed on.
+    // Our side is shut down. Input is discarded until the peer closes too, so that the peer reads
+    // our last packet and not a reset.
+    lingering,
   };
   struct Ending {
-    TimePoint deadline;  // From then on the peer is waited for no more.
+    TimePoint deadline;  // The time at which the socket is closed without waiting for the peer.
     std::string reason;
     TimePoint began = std::chrono::steady_clock::now();
   };
   struct ReadResult {
     std::size_t size = 0;
-    bool ended = false;  // By the peer or by the network; `error` is 0 for the former.
+    bool ended = false;  // Whether the connection has ended; `error` is 0 if the peer closed it.
     int error = 0;
-    bool wants_output = false;  // TLS goes on when the socket has room.
+    bool wants_output = false;  // Whether TLS must write before it can continue.
   };
   enum class SendResult : std::uint8_t { all_sent, blocked, failed };
 
-  // Takes the socket over; it does not block.
+  // Takes ownership of `socket`, which must be non-blocking.
   ClientSocket(ConnectionId id, int socket, std::unique_ptr<TlsStream> tls = nullptr);
-  ~ClientSocket();  // Closes it.
+  ~ClientSocket();  // Closes the socket.
 
-  // It does not serve yet; see ConnectionSetup.
+  // Returns whether the connection is still being set up. See ConnectionSetup.
   [[nodiscard]] bool in_setup() const { return phase < Phase::serving; }
   [[nodiscard]] bool awaits_connect_response() const {
     return phase == Phase::serving && inbox.has_connect() && !connect_responded;
   }
+  // Reads once, without blocking. A size of 0 without `ended` means that no data is available.
   ReadResult read(std::span<char> buffer);
-  // Sends until the outbox is empty or the socket takes no more.
+  // Sends until the outbox is empty or the socket is full, and adds the count to `bytes_sent`.
   SendResult send(PendingPool& pool, std::uint64_t& bytes_sent);
-  bool shut_output();  // False: TLS has a last word, and the socket no room for it.
+  // Shuts down the sending side. Returns false if TLS's close_notify does not fit into the socket.
+  bool shut_output();
 
   const ConnectionId id;
   const Descriptor descriptor;
-  Interest interest;  // What the poller has been asked for.
+  Interest interest;  // The events that the poller watches for.
   Phase phase = Phase::serving;
-  bool connect_responded : 1 = false;  // Its CONNECT; until then nothing behind it is read.
-  bool dirty : 1 = false;              // On the hub's list of those that have something to send.
-  bool send_waiting : 1 = false;    // The socket took no more; the poller says when there is room.
-  bool deferred : 1 = false;        // Not read from while the core is behind.
-  bool may_read : 1 = true;         // The broker lets it.
-  bool output_lost : 1 = false;     // The peer takes no more. What it sent before still counts.
-  bool overflowed : 1 = false;      // The broker knows that it reads too slowly.
-  bool watched : 1 = false;         // On the hub's list of those with a deadline.
-  bool throttled : 1 = false;       // Its gate is shut; nothing is read meanwhile.
-  bool logged_in : 1 = false;       // Its CONNACK is out.
-  bool hangup_handled : 1 = false;  // The broker knows that its client has hung up before that.
-  bool is_internal : 1 =
-      false;                   // Its client is a part of this process: it may publish at any rate.
-  bool routed : 1 = false;     // It may have routes in the FastPath.
-  bool notify : 1 = false;     // A SentAll event is owed.
-  std::uint16_t listener = 0;  // ListenerConfig::number
+  // The broker has responded to the CONNECT. Reading pauses between the CONNECT and that response.
+  bool connect_responded : 1 = false;
+  bool dirty : 1 = false;         // The socket is on the hub's list of those with output.
+  bool send_waiting : 1 = false;  // The socket is full; the poller reports when it has room.
+  bool deferred : 1 = false;      // Reading is paused while the core is behind.
+  bool may_read : 1 = true;       // The broker allows reading.
+  bool output_lost : 1 = false;   // Sending has failed, but earlier input is still processed.
+  bool overflowed : 1 = false;    // The broker has been told that the client reads too slowly.
+  bool watched : 1 = false;       // The socket is on the hub's list of those with a deadline.
+  bool throttled : 1 = false;     // Reading is paused because the gate is closed.
+  bool logged_in : 1 = false;     // The broker has accepted the login.
+  // A hang-up before the response to the CONNECT has been handled.
+  bool hangup_handled : 1 = false;
+  bool is_internal : 1 = false;    // The client is part of this process, and has no rate limit.
+  bool routed : 1 = false;         // The client may have routes in the FastPath.
+  bool notify : 1 = false;         // The broker waits for a SentAll event.
+  std::uint16_t listener = 0;      // ListenerConfig::number
   std::uint16_t inflight_max = 0;  // See Accepted.
   std::uint32_t held_bytes = 0;    // See Hub::hold().
-  TimePoint progress_at;           // When the socket took something last, while send_waiting.
+  TimePoint progress_at;  // The time of the last progress in sending, while send_waiting is set.
   Inbox inbox;
   Outbox outbox;
-  std::unique_ptr<mqtt::OutboundAliases> aliases;  // Null: the client takes none.
-  std::unique_ptr<Ending> ending;                  // Null while serving.
-  std::unique_ptr<PublishGate> gate;               // Null: it may publish as fast as it can.
-  const std::unique_ptr<TlsStream> tls;            // Null: plain TCP.
-  std::unique_ptr<WebSocketStream> websocket;      // Null: MQTT as it is.
+  std::unique_ptr<mqtt::OutboundAliases> aliases;  // Null if the client accepts no topic aliases.
+  std::unique_ptr<Ending> ending;                  // Null unless the connection is closing.
+  std::unique_ptr<PublishGate> gate;               // Null if no rate limit applies.
+  const std::unique_ptr<TlsStream> tls;            // Null without TLS.
+  std::unique_ptr<WebSocketStream> websocket;      // Null without WebSocket.
 };
 
-// Nothing: the peer has gone meanwhile, or the socket is none of TCP.
+// Returns both endpoints of a TCP socket, or nothing if the peer has gone or it is not TCP.
 std::optional<FourTuple> ends_of(int socket);
 
-// The part of an idle connection that is ours; the broker's comes on top.
+// This is the hub's share of an idle connection's memory. The broker's share is additional.
 static_assert(sizeof(ClientSocket) <= 96, "an idle connection stays within its budget");
 
 }  // namespace tandemq

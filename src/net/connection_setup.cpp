@@ -20,10 +20,12 @@ namespace {
 using Phase = ClientSocket::Phase;
 using SetupClock = std::chrono::steady_clock;
 
-constexpr std::size_t kStepsMax = 4;  // Of one turn; others have theirs in between.
-constexpr Seconds kStallMax = 1s;     // Of a client while others wait for its place.
+// Handshake steps per turn, so that other sockets are not delayed.
+constexpr std::size_t kStepsMax = 4;
+// The time that a handshake may stall while others wait for its slot.
+constexpr Seconds kStallMax = 1s;
 constexpr Seconds kRefusalLogInterval = 1s;
-constexpr Seconds kRefusalMax = 1s;  // For a client to read why it was refused.
+constexpr Seconds kRefusalMax = 1s;  // The time for a client to read why it was refused.
 
 }  // namespace
 
@@ -122,8 +124,8 @@ void ConnectionSetup::begin_close(ClientSocket& socket, Phase phase, const std::
 
 // ---------------------------------------------------------------- PROXY header
 
-// The header is taken from the socket to the byte, so that what follows goes its usual way, through
-// TLS too.
+// Consumes exactly the header's bytes, so that the data after it takes the usual path, including
+// TLS.
 void ConnectionSetup::read_header(ClientSocket& socket) {
   std::array<char, kProxyHeaderSizeMax> buffer;
   std::string& bytes = newcomer_of(socket).bytes;
@@ -132,14 +134,14 @@ void ConnectionSetup::read_header(ClientSocket& socket) {
       ::recv(socket.descriptor.number(), buffer.data(), kProxyHeaderSizeMax - before, MSG_PEEK);
   if (seen < 0 && (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR)) return;
   if (seen < 0) return refuse_header(socket, std::strerror(errno));
-  // A look at the port alone, as checks of health without a header are.
+  // This is only a probe of the port, such as a health check without a header.
   if (seen == 0 && before == 0)
     return callbacks_.remove(socket, "the connection ended without data");
   if (seen == 0) return refuse_header(socket, "the connection ended inside the header");
   bytes.append(buffer.data(), static_cast<std::size_t>(seen));
   const auto header = parse_proxy_header(bytes);
   if (!header) return refuse_header(socket, header.error().text);
-  // All that was looked at is of a header that is not whole yet: it must not be reported again.
+  // Consume an incomplete header too, or the poller would report the same bytes again.
   const std::size_t end = *header ? (*header)->size : bytes.size();
   if (::recv(socket.descriptor.number(), buffer.data(), end - before, 0) !=
       static_cast<ssize_t>(end - before))
@@ -150,7 +152,7 @@ void ConnectionSetup::read_header(ClientSocket& socket) {
 void ConnectionSetup::on_header(ClientSocket& socket, const ProxyHeader& header) {
   Newcomer& client = newcomer_of(socket);
   Origin& origin = *client.origin;
-  // A client from elsewhere is none of this machine because its proxy is.
+  // A remote client does not become local because its proxy runs on this machine.
   if (header.from != ProxyHeader::From::proxy) origin.loopback = origin.loopback && header.loopback;
   if (header.from == ProxyHeader::From::client) origin.address = header.address;
   if (client.proxy == ProxyUse::address_and_user && header.certificate_user)
@@ -170,9 +172,10 @@ void ConnectionSetup::refuse_header(ClientSocket& socket, const std::string& rea
 bool ConnectionSetup::advance_handshake(ClientSocket& socket, bool has_ended) {
   TlsStream& tls = *socket.tls;
   Newcomer& client = newcomer_of(socket);
-  if (handshake_steps_ >= kStepsMax || client.queued) return false;  // It is ready again later.
+  // The poller reports the socket again later.
+  if (handshake_steps_ >= kStepsMax || client.queued) return false;
   if (!client.has_slot) {
-    // Its client has not had our part of the handshake, so nothing can come of it.
+    // The client has not received our part of the handshake, so the handshake cannot succeed.
     if (has_ended) {
       callbacks_.count(NetEvent::tls_failed);
       callbacks_.remove(socket, "closed by the client");
@@ -187,7 +190,7 @@ bool ConnectionSetup::advance_handshake(ClientSocket& socket, bool has_ended) {
     acquire_slot(client);
   }
   ++handshake_steps_;
-  callbacks_.schedule_turn();  // Its end allows for more steps.
+  callbacks_.schedule_turn();  // The end of the turn resets the step count.
   client.progress_at = SetupClock::now();
   const TlsStream::Step step = tls.handshake();
   if (step == TlsStream::Step::failed) {
@@ -201,7 +204,7 @@ bool ConnectionSetup::advance_handshake(ClientSocket& socket, bool has_ended) {
   }
   release_slot(client);
   callbacks_.count(tls.resumed() ? NetEvent::tls_resumed : NetEvent::tls_full);
-  // A user that a proxy has named stays.
+  // A user name from the proxy takes precedence.
   SharedString& user = client.origin->certificate_user;
   if (auto certified = user ? std::nullopt : tls.certificate_user())
     user = share_string(std::move(*certified));
@@ -237,7 +240,7 @@ void ConnectionSetup::acquire_slot(Newcomer& newcomer) {
 void ConnectionSetup::release_slot(Newcomer& newcomer) {
   if (!std::exchange(newcomer.has_slot, false)) return;
   --handshakes_;
-  // The client that came last is the likeliest to be there still, and to have time left.
+  // The newest client is the most likely to be still connected, and to have time left.
   while (!handshakes_queued_.empty()) {
     ClientSocket* const next = callbacks_.find(handshakes_queued_.back());
     handshakes_queued_.pop_back();
@@ -283,7 +286,7 @@ void ConnectionSetup::end_upgrade(ClientSocket& socket, UpgradeResponse response
   callbacks_.count(NetEvent::websocket_done);
   Origin& origin = *newcomer_of(socket).origin;
   origin.foreign_page = response.foreign_page;
-  if (response.forwarded) origin.loopback = false;  // The client is somewhere else.
+  if (response.forwarded) origin.loopback = false;  // The real client is behind a proxy.
   finish(socket);
   socket.websocket->output.put(std::move(response.bytes));
   callbacks_.send(socket);
@@ -291,7 +294,7 @@ void ConnectionSetup::end_upgrade(ClientSocket& socket, UpgradeResponse response
 
 void ConnectionSetup::refuse_upgrade(ClientSocket& socket, UpgradeResponse response) {
   Newcomer& client = newcomer_of(socket);
-  constexpr char kConnect = 0x10;  // The first byte of MQTT.
+  constexpr char kConnect = 0x10;  // The first byte of an MQTT CONNECT.
   callbacks_.count(NetEvent::websocket_refused);
   log_refusal("no WebSocket with ", *client.origin, response.reason);
   if (client.bytes.starts_with(kConnect))

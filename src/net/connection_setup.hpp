@@ -1,9 +1,9 @@
-// ConnectionSetup: the connections of a hub from accept until they serve MQTT. What lies between a
-// socket and MQTT is set up in stages: PROXY header, TLS handshake, upgrade to WebSocket, each only
-// if the listener has it. All stages of a connection share one Origin, one deadline
-// (limits.connect_timeout_ms after accept) and one way to refuse. A handshake costs a millisecond
-// of CPU or so: only some run at the same time, and only a few steps are made in one turn of the
-// loop. Owned by a Hub; its thread.
+// ConnectionSetup takes a hub's connections from accept() to the point where they carry MQTT. The
+// stages are the PROXY header, the TLS handshake and the WebSocket upgrade, each only if the
+// listener uses it. All stages of a connection share one Origin, one deadline
+// (limits.connect_timeout_ms after accept) and one way to refuse. A handshake costs about a
+// millisecond of CPU time, so both the number of concurrent handshakes and the steps per turn of
+// the loop are limited. Owned by a Hub, and used on its thread.
 #pragma once
 
 #include "broker/event.hpp"
@@ -28,10 +28,10 @@ struct ProxyHeader;
 struct UpgradeResponse;
 class TlsContext;
 
-// What is taken from the PROXY header of a connection; none: it has no such header.
+// The values to take from a connection's PROXY header. With `none`, no header is expected.
 enum class ProxyUse : std::uint8_t { none, address, address_and_user };
 
-// What is between a socket and the packets of MQTT; without any of it they are right on TCP.
+// The layers between a socket and MQTT. By default MQTT runs directly over TCP.
 struct Transport {
   std::shared_ptr<const TlsContext> tls = nullptr;
   std::shared_ptr<const ListenerWebSocket> websocket = nullptr;
@@ -42,38 +42,40 @@ class ConnectionSetup {
  public:
   using TimePoint = ClientSocket::TimePoint;
 
-  // Handshakes of TLS that may have begun. The others wait, and what their clients send is not
-  // read.
+  // The maximum number of concurrent TLS handshakes. Further connections wait, and are not read.
   static constexpr std::size_t kHandshakesMax = 256;
 
   struct Callbacks {
     std::function<ClientSocket*(ConnectionId)> find;
-    std::function<void(ClientSocket&, std::unique_ptr<Origin>)> serve;  // All stages are done.
+    // Called when all stages are done.
+    std::function<void(ClientSocket&, std::unique_ptr<Origin>)> serve;
     std::function<void(ClientSocket&, std::string reason)> remove;
     std::function<void(ClientSocket&)> update_interest;
-    std::function<void(ClientSocket&)> watch;  // Calls check() within a second or so.
-    std::function<void(ClientSocket&)> send;   // There is something in its output.
+    std::function<void(ClientSocket&)> watch;  // Arranges a call of check() in about a second.
+    std::function<void(ClientSocket&)> send;   // Arranges to send the socket's output.
     std::function<void()> schedule_turn;
     std::function<void(NetEvent)> count;
-    std::function<void(HandshakeFailed&&)> report;  // To the core.
-    std::function<void(const std::string&)> log;    // Optional. A refusal, once a second at most.
+    std::function<void(HandshakeFailed&&)> report;  // Reports a refusal to the core.
+    // Logs a refusal, at most once a second. Optional.
+    std::function<void(const std::string&)> log;
   };
 
-  // `limits` are those of the node.
+  // `limits` are the node's limits, and must outlive this object.
   ConnectionSetup(const LimitsConfig& limits, Callbacks callbacks);
 
+  // Starts the first stage, or calls `serve` at once if the transport has none.
   void begin(ClientSocket& socket, std::unique_ptr<Origin> origin, const Transport& transport);
   void begin_turn() { handshake_steps_ = 0; }
-  // The socket is ready, and its stage is the PROXY header or the handshake. True: the handshake is
-  // done, and the bytes behind it have come already.
+  // Continues the PROXY header or the TLS handshake of a ready socket. `has_ended` says that the
+  // peer has hung up. Returns true if the handshake is done and further input is already buffered.
   [[nodiscard]] bool advance(ClientSocket& socket, bool has_ended);
-  // Takes the bytes of an upgrade to WebSocket and returns those behind it.
+  // Consumes the bytes of a WebSocket upgrade request, and returns the bytes that follow it.
   std::span<char> read_upgrade(ClientSocket& socket, std::span<char> bytes);
   [[nodiscard]] bool wants_input(const ClientSocket& socket) const;
   [[nodiscard]] bool has_newcomers() const { return !newcomers_.empty(); }
-  void check(ClientSocket& socket, TimePoint now);  // Refuses what takes too long.
-  void forget_queued();                             // Those that are gone.
-  // The socket is closed. False: it serves, so the core knows it.
+  void check(ClientSocket& socket, TimePoint now);  // Refuses the connection if it is too slow.
+  void forget_queued();  // Removes closed connections from the handshake queue.
+  // Drops the state of a closed socket. Returns false if its setup was done, so the core knows it.
   bool forget(const ClientSocket& socket);
 
  private:
@@ -82,10 +84,10 @@ class ConnectionSetup {
     TimePoint accepted_at;
     ProxyUse proxy = ProxyUse::none;
     std::shared_ptr<const ListenerWebSocket> websocket;
-    std::string bytes;      // What has come of the PROXY header or of the upgrade.
-    TimePoint progress_at;  // Of the handshake.
-    bool has_slot = false;  // Among the handshakes that have begun,
-    bool queued = false;    // or waits for one.
+    std::string bytes;      // The PROXY header or upgrade request received so far.
+    TimePoint progress_at;  // The time of the last handshake step.
+    bool has_slot = false;  // Whether it counts towards kHandshakesMax.
+    bool queued = false;    // Whether it waits for a handshake slot.
   };
 
   Newcomer& newcomer_of(const ClientSocket& socket) { return newcomers_.at(socket.id); }
@@ -94,7 +96,7 @@ class ConnectionSetup {
   void end_handshake(ClientSocket& socket);
   void finish(ClientSocket& socket);
   void log_refusal(const std::string& what, const Origin& origin, const std::string& reason);
-  // The client has a second to read why.
+  // Starts to close a refused connection, and gives the client a second to read the reason.
   void begin_close(ClientSocket& socket, ClientSocket::Phase phase, const std::string& reason);
 
   void read_header(ClientSocket& socket);
@@ -104,7 +106,7 @@ class ConnectionSetup {
   [[nodiscard]] bool advance_handshake(ClientSocket& socket, bool has_ended);
   void refuse_handshake(ClientSocket& socket, const std::string& reason);
   void acquire_slot(Newcomer& newcomer);
-  void release_slot(Newcomer& newcomer);  // Another one gets it.
+  void release_slot(Newcomer& newcomer);  // Passes the slot on to a queued connection.
 
   void end_upgrade(ClientSocket& socket, UpgradeResponse response);
   void refuse_upgrade(ClientSocket& socket, UpgradeResponse response);
@@ -112,8 +114,8 @@ class ConnectionSetup {
   const LimitsConfig& limits_;
   const Callbacks callbacks_;
   std::unordered_map<ConnectionId, Newcomer> newcomers_;
-  std::size_t handshakes_ = 0;       // Begun.
-  std::size_t handshake_steps_ = 0;  // Of this turn.
+  std::size_t handshakes_ = 0;       // The number of slots in use.
+  std::size_t handshake_steps_ = 0;  // The number of steps in this turn.
   std::vector<ConnectionId> handshakes_queued_;
   TimePoint refusal_logged_at_;
 };

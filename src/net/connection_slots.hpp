@@ -1,7 +1,7 @@
-// ConnectionSlots: which connection ids of a sink are alive. A slot is reused, an id never: each
-// reuse is a new generation, so that a late output for a connection that is gone finds none.
-// Slots that were freed last are reused first, which keeps the tables short.
-// Owner: a hub, or another sink; its thread.
+// ConnectionSlots allocates the connection ids of one sink, and tracks which are in use. Slots are
+// reused, but ids never are: each reuse starts a new generation, so a late output for a closed
+// connection finds nothing. The most recently freed slot is reused first, which keeps the tables
+// short. Owned by a hub or another sink, and used on its thread.
 #pragma once
 
 #include "base/ids.hpp"
@@ -16,7 +16,7 @@ class ConnectionSlots {
   explicit ConnectionSlots(std::uint8_t sink) : sink_(sink) {}
 
   [[nodiscard]] bool full() const { return free_.empty() && slots_.size() == kConnectionSlotsMax; }
-  ConnectionId obtain();  // Only while there is room.
+  ConnectionId obtain();  // Returns a new id. Must not be called when full().
   void release(ConnectionId id);
 
   [[nodiscard]] bool holds(ConnectionId id) const {
@@ -25,7 +25,8 @@ class ConnectionSlots {
            id == make_connection_id(sink_, slots_[slot].generation, slot);
   }
   [[nodiscard]] std::size_t count() const { return slots_.size() - free_.size(); }
-  [[nodiscard]] std::size_t slot_count() const { return slots_.size(); }  // Ever used.
+  // Returns the number of slots, including free ones.
+  [[nodiscard]] std::size_t slot_count() const { return slots_.size(); }
 
  private:
   struct Slot {

@@ -1,6 +1,6 @@
-// EventQueue: the events that a hub has for the core. It gathers those of one turn, and counts
-// those that the core has not processed yet, so that the hub can stop reading while the core is
-// behind. Events are numbered from 1. Owned by a Hub; its thread, except for awaited().
+// EventQueue holds a hub's events for the core. It gathers those of one turn, and counts those that
+// the core has not processed yet, so that the hub can stop reading while the core is behind. Events
+// are numbered from 1. Owned by a Hub; its thread, except for awaited().
 #pragma once
 
 #include "base/ensure.hpp"
@@ -20,7 +20,7 @@ class EventQueue {
  public:
   // The number of unprocessed events at which the queue is congested.
   static constexpr std::size_t kEventsMax = 16'384;
-  // The same in bytes. Input is counted in windows of this size, and at most two are unprocessed.
+  // The size of a window of input. The queue is also congested while two windows are unprocessed.
   static constexpr std::size_t kWindowBytes = 2U << 20U;
 
   // Returns the events of this turn, which have not been handed over yet.
@@ -48,7 +48,8 @@ class EventQueue {
   // Asks the core to report as soon as it has processed all events so far. Returns the number of
   // the last one.
   std::uint64_t await_all() { return awaited_ = last(); }
-  [[nodiscard]] std::uint64_t awaited() const { return awaited_; }  // See await_all(); any thread.
+  // Returns the last result of await_all(). Any thread.
+  [[nodiscard]] std::uint64_t awaited() const { return awaited_; }
   [[nodiscard]] bool is_processed(std::uint64_t event) const { return event <= processed_; }
   [[nodiscard]] bool congested() const {
     return last() - processed_ >= kEventsMax || !is_processed(window_ends_[0]);

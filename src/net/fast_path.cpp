@@ -11,7 +11,7 @@ namespace tandemq {
 namespace {
 
 constexpr Milliseconds kReportInterval = 100ms;
-constexpr unsigned kPlainPublish = 0x30;  // The first byte of QoS 0, without DUP and RETAIN.
+constexpr unsigned kPlainPublish = 0x30;  // A PUBLISH with QoS 0, without DUP and RETAIN.
 // A unit of work is a delivery, or this many bytes of a payload that waits for another hub.
 constexpr std::size_t kWorkBytes = 128;
 constexpr std::size_t kConfirmWork = 8'192;  // Less is not worth waking a thread.
@@ -21,7 +21,8 @@ constexpr std::size_t kUnconfirmedMax = 65'536;
 constexpr std::uint64_t kReadWorkMax = 500'000;
 
 struct PlainPublish {
-  FastPath::Publisher::Entry* entry = nullptr;  // Null: it is another packet, or has no route.
+  // Null if the packet is no plain PUBLISH, or has no route.
+  FastPath::Publisher::Entry* entry = nullptr;
   std::uint16_t packet_id = 0;
   ByteView payload;
 };
@@ -82,7 +83,7 @@ FastPath::Publisher& FastPath::add(ClientSocket& socket, RouteRef route,
   sweep_later();
   socket.routed = true;
   if (!publisher.forwards() || publisher.last_event != 0) return publisher;
-  // Earlier messages may be on their way through the core. This event comes behind them.
+  // Earlier messages may still be passing through the core. This event marks their end.
   events_.pending().emplace_back(Receiving{id});
   callbacks_.schedule_turn();
   publisher.last_event = events_.await_all();

@@ -1,10 +1,10 @@
-// FastPath: forwards QoS 0 from hub to hub, without the core thread, along routes that the broker
-// has granted (broker/messages/fast_routes.hpp). It reports what it has forwarded ten times a
-// second. Of QoS 1 and 2 it builds the message, which goes to the core with its route.
+// FastPath forwards QoS 0 messages from hub to hub without the core thread, along routes that the
+// broker has granted (broker/messages/fast_routes.hpp). It reports the forwarded messages ten times
+// a second. For QoS 1 and 2 it only builds the message, which goes to the core with its route.
 //
-// The messages of a publisher stay in order. After a packet that went to the core, its messages
-// take no route until the core has processed that packet. Before such a packet goes to the core,
-// all that was forwarded is with the hubs of the receivers. Owned by a Hub; its thread.
+// A publisher's messages stay in order. After one of its packets has gone to the core, its messages
+// use no route until the core has processed that packet. And before such a packet goes to the core,
+// all forwarded messages have been passed to the receivers' hubs. Owned by a Hub; its thread.
 #pragma once
 
 #include "broker/event.hpp"
@@ -32,44 +32,45 @@ struct ForwardBatch {
     RouteRef route;
     std::string payload;
   };
-  std::uint8_t from = 0;  // The sink of the hub that sends it.
+  std::uint8_t from = 0;  // The sink number of the sending hub.
   std::vector<Item> items;
-  std::size_t to_confirm = 0;  // Work that the other hub confirms when this batch is done.
-  std::size_t confirmed = 0;   // The answer to that.
+  std::size_t to_confirm = 0;  // The work to confirm once this batch is delivered.
+  std::size_t confirmed = 0;   // The work that the sending hub confirms with this batch.
 };
 
 class FastPath {
  public:
   struct Callbacks {
-    std::function<void(ConnectionId, mqtt::PublishParts&)> deliver;  // To a client of this hub.
+    // Sends to a client of this hub.
+    std::function<void(ConnectionId, mqtt::PublishParts&)> deliver;
     std::function<void(std::uint8_t sink, ForwardBatch&&)> pass_on;
-    std::function<void()> schedule_turn;  // There is a new event for the core.
+    std::function<void()> schedule_turn;  // Called when there is a new event for the core.
   };
 
   // A client with routes.
   struct Publisher {
     struct Entry {
       RouteRef route;
-      std::vector<std::uint8_t> other_hubs;  // Of its receivers.
-      std::uint32_t count = 0;               // Messages that are not reported yet,
-      std::uint64_t bytes = 0;               // and their payloads.
+      std::vector<std::uint8_t> other_hubs;  // The other hubs that have receivers.
+      std::uint32_t count = 0;               // The number of unreported messages.
+      std::uint64_t bytes = 0;               // Their payload bytes.
     };
 
     ConnectionId id{};
     std::shared_ptr<const RouteLease> lease;
-    // By the topic as the client sends it, which is a part of the topic of the route.
+    // The routes by topic as the client sends it. A key points into the route's own topic.
     std::unordered_map<std::string_view, Entry> routes;
     std::vector<Entry*> unreported;
-    std::uint64_t last_event = 0;  // The number of its last event for the core, from 1.
+    std::uint64_t last_event = 0;  // The number of the client's last event for the core, or 0.
 
     [[nodiscard]] bool forwards() const { return lease->qos == mqtt::QoS::at_most_once; }
   };
 
   FastPath(HubLoop& loop, EventQueue& events, std::uint8_t sink, Callbacks callbacks);
 
-  // Gives the client a route. `mount_point` is that of its listener.
+  // Gives the client a route. `mount_point` is the mount point of the client's listener.
   Publisher& add(ClientSocket& socket, RouteRef route, std::string_view mount_point);
-  void remove(ConnectionId id);  // Reports first.
+  void remove(ConnectionId id);  // Reports the client's forwarded messages, and drops its routes.
 
   // Returns true if the client must not be read now, because its messages would go to the core. A
   // publisher that never pauses would then never use its routes.
@@ -81,15 +82,17 @@ class FastPath {
   bool forward(Publisher& publisher, ByteView frame, std::size_t header_size,
                mqtt::Version version);
 
-  void pass_on();  // What is gathered for other hubs; before events go to the core.
+  // Sends the gathered messages to the other hubs. Call it before events go to the core.
+  void pass_on();
+  // Delivers the messages that another hub has forwarded, and processes its confirmations.
   void on_forwarded(const ForwardBatch& batch);
-  // Other hubs have so much left to do that publishers with routes should not be read.
+  // Returns whether other hubs are so far behind that publishers with routes should not be read.
   [[nodiscard]] bool congested() const;
 
  private:
   struct OtherHub {
     std::vector<ForwardBatch::Item> items;
-    std::size_t work = 0;  // Passed on or gathered, and not asked to be confirmed yet.
+    std::size_t work = 0;  // The work for which no confirmation has been requested yet.
   };
 
   // Returns null if the client has no routes, or they were revoked.
@@ -101,12 +104,12 @@ class FastPath {
   const std::uint8_t sink_;
   const Callbacks callbacks_;
   std::unordered_map<ConnectionId, Publisher> publishers_;
-  std::map<std::uint8_t, OtherHub> others_;  // By sink.
-  std::size_t unconfirmed_ = 0;              // Work.
-  std::uint64_t work_ = 0;  // The deliveries so far; one of a large payload counts as several.
+  std::map<std::uint8_t, OtherHub> others_;  // The other hubs, by sink number.
+  std::size_t unconfirmed_ = 0;              // The work that other hubs have yet to confirm.
+  std::uint64_t work_ = 0;  // The deliveries so far; a large payload counts as several.
   HubLoop& loop_;
   EventQueue& events_;
-  bool sweeps_ = false;  // The timer is set.
+  bool sweeps_ = false;  // Whether the report timer is set.
 };
 
 }  // namespace tandemq

@@ -1,7 +1,6 @@
-// HttpLogins: asks auth.http_url about logins, on a thread of its own: a few at a time, each within
-// auth.http_timeout_ms, an answer of 64 KB at the most. Without an answer a login is refused. The
-// others wait in the core, see broker/clients/logins.hpp.
-// Owned by MqttServer; core thread.
+// HttpLogins checks logins with auth.http_url on its own thread. A few requests run at a time, and
+// the other logins wait in the core (see broker/clients/logins.hpp). A login is refused unless a
+// response of at most 64 KB arrives within auth.http_timeout_ms. Owned by MqttServer; core thread.
 #pragma once
 
 #include "access/http_login.hpp"
@@ -24,20 +23,20 @@ namespace tandemq {
 
 class HttpLogins {
  public:
-  static constexpr std::size_t kAtOnce = 16;  // Requests.
+  static constexpr std::size_t kAtOnce = 16;  // The maximum number of concurrent requests.
 
   struct Callbacks {
-    std::function<void(PasswordChecked)> on_result;  // Called by any thread.
-    std::function<Instant()> now;                    // The same.
-    std::function<void(const std::string&)> warn;    // Once, until it has answered again.
+    std::function<void(PasswordChecked)> on_result;  // May be called on any thread.
+    std::function<Instant()> now;                    // May be called on any thread.
+    std::function<void(const std::string&)> warn;    // Called once at the start of each outage.
   };
 
-  // The error names the key.
+  // Creates the object and starts its thread. The error names the invalid setting.
   static Result<std::unique_ptr<HttpLogins>> make(const AuthConfig& config, std::string cache_key,
                                                   Callbacks callbacks);
   ~HttpLogins() { worker_.stop(); }  // Drops the pending logins.
 
-  // About a RemoteLogin; kAtOnce at the most may lack their response.
+  // Starts to check a RemoteLogin. At most kAtOnce checks may be pending.
   void check(LoginToCheck&& login);
 
  private:
@@ -45,7 +44,7 @@ class HttpLogins {
     LoginToCheck login;
     std::string key;
     std::chrono::steady_clock::time_point deadline;
-    bool retried = false;  // The first connection was one that the server had given up.
+    bool retried = false;  // Whether the request was repeated after a stale connection.
     std::size_t client = 0;
   };
 
@@ -60,10 +59,10 @@ class HttpLogins {
   const HttpLoginUrl url_;
   const Callbacks callbacks_;
   WorkerThread worker_;
-  // The thread's own.
+  // Only the worker thread uses the members below.
   HttpLoginCache cache_;
   std::vector<HttpClient> clients_;
-  std::vector<std::size_t> free_;  // Of them.
+  std::vector<std::size_t> free_;  // The indices of the idle clients_.
   bool failing_ = false;
 };
 

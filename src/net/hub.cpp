@@ -10,7 +10,8 @@ namespace tandemq {
 namespace {
 
 constexpr Seconds kSweepInterval = 1s;
-constexpr Seconds kNoProgressMax = 30s;  // Of a connection over its bound.
+// The time that a connection above limits.outbox_bytes may go without reading.
+constexpr Seconds kNoProgressMax = 30s;
 
 }  // namespace
 
@@ -162,7 +163,7 @@ void Hub::move_to(asio::io_context& io) {
 void Hub::schedule_turn() {
   if (turn_scheduled_) return;
   turn_scheduled_ = true;
-  // Runs behind everything that the loop has found ready, so that it gathers a whole turn.
+  // This runs after all handlers that are ready, so that it gathers a whole turn.
   loop_.post([this] { end_turn(); });
 }
 
@@ -178,7 +179,7 @@ void Hub::end_turn() {
 }
 
 void Hub::flush_dirty() {
-  // A flush may add to the list only what is to be sent in the next turn.
+  // Sockets that a flush adds to the list are sent in the next turn.
   const std::vector<ConnectionId> dirty = std::exchange(dirty_, {});
   const TimeSlice slice;
   for (auto id = dirty.begin(); id != dirty.end(); ++id) {

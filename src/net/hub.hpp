@@ -1,8 +1,14 @@
-// Hub: a share of the connections. It reads packets and hands them to the core as events,
-// carries out the core's outputs, and bounds both: it does not read while the core is behind or the
-// client does not take its answers. Everything that is to be sent to a connection in one turn of
-// the loop leaves in one system call. It knows no rule of MQTT beyond cutting and encoding packets.
-// Owned by node. The thread of its HubLoop calls it, except where a method says otherwise.
+// The net directory connects MQTT clients to the core: listeners accept sockets, hubs turn bytes
+// into events and outputs into bytes, and worker threads do the slow part of logins and run the
+// bridges. Protocol decisions stay in the broker, which never sees a socket. Connections are
+// divided among hubs so that TLS, decoding and system calls can use several processors without
+// locks, and an idle connection holds no buffers so that a node can keep very many.
+//
+// A Hub serves a share of the connections. It reads packets and hands them to the core as events,
+// executes the core's outputs, and limits both: it stops reading while the core is behind or a
+// client does not read its responses. All output for a connection in one turn of the loop is sent
+// with one system call. The hub knows nothing of MQTT beyond framing and encoding packets. Owned by
+// MqttServer or a NetThread. The thread of its HubLoop calls it, unless a method says otherwise.
 #pragma once
 
 #include "base/ip_address.hpp"
@@ -42,29 +48,30 @@ namespace tandemq {
 struct TlsBuffers;
 
 struct HubCallbacks {
-  std::function<void(std::vector<Event>&)> put_events;  // Takes the content over.
-  // Both optional. `opened` is not called for a socket whose ends are not known.
+  std::function<void(std::vector<Event>&)> put_events;  // Moves the events to the core.
+  // These two are optional. `opened` is not called for a socket whose endpoints are unknown.
   std::function<void(ConnectionId, const FourTuple&)> opened = nullptr;
   std::function<void(ConnectionId)> closed = nullptr;
-  // Optional. Logs a handshake of TLS, an upgrade or a PROXY header that failed, once a second at
-  // most.
+  // Logs a failed TLS handshake, upgrade or PROXY header, at most once a second. Optional.
   std::function<void(const std::string&)> handshake_failed = nullptr;
-  // To Hub::on_forwarded() of the hub with this sink, on its thread. Not needed if there is only
-  // one hub.
+  // Passes a batch to Hub::on_forwarded() of the hub with this sink number, on that hub's thread.
+  // Not needed if there is only one hub.
   std::function<void(std::uint8_t, ForwardBatch&&)> pass_on = nullptr;
   // The loop of the core thread, where the hub works in time slices. Null: it never runs there.
   asio::io_context* core = nullptr;
 };
 
-// Written by the hub's thread alone; any thread may look.
+// A hub's statistics. Any thread may read them. offer() counts a connection on the caller's thread,
+// and only the hub's thread writes the rest.
 struct HubCounters {
   explicit HubCounters(std::size_t listeners) : by_listener(listeners) {}
   [[nodiscard]] std::size_t index_of(std::uint16_t listener) const {
     return listener < by_listener.size() ? listener : 0;
   }
 
-  std::atomic<std::uint64_t> connections{0};            // Open, or offered and not added yet.
-  std::vector<std::atomic<std::uint32_t>> by_listener;  // The same; 0: of none.
+  std::atomic<std::uint64_t> connections{0};  // Open or offered connections.
+  // The same by listener number; 0 is no listener.
+  std::vector<std::atomic<std::uint32_t>> by_listener;
   std::atomic<std::uint64_t> bytes_received{0};
   std::atomic<std::uint64_t> bytes_sent{0};
   std::atomic<std::uint64_t> packets_sent{0};
@@ -80,32 +87,35 @@ class Hub {
       HubCallbacks callbacks);
   ~Hub();
 
-  // Any thread: a socket that was accepted and does not block.
+  // Takes ownership of an accepted, non-blocking socket. Any thread.
   void offer(int socket, std::unique_ptr<Origin> origin, Transport transport = {});
-  // Any thread: newcomers wait for a place, at this listener (0: at all). Closes connections that
-  // only wait for their peer to close, and those that have had a second for their CONNECT.
+  // Frees slots for waiting connections of this listener (0 for all listeners). Closes connections
+  // that only wait for their peer to close, and those that sent no CONNECT in a second. Any thread.
   void make_room(std::uint16_t listener);
-  // Any thread: moves the hub to the core thread, or back to the loop that it was made with. A hub
-  // goes back by itself for a TLS handshake, and stays there while it sets up connections.
+  // Moves the hub to the core thread, or back to the loop that it was created with. A hub moves
+  // back by itself for a TLS handshake, and stays there while it sets up connections. Any thread.
   void share_core_thread(bool shares);
   [[nodiscard]] HubLoop& loop() { return loop_; }                                   // Any thread.
   [[nodiscard]] const HubCounters& counters() const { return counters_; }           // Any thread.
   [[nodiscard]] std::uint64_t events_awaited() const { return events_.awaited(); }  // Any thread.
 
+  // Executes the core's outputs, and skips those for connections that are closed or closing.
   void execute(Outputs&& outputs);
-  // The core has processed `count` events, and each hub has got the outputs that need not wait.
+  // Records that the core has processed `count` more events, and resumes reading if possible. Each
+  // hub must already have received those of their outputs that need not wait.
   void events_processed(std::size_t count);
   void on_forwarded(const ForwardBatch& batch);
   void set_limits(const ListenerLimits& limits);
 
  private:
   using Clock = std::chrono::steady_clock;
-  static constexpr std::size_t kBufferBytes = 65'536;  // One read.
+  static constexpr std::size_t kBufferBytes = 65'536;  // The size of one read.
 
   void add_socket(Descriptor offered, std::unique_ptr<Origin> origin, Transport transport);
   [[nodiscard]] ConnectionSetup::Callbacks setup_callbacks();
   [[nodiscard]] FastPath::Callbacks fast_path_callbacks();
-  void open(ClientSocket& socket, std::unique_ptr<Origin> origin);  // With an Opened event.
+  // Announces the connection to the core with an Opened event.
+  void open(ClientSocket& socket, std::unique_ptr<Origin> origin);
   [[nodiscard]] std::atomic<std::uint32_t>& count_of(std::uint16_t listener) {
     return counters_.by_listener[counters_.index_of(listener)];
   }
@@ -113,20 +123,22 @@ class Hub {
   [[nodiscard]] ClientSocket* find(ConnectionId id) {
     return slots_.holds(id) ? sockets_[connection_slot(id)].get() : nullptr;
   }
-  void remove(ClientSocket& socket, std::string reason);  // Ends it with a Closed event.
+  // Destroys the socket, and adds a Closed event if the core knows the connection.
+  void remove(ClientSocket& socket, std::string reason);
 
   // Input, in hub_input.cpp.
   void resume_deferred();
   [[nodiscard]] bool wants_input(const ClientSocket& socket) const;
-  void update_interest(ClientSocket& socket);  // Whatever it depends on has changed.
+  // Tells the poller which events the socket needs now.
+  void update_interest(ClientSocket& socket);
   void ready(ConnectionId id, Interest ready);
-  void read(ClientSocket& socket, bool has_ended = false);  // By its peer.
+  void read(ClientSocket& socket, bool has_ended = false);  // `has_ended`: the peer has hung up.
   [[nodiscard]] ClientSocket::ReadResult read_once(ClientSocket& socket);
   void report_hangup(ClientSocket& socket, std::size_t at);
-  // What they bring; with nothing new, what is kept of a publisher that was too fast.
+  // Turns MQTT bytes into events. Without bytes, retries the packets that the rate limit held back.
   void on_packet_bytes(ClientSocket& socket, ByteView bytes);
-  // The memory for what the client has sent: all of it before its login, then a packet that has
-  // come in part. When all clients together take too much, those with more than a little are
+  // Records the memory that a client's input occupies: all input before the login, and an
+  // incomplete packet after it. When the total is too large, clients with more than a little are
   // closed.
   void hold(ClientSocket& socket, std::size_t bytes);
   [[nodiscard]] bool holds_too_much(const ClientSocket& socket) const;
@@ -135,11 +147,11 @@ class Hub {
     events_.pending().emplace_back(std::in_place_type<OneEvent>, std::move(event));
     schedule_turn();
   }
-  void on_websocket_bytes(ClientSocket& socket, std::span<char> bytes);  // Of WebSocket.
-  void close_if_websocket_ended(ClientSocket& socket);                   // If a frame has ended it.
+  void on_websocket_bytes(ClientSocket& socket, std::span<char> bytes);
+  void close_if_websocket_ended(ClientSocket& socket);
   void set_gate(ClientSocket& socket);
   void throttle(ClientSocket& socket);
-  bool resume(ConnectionId id);  // See PublishThrottle.
+  bool resume(ConnectionId id);  // Ends a pause; see PublishThrottle.
 
   // Output, in hub_output.cpp.
   void execute(ClientSocket& socket, Output& output, const Outputs& outputs);
@@ -156,12 +168,12 @@ class Hub {
   void lose_output(ClientSocket& socket);
   void all_sent(ClientSocket& socket);
 
-  // Places for newcomers, in hub_eviction.cpp.
+  // Making room for new connections, in hub_eviction.cpp.
   void close_waiting(std::uint16_t listener);
   void note_newcomer(const ClientSocket& socket);
 
   // Turns and time.
-  void move_to(asio::io_context& io);  // As the last thing that a handler does.
+  void move_to(asio::io_context& io);  // Must be the last action of a handler.
   void schedule_turn();
   void end_turn();
   void flush_dirty();
@@ -172,29 +184,32 @@ class Hub {
   asio::io_context& own_io_;
   HubLoop loop_;
   ListenerLimits limits_by_listener_;
-  LimitsConfig limits_;  // Of the node.
+  LimitsConfig limits_;  // The node's limits.
   HubCallbacks callbacks_;
   HubCounters counters_;
   Poller poller_;
   ConnectionSlots slots_;
-  std::unique_ptr<TlsBuffers> tls_buffers_;             // None: there was no TLS yet.
-  std::vector<std::unique_ptr<ClientSocket>> sockets_;  // By slot.
+  std::unique_ptr<TlsBuffers> tls_buffers_;             // Null until the first TLS connection.
+  std::vector<std::unique_ptr<ClientSocket>> sockets_;  // The sockets, by slot.
   ConnectionSetup setup_;
   PublishThrottle throttle_;
   EventQueue events_;
   FastPath fast_path_;
-  std::unique_ptr<char[]> buffer_;  // What every socket reads into.
+  std::unique_ptr<char[]> buffer_;  // The read buffer that all sockets share.
   PendingPool pool_;
-  std::array<std::size_t, 2> held_bytes_{};  // Before the login and after it.
+  std::array<std::size_t, 2> held_bytes_{};  // The totals of hold() before and after the login.
   bool turn_scheduled_ = false;
   bool in_turn_ = false;
-  std::vector<ConnectionId> dirty_;     // Have something to send.
-  std::vector<ConnectionId> deferred_;  // Would be read if the core were not behind.
-  std::vector<ConnectionId> watched_;   // Have a deadline or send too slowly.
-  // Accepted then; those that have sent their CONNECT or are gone are forgotten later.
+  std::vector<ConnectionId> dirty_;     // The sockets with output to send.
+  std::vector<ConnectionId> deferred_;  // The sockets that are not read because the core is behind.
+  std::vector<ConnectionId> watched_;   // The sockets that have a deadline or are full.
+  // New connections with their accept times. Closed ones and those with a CONNECT are removed
+  // lazily.
   std::deque<std::pair<ConnectionId, Clock::time_point>> newcomers_;
-  std::atomic<bool> eviction_pending_{false};                // It was asked to, and has not begun.
-  std::unordered_map<ConnectionId, OutboxDropped> dropped_;  // QoS 0 of this turn.
+  // Whether make_room() has posted work that has not begun.
+  std::atomic<bool> eviction_pending_{false};
+  // The QoS 0 messages dropped in this turn.
+  std::unordered_map<ConnectionId, OutboxDropped> dropped_;
 };
 
 }  // namespace tandemq

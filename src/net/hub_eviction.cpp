@@ -1,4 +1,4 @@
-// Places for newcomers at a full broker: connections that are no longer needed give up theirs.
+// Makes room for new connections on a full broker by closing connections that are no longer needed.
 #include "net/hub.hpp"
 
 #include <utility>
@@ -6,8 +6,8 @@
 namespace tandemq {
 namespace {
 
-constexpr Milliseconds kLastPacketMax = 20ms;  // For a peer to read it, and to close.
-constexpr Seconds kSilentMax = 1s;             // Of a connection without a CONNECT.
+constexpr Milliseconds kLastPacketMax = 20ms;  // The time for a peer to read our last packet.
+constexpr Seconds kSilentMax = 1s;             // The time for a client to send its CONNECT.
 
 }  // namespace
 

@@ -1,4 +1,4 @@
-// The hub's way in: from a socket that is ready to the events of the core.
+// The hub's input path: from a ready socket to events for the core.
 #include "mqtt/frame.hpp"
 #include "net/hub.hpp"
 #include "net/mount_point.hpp"
@@ -14,13 +14,15 @@
 namespace tandemq {
 namespace {
 
-constexpr int kLastReadsMax = 16;  // Of a client that has hung up, before it is served.
-// Before the login and after it.
-constexpr std::array<std::uint32_t, 2> kHeldBytesFree{4'096, 65'536};  // Of one client.
+// Reads from a client that hung up before its CONNECT got a response.
+constexpr int kLastReadsMax = 16;
+// The input bytes that one client may always hold, before and after its login.
+constexpr std::array<std::uint32_t, 2> kHeldBytesFree{4'096, 65'536};
 
-// Whether the client must take some of its output before it is read again. One window of large
-// payloads does not count: on a slow link it takes minutes, and the client's acknowledgements and
-// pings must be read meanwhile. More would let a client that acknowledges unread messages pin them.
+// Returns whether the client must read some of its output before it is read again. One window of
+// large payloads does not count: on a slow link it takes minutes, and the client's acknowledgements
+// and pings must be read meanwhile. More would let a client pin messages in memory by acknowledging
+// them unread.
 bool is_backed_up(const ClientSocket& socket, std::size_t bytes_max) {
   const Outbox& outbox = socket.outbox;
   return outbox.size() > bytes_max &&
@@ -97,7 +99,7 @@ void Hub::report_hangup(ClientSocket& socket, std::size_t at) {
 }
 
 void Hub::read(ClientSocket& socket, bool has_ended) {
-  // The end of an upgrade to WebSocket puts an Opened before all else.
+  // A completed WebSocket upgrade adds an Opened event before all others.
   const bool upgrades = socket.phase == ClientSocket::Phase::upgrading;
   const std::size_t count = events_.pending().size() + (upgrades ? 1 : 0);
   const bool had_connect = socket.inbox.has_connect();
@@ -105,12 +107,13 @@ void Hub::read(ClientSocket& socket, bool has_ended) {
   if (has_ended && socket.awaits_connect_response()) {
     for (int i = 0; i < kLastReadsMax && !result.ended && result.size > 0; ++i)
       result = read_once(socket);
-    // Its end is found again when the CONNECT has been answered.
+    // The end of the input is detected again after the response to the CONNECT.
     if (result.ended) return report_hangup(socket, had_connect ? events_.pending().size() : count);
-    socket.hangup_handled = true;  // It has much to say, so it has not given up.
+    socket.hangup_handled = true;  // The client has sent a lot, so it has not given up.
   }
   const bool serving = socket.phase == ClientSocket::Phase::serving;
-  if (result.ended && !(serving && socket.throttled)) {  // It is found again when all is taken.
+  // A throttled client's end is detected again after its packets have been processed.
+  if (result.ended && !(serving && socket.throttled)) {
     std::string reason =
         result.error == 0 ? "closed by the client" : std::generic_category().message(result.error);
     if (socket.ending) reason = std::move(socket.ending->reason);
@@ -140,7 +143,7 @@ void Hub::on_websocket_bytes(ClientSocket& socket, std::span<char> bytes) {
         WebSocketStream::End{parsed.close, std::move(parsed.reason)});
     if (!socket.throttled) close_if_websocket_ended(socket);
   }
-  schedule_turn();  // It sends them.
+  schedule_turn();  // The turn sends the pong or the close frame.
 }
 
 void Hub::close_if_websocket_ended(ClientSocket& socket) {
@@ -158,7 +161,7 @@ void Hub::on_packet_bytes(ClientSocket& socket, ByteView bytes) {
   const std::size_t count = events.size();
   if (socket.gate) socket.gate->open(PublishThrottle::now());
   const bool had_connect = socket.inbox.has_connect();
-  // What a bridge brings was within the limit, and has got another name since.
+  // A bridged message was within the limit when it arrived, but its topic may have grown since.
   const std::uint32_t size_max = socket.is_internal ? mqtt::kPacketSizeMax : limits.max_packet_size;
   if (fast_path_.cut_packets(socket, bytes, size_max)) {
     schedule_turn();
@@ -238,7 +241,7 @@ void Hub::throttle(ClientSocket& socket) {
   add_event(Throttled{socket.id, pause, socket.gate->lacks_bytes()});
 }
 
-// What the client has sent before its pause goes first.
+// The packets that the client sent before its pause are processed first.
 bool Hub::resume(ConnectionId id) {
   ClientSocket* const socket = find(id);
   if (socket == nullptr || !socket->throttled) return true;

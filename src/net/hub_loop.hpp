@@ -1,4 +1,4 @@
-// HubLoop: the event loop that runs a hub at the moment, which is that of the core thread or of the
+// HubLoop is the event loop that currently runs a hub: either the core thread's loop or that of the
 // hub's own thread. A hub moves as a whole, with all its connections, so ids and routes stay valid.
 // A handler that was queued on one loop follows the hub to the other, and may then overtake others.
 // After the destructor, handlers do nothing. Owned by a Hub; see each method for its thread.
@@ -18,32 +18,33 @@ namespace tandemq {
 
 class HubLoop {
  public:
-  // `core` is the loop of the core thread; null: the hub never runs there.
+  // `core` is the core thread's loop, or null if the hub never runs there.
   explicit HubLoop(asio::io_context& io, const asio::io_context* core = nullptr)
       : owner_(std::make_shared<Owner>(&io)), core_(core) {}
   ~HubLoop() { *owner_ = nullptr; }
   HubLoop(const HubLoop&) = delete;
   HubLoop& operator=(const HubLoop&) = delete;
 
-  // Any thread. The answer stays true only for the thread of that loop.
+  // Returns the current loop. Any thread, but the result is stable only on that loop's thread.
   [[nodiscard]] asio::io_context& io() const { return *owner_->load(); }
   [[nodiscard]] bool is_on_core() const { return &io() == core_; }
-  // The hub's thread, as the last thing that it does with the hub.
+  // Moves the hub to `io`. Call it on the hub's thread, as that thread's last use of the hub.
   void move_to(asio::io_context& io) { *owner_ = &io; }
 
-  // Any thread.
+  // Queues `work` for the hub's thread. Any thread.
   template <class Work>
   void post(Work work) {
     post_to(owner_, io(), std::move(work));
   }
-  // The hub's thread. The timer cannot be cancelled.
+  // Runs `work` after the delay. The timer cannot be cancelled. The hub's thread only.
   template <class Work>
   void after(Milliseconds delay, Work work) {
     const auto timer = std::make_shared<asio::steady_timer>(io(), delay);
     timer->async_wait([timer, then = handler(std::move(work))](
                           const asio::error_code& error) mutable { then(error); });
   }
-  // The hub's thread. For a wait on io(); `work` also runs if the wait is aborted.
+  // Returns a completion handler for a wait on io(), which runs `work` even if the wait is aborted.
+  // The hub's thread only.
   template <class Work>
   auto handler(Work work) {
     return [owner = owner_, here = &io(), then = std::move(work)](const asio::error_code&) mutable {

@@ -1,4 +1,4 @@
-// The hub's way out: from outputs to bytes in an outbox, and from there to the socket.
+// The hub's output path: from the core's outputs to bytes in an outbox, and on to the socket.
 #include "base/ensure.hpp"
 #include "mqtt/encode.hpp"
 #include "net/hub.hpp"
@@ -10,9 +10,9 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kShareBytes = 2'048;    // Payloads from here on are referred to, not copied.
-constexpr std::size_t kFlushBytes = 131'072;  // So much is sent without waiting for the turn's end.
-constexpr Seconds kCloseMax = 1s;             // For a peer to take our last packet and to close.
+constexpr std::size_t kShareBytes = 2'048;    // Payloads this large are referenced, not copied.
+constexpr std::size_t kFlushBytes = 131'072;  // This much output is sent before the turn ends.
+constexpr Seconds kCloseMax = 1s;  // The time for a peer to read our last packet and close.
 
 }  // namespace
 
@@ -120,7 +120,7 @@ void Hub::send_packet(ClientSocket& socket, const mqtt::Packet& packet) {
 
 void Hub::bound_output(ClientSocket& socket, std::size_t size_before) {
   add_to(counters_.packets_sent, 1);
-  // One packet, however large, may always be on its way: only what comes on top counts.
+  // One packet of any size may always be in transit, so only the output beyond it counts.
   if (size_before > limits_.outbox_bytes && !socket.overflowed &&
       socket.outbox.owned_size() > 2 * std::size_t{limits_.outbox_bytes}) {
     socket.overflowed = true;
@@ -144,7 +144,7 @@ void Hub::begin_close(ClientSocket& socket, std::string reason, std::uint16_t we
   socket.ending = std::make_unique<ClientSocket::Ending>(
       ClientSocket::Ending{Clock::now() + kCloseMax, std::move(reason)});
   watch(socket);
-  mark_dirty(socket);  // Its flush goes on with the close.
+  mark_dirty(socket);  // The flush continues the close.
 }
 
 void Hub::flush(ClientSocket& socket) {
@@ -160,13 +160,13 @@ void Hub::flush(ClientSocket& socket) {
       if (bytes > 0 || !socket.send_waiting) socket.progress_at = Clock::now();
       socket.send_waiting = true;
       watch(socket);
-      return update_interest(socket);  // The outbox may be within its bound again, too.
+      return update_interest(socket);  // The outbox may also be within its limit again.
   }
 }
 
 void Hub::lose_output(ClientSocket& socket) {
-  // What the client had sent before it closed still counts: it may end with a DISCONNECT that
-  // forbids its will. So the end is found by reading.
+  // The client's earlier input is still processed, because it may end with a DISCONNECT that
+  // cancels the will. So the connection is closed only when a read finds its end.
   socket.outbox.clear(pool_);
   if (socket.websocket) socket.websocket->output.clear();
   socket.output_lost = true;
@@ -183,7 +183,7 @@ void Hub::all_sent(ClientSocket& socket) {
   socket.send_waiting = false;
   if (socket.notify) add_event(SentAll{socket.id});
   socket.notify = false;
-  if (!changes) return;  // As each time but few.
+  if (!changes) return;  // This is the common case.
   if (socket.phase == ClientSocket::Phase::flushing) socket.phase = ClientSocket::Phase::lingering;
   update_interest(socket);
 }

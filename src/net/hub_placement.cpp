@@ -3,8 +3,9 @@
 namespace tandemq {
 namespace {
 
-// Shares of one processor. The hubs return when all threads together take less than the second
-// one. The same work takes no more on a single thread, so they do not leave again at once.
+// Fractions of one processor. The hubs leave the core thread when it is busier than the first, and
+// return when all threads together use less than the second. The same work costs no more on a
+// single thread, so they do not leave again at once.
 constexpr double kBusyShare = 0.5;
 constexpr double kQuietShare = 0.4;
 

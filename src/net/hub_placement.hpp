@@ -1,6 +1,6 @@
-// HubPlacement: decides by the load whether the hubs share the core thread or use their own. A
+// HubPlacement decides from the CPU load whether the hubs share the core thread or use their own. A
 // message that crosses threads costs several wake-ups, which is most of the CPU time of a quiet
-// broker. Only a busy core thread gains from help. Owned by MqttServer; core thread.
+// broker, so only a busy core thread gains from help. Owned by MqttServer; core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -11,13 +11,13 @@ namespace tandemq {
 
 class HubPlacement {
  public:
-  static constexpr Milliseconds kInterval = 100ms;  // Between two samples.
+  static constexpr Milliseconds kInterval = 100ms;  // The time between two samples.
 
-  // Totals since any fixed moment.
+  // A reading of the clock and of the cumulative CPU times.
   struct Sample {
     std::chrono::steady_clock::time_point time{};
     Nanoseconds core_cpu{};
-    Nanoseconds net_cpu{};  // Of all net threads together.
+    Nanoseconds net_cpu{};  // The sum over all net threads.
   };
 
   explicit HubPlacement(const Sample& first) : last_(first) {}

@@ -17,7 +17,7 @@ bool is_publish(ByteView frame) {
          static_cast<unsigned>(mqtt::PacketType::publish);
 }
 
-// Bytes of topic and packet id behind the fixed header; 0: they have not all come, or do not fit.
+// Returns the size of the topic and packet id after the fixed header, or 0 if they are incomplete.
 std::size_t publish_head_size(ByteView packet, std::size_t header_size) {
   Reader reader(packet.substr(header_size));
   const std::size_t size = reader.size();
@@ -53,7 +53,7 @@ void Inbox::parse(ByteView bytes, ConnectionId from, std::uint32_t packet_size_m
       partial_ = std::make_unique<std::string>(bytes.substr(used));
     return;
   }
-  // Its memory is given back if all is used: most connections are idle next.
+  // The buffer is freed once it is consumed, because most connections then go idle.
   std::unique_ptr<std::string> whole = std::move(partial_);
   whole->append(bytes);
   const std::size_t used = cut(*whole, from, packet_size_max, events, gate, bypass);

@@ -1,8 +1,8 @@
-// Inbox: bytes of a connection in, events out. It keeps a packet that has come only in part, and
-// nothing while there is none. It learns the protocol version from the first CONNECT; a second one
-// is an error and changes nothing. The payload of a message that is too large is skipped, if its
-// sender speaks MQTT 3: its client would send it again after each reconnect. Touches no socket.
-// Owned by a ClientSocket; its hub's thread.
+// Inbox turns the bytes of a connection into events. It buffers an incomplete packet, and holds no
+// memory otherwise. It learns the protocol version from the first CONNECT; a second one is an error
+// and changes nothing. It skips the payload of an oversized message from an MQTT 3 client, which
+// would otherwise resend it after each reconnect. Does no I/O. Owned by a ClientSocket; its hub's
+// thread.
 #pragma once
 
 #include "broker/event.hpp"
@@ -26,43 +26,45 @@ inline constexpr std::uint32_t kConnectSizeMax = 131'072;
 
 class Inbox {
  public:
-  // Gets a whole packet and the size of its fixed header. True: the packet is not to be decoded.
+  // A filter that receives each complete packet and the size of its fixed header. It returns true
+  // if it has handled the packet, which is then not decoded.
   using Bypass = std::function<bool(ByteView, std::size_t)>;
 
-  // Appends a Received for each whole packet, or a Malformed; after that one it takes no more.
-  // A packet that the gate does not let pass stays here with what follows it; it is tried again
-  // with the next bytes, which may be none. Gate and bypass are optional.
+  // Appends a Received event for each complete packet, or a Malformed event, after which all input
+  // is ignored. A packet that the gate holds back stays buffered with the bytes after it, and is
+  // retried by the next call, whose `bytes` may be empty. `gate` and `bypass` are optional.
   void parse(ByteView bytes, ConnectionId from, std::uint32_t packet_size_max,
              std::vector<Event>& events, PublishGate* gate = nullptr, const Bypass& bypass = {});
 
-  // Takes no more, and forgets what it keeps.
+  // Discards the buffered bytes, and ignores all further input.
   void stop();
 
-  [[nodiscard]] bool broken() const { return broken_; }  // It takes no more.
+  [[nodiscard]] bool broken() const { return broken_; }  // Returns whether input is ignored.
   [[nodiscard]] bool has_connect() const { return version_.has_value(); }
   [[nodiscard]] mqtt::Version version() const { return version_.value_or(mqtt::Version::v311); }
-  // More of a large packet is to come. Its client may be too busy sending it for a PINGREQ.
+  // Returns whether a large packet is arriving. Its client may be too busy to send a PINGREQ.
   [[nodiscard]] bool is_in_packet() const { return skip_left_ > 0 || kept_bytes() > 1'000; }
   [[nodiscard]] std::size_t kept_bytes() const { return partial_ ? partial_->size() : 0; }
   [[nodiscard]] std::size_t reserved_bytes() const { return partial_ ? partial_->capacity() : 0; }
 
  private:
-  // Returns how many bytes at the front were whole packets.
+  // Processes the complete packets at the start of `bytes`, and returns their total size.
   std::size_t cut(ByteView bytes, ConnectionId from, std::uint32_t packet_size_max,
                   std::vector<Event>& events, PublishGate* gate, const Bypass& bypass);
   void decode(ByteView frame, std::size_t header_size, ConnectionId from,
               std::vector<Event>& events);
   void fail(ConnectionId from, mqtt::DecodeError error, std::vector<Event>& events);
-  // The same as cut() for one packet that is larger than allowed.
+  // Handles one oversized packet. Returns the bytes consumed, or 0 if the packet has to wait.
   std::size_t cut_too_large(ByteView rest, const mqtt::Frame& frame, std::uint32_t size_max,
                             ConnectionId from, std::vector<Event>& events, PublishGate* gate);
   void end_skipped(ConnectionId from, std::vector<Event>& events);
 
-  // Null if nothing is kept. While one is skipped: a PUBLISH with a clause in place of its payload.
+  // The unprocessed input, or null. While a payload is skipped, this is its PUBLISH with an error
+  // message in place of the payload.
   std::unique_ptr<std::string> partial_;
-  std::optional<mqtt::Version> version_;  // None before the first CONNECT.
+  std::optional<mqtt::Version> version_;  // Empty before the first CONNECT.
   bool broken_ = false;
-  std::uint32_t skip_left_ = 0;  // Bytes of its payload that are still to come.
+  std::uint32_t skip_left_ = 0;  // The bytes of a skipped payload that have yet to arrive.
 };
 
 }  // namespace tandemq

@@ -19,11 +19,11 @@ namespace {
 
 using asio::ip::tcp;
 
-constexpr int kBacklog = 65'535;               // The kernel cuts it to net.core.somaxconn.
-constexpr int kAcceptsMax = 64;                // In one go; then others have their turn.
-constexpr Milliseconds kNoFilesPause = 100ms;  // Until a file descriptor may be free again.
+constexpr int kBacklog = 65'535;  // The kernel caps it at net.core.somaxconn.
+constexpr int kAcceptsMax = 64;   // Accepts per handler, so that others get their turn.
+constexpr Milliseconds kNoFilesPause = 100ms;  // The wait for a free file descriptor.
 
-// Time only for the budget and its pauses.
+// Returns the monotonic time for the accept budget.
 Instant now() {
   return to_instant(std::chrono::steady_clock::now());
 }
@@ -107,7 +107,7 @@ asio::error_code Listener::bind(ListenSocket& listen_socket) {
   AsioAcceptor& acceptor = listen_socket.acceptor;
   acceptor.open(listen_socket.endpoint.protocol(), error);
   if (!error) acceptor.set_option(AsioAcceptor::reuse_address(true), error);
-  // Otherwise [::] would take 0.0.0.0 too, and a listener of its own for that could not be.
+  // Otherwise [::] would also bind 0.0.0.0, which could then not have its own listener.
   if (!error && listen_socket.endpoint.address().is_v6())
     acceptor.set_option(asio::ip::v6_only(true), error);
   if (!error) acceptor.non_blocking(true, error);
@@ -120,7 +120,7 @@ asio::error_code Listener::open(ListenSocket& listen_socket) {
   asio::error_code error = bind(listen_socket);
   if (!error) acceptor.listen(kBacklog, error);
   if (error) return error;
-  const auto bound = acceptor.local_endpoint(error);  // With the port that was chosen.
+  const auto bound = acceptor.local_endpoint(error);  // This has the port that the kernel chose.
   std::memcpy(listen_socket.endpoint.data(), bound.data(),
               std::min(bound.size(), listen_socket.endpoint.size()));
   return error;
@@ -148,7 +148,7 @@ void Listener::start() {
 void Listener::close() {
   if (socket_file_) socket_file_->remove();
   for (ListenSocket& listen_socket : listen_sockets_) {
-    asio::error_code ignored;  // Closing is all that can be done.
+    asio::error_code ignored;  // Nothing can be done about an error here.
     listen_socket.acceptor.close(ignored);
     listen_socket.pause.cancel();
   }
@@ -168,7 +168,7 @@ void Listener::wait(ListenSocket& listen_socket) {
   listen_socket.acceptor.async_wait(
       AsioAcceptor::wait_read, [this, &listen_socket](const asio::error_code& error) {
         if (error == asio::error::operation_aborted) return;
-        // The kernel may have no memory to watch it. That passes.
+        // The kernel may lack the memory to watch the socket, which is temporary.
         error ? accept_later(listen_socket, kNoFilesPause) : accept_waiting(listen_socket);
       });
 }
@@ -211,7 +211,7 @@ bool Listener::accept_one(ListenSocket& listen_socket) {
     }
     return false;
   }
-  // A path may be longer than there is room for, and is not asked for.
+  // A Unix peer's path may not fit into `peer`, and is not needed.
   if (!socket_file_) peer.resize(size);
   auto origin = std::make_unique<Origin>(origin_of(socket, listen_socket, peer));
   if (!config_.proxies.empty() && !is_proxy(peer)) {

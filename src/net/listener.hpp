@@ -1,7 +1,7 @@
-// Listener: the sockets on which new connections come for one URL; several if its name has several
-// addresses, one of a file for unix://. It accepts and gives what it accepted to Acceptor; when
-// that, or the limit on open files, wants a pause, new connections wait in the kernel's backlog.
-// Owned by MqttServer; the thread of its io_context.
+// Listener owns the listening sockets of one URL: one for each address of its host name, or a
+// socket file for unix://. It accepts connections and passes them to the Acceptor. When the
+// Acceptor or the limit on open files requires a pause, new connections wait in the kernel's
+// backlog. Owned by MqttServer; the thread of its io_context.
 #pragma once
 
 #include "base/result.hpp"
@@ -26,20 +26,21 @@ namespace tandemq {
 
 class Listener {
  public:
-  // `tls` is null where the listener is plain TCP.
+  // `tls` is null for a listener without TLS.
   Listener(asio::io_context& io, ListenerConfig config, Acceptor& acceptor,
            std::shared_ptr<const TlsContext> tls = nullptr);
 
-  // Binds and listens; nothing is accepted before start(). The error says what to do.
+  // Binds and listens, but accepts nothing before start(). The error tells the operator what to do.
   Result<void> open();
-  // Whether open() would do now, in place of it. No client notices. A name is not looked up.
+  // Checks whether open() would succeed now, without listening, so clients notice nothing. A host
+  // name is not resolved, and always passes.
   Result<void> try_to_open();
   void start();
   void close();
-  // For the connections that come from now on.
+  // Sets the TLS context for future connections.
   void set_tls(std::shared_ptr<const TlsContext> tls) { transport_.tls = std::move(tls); }
 
-  // With the port that was chosen if 0 was asked for: "mqtt://127.0.0.1:1883".
+  // Returns the URLs, such as "mqtt://127.0.0.1:1883", with the actual port if 0 was configured.
   [[nodiscard]] std::vector<std::string> bound_urls() const;
 
  private:
@@ -47,7 +48,7 @@ class Listener {
   struct ListenSocket {
     ListenSocket(asio::io_context& io, const asio::ip::tcp::endpoint& at)
         : endpoint(at), acceptor(io), pause(io) {}
-    asio::ip::tcp::endpoint endpoint;  // Of a unix socket it means nothing.
+    asio::ip::tcp::endpoint endpoint;  // Unused for a Unix socket.
     AsioAcceptor acceptor;
     asio::steady_timer pause;
   };
@@ -61,17 +62,17 @@ class Listener {
   void wait(ListenSocket& listen_socket);
   void accept_later(ListenSocket& listen_socket, Milliseconds pause);
   void accept_waiting(ListenSocket& listen_socket);
-  // False when nothing more can be accepted now, after arranging to go on later.
+  // Accepts one connection. Returns false, after scheduling a retry, if none can be accepted now.
   bool accept_one(ListenSocket& listen_socket);
   [[nodiscard]] bool is_proxy(const asio::ip::tcp::endpoint& peer) const;
 
   asio::io_context& io_;
   ListenerConfig config_;
-  const SharedText url_;  // In the origin of each connection.
+  const SharedText url_;  // Shared by the Origin of each connection.
   Acceptor& acceptor_;
   Transport transport_;
-  std::unique_ptr<UnixSocketFile> socket_file_;  // Null: it has a host and a port.
-  std::list<ListenSocket> listen_sockets_;       // Acceptors are referred to while they wait.
+  std::unique_ptr<UnixSocketFile> socket_file_;  // Null for a TCP listener.
+  std::list<ListenSocket> listen_sockets_;  // A list, because pending waits refer to the elements.
 };
 
 }  // namespace tandemq

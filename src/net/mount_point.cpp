@@ -8,7 +8,7 @@
 namespace tandemq {
 namespace {
 
-// An empty one stays: it stands for a topic alias, or is an error.
+// An empty topic stays empty: it stands for a topic alias, or is an error.
 void add_to_topic(std::string& topic, std::string_view mount_point) {
   if (!topic.empty()) topic.insert(0, mount_point);
 }

@@ -1,6 +1,6 @@
-// mount_point: the clients of a listener have a part of all topics for themselves. "kitchen/"
-// stands before each topic and filter that they send, and is gone from those that they receive. The
-// broker and its rules see whole topics. Pure.
+// mount_point: confines the clients of a listener to a subtree of topics. A prefix such as
+// "kitchen/" is added to each topic and filter that they send, and removed from the topics that
+// they receive. The broker and its ACL see the full topics. Pure; any thread.
 #pragma once
 
 #include "mqtt/packet.hpp"
@@ -9,8 +9,10 @@
 
 namespace tandemq {
 
+// Prefixes the topics and filters in a PUBLISH, SUBSCRIBE or UNSUBSCRIBE, and a CONNECT's will.
 void add_mount_point(mqtt::Packet& packet, std::string_view mount_point);
-// A topic from elsewhere, which an older subscription of the session can bring, stays whole.
+// Returns the topic without the prefix. A topic outside the mount point, which an older
+// subscription of the session can match, is returned unchanged.
 std::string_view without_mount_point(std::string_view topic, std::string_view mount_point);
 
 }  // namespace tandemq

@@ -37,7 +37,8 @@ MqttServer::MqttServer(Parts parts)
                [this] { return connect_bridge(); }) {}
 
 MqttServer::~MqttServer() {
-  for (const auto& thread : net_threads_) thread->stop();  // They use what goes next.
+  // The threads use the members that are destroyed next.
+  for (const auto& thread : net_threads_) thread->stop();
   listeners_.clear();
 }
 
@@ -209,7 +210,7 @@ void MqttServer::check_login(LoginToCheck&& check) {
 }
 
 std::size_t MqttServer::password_checks_max() const {
-  return password_workers_.threads() + 1;  // One waits for a free thread.
+  return password_workers_.threads() + 1;  // One more check waits for a free thread.
 }
 
 void MqttServer::set_limits() {

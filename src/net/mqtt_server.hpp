@@ -1,6 +1,6 @@
-// MqttServer: connects MQTT clients to the core: listeners, hubs with their threads, and slow login
-// checks. The core thread runs the sockets if threads.net is 0, or while the load is low.
-// Owned by node; core thread.
+// MqttServer connects MQTT clients to the core. It owns the listeners, the hubs with their threads,
+// the bridges and the slow login checks. The core thread serves the sockets if threads.net is 0, or
+// while the load is low. Owned by Node; core thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -34,12 +34,12 @@ namespace tandemq {
 class MqttServer {
  public:
   struct Parts {
-    asio::io_context& io;  // The core's.
+    asio::io_context& io;  // The core thread's loop.
     const Clock& clock;
     const Config& config;
     Certificates& certificates;
     Runner& runner;
-    ClientRegistry* clients = nullptr;  // Gets each connection. Null: there is no standby for it.
+    ClientRegistry* clients = nullptr;  // Receives each connection, for the standby. May be null.
     std::shared_ptr<spdlog::logger> log;
   };
 
@@ -48,23 +48,26 @@ class MqttServer {
   MqttServer(const MqttServer&) = delete;
   MqttServer& operator=(const MqttServer&) = delete;
 
-  // Threads, and all that is ready before a listener is open. The hubs are the first sinks of the
-  // runner. The error is for the operator.
+  // Creates the hubs and starts the threads, but opens no listener. The hubs become the first sinks
+  // of the runner. The error is for the operator.
   Result<void> start();
   // Binds all listeners, or none. Nothing is accepted before serve().
   Result<void> open();
   void serve();
   [[nodiscard]] bool serves() const { return serves_; }
-  // Why open() would fail now; empty: it would succeed. Clients notice nothing.
+  // Returns the reason why open() would fail now, or "" if it would succeed. Clients notice
+  // nothing.
   [[nodiscard]] std::string try_to_open();
-  void close();  // The listeners and the bridges. Connected clients stay.
+  void close();  // Closes the listeners and stops the bridges, but keeps connected clients.
   [[nodiscard]] Bridges& bridges() { return bridges_; }
 
+  // Starts a slow login check, whose result is passed to the runner.
   void check_login(LoginToCheck&& check);
-  [[nodiscard]] std::size_t password_checks_max() const;  // Under way at once.
+  // Returns how many password checks may be pending at once.
+  [[nodiscard]] std::size_t password_checks_max() const;
 
-  void set_limits();  // The configuration has changed.
-  // The certificates have been read again. Returns lines for the operator.
+  void set_limits();  // Applies the limits again after the configuration has changed.
+  // Passes reloaded certificates to the listeners. Returns warnings for the operator.
   std::vector<std::string> set_certificates();
 
   [[nodiscard]] std::uint64_t connections() const { return acceptor_->connections(); }
@@ -74,18 +77,20 @@ class MqttServer {
  private:
   void build_hubs();
   [[nodiscard]] HubPlacement::Sample sample_load() const;
-  void place_hubs(HubPlacement placement);  // Again after each interval.
-  Result<int> connect_bridge();             // The other end of the socket. Any thread.
+  // Moves the hubs according to the load, and repeats after each interval.
+  void place_hubs(HubPlacement placement);
+  // Offers one end of a socket pair to a hub, and returns the other end. Any thread.
+  Result<int> connect_bridge();
   HubCallbacks hub_callbacks(std::uint8_t sink);
-  // Listeners and Acceptor belong to the thread that accepts. Waits until it has done `work`.
+  // Runs `work` on the thread that owns the listeners and the Acceptor, and waits for it.
   void run_on_accept_thread(const std::function<void()>& work);
   Result<void> open_all();
 
   const Parts parts_;
   const Config& config_;
   PasswordWorkers password_workers_;
-  std::unique_ptr<HttpLogins> http_logins_;  // Null: no auth.http_url.
-  std::unique_ptr<Hub> core_hub_;            // With threads.net = 0.
+  std::unique_ptr<HttpLogins> http_logins_;  // Null without auth.http_url.
+  std::unique_ptr<Hub> core_hub_;            // Set only if threads.net is 0.
   std::vector<std::unique_ptr<NetThread>> net_threads_;
   std::unique_ptr<Acceptor> acceptor_;
   std::vector<std::unique_ptr<Listener>> listeners_;

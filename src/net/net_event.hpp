@@ -1,5 +1,5 @@
-// NetEvent: what the network side of the broker counts, and the metric of each, in one table: a new
-// one is a value here and a row in net_event.cpp. Constants; any thread.
+// NetEvent lists the events that the network layer counts. To add one, add a value here and a row
+// with its metric in net_event.cpp. Constants; any thread.
 #pragma once
 
 #include <array>
@@ -9,22 +9,22 @@
 namespace tandemq {
 
 enum class NetEvent : std::uint8_t {
-  tls_full,  // Handshakes.
+  tls_full,  // The results of TLS handshakes.
   tls_resumed,
   tls_failed,
-  websocket_done,  // Upgrades.
+  websocket_done,  // The results of WebSocket upgrades.
   websocket_refused,
-  proxy_unlisted,  // Refused: its address is not in the listener's list of proxies.
+  proxy_unlisted,  // Refused: the address is not in the listener's list of proxies.
   proxy_header,    // Refused: no valid PROXY header came in time.
 };
 inline constexpr std::size_t kNetEvents = 7;
 
-// A metric is shown if a listener has this part.
+// A listener feature. Its metrics are shown only if some listener uses it.
 enum class NetPart : std::uint8_t { tls, websocket, proxy };
 
 struct NetMetric {
   NetPart part{};
-  const char* name = "";  // Without its prefix.
+  const char* name = "";  // The metric's name without the prefix.
   const char* label = "";
   const char* value = "";
   const char* help = "";
@@ -33,7 +33,8 @@ struct NetMetric {
 constexpr std::size_t index(NetEvent event) {
   return static_cast<std::size_t>(event);
 }
-const std::array<NetMetric, kNetEvents>& net_metrics();  // By NetEvent.
+// Returns the metrics, indexed by NetEvent.
+const std::array<NetMetric, kNetEvents>& net_metrics();
 
 using NetCounts = std::array<std::uint64_t, kNetEvents>;
 

@@ -1,4 +1,4 @@
-// net_stats: what the threads that serve MQTT clients count, for the metrics. Plain values.
+// net_stats: the statistics of the network layer, for the metrics. Plain values; any thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -13,15 +13,15 @@ namespace tandemq {
 
 struct CertificateStats {
   std::string listener;
-  Seconds expires_in{};  // Less than 0: it has expired.
-  Seconds validity{};    // From its first to its last moment.
+  Seconds expires_in{};  // Negative if the certificate has expired.
+  Seconds validity{};    // The length of the whole validity period.
 };
 
 struct NetStats {
-  std::array<bool, 3> has{};  // By NetPart: a listener has it.
+  std::array<bool, 3> has{};  // Whether any listener uses each NetPart.
   NetCounts counts{};
   std::vector<CertificateStats> certificates{};
-  std::uint32_t threads_in_use = 0;  // Net threads that serve their connections now.
+  std::uint32_t threads_in_use = 0;  // The number of net threads that currently run their hub.
 };
 
 }  // namespace tandemq

@@ -11,8 +11,8 @@
 namespace tandemq {
 namespace {
 
-// Unless it awaits an event, a hub waits only when kEventsMax are under way. So it need not be
-// woken for fewer than these.
+// Unless it awaits a particular event, a hub pauses only when kEventsMax events are unprocessed. So
+// it need not be woken for fewer than this number.
 constexpr std::size_t kReportEvents = EventQueue::kEventsMax / 4;
 
 }  // namespace

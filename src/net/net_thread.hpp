@@ -1,6 +1,6 @@
-// NetThread: a hub with a thread and a loop of its own, and the mailboxes between it and the core.
-// While the hub shares the core thread (Hub::share_core_thread()), the core calls it directly.
-// Owned by MqttServer; the methods are for the core thread.
+// NetThread is a hub with its own thread and loop, and the mailbox through which the core and other
+// hubs reach it. While the hub shares the core thread (Hub::share_core_thread()), the core calls it
+// directly. Owned by MqttServer; core thread, unless a method says otherwise.
 #pragma once
 
 #include "base/mailbox.hpp"
@@ -17,8 +17,8 @@
 
 namespace tandemq {
 
-// The sockets and timers of a loop belong to its one thread, so they need no locks; what comes from
-// other threads comes by post(), which keeps its own.
+// Asio's concurrency hint for a loop whose sockets and timers only one thread uses, so that they
+// need no locks. Other threads use only post(), which still locks.
 inline constexpr int kOneThread = static_cast<int>(ASIO_CONCURRENCY_HINT_UNSAFE_IO);
 
 class NetThread {
@@ -27,17 +27,17 @@ class NetThread {
   ~NetThread() { stop(); }
 
   void start() { worker_.start("net"); }
-  // Waits for the thread to exit. The caller may then take down its loop.
+  // Stops the thread and waits for it to exit. The caller may then destroy its loop.
   void stop() { worker_.stop(); }
   void execute(Outputs&& outputs);
   void events_processed(std::size_t count);
   void set_limits(const ListenerLimits& limits);
 
-  [[nodiscard]] Nanoseconds cpu_time();  // Since start().
+  [[nodiscard]] Nanoseconds cpu_time();  // Returns the thread's CPU time since start().
 
-  void pass_on(ForwardBatch&& batch);  // From the thread of another hub.
+  void pass_on(ForwardBatch&& batch);  // Queues forwarded messages. Called on another hub's thread.
 
-  [[nodiscard]] Hub& hub() { return hub_; }  // For what any thread may call.
+  [[nodiscard]] Hub& hub() { return hub_; }  // Use only the hub's thread-safe methods.
   [[nodiscard]] asio::io_context& io() { return worker_.io(); }
 
  private:
@@ -48,14 +48,14 @@ class NetThread {
     std::shared_ptr<const ListenerLimits> limits{};
   };
   void put(Outputs&& outputs);
-  void drain();  // The hub's thread.
+  void drain();  // Executes the queued work, on the hub's thread.
 
   WorkerThread worker_{kOneThread};
   Hub hub_;
   Mailbox<Work> work_;
-  std::vector<Work> drained_;           // The hub's thread; kept for its capacity.
-  std::uint64_t events_processed_ = 0;  // Since the start,
-  std::uint64_t reported_ = 0;          // and of these, those that the hub was sent.
+  std::vector<Work> drained_;           // Used on the hub's thread; a member to keep its capacity.
+  std::uint64_t events_processed_ = 0;  // The number of events that the core has processed.
+  std::uint64_t reported_ = 0;          // The number of those that were reported to the hub.
 };
 
 }  // namespace tandemq

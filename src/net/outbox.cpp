@@ -8,12 +8,12 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kSpareMax = 1'024;        // Buffers.
-constexpr std::size_t kSpareBytesMax = 65'536;  // Of one buffer; a larger one is freed.
-constexpr std::size_t kCompactBytes = 65'536;   // Sent bytes are cut off from here on.
+constexpr std::size_t kSpareMax = 1'024;        // The number of buffers that a pool keeps.
+constexpr std::size_t kSpareBytesMax = 65'536;  // A larger buffer is freed, not pooled.
+constexpr std::size_t kCompactBytes = 65'536;   // A sent prefix this long may be erased.
 
 iovec view_of(const char* data, std::size_t size) {
-  return {const_cast<char*>(data), size};  // iovec serves reading too and knows no const.
+  return {const_cast<char*>(data), size};  // iovec is also used for reading, so it has no const.
 }
 
 }  // namespace
@@ -43,7 +43,7 @@ std::string& Outbox::tail(PendingPool& pool) {
 void Outbox::written() {
   pending_->unsent += pending_->bytes.size() - pending_->bytes_counted;
   pending_->bytes_counted = pending_->bytes.size();
-  if (pending_->unsent == 0) pending_.reset();  // The packet has no form in its version.
+  if (pending_->unsent == 0) pending_.reset();  // The packet does not exist in this MQTT version.
 }
 
 void Outbox::add_shared(MessageRef message) {

@@ -1,7 +1,7 @@
-// Outbox: what a connection has to send and the socket has not taken yet. Packets are encoded to
-// its end; large payloads are not copied but referred to, in their place among the bytes. An empty
-// outbox holds nothing: its buffers come from its thread's pool and go back when all is sent.
-// Touches no socket. Owned by a ClientSocket; its hub's thread.
+// Outbox holds the output of a connection that the socket has not accepted yet. Packets are encoded
+// directly into it. Large payloads are not copied, but referenced at their position among the
+// bytes. An empty outbox holds no memory: its buffers come from the hub's pool, and return there
+// when everything is sent. Does no I/O. Owned by a ClientSocket; its hub's thread.
 #pragma once
 
 #include "base/wire.hpp"
@@ -19,53 +19,56 @@ namespace tandemq {
 
 // The content of an outbox that is not empty.
 struct PendingOutput {
-  // A payload whose place is behind the first `behind` bytes.
+  // A referenced payload that follows the first `offset` bytes of `bytes`.
   struct Shared {
     std::size_t offset = 0;
     MessageRef message;
   };
   std::string bytes;
   std::vector<Shared> shared;
-  std::size_t bytes_sent = 0;     // Of `bytes`.
-  std::size_t bytes_counted = 0;  // Of `bytes`, those that `unsent` counts.
-  std::size_t shared_count = 0;   // Of `shared`, sent whole.
-  std::size_t shared_sent = 0;    // Of the payload at shared_count.
-  std::size_t unsent = 0;         // In all.
+  std::size_t bytes_sent = 0;     // The length of the sent prefix of `bytes`.
+  std::size_t bytes_counted = 0;  // The length of the prefix of `bytes` that was added to `unsent`.
+  std::size_t shared_count = 0;   // The number of completely sent payloads in `shared`.
+  std::size_t shared_sent = 0;    // The sent bytes of the payload at shared_count.
+  std::size_t unsent = 0;         // The total of unsent bytes, including payloads.
 };
 
 // Buffers to reuse, bounded in number and size. Owned by a hub.
 class PendingPool {
  public:
   std::unique_ptr<PendingOutput> take();
-  void give_back(std::unique_ptr<PendingOutput>&& pending);  // It may be freed instead.
+  // Keeps the buffer for reuse, or frees it if it is large or the pool is full.
+  void give_back(std::unique_ptr<PendingOutput>&& pending);
   [[nodiscard]] std::size_t count() const { return spare_.size(); }
 
  private:
-  std::vector<std::unique_ptr<PendingOutput>> spare_;  // Last used first, it is in the cache.
+  // A stack, because the last used buffer is still in the CPU cache.
+  std::vector<std::unique_ptr<PendingOutput>> spare_;
 };
 
 class Outbox {
  public:
-  // Where to append encoded packets; call written() afterwards.
+  // Returns the string to which encoded packets are appended. Call written() afterwards.
   std::string& tail(PendingPool& pool);
   void written();
-  void add_shared(MessageRef message);  // Its payload, behind all that was written.
+  void add_shared(MessageRef message);  // Appends a reference to the message's payload.
 
-  // Points `views` at what is to be sent next, in order. Returns how many it has filled.
+  // Points `views` at the next bytes to send, in order. Returns the number of views filled.
   std::size_t gather(std::span<iovec> views) const;
-  // What is to be sent next, as far as it lies in one piece: a packet up to its payload at least.
-  // Not while a payload is being sent.
+  // Returns the next contiguous bytes to send, which are at least a packet up to its payload. Must
+  // not be called while a referenced payload is partly sent.
   [[nodiscard]] ByteView front() const;
-  // The socket took this many bytes. Buffers go back when nothing is left.
+  // Removes `size` sent bytes, and returns the buffers to the pool when nothing is left.
   void sent(std::size_t size, PendingPool& pool);
   void clear(PendingPool& pool);
 
   [[nodiscard]] bool empty() const { return pending_ == nullptr || pending_->unsent == 0; }
   [[nodiscard]] std::size_t size() const { return pending_ == nullptr ? 0 : pending_->unsent; }
-  // Without the payloads that are only referred to: they are in memory anyway until they are
-  // acknowledged.
+  // Returns the unsent bytes without the referenced payloads, which are in memory anyway until they
+  // are acknowledged.
   [[nodiscard]] std::size_t owned_size() const;
-  [[nodiscard]] std::size_t shared_count() const;  // Payloads that are not sent completely.
+  // Returns the number of referenced payloads that are not completely sent.
+  [[nodiscard]] std::size_t shared_count() const;
 
  private:
   std::unique_ptr<PendingOutput> pending_;

@@ -14,7 +14,7 @@
 namespace tandemq {
 namespace {
 
-constexpr int kNice = 10;  // A tenth of a processor that others want, all of one that is idle.
+constexpr int kNice = 10;  // This gets a tenth of a contended processor, and all of an idle one.
 
 void prepare_password_worker() {
   name_thread("passwords");
@@ -38,7 +38,7 @@ void PasswordWorkers::check(LoginToCheck&& login) {
   const auto job = [this, shared = std::make_shared<LoginToCheck>(std::move(login))] {
     on_result_({shared->first, shared->second->run()});
   };
-  if (!pool_.run(job)) job();  // The system has no thread left, and the login needs its result.
+  if (!pool_.run(job)) job();  // No thread could be started, and the login needs its result.
 }
 
 }  // namespace tandemq

@@ -1,6 +1,6 @@
-// PasswordWorkers: threads that hash passwords and verify tokens at a low priority. They start on
-// demand, up to one for each processor. The core decides which login is next, see
-// broker/clients/logins.hpp. Owned by node; core thread.
+// PasswordWorkers are the threads that hash passwords and verify tokens, at a low priority. They
+// start on demand, up to one for each processor. The core decides which login is next (see
+// broker/clients/logins.hpp). Owned by MqttServer; core thread.
 #pragma once
 
 #include "broker/effects.hpp"
@@ -15,7 +15,7 @@ namespace tandemq {
 class PasswordWorkers {
  public:
   // Uses as many threads as hashes of the default cost fit into `memory_bytes`, at least one and at
-  // most one for each processor. `answer` is called by any thread.
+  // most one for each processor. `on_result` may be called on any thread.
   PasswordWorkers(std::uint64_t memory_bytes, std::function<void(PasswordChecked)> on_result);
 
   void check(LoginToCheck&& login);

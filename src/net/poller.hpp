@@ -1,9 +1,9 @@
-// Poller: the readiness of many sockets behind one wait of the loop. It is an epoll instance of its
-// own that Asio watches as one descriptor: a turn takes two system calls for all sockets together,
-// where an async_wait() for each takes one more a message (Asio rearms the socket every time).
-// Level-triggered: what is not taken is reported again. A socket in which there is no interest is
-// not in the set, so a peer that has hung up cannot make the loop spin.
-// Owned by a Hub; its thread.
+// Poller reports the readiness of many sockets with one wait of the loop. It is a separate epoll
+// instance that Asio watches as one descriptor. A turn takes two system calls for all sockets
+// together, whereas an async_wait() per socket costs one more per message, because Asio rearms the
+// socket every time. It is level-triggered, so unread input is reported again. A socket without any
+// interest is not in the set, so a peer that has hung up cannot make the loop spin. Owned by a Hub;
+// its thread.
 #pragma once
 
 #include "net/hub_loop.hpp"
@@ -24,15 +24,15 @@ namespace tandemq {
 struct Interest {
   bool input : 1 = false;
   bool output : 1 = false;
-  bool end : 1 = false;  // The peer has closed its side, though there may be something to read.
+  bool end : 1 = false;  // The peer has closed its side, though input may remain.
   bool operator==(const Interest&) const = default;
   [[nodiscard]] bool any() const { return input || output || end; }
 };
 
 class Poller {
  public:
-  // Called with the tag of each socket that is ready; for one that has failed all hold.
-  // `is_alone`: no other socket is ready.
+  // The callback for each ready socket. After a socket error, all flags of `ready` are set.
+  // `is_alone` says that no other socket is ready.
   using Ready = std::function<void(std::uint64_t tag, Interest ready, bool is_alone)>;
 
   // On the core thread other handlers run after each TimeSlice, so a socket may be reported that
@@ -40,21 +40,22 @@ class Poller {
   Poller(HubLoop& loop, Ready ready);
   ~Poller();
 
-  void leave_loop();  // Before the hub moves. The poller goes on by itself on the next loop.
+  // Detaches from the loop before the hub moves. The poller attaches to the next loop by itself.
+  void leave_loop();
 
-  // `now` is what the socket was last set to. Closing a socket takes it out of the set. False: the
-  // kernel has no room to watch one more (fs.epoll.max_user_watches).
+  // Changes a socket's interest from `now`, its last setting, to `wanted`. Returns false if the
+  // kernel cannot watch another socket (fs.epoll.max_user_watches). Closing a socket removes it.
   [[nodiscard]] bool set(int socket, std::uint64_t tag, Interest now, Interest wanted);
 
  private:
-  static constexpr int kReadyMax = 256;  // Sockets of one call; others wait for the next turn.
+  static constexpr int kReadyMax = 256;  // Sockets per epoll_wait(); others wait for the next turn.
 
   void wait();
   void report(std::size_t first, std::size_t count);  // Reports a range of found_, then waits.
 
   HubLoop& loop_;
   const Descriptor set_;
-  // The set, as the loop watches it. Unset from a move until the next wait.
+  // Asio's handle for the epoll descriptor. Empty from a move until the next wait.
   std::optional<asio::posix::basic_stream_descriptor<asio::io_context::executor_type>> watch_;
   Ready ready_;
   std::array<epoll_event, kReadyMax> found_{};

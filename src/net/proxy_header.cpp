@@ -32,10 +32,10 @@ std::optional<std::uint16_t> port_of(std::string_view word) {
   return padded ? std::nullopt : parse_number<std::uint16_t>(word);
 }
 
-// Without its end.
+// Parses a version 1 line without its CR LF.
 Parsed parse_line(std::string_view line, ProxyHeader header) {
   line.remove_prefix(kTextStart.size());
-  if (line == "UNKNOWN" || line.starts_with("UNKNOWN ")) return header;  // The rest means nothing.
+  if (line == "UNKNOWN" || line.starts_with("UNKNOWN ")) return header;  // The rest is ignored.
   const auto words = std::count(line.begin(), line.end(), ' ');
   const std::string_view family = take_until(line, ' ');
   const auto source = parse_ip_address(take_until(line, ' '));
@@ -73,11 +73,11 @@ Field read_field(Reader& reader) {
   return {type, reader.u16_bytes()};
 }
 
-// PP2_TYPE_SSL. The name of a certificate that was not verified means nothing.
+// Parses PP2_TYPE_SSL, and ignores the name in an unverified certificate. False means malformed.
 bool parse_tls(ByteView value, ProxyHeader& header) {
   constexpr std::uint8_t kOverTls = 0x01;
   constexpr std::uint8_t kCertificatePresented =
-      0x06;  // On this connection, or when the session began.
+      0x06;  // On this connection, or in the resumed session.
   constexpr std::uint8_t kCommonName = 0x22;
   Reader reader(value);
   const std::uint8_t client = reader.u8();

@@ -14,7 +14,7 @@ bool PublishGate::pass(std::size_t packet_bytes) {
   closed_ = closed_ || !messages_.has_any() || !bytes_.has_any();
   if (closed_) return false;
   messages_.take(1);
-  bytes_.take(packet_bytes);  // A packet may be larger than what comes in a second.
+  bytes_.take(packet_bytes);  // A packet may be larger than a second's budget.
   return true;
 }
 

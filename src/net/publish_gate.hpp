@@ -1,7 +1,7 @@
-// PublishGate: lets the PUBLISH packets of one connection pass as fast as limits.message_rate and
-// limits.byte_rate allow. It loses nothing: what does not pass waits in front of it, and all else
-// behind that, for packets keep their order. Pure: time comes in as a value.
-// Owned by a ClientSocket; its hub's thread.
+// PublishGate limits the PUBLISH packets of one connection to limits.message_rate and
+// limits.byte_rate. It drops nothing: a packet that may not pass waits, and so do all later
+// packets, to keep their order. Pure: the caller supplies the time. Owned by a ClientSocket; its
+// hub's thread.
 #pragma once
 
 #include "base/rate_budget.hpp"
@@ -20,13 +20,16 @@ class PublishGate {
     return limits.message_rate > 0 || limits.byte_rate > 0;
   }
 
+  // Refills the budgets up to `now`, and opens the gate.
   void open(Instant now);
-  // False: this one has to wait, and so has whatever follows it.
+  // Charges a packet to the budgets. Returns false, and closes the gate, if the packet must wait.
   bool pass(std::size_t packet_bytes);
-  // Something waits since open(), until this moment.
+  // Returns whether a packet has been held back since open().
   [[nodiscard]] bool is_closed() const { return closed_; }
+  // Returns the time at which the next packet may pass.
   [[nodiscard]] Instant opens_at() const;
-  [[nodiscard]] bool lacks_bytes() const { return !bytes_.has_any(); }  // Else messages.
+  // Returns whether the byte rate, as opposed to only the message rate, is exhausted.
+  [[nodiscard]] bool lacks_bytes() const { return !bytes_.has_any(); }
 
  private:
   RateBudget messages_;

@@ -8,7 +8,7 @@ namespace {
 
 constexpr Milliseconds kPauseMin = 100ms;
 constexpr Milliseconds kRetryInterval =
-    100ms;  // At one that cannot be read from for another reason.
+    100ms;  // The wait before retrying a client that cannot be read for another reason.
 
 }  // namespace
 
@@ -38,7 +38,7 @@ void PublishThrottle::set(ConnectionId id, Instant until, Instant now) {
 
 void PublishThrottle::set_timer(Instant now) {
   const Instant next = pauses_.next();
-  if (next >= timer_at_) return;  // It is set already, or there is no pause.
+  if (next >= timer_at_) return;  // The timer is already set, or there is no pause.
   timer_at_ = next;
   loop_.after(next - now, [this, next] {
     if (timer_at_ == next) end_pauses();  // Otherwise an earlier timer has replaced this one.

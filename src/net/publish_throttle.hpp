@@ -1,7 +1,6 @@
-// PublishThrottle: the pauses of publishers that are faster than limits.message_rate and
-// limits.byte_rate. During its pause a client is not read from, and what it sends waits in the
-// kernel and with the client. It loses nothing.
-// Owned by a Hub; its thread.
+// PublishThrottle times the pauses of publishers that exceed limits.message_rate or
+// limits.byte_rate. A paused client is not read, so its data waits in the kernel and in the client,
+// and nothing is lost. Owned by a Hub; its thread.
 #pragma once
 
 #include "base/ids.hpp"
@@ -19,12 +18,12 @@ class PublishThrottle {
   // yet for another reason, and is then called again.
   PublishThrottle(HubLoop& loop, std::function<bool(ConnectionId)> resume);
 
-  // Until its PublishGate opens, but 100 ms at least: less would be work without effect. Returns
-  // the length of the pause.
+  // Pauses a client until its PublishGate opens, but for at least 100 ms, because shorter pauses
+  // only cost work. Returns the length of the pause.
   Milliseconds pause(ConnectionId id, Instant opens_at);
-  void end_pause(ConnectionId id);  // Soon: its limits have changed.
+  void end_pause(ConnectionId id);  // Ends a pause early, after the limits have changed.
 
-  static Instant now();  // As a PublishGate counts it.
+  static Instant now();  // Returns the time on the clock that PublishGate uses.
 
  private:
   void set(ConnectionId id, Instant until, Instant now);
@@ -32,7 +31,7 @@ class PublishThrottle {
   void end_pauses();
 
   const std::function<bool(ConnectionId)> resume_;
-  Timers<ConnectionId> pauses_;  // When they end.
+  Timers<ConnectionId> pauses_;  // The end of each pause.
   Instant timer_at_ = Instant::never();
   HubLoop& loop_;
 };

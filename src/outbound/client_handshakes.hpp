@@ -12,14 +12,15 @@
 
 namespace tandemq {
 
-// `login` is "USER:PASSWORD", or empty for none.
+// Returns a CONNECT request for a tunnel to `server`. `login` is "USER:PASSWORD", or empty.
 std::string proxy_request(const HostPort& server, std::string_view login);
-// `head` is the response as far as it could be read.
+// Checks that the proxy has opened the tunnel. `head` is the response as far as it could be read.
 Result<void> check_proxy_response(std::string_view head, bool sent_login);
 
-// `key` is the Sec-WebSocket-Key, in Base64.
+// Returns an upgrade request for the subprotocol mqtt. `key` is the Sec-WebSocket-Key, in Base64.
 std::string websocket_request(const HostPort& server, bool tls, const std::string& path,
                               const std::string& key);
+// Checks that the server has accepted the upgrade request with this key.
 Result<void> check_websocket_response(std::string_view head, std::string_view key);
 
 }  // namespace tandemq

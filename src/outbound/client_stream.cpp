@@ -131,7 +131,7 @@ bool ClientStream::is_silent() {
 
 void ClientStream::close() {
   if (websocket && socket.is_open()) websocket->close();
-  asio::error_code ignored;  // Closing is all that can be done.
+  asio::error_code ignored;  // Nothing can be done about an error here.
   socket.close(ignored);
 }
 

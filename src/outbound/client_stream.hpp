@@ -1,6 +1,6 @@
-// ClientStream: a connection that this node has opened: TCP, perhaps TLS on it, perhaps WebSocket
-// on that. ClientWebSocket: that top layer, as a stream of bytes for asio.
-// Made by a Dialer; one io_context, one thread.
+// ClientStream is a connection that this process has opened: TCP, optionally with TLS, and
+// optionally with WebSocket on top. ClientWebSocket is that top layer, as a byte stream for Asio.
+// Created by a Dialer, and used on the one thread of its io_context.
 #pragma once
 
 #include "base/time.hpp"
@@ -60,7 +60,7 @@ class ClientWebSocket {
   Done on_written_;                  // The handler of `waiting_`; null: no bytes wait.
 };
 
-// What is still under way on a stream keeps it, so that it may be given up at any time.
+// Pending operations keep the stream alive, so its owner may drop it at any time.
 struct ClientStream : std::enable_shared_from_this<ClientStream> {
   explicit ClientStream(asio::io_context& io) : socket(io) {}
 
@@ -75,14 +75,14 @@ struct ClientStream : std::enable_shared_from_this<ClientStream> {
     if (tls) return use(*tls);
     use(socket);
   }
-  void close();  // What is under way on it ends with an error.
-  // Whether the peer has acknowledged data in the last seconds while more is on its way. On a slow
-  // line that is the only sign of progress during a large write.
+  void close();  // Closes the socket. Pending operations end with an error.
+  // Returns whether the peer has acknowledged data in the last two seconds while more is in flight.
+  // On a slow link that is the only sign of progress during a large write.
   [[nodiscard]] bool is_sending();
-  // Whether the peer's TCP has left our data or keepalive probes unacknowledged for some seconds.
+  // Returns whether the peer has left our data or keepalive probes unacknowledged for some seconds.
   [[nodiscard]] bool is_silent();
 
-  asio::ip::tcp::socket socket;  // To the proxy, if there is one.
+  asio::ip::tcp::socket socket;  // The socket to the server, or to the proxy if there is one.
   std::optional<asio::ssl::stream<asio::ip::tcp::socket&>> tls;
   std::optional<ClientWebSocket> websocket;
 };

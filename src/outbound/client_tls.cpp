@@ -49,7 +49,7 @@ Result<std::shared_ptr<asio::ssl::context>> make_client_context(const ClientTlsF
 void expect_server_name(SSL* connection, const std::string& host) {
   X509_VERIFY_PARAM* const wanted = SSL_get0_param(connection);
   if (X509_VERIFY_PARAM_set1_ip_asc(wanted, host.c_str()) == 1) return;
-  SSL_set_tlsext_host_name(connection, host.c_str());  // Not for addresses.
+  SSL_set_tlsext_host_name(connection, host.c_str());  // SNI is not allowed for IP addresses.
   X509_VERIFY_PARAM_set_hostflags(wanted, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
   ENSURE(X509_VERIFY_PARAM_set1_host(wanted, host.c_str(), host.size()) == 1,
          "a certificate is compared with a name");

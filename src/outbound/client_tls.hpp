@@ -1,7 +1,6 @@
-// client_tls: TLS of connections to etcd, to auth.http_url and to MQTT brokers: which authority
-// must have signed the certificate of the server, and our own certificate if the server asks for
-// one; and what went wrong, in words for an operator.
-// Plain functions; any thread.
+// client_tls: sets up TLS for connections to etcd, auth.http_url and MQTT brokers, with the trusted
+// CAs and an optional client certificate. It also explains failures to the operator. Plain
+// functions; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -17,21 +16,21 @@
 namespace tandemq {
 
 struct ClientTlsFiles {
-  std::string keys;  // How the operator knows them: "witness.etcd_", before ca, cert and key.
-  std::string ca;    // PEM; empty: the authorities that this machine trusts.
-  std::string cert;  // PEM, both or none.
+  std::string keys;  // The prefix of the settings ca, cert and key, such as "witness.etcd_".
+  std::string ca;    // The path of a PEM file, or empty for the CAs that this machine trusts.
+  std::string cert;  // The path of a PEM file. Set both `cert` and `key`, or neither.
   std::string key;
   ServiceUser user{};  // The user that must be able to read the files.
 };
 
-// The error names the key of the configuration and its file.
+// Returns a context that verifies the server. The error names the setting and its file.
 Result<std::shared_ptr<asio::ssl::context>> make_client_context(const ClientTlsFiles& files);
-// The handshake fails if the certificate of the server is for other names. `host`: a name or an
-// address.
+// Makes the handshake fail unless the server's certificate is valid for `host`, which is a name or
+// an IP address. Also sends a name as SNI.
 void expect_server_name(SSL* connection, const std::string& host);
-// Why the handshake of TLS failed.
+// Returns the reason for a failed handshake, as a clause.
 std::string client_tls_failure(SSL* connection, const asio::error_code& error);
-// What it has agreed on, and for how long the certificate of the server is valid.
+// Returns the negotiated TLS version and the days until the server's certificate expires, as text.
 std::string describe_client_tls(const SSL* connection);
 
 }  // namespace tandemq

@@ -24,8 +24,8 @@ namespace {
 constexpr Seconds kProbeInterval = 10s;
 constexpr std::size_t kResponseHeadMax = 16'384;  // Bytes.
 
-// If the server's address has moved to another machine, that one answers with a reset. A client
-// that only waits for something would not notice it.
+// If the server's address has moved to another machine, that machine responds to a probe with a
+// reset. Without probes, a client that only waits for input would never notice.
 void enable_keepalive(asio::ip::tcp::socket& socket) {
   const int on = 1;
   ::setsockopt(socket.native_handle(), SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
@@ -61,7 +61,7 @@ void Dialer::cancel() {
   stream_->close();
 }
 
-// Calls `then` with what came of a step, unless the dialer was cancelled.
+// Returns a handler that calls `then` with a step's results, unless the dialer was cancelled.
 template <class Then>
 auto Dialer::step(Then then) {
   return [self = shared_from_this(), then](const asio::error_code& error, auto&&... results) {
@@ -69,7 +69,7 @@ auto Dialer::step(Then then) {
   };
 }
 
-// An address needs no resolver, which a server of names that is silent may keep busy.
+// An IP address bypasses the resolver, which an unresponsive DNS server may keep busy.
 void Dialer::resolve() {
   asio::error_code error;
   const asio::ip::address address = asio::ip::make_address(first_hop_.host, error);
@@ -96,7 +96,7 @@ void Dialer::connect(const std::vector<tcp::endpoint>& endpoints) {
                       step([](Dialer& self, const asio::error_code& error, const auto&) {
                         if (error) return self.fail("it cannot be reached: " + error.message());
                         tcp::socket& socket = self.stream_->socket;
-                        asio::error_code gone;  // Reading finds it.
+                        asio::error_code gone;  // A later read detects a closed connection.
                         const tcp::endpoint end = socket.remote_endpoint(gone);
                         self.report_step(fmt::format(
                             "{} port {} answers", end.address().to_string(), self.first_hop_.port));
@@ -153,7 +153,7 @@ void Dialer::request(std::string text, std::function<void(Dialer&)> then) {
   response_.clear();
   on_response_ = std::move(then);
   stream_->below_websocket([this](auto& stream) {
-    // After an error reading fails, too.
+    // A write error is ignored, because the read then fails too.
     asio::async_write(
         stream, asio::buffer(request_),
         step([](Dialer& self, const asio::error_code&, std::size_t) { self.read_response(); }));

@@ -1,6 +1,12 @@
-// Dialer: opens a connection to a server: its name, TCP, and if asked for a tunnel through an HTTP
-// proxy, TLS and WebSocket. The first address of a name that answers is taken.
-// One io_context, one thread.
+// The outbound directory has the client's side of the connections that this software opens: to
+// other brokers, to etcd and to the login service. Bridges, the sink and the tools share it, so
+// proxies, TLS and WebSocket behave and report errors in the same way everywhere. All I/O is
+// asynchronous, so a slow server cannot block a thread, and the parsers are pure so that they can
+// be fuzzed.
+//
+// Dialer opens a connection to a server in steps: name resolution, TCP, and then optionally a
+// tunnel through an HTTP proxy, TLS and WebSocket. It uses the first address that accepts the
+// connection. Pending operations keep it alive. It is used on the one thread of its io_context.
 #pragma once
 
 #include "base/result.hpp"
@@ -39,15 +45,16 @@ inline constexpr std::string_view kDialWebSocket = "WebSocket";
 
 class Dialer : public std::enable_shared_from_this<Dialer> {
  public:
-  // The error is a clause that says which step failed.
+  // The callback with the connected stream. An error is a clause that says which step failed.
   using Done = std::function<void(Result<std::shared_ptr<ClientStream>>)>;
-  // A step has succeeded; what was found, as a clause.
+  // The callback after each successful step. `found` is a clause that describes the outcome.
   using Passed = std::function<void(std::string_view step, const std::string& found)>;
 
-  // `done` is called once, not within dial(). No deadline: the caller cancels.
+  // Starts to connect, and calls `done` once, never within dial(). There is no timeout, so the
+  // caller must cancel.
   static std::shared_ptr<Dialer> dial(asio::io_context& io, ServerAddress address, Done done,
                                       Passed passed = nullptr);
-  void cancel();  // `done` is not called any more.
+  void cancel();  // Aborts the attempt without calling `done`.
   // Returns the step that is under way, or has failed.
   [[nodiscard]] std::string_view current_step() const { return step_; }
 
@@ -58,7 +65,8 @@ class Dialer : public std::enable_shared_from_this<Dialer> {
   void tunnel();
   void secure();
   void upgrade();
-  // Sends an HTTP request, and calls `then` when `response_` has as much of a head as it will get.
+  // Sends an HTTP request, and calls `then` when the head in `response_` is complete or cannot
+  // grow.
   void request(std::string text, std::function<void(Dialer&)> then);
   void read_response();
   void report_step(const std::string& found);
@@ -72,7 +80,7 @@ class Dialer : public std::enable_shared_from_this<Dialer> {
   const HostPort first_hop_;  // The proxy, or else the server.
   asio::ip::tcp::resolver resolver_;
   std::shared_ptr<ClientStream> stream_;
-  Done done_;  // Null: it is over.
+  Done done_;  // Null once the dial has ended or was cancelled.
   const Passed passed_;
   std::string_view step_ = kDialName;
   std::string request_;

@@ -21,7 +21,7 @@ constexpr std::size_t kReadBytes = 8'192;
 
 }  // namespace
 
-// One request after the other. Each has a number; what comes of an older one is not for us.
+// Requests run one at a time. Each has a number, so that late results of an older one are ignored.
 struct HttpClient::Impl : std::enable_shared_from_this<Impl> {
   Impl(asio::io_context& context, EtcdUrl to, std::shared_ptr<asio::ssl::context> with)
       : io(context), url(std::move(to)), tls_context(std::move(with)), timer(io) {}
@@ -36,7 +36,7 @@ struct HttpClient::Impl : std::enable_shared_from_this<Impl> {
   void finish(tl::expected<HttpResponse, Failure> result);
   void close();
 
-  // Calls `then` with what came of a step, if that is still for us.
+  // Returns a handler that calls `then` with a step's results, if the request is still current.
   template <class Then>
   auto step(Then then) {
     return [self = shared_from_this(), begun = number, on = connection, then](
@@ -48,11 +48,11 @@ struct HttpClient::Impl : std::enable_shared_from_this<Impl> {
   asio::io_context& io;
   const EtcdUrl url;
   const std::shared_ptr<asio::ssl::context> tls_context;
-  asio::steady_timer timer;                  // Of the whole request.
-  std::shared_ptr<Dialer> dialer;            // Null: none is under way.
-  std::shared_ptr<ClientStream> connection;  // Null: there is none.
+  asio::steady_timer timer;                  // The deadline of the whole request.
+  std::shared_ptr<Dialer> dialer;            // Null unless a dial is in progress.
+  std::shared_ptr<ClientStream> connection;  // Null while not connected.
   std::uint64_t number = 0;
-  bool reused = false;  // The connection has served an older request.
+  bool reused = false;  // Whether the connection has served an earlier request.
   std::string outgoing;
   std::string incoming;
   std::array<char, kReadBytes> buffer{};
@@ -70,7 +70,7 @@ void HttpClient::Impl::post(const HttpRequest& request, const std::string& token
   timer.expires_at(deadline);
   timer.async_wait(step([](Impl& self, const asio::error_code& error) {
     if (error) return;
-    self.reused = false;  // A silent server has not hung up.
+    self.reused = false;  // A timeout does not mean that the connection was stale.
     self.fail("no answer in time");
   }));
   if (reused) return send();

@@ -1,7 +1,6 @@
-// HttpClient: one address of etcd and the connection to it, TCP or TLS, which is kept for the
-// next request. It sends a request, reads the answer and keeps the deadline, whatever the server or
-// the resolver of names does meanwhile; it decides nothing and repeats nothing. Owned by
-// EtcdWitness; one io_context, one thread.
+// HttpClient sends POST requests to one server over TCP or TLS, and reuses the connection for the
+// next request. It enforces the deadline whatever the server or the resolver does, and never
+// retries. Owned by EtcdWitness or HttpLogins, and used on the one thread of its io_context.
 #pragma once
 
 #include "base/result.hpp"
@@ -22,17 +21,19 @@ class HttpClient {
  public:
   struct Failure {
     std::string reason;
-    bool stale_connection = false;  // The connection was an old one that the server had given up.
+    // Whether a reused connection failed before any response, so that a retry makes sense.
+    bool stale_connection = false;
   };
   using Done = std::function<void(tl::expected<HttpResponse, Failure>)>;
 
   // `tls` is null for http.
   HttpClient(asio::io_context& io, EtcdUrl url, std::shared_ptr<asio::ssl::context> tls);
-  ~HttpClient();  // Closes, without a call of `done`.
+  ~HttpClient();  // Closes the connection without calling `done`.
   HttpClient(HttpClient&&) noexcept;
   HttpClient& operator=(HttpClient&&) = delete;
 
-  // One at a time. `done` is called once, not within post().
+  // Sends a request, and calls `done` once, never within post(). Only one request may be pending.
+  // `token` is the value of the Authorization header, or empty.
   void post(const HttpRequest& request, const std::string& token,
             std::chrono::steady_clock::time_point deadline, Done done);
   [[nodiscard]] const EtcdUrl& url() const;

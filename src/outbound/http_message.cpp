@@ -26,7 +26,7 @@ bool is_http_token(std::string_view text) {
   return !text.empty() && is_alphanumeric_or("!#$%&'*+-.^_`|~", text);
 }
 
-// "HTTP/1.1 200 OK"; the words at the end may be missing.
+// Returns the status of a line such as "HTTP/1.1 200 OK". The reason phrase is optional.
 std::optional<int> status_of(std::string_view line) {
   constexpr std::string_view kBegin = "HTTP/1.";
   constexpr std::size_t kDigits = 3;
@@ -72,7 +72,7 @@ Result<Head> parse_head(std::string_view text) {
     if (auto parsed = parse_field(text.substr(0, end), head); !parsed)
       return tl::unexpected(parsed.error());
   }
-  // Two sizes are what smugglers send.
+  // Two ways to delimit the body allow request smuggling.
   if (head.chunked && head.body_size) return failure("both a Content-Length and chunks");
   return head;
 }
@@ -102,7 +102,7 @@ Parsed parse_chunks(const Head& head, std::string_view rest, bool ended) {
     body += rest.substr(0, *size);
     rest.remove_prefix(*size + kLineEnd.size());
   }
-  // The line of the last chunk, fields that are of no interest, and an empty line.
+  // Skip the line of the last chunk, any trailer fields, and the empty line.
   const std::size_t end = rest.find(kHeadEnd);
   if (end == std::string_view::npos) return more_unless(ended);
   return response_of(head, std::move(body), rest.size() > end + kHeadEnd.size());

@@ -1,8 +1,7 @@
-// http_message: a POST of HTTP/1.1, and its answer from the bytes that have come so far. Of RFC
-// 9112 it knows what such answers use: a body by Content-Length, in chunks, or up to the end of the
-// connection. The bytes are not trusted, and the reader bounds them by kHttpResponseMax.
-// Also splits the head of a request, for the servers, and that of a response to a handshake.
-// Pure values; any thread.
+// http_message: formats an HTTP/1.1 POST request and parses its response. It supports the three
+// ways in which RFC 9112 delimits a body: Content-Length, chunks and the end of the connection. The
+// input is untrusted, and the reader limits it to kHttpResponseMax. It also splits the heads of
+// requests, for our servers, and of responses to handshakes. Pure functions; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -17,24 +16,25 @@
 
 namespace tandemq {
 
-inline constexpr std::size_t kHttpResponseMax = 65'536;  // Bytes, all in all.
+inline constexpr std::size_t kHttpResponseMax = 65'536;  // Bytes, including the head.
 
 struct HttpRequest {
   std::string path;
   std::string body;
 };
 
-// The whole of it as HTTP; without a token there is no header for it.
+// Returns the complete request. An empty `token` omits the Authorization header.
 std::string http_text(const HttpRequest& request, const std::string& host,
                       const std::string& token);
 
 struct HttpResponse {
   int status = 0;
   std::string body;
-  bool stays_open = false;  // The connection is good for the next request.
+  bool stays_open = false;  // Whether the connection can be reused.
 };
 
-// Nothing: more is to come. `ended`: the server has closed, there is no more.
+// Parses the bytes received so far. Returns nothing if more are needed, and an error if they are
+// invalid. `ended` says that the server has closed the connection.
 Result<std::optional<HttpResponse>> parse_http_response(std::string_view bytes, bool ended);
 
 using HttpFields = std::vector<std::pair<std::string_view, std::string_view>>;
@@ -55,7 +55,8 @@ struct HttpResponseHead {
 // Splits a request line and its header fields. Returns nothing if they are malformed, or if the
 // empty line is missing. The caller bounds the size of `text`.
 std::optional<HttpRequestHead> split_request_head(std::string_view text);
-std::optional<HttpResponseHead> split_response_head(std::string_view text);  // The same.
+// Does the same for a status line and its header fields.
+std::optional<HttpResponseHead> split_response_head(std::string_view text);
 // Returns whether a head may contain all these bytes.
 bool is_http_text(std::string_view bytes);
 

@@ -14,8 +14,8 @@ mqtt::PacketType packet_type_of(ByteView packet) {
   return static_cast<mqtt::PacketType>(Reader(packet).u8() >> 4U);
 }
 
-// A PUBACK or PUBREC with an error that MQTT 5 does not allow there, such as Mosquitto's "Packet
-// too large". Its meaning is clear, and a new connection would only get the same answer.
+// Parses a PUBACK or PUBREC with an error that MQTT 5 does not allow there, such as Mosquitto's
+// "Packet too large". Its meaning is clear, and a new connection would only get the same response.
 std::optional<mqtt::Ack> improper_refusal(ByteView packet, const mqtt::Frame& frame) {
   const mqtt::PacketType type = packet_type_of(packet);
   if (mqtt::has_padded_length(packet, frame.header_size) ||

@@ -12,11 +12,12 @@ constexpr std::uint64_t kControlSizeMax = 125;
 
 constexpr std::uint16_t kInvalidText = 1'007;
 constexpr std::uint16_t kReservedCodes[] = {1'004, 1'005, 1'006};
-constexpr std::uint16_t kAssignedCodesEnd = 1'015;  // What is assigned ends before.
-constexpr std::uint16_t kFreeCodesBegin = 3'000;    // For libraries and applications,
-constexpr std::uint16_t kFreeCodesEnd = 5'000;      // up to here.
+constexpr std::uint16_t kAssignedCodesEnd = 1'015;  // The first code after the assigned ones.
+// The start of the range for libraries and applications.
+constexpr std::uint16_t kFreeCodesBegin = 3'000;
+constexpr std::uint16_t kFreeCodesEnd = 5'000;  // The end of that range, exclusive.
 
-// The size of the header that begins with these bytes; the second one says it.
+// Returns the size of the header that begins with these bytes, which its second byte determines.
 std::size_t header_size(ByteView begun) {
   if (begun.size() < 2) return 2;
   const unsigned length = begun[1] & 0x7F;
@@ -91,7 +92,8 @@ void WebSocketInput::begin(Frame& frame, Parsed& parsed) {
   in_message_ = !frame.final;
 }
 
-// Unmasks to the front of `bytes`, behind what was taken before: nothing unread stands there.
+// Unmasks payload into the consumed front of `bytes`, after the payload that is already there.
+// Returns the number of bytes read.
 std::size_t WebSocketInput::read_payload(Frame& frame, std::span<char> bytes, std::size_t at,
                                          Parsed& parsed) {
   const std::size_t count = std::min<std::uint64_t>(bytes.size() - at, frame.size - frame.offset);

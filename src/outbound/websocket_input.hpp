@@ -1,8 +1,7 @@
-// WebSocketInput: frames of the peer in, the bytes in their binary messages out, in place and as
-// they come: nothing is put together, for packets of MQTT need not begin or end with a frame
-// [MQTT-6.0.0-2]. Between two frames it holds no memory (RFC 6455 sections 5 and 7). Touches no
-// socket.
-// Owned by a WebSocketStream or a ClientWebSocket, and used on its thread.
+// WebSocketInput extracts the payload of binary messages from the peer's frames (RFC 6455 sections
+// 5 and 7). It works in place and reassembles nothing, because MQTT packets need not be aligned
+// with frames [MQTT-6.0.0-2]. Between two frames it holds no memory. Does no I/O. Owned by a
+// WebSocketStream or a ClientWebSocket, and used on its thread.
 #pragma once
 
 #include "base/wire.hpp"
@@ -25,13 +24,13 @@ inline constexpr std::uint8_t kWebSocketClose = 0x8;
 inline constexpr std::uint8_t kWebSocketPing = 0x9;
 inline constexpr std::uint8_t kWebSocketPong = 0xA;
 
-// Codes of RFC 6455 section 7.4.1.
+// Close codes of RFC 6455 section 7.4.1.
 inline constexpr std::uint16_t kWebSocketNormal = 1'000;
 inline constexpr std::uint16_t kWebSocketProtocolError = 1'002;
 inline constexpr std::uint16_t kWebSocketUnsupportedData = 1'003;
 inline constexpr std::uint16_t kWebSocketTooBig = 1'009;
 
-// Four times the largest packet there is; no client has a reason to send such a frame.
+// Four times the largest MQTT packet. No client has a reason to send a larger frame.
 inline constexpr std::uint64_t kWebSocketFrameMax = 1'073'741'824;
 
 class WebSocketInput {
@@ -42,27 +41,28 @@ class WebSocketInput {
   explicit WebSocketInput(From from) : from_(from) {}
 
   struct Parsed {
-    std::size_t size = 0;             // Bytes of MQTT, now at the front of what was given.
-    std::optional<std::string> ping;  // The last one is the only one that wants an answer.
-    std::uint16_t close = 0;          // Not 0: the connection ends with this code,
-    std::string reason;               // for this reason; nothing behind it was read.
-    bool invalid = false;             // The end is due to an invalid frame, not to a close frame.
+    std::size_t size = 0;             // The number of MQTT bytes, now at the start of the input.
+    std::optional<std::string> ping;  // The payload of the last ping; only that one needs a pong.
+    std::uint16_t close = 0;          // The close code if the connection ends, or 0.
+    std::string reason;               // The reason for the close. Later input was not read.
+    bool invalid = false;  // Whether an invalid frame, not a close frame, caused the end.
   };
 
-  // After an end it takes no more.
+  // Parses frames, and moves their unmasked payload to the start of `bytes`. After a close frame or
+  // an invalid frame, it ignores all input.
   Parsed parse(std::span<char> bytes);
 
   [[nodiscard]] bool in_frame() const { return frame_ != nullptr; }
 
  private:
   struct Frame {
-    std::string header;  // As far as it has come; what follows is known once it is whole.
+    std::string header;  // The header so far. The fields below are set once it is complete.
     bool begun = false;
-    bool final = false;  // The last one of its message.
+    bool final = false;  // Whether this is the last frame of its message.
     std::uint8_t opcode = 0;
     std::string mask;
-    std::uint64_t size = 0;    // Of the payload,
-    std::uint64_t offset = 0;  // of which so much has come.
+    std::uint64_t size = 0;    // The size of the payload.
+    std::uint64_t offset = 0;  // The payload bytes received so far.
     std::string control;       // The payload of a ping or a close.
   };
 
@@ -73,7 +73,7 @@ class WebSocketInput {
   void parse_close(ByteView body, Parsed& parsed);
 
   std::unique_ptr<Frame> frame_;  // Null between frames.
-  bool in_message_ = false;       // Of which the last frame has not come.
+  bool in_message_ = false;       // Whether a fragmented message awaits its last frame.
   bool ended_ = false;
   From from_ = From::client;
 };

@@ -1,4 +1,4 @@
-// websocket_wire: the bytes of RFC 6455 that both a client and a server compute.
+// websocket_wire: builds the handshake keys and frame headers of RFC 6455, for clients and servers.
 // Pure functions; any thread.
 #pragma once
 

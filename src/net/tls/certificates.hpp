@@ -1,5 +1,5 @@
-// Certificates: what the listeners with TLS and admin.http show, and the keys of the tickets they
-// give. Read at the start and again on reload, all of them or none. They outlive the Node. Owned by
+// Certificates holds the TLS contexts of the listeners and of admin.http, and their session ticket
+// keys. It loads them at startup and on each reload, all or none. It outlives the Node. Owned by
 // main; core thread.
 #pragma once
 
@@ -19,15 +19,15 @@ struct Config;
 
 class Certificates {
  public:
-  // The error names the listener, and nothing has changed. The keys of the tickets stay what they
-  // were at first.
+  // Loads all contexts. After an error, which names the listener, the old contexts remain. The
+  // ticket keys never change once they are set.
   Result<void> load(const Config& config, const FileContents& contents = {});
 
-  // One a listener of the configuration, null for plain TCP; then that of admin.http.
+  // Returns a context for each listener, null without TLS, and then one if admin.http uses TLS.
   [[nodiscard]] const std::vector<std::shared_ptr<const TlsContext>>& contexts() const {
     return contexts_;
   }
-  // Of admin.http; null: it has no TLS.
+  // Returns the context of admin.http, or null if it does not use TLS.
   [[nodiscard]] std::shared_ptr<SSL_CTX> admin() const;
   [[nodiscard]] bool any() const { return keys_ != nullptr; }
   [[nodiscard]] std::vector<std::string> warnings() const;
@@ -35,11 +35,11 @@ class Certificates {
   [[nodiscard]] std::vector<CertificateStats> stats(Instant now) const;
 
  private:
-  // "mqtts://0.0.0.0:8883"; one a listener, and one more if admin.http has TLS.
+  // The URL of each context, such as "mqtts://0.0.0.0:8883".
   std::vector<std::string> addresses_;
   std::vector<std::shared_ptr<const TlsContext>> contexts_;
   std::shared_ptr<const TicketKeys> keys_;
-  bool has_admin_ = false;  // The last context is that of admin.http.
+  bool has_admin_ = false;  // Whether the last context belongs to admin.http.
 };
 
 }  // namespace tandemq

@@ -1,8 +1,8 @@
-// TicketKeys: the keys of the tickets with which a client resumes its session of TLS. They follow
-// from a secret and from the time alone, by HKDF-SHA-256 (RFC 5869): two nodes with one secret have
-// the same keys without a word between them, so a client resumes at either. A key serves for one
-// period; the one before and, as clocks differ, the one after are accepted too.
-// What follows from the time is worked out once a period. Any thread.
+// TicketKeys provides the keys of TLS session tickets. They are derived only from a secret and the
+// time, with HKDF-SHA-256 (RFC 5869). Two nodes with the same secret therefore have the same keys
+// without communicating, and a client can resume its session on either. A key is current for one
+// period. The previous key is accepted too, and so is the next one, because clocks differ. Keys are
+// computed once per period. Shared by the TlsContexts; any thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -30,15 +30,16 @@ class TicketKeys {
   static constexpr Seconds kPeriod = 6h;
 
   explicit TicketKeys(std::string_view secret);
-  static std::shared_ptr<const TicketKeys> random();  // Of this process alone.
+  static std::shared_ptr<const TicketKeys> random();  // Returns keys that only this process knows.
 
+  // Returns the key for new tickets. `now_s` is Unix time in seconds.
   [[nodiscard]] TicketKey current(std::int64_t now_s) const;
-  // The key of this name, if it is accepted now.
+  // Returns the key with this name, or nothing if it is not accepted now.
   [[nodiscard]] std::optional<TicketKey> find(std::span<const std::uint8_t, 16> name,
                                               std::int64_t now_s) const;
 
  private:
-  // What is accepted in a period: its own key first.
+  // The keys that are accepted in a period, with the period's own key first.
   struct Accepted {
     std::int64_t period = 0;
     std::array<TicketKey, 3> keys;
@@ -47,8 +48,8 @@ class TicketKeys {
   [[nodiscard]] TicketKey key_of(std::int64_t period) const;
 
   std::string extracted_;                             // The PRK of HKDF.
-  mutable std::mutex mutex_;                          // For what follows.
-  mutable std::shared_ptr<const Accepted> accepted_;  // Of the period that was asked for last.
+  mutable std::mutex mutex_;                          // Guards accepted_.
+  mutable std::shared_ptr<const Accepted> accepted_;  // The keys of the last requested period.
 };
 
 }  // namespace tandemq

@@ -22,10 +22,10 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kTicketNameSize = 16;
-// A ticket says nothing about the listener it comes from: check_ticket() asks what this one asks.
+// Tickets are valid on every listener, so check_ticket() applies each listener's own rules.
 constexpr std::string_view kSessionIdContext = "tandemq";
 constexpr std::string_view kMqttProtocol = "\x04mqtt";
-constexpr std::string_view kHttpProtocol = "\x08http/1.1";  // WebSocket begins with it.
+constexpr std::string_view kHttpProtocol = "\x08http/1.1";  // A WebSocket begins as HTTP.
 
 const TlsContext& context_of(const SSL* connection) {
   return *static_cast<const TlsContext*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(connection)));
@@ -36,7 +36,7 @@ std::int64_t unix_time_s() {
   return std::chrono::duration_cast<Seconds>(system_clock::now().time_since_epoch()).count();
 }
 
-// A client that offers protocols without ours wants something else (RFC 7301 section 3.2).
+// Selects the ALPN protocol, and refuses a client that offers only others (RFC 7301 section 3.2).
 int choose_protocol(SSL*, const unsigned char** chosen, unsigned char* size,
                     const unsigned char* offered, unsigned offered_size, void* protocol) {
   const auto wanted = *static_cast<const std::string_view*>(protocol);
@@ -85,12 +85,12 @@ void TlsContext::prepare(const std::string_view& protocol) {
   SSL_CTX* const context = native();
   SSL_CTX_set_options(
       context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_CIPHER_SERVER_PREFERENCE);
-  // An idle connection holds no buffers; the outbox may have moved when a record is sent on.
+  // An idle connection holds no buffers, and the outbox may have moved when a write is retried.
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE |
                                 SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-  // It is only read.
+  // The callback only reads `protocol`.
   SSL_CTX_set_alpn_select_cb(context, choose_protocol, const_cast<std::string_view*>(&protocol));
-  // Sessions are the clients' to keep, in tickets.
+  // Clients keep their sessions in tickets, so the server needs no cache.
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_session_id_context(context,
                                  reinterpret_cast<const unsigned char*>(kSessionIdContext.data()),
@@ -133,10 +133,10 @@ std::optional<std::string> TlsContext::user_of(const SSL* connection) const {
   return tandemq::user_of(certificate, user_from_);
 }
 
-// Of TLS 1.2. 0: there is no such identity.
+// Looks up a pre-shared key for TLS 1.2. Returns its size, or 0 for an unknown identity.
 unsigned TlsContext::Callbacks::find_key(SSL* connection, const char* identity, unsigned char* key,
                                          unsigned size_max) {
-  if (SSL_version(connection) >= TLS1_3_VERSION) return 0;  // find_session() has looked.
+  if (SSL_version(connection) >= TLS1_3_VERSION) return 0;  // find_session() handles these.
   const auto& keys = context_of(connection).files_.psk;
   const auto found = keys.find(std::string_view(identity));
   if (found == keys.end() || found->second.size() > size_max) return 0;
@@ -144,8 +144,9 @@ unsigned TlsContext::Callbacks::find_key(SSL* connection, const char* identity, 
   return static_cast<unsigned>(found->second.size());
 }
 
-// Of TLS 1.3, where tickets come this way too. The session takes the identity along: that one which
-// is agreed upon in the end has been proven, one that was only offered has not.
+// Looks up a pre-shared key for TLS 1.3. OpenSSL also calls this for tickets. The identity is
+// stored in the session, because only the session that is finally agreed on has proven its
+// identity.
 int TlsContext::Callbacks::find_session(SSL* connection, const unsigned char* identity,
                                         std::size_t size, SSL_SESSION** session) {
   *session = nullptr;
@@ -171,13 +172,14 @@ int TlsContext::Callbacks::staple(SSL* connection, void* context) {
   return SSL_TLSEXT_ERR_OK;
 }
 
-// Returns 0 for an invalid ticket, and 2 for a valid one. The client then gets a new ticket.
+// Sets up the keys that encrypt or decrypt a ticket. Returns 1 on success, 2 if the client should
+// also get a new ticket, 0 for no ticket or an unknown key, and -1 on an error.
 int TlsContext::Callbacks::with_ticket_key(SSL* connection, unsigned char* name, unsigned char* iv,
                                            EVP_CIPHER_CTX* cipher, EVP_MAC_CTX* mac, int encrypt) {
   const TicketKeys& keys = *context_of(connection).keys_;
   std::optional<TicketKey> key;
   if (encrypt == 1) {
-    // A handshake by a shared key is cheap, and is not to outlive that key.
+    // A handshake with a pre-shared key is cheap, and a ticket must not outlive that key.
     if (SSL_get_psk_identity(connection) != nullptr) return 0;
     key = keys.current(unix_time_s());
     std::copy(key->name.begin(), key->name.end(), name);
@@ -187,7 +189,7 @@ int TlsContext::Callbacks::with_ticket_key(SSL* connection, unsigned char* name,
                     unix_time_s());
     if (!key) return 0;
   }
-  char digest[] = "SHA256";  // OSSL_PARAM knows no const.
+  char digest[] = "SHA256";  // OSSL_PARAM takes no const pointer.
   const OSSL_PARAM parameters[] = {
       OSSL_PARAM_construct_octet_string(OSSL_MAC_PARAM_KEY, key->mac.data(), key->mac.size()),
       OSSL_PARAM_construct_utf8_string(OSSL_MAC_PARAM_DIGEST, digest, 0),
@@ -199,14 +201,14 @@ int TlsContext::Callbacks::with_ticket_key(SSL* connection, unsigned char* name,
   return key->current ? 1 : 2;
 }
 
-// For each ticket that a client brings. A resumed session brings the certificate
-// of its client along; that one is asked again what a new one would be asked.
+// Decides whether a ticket may resume its session. The client certificate in the session must pass
+// the same checks as a new one.
 int TlsContext::Callbacks::check_ticket(SSL* connection, SSL_SESSION* session, const unsigned char*,
                                         std::size_t, int status, void* context) {
   if (status != SSL_TICKET_SUCCESS && status != SSL_TICKET_SUCCESS_RENEW)
     return SSL_TICKET_RETURN_IGNORE_RENEW;
   const auto& self = *static_cast<const TlsContext*>(context);
-  // Tickets never come of shared keys, and where only those count no other will do.
+  // Pre-shared keys never produce tickets, so a listener with only such keys accepts none.
   if (self.files_.certificate.empty()) return SSL_TICKET_RETURN_IGNORE;
   X509* const certificate = SSL_SESSION_get0_peer(session);
   const bool missing =

@@ -1,6 +1,7 @@
-// TlsContext: what the connections of one listener have in common in TLS: certificate, rules for
-// the certificates of clients, keys shared with clients, keys of tickets. A reload puts another one
-// in its place; connections keep the one they began with. Immutable; any thread.
+// TlsContext is the TLS configuration that the connections of one listener share: the certificate,
+// the rules for client certificates, pre-shared keys and ticket keys. A reload replaces it, and
+// open connections keep the one that they began with. Created by Certificates. Immutable; any
+// thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -20,7 +21,7 @@ namespace tandemq {
 
 class TlsContext {
  public:
-  // The error names the listener, the parameter and its value.
+  // Loads a listener's TLS files. The error names the listener, the parameter and its value.
   static Result<std::shared_ptr<const TlsContext>> make(const ListenerConfig& listener,
                                                         std::shared_ptr<const TicketKeys> keys,
                                                         const FileContents& contents = {});
@@ -29,17 +30,18 @@ class TlsContext {
 
   [[nodiscard]] SSL_CTX* native() const { return files_.context.get(); }
   [[nodiscard]] const ListenerContext& files() const { return files_; }
-  // The identity whose key both have; the handshake is over. None: it is by certificate.
+  // Returns the PSK identity of a completed handshake, or nothing if it used no pre-shared key.
   [[nodiscard]] static std::optional<std::string> identity_of(const SSL* connection);
-  // See Origin::certificate_user; the handshake is over.
+  // Returns the user that a completed handshake proves, if any. See Origin::certificate_user.
   [[nodiscard]] std::optional<std::string> user_of(const SSL* connection) const;
 
  private:
   TlsContext(ListenerContext files, const ListenerTls& settings,
              std::shared_ptr<const TicketKeys> keys);
-  void prepare(const std::string_view& protocol);  // Of ALPN; a constant.
+  // `protocol` is the ALPN list, which must be a constant.
+  void prepare(const std::string_view& protocol);
 
-  struct Callbacks;  // What OpenSSL asks.
+  struct Callbacks;  // The functions that OpenSSL calls.
   [[nodiscard]] bool still_trusts(X509* certificate) const;
 
   ListenerContext files_;

@@ -25,7 +25,8 @@ bool should_retry(int error) {
   return error == EAGAIN || error == EWOULDBLOCK || error == EINTR;
 }
 
-// At least as much as the last time, if that was not taken whole: OpenSSL has made a record of it.
+// Returns the next bytes to encrypt. After an incomplete write these are at least as many as
+// before, because OpenSSL has already made a record of them.
 std::span<const char> next_payload(Outbox& outbox, WebSocketOutput* frames, PendingPool& pool,
                                    std::span<char> buffer) {
   std::array<iovec, 64> views;
@@ -45,7 +46,7 @@ std::span<const char> next_payload(Outbox& outbox, WebSocketOutput* frames, Pend
 HandshakeFailed::Kind reason_of_error() {
   using Kind = HandshakeFailed::Kind;
   switch (ERR_GET_REASON(ERR_peek_error())) {
-    case SSL_R_WRONG_VERSION_NUMBER:  // Of a record: the bytes are not TLS.
+    case SSL_R_WRONG_VERSION_NUMBER:  // The record header is invalid: this is not TLS.
     case SSL_R_HTTP_REQUEST:
     case SSL_R_BAD_RECORD_TYPE:
       return Kind::no_tls;
@@ -54,7 +55,8 @@ HandshakeFailed::Kind reason_of_error() {
     case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
     case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
-    case SSL_R_TLSV1_ALERT_INTERNAL_ERROR:  // Mosquitto's clients, if the name is another one.
+    // Mosquitto's clients send this if the name does not match.
+    case SSL_R_TLSV1_ALERT_INTERNAL_ERROR:
       return Kind::server_certificate;
     case SSL_R_CERTIFICATE_VERIFY_FAILED:
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
@@ -101,7 +103,7 @@ TlsStream::TlsStream(std::shared_ptr<const TlsContext> context, TlsBuffers& buff
 
 TlsStream::~TlsStream() = default;
 
-// ---------------------------------------------------------------- what OpenSSL reads and writes
+// ---------------------------------------------------------------- OpenSSL's callbacks
 
 struct TlsStream::Pipe {
   static int read(BIO* bio, char* to, int size) {
@@ -116,7 +118,8 @@ struct TlsStream::Pipe {
     return static_cast<int>(sent);
   }
 
-  // OpenSSL forgets a certificate that it refuses, and the operator has to find the device.
+  // Saves the subject of a refused certificate. OpenSSL discards it, but the operator needs it to
+  // find the device.
   static int verified(int ok, X509_STORE_CTX* store) {
     const auto* const ssl =
         static_cast<SSL*>(X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()));
@@ -141,9 +144,9 @@ void TlsStream::begin() {
 
 bool TlsStream::fill_input(ClientSocket::ReadResult& result) {
   if (!held_.empty()) {
-    // The buffer is at least as large: that is where they came from.
+    // The held bytes came from this buffer, so they fit.
     input_ = {buffers_.input.data(), held_.copy(buffers_.input.data(), buffers_.input.size())};
-    std::string().swap(held_);  // Gives the memory back.
+    std::string().swap(held_);  // Frees the memory.
     return true;
   }
   const ssize_t size = ::recv(socket_, buffers_.input.data(), buffers_.input.size(), 0);
@@ -171,7 +174,7 @@ void TlsStream::fail(std::string reason) {
 TlsStream::Step TlsStream::handshake() {
   if (!ssl_) begin();
   ClientSocket::ReadResult result;
-  fill_input(result);  // With none it may be room for output that it waits for.
+  fill_input(result);  // Without input, the handshake may be waiting to write.
   if (result.ended) {
     fail(result.error == 0 ? "the client closed the connection" : std::strerror(result.error));
     return Step::failed;
@@ -208,7 +211,7 @@ void TlsStream::give_up() {
 }
 
 bool TlsStream::resumed() const {
-  // A shared key of TLS 1.3 looks like a session to OpenSSL.
+  // OpenSSL reports a TLS 1.3 pre-shared key as a resumed session.
   return SSL_session_reused(ssl_.get()) == 1 && !TlsContext::identity_of(ssl_.get());
 }
 
@@ -216,7 +219,7 @@ bool TlsStream::resumed() const {
 
 ClientSocket::ReadResult TlsStream::read(std::span<char> buffer) {
   ClientSocket::ReadResult result;
-  // What is read at once, and what of a record OpenSSL has kept, fits in: nothing stays behind.
+  // One read and the partial record that OpenSSL has kept must fit, so that nothing stays behind.
   ENSURE(buffer.size() >= buffers_.input.size() + 2 * kRecordBytes, "a read has room");
   if (!fill_input(result)) return result;
   if (stage_ != Stage::open) {
@@ -234,9 +237,9 @@ ClientSocket::ReadResult TlsStream::read(std::span<char> buffer) {
     const int error = SSL_get_error(ssl_.get(), size);
     keep_unread_input();
     if (error == SSL_ERROR_WANT_READ) return result;
-    result.wants_output = error == SSL_ERROR_WANT_WRITE;  // An answer to a KeyUpdate.
+    result.wants_output = error == SSL_ERROR_WANT_WRITE;  // A response to a KeyUpdate.
     if (result.wants_output) return result;
-    // What came before still counts; the hub gets the end together with it.
+    // The bytes read so far are still valid, and the hub receives them together with the end.
     result.ended = true;
     if (error != SSL_ERROR_ZERO_RETURN) {
       result.error = EPROTO;

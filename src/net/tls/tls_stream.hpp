@@ -1,7 +1,10 @@
-// TlsStream: TLS between a socket and what is read from and sent to it. Its bytes go through two
-// buffers that all streams of a hub share, so an idle one holds none; one read of the socket and
-// one send a record of 16 KB are all it asks of the kernel. It decides nothing. Owned by a
-// ClientSocket; its hub's thread.
+// The tls directory is the server's side of TLS: certificates, session tickets and the streams of
+// connections. It drives OpenSSL directly instead of through Asio's stream, so that the connections
+// of a hub can share their buffers.
+//
+// TlsStream encrypts and decrypts the bytes of one socket. They pass through two buffers that all
+// streams of a hub share, so an idle stream holds none. A read costs one system call, and so does
+// each record of up to 16 KB that it sends. Owned by a ClientSocket; its hub's thread.
 #pragma once
 
 #include "broker/event.hpp"
@@ -21,10 +24,10 @@ namespace tandemq {
 
 class WebSocketOutput;
 
-// Of a hub.
+// The buffers that all streams of a hub share.
 struct TlsBuffers {
-  std::array<char, 32'768> input;   // From the socket, as it came.
-  std::array<char, 16'384> output;  // Small packets that leave as one record.
+  std::array<char, 32'768> input;   // The encrypted bytes of one read.
+  std::array<char, 16'384> output;  // Small packets that are sent as one record.
 };
 
 class TlsStream {
@@ -36,31 +39,34 @@ class TlsStream {
   TlsStream(const TlsStream&) = delete;
   TlsStream& operator=(const TlsStream&) = delete;
 
+  // Advances the handshake without blocking. After Step::failed, failure() gives the reason.
   Step handshake();
   [[nodiscard]] bool resumed() const;
   [[nodiscard]] const std::string& failure() const { return failure_; }
   [[nodiscard]] HandshakeFailed::Kind failed_because() const { return failed_because_; }
-  // Nothing came of a handshake, as when a load balancer looks whether the port is open.
+  // Returns whether the client never began a handshake, as when a load balancer probes the port.
   [[nodiscard]] bool was_silent() const;
-  [[nodiscard]] std::optional<std::string> certificate_user() const;  // After the handshake.
-  void give_up();  // No word to the peer, either.
+  // Returns the user that the completed handshake proves, if any.
+  [[nodiscard]] std::optional<std::string> certificate_user() const;
+  void give_up();  // Marks the stream as failed, without sending an alert.
 
-  // As those of ClientSocket. What comes after a failure is read and thrown away.
+  // Works like ClientSocket::read(). After a failure, input is read and discarded.
   ClientSocket::ReadResult read(std::span<char> buffer);
-  // `frames` is null without WebSocket.
+  // Works like ClientSocket::send(). `frames` is null without WebSocket.
   ClientSocket::SendResult send(Outbox& outbox, WebSocketOutput* frames, PendingPool& pool,
                                 std::uint64_t& bytes_sent);
-  bool shut_output();  // Once is enough; says goodbye to the peer.
-  // Has it read from the socket what it has not given away yet?
+  bool shut_output();  // Sends close_notify once. Returns false if the socket is full.
+  // Returns whether bytes have been read from the socket that OpenSSL has not consumed yet.
   [[nodiscard]] bool holds_input() const { return !held_.empty(); }
 
  private:
   void begin();
-  // False: nothing came; `result` says why.
+  // Points input_ at held or newly read bytes. Returns false if there are none, and sets `result`
+  // if the connection has ended.
   bool fill_input(ClientSocket::ReadResult& result);
   void keep_unread_input();
   void fail(std::string reason);
-  struct Pipe;  // From which OpenSSL reads, and to which it writes.
+  struct Pipe;  // The BIO functions through which OpenSSL reads and writes.
 
   enum class Stage : std::uint8_t { handshaking, open, failed };
 
@@ -68,11 +74,11 @@ class TlsStream {
   const std::shared_ptr<const TlsContext> context_;
   TlsBuffers& buffers_;
   const int socket_;
-  std::unique_ptr<SSL, void (*)(SSL*)> ssl_;  // Null until something has come.
-  std::string_view input_;                    // What OpenSSL may read; empty between the calls.
-  std::string held_;                          // What it had no use for yet.
+  std::unique_ptr<SSL, void (*)(SSL*)> ssl_;  // Null until the first input.
+  std::string_view input_;  // The bytes that OpenSSL may read; empty between calls.
+  std::string held_;        // The input that OpenSSL has not consumed yet.
   std::string failure_;
-  std::string refused_subject_;  // Of the client's certificate.
+  std::string refused_subject_;  // The subject of a refused client certificate.
   HandshakeFailed::Kind failed_because_ = HandshakeFailed::Kind::other;
 };
 

@@ -12,8 +12,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kCopiedMax = 4'096;     // Bytes of a packet that is copied.
-constexpr std::size_t kGatherBytes = 16'384;  // Of frames that leave together.
+constexpr std::size_t kCopiedMax = 4'096;     // The size of the largest packet that is copied.
+constexpr std::size_t kGatherBytes = 16'384;  // The bytes of frames that are sent together.
 
 }  // namespace
 
@@ -74,7 +74,7 @@ void WebSocketOutput::sent(std::size_t size, Outbox& outbox, PendingPool& pool) 
   const std::size_t of_head = std::min(size, head_.size() - head_sent_);
   head_sent_ += of_head;
   if (head_sent_ == head_.size()) {
-    std::string().swap(head_);  // Gives the memory of an answer back.
+    std::string().swap(head_);  // Frees the memory.
     head_sent_ = 0;
   }
   size -= of_head;

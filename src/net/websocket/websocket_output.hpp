@@ -1,9 +1,8 @@
-// WebSocketOutput: puts the packets that an Outbox holds into binary frames, with pongs and the
-// close between them. A frame has one packet: more are allowed [MQTT-6.0.0-2], but Paho C leaves
-// the second unread until more comes. Small packets are copied behind their headers, so that many
-// leave with one system call; large ones stay where they are. What it owes by itself is bounded:
-// one pong, one close, one answer to an upgrade. Touches no socket. Owned by a WebSocketStream; its
-// hub's thread.
+// WebSocketOutput wraps the packets of an Outbox in binary frames, with pongs and the close frame
+// between them. Each frame has one packet: more are allowed [MQTT-6.0.0-2], but Paho C leaves the
+// second unread until more data arrives. Small packets are copied after their headers, so that one
+// system call sends many; large ones are not copied. Its own output is bounded: one pong, one close
+// frame and one upgrade response. Does no I/O. Owned by a WebSocketStream; its hub's thread.
 #pragma once
 
 #include "net/outbox.hpp"
@@ -21,26 +20,29 @@ namespace tandemq {
 
 class WebSocketOutput {
  public:
-  void put(std::string bytes);  // Leaves as it is, before all frames.
-  // Takes the place of one that has not begun to leave (RFC 6455 section 5.5.3).
+  void put(std::string bytes);  // Queues raw bytes, which are sent before all frames.
+  // Queues a pong, and replaces one that has not begun to be sent (RFC 6455 section 5.5.3).
   void pong(std::string body);
-  void close(std::uint16_t code);  // Behind all that the outbox holds; the first one counts.
+  // Queues a close frame after the outbox's content. Only the first call has an effect.
+  void close(std::uint16_t code);
 
-  // As those of Outbox, which they use. gather() begins new frames when none is under way.
+  // These work like those of Outbox, which they call. gather() starts new frames if none is
+  // pending.
   std::size_t gather(Outbox& outbox, PendingPool& pool, std::span<iovec> views);
   void sent(std::size_t size, Outbox& outbox, PendingPool& pool);
-  void clear();  // Together with the outbox.
+  void clear();  // Discards all output. Call it together with Outbox::clear().
   [[nodiscard]] bool empty(const Outbox& outbox) const;
 
  private:
   void begin(Outbox& outbox, PendingPool& pool);
 
-  std::string head_;            // What leaves next: whole frames, and perhaps a header.
-  std::size_t head_sent_ = 0;   // Of it.
-  std::size_t frame_left_ = 0;  // Of the outbox: the large packet behind that header.
+  // The next bytes to send: complete frames, and possibly the header of a large one.
+  std::string head_;
+  std::size_t head_sent_ = 0;   // The sent bytes of head_.
+  std::size_t frame_left_ = 0;  // The unsent bytes of the large packet, which is in the outbox.
   std::optional<std::string> pong_;
-  std::uint16_t close_ = 0;  // 0: not yet.
-  bool close_sent_ = false;  // Or in head_.
+  std::uint16_t close_ = 0;  // The close code, or 0 before close().
+  bool close_sent_ = false;  // Whether the close frame has been sent or is in head_.
 };
 
 }  // namespace tandemq

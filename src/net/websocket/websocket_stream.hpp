@@ -1,5 +1,9 @@
-// WebSocketStream: the frames of a connection that speaks MQTT over WebSocket, both ways. TLS, if
-// any, is below it. It decides nothing. Owned by a ClientSocket; its hub's thread.
+// The websocket directory is the server's side of MQTT over WebSocket: the upgrade request and the
+// framing of output. It does no I/O, so the same code works over TCP and over TLS. The frame parser
+// is in outbound, because the client's side needs it too.
+//
+// WebSocketStream is the framing state of one connection, in both directions. Owned by a
+// ClientSocket; its hub's thread.
 #pragma once
 
 #include "net/websocket/websocket_output.hpp"
@@ -16,12 +20,13 @@ struct WebSocketStream {
     std::uint16_t code = 0;
     std::string reason;
   };
-  std::unique_ptr<End> end;  // Optional. The connection ends when all packets before are taken.
+  // A pending close, or null. It takes effect after all earlier packets have been processed.
+  std::unique_ptr<End> end;
   WebSocketInput input;
   WebSocketOutput output;
 };
 
-// What an idle connection costs more than one without WebSocket.
+// This is the additional memory of an idle connection with WebSocket.
 static_assert(sizeof(WebSocketStream) <= 128, "docs/LISTENERS.md says so");
 
 }  // namespace tandemq

@@ -31,18 +31,18 @@ UpgradeResponse refuse_form(std::string_view reason) {
   return refuse("400 Bad Request", reason);
 }
 
-// What of a request is looked at. Fields that may come once only are counted by `doubled`.
+// The relevant parts of a request. `has_duplicate` is set if a field that must be unique repeats.
 struct UpgradeRequest {
   ByteView method;
   ByteView target;
   ByteView version;
   std::optional<ByteView> host, key, key_version, origin;
-  bool upgrades = false;    // Upgrade has the word websocket,
-  bool is_upgrade = false;  // Connection has the word Upgrade.
+  bool upgrades = false;    // Whether Upgrade lists "websocket".
+  bool is_upgrade = false;  // Whether Connection lists "Upgrade".
   bool has_body = false;
   bool forwarded = false;
   bool has_duplicate = false;
-  ByteView protocol;  // The first one offered that we speak; empty: none.
+  ByteView protocol;  // The first offered subprotocol that we support, or empty.
 };
 
 void parse_field(ByteView name, ByteView value, UpgradeRequest& request) {
@@ -67,12 +67,12 @@ void parse_field(ByteView name, ByteView value, UpgradeRequest& request) {
   if (!is("Sec-WebSocket-Protocol")) return;
   for (const ByteView item : split(value, ',')) {
     const ByteView word = trim(item, kBlanks);
-    // Compared as they are: names of protocols are case-sensitive.
+    // Subprotocol names are case-sensitive.
     if (request.protocol.empty() && (word == "mqtt" || word == "mqttv3.1")) request.protocol = word;
   }
 }
 
-// False: it has not the form of a request.
+// Returns false if the request is malformed.
 bool read_request(ByteView text, UpgradeRequest& request) {
   const auto head = split_request_head(text);
   if (!head) return false;
@@ -89,18 +89,18 @@ bool is_allowed(ByteView origin, const std::vector<std::string>& origins) {
          });
 }
 
-// Without its port.
+// Returns the host without the port.
 ByteView authority_host(ByteView authority) {
   const std::size_t end = authority.starts_with('[') ? authority.find(']') : 0;
   return authority.substr(0, authority.find(':', std::min(end, authority.size())));
 }
 
-// Whether a page is of the same host as the broker. The ports differ: the page came from a web
-// server. On a loopback address a name other than localhost may be that of any web site whose owner
-// lets it point here (DNS rebinding).
+// Returns whether a page comes from the broker's host. Ports are ignored, because the page came
+// from a web server. On a loopback address, a name other than localhost may belong to any web site
+// whose owner points it here (DNS rebinding).
 bool is_of_host(ByteView origin, ByteView host, bool is_local) {
   const std::size_t scheme = origin.find("://");
-  if (scheme == ByteView::npos) return false;  // "null", or a file.
+  if (scheme == ByteView::npos) return false;  // The origin is "null", or a file.
   const ByteView page = authority_host(origin.substr(scheme + 3));
   const bool is_number = page.starts_with('[') || parse_ip_address(page).has_value();
   return equals_ignoring_case(page, authority_host(host)) &&
@@ -145,7 +145,7 @@ UpgradeResponse respond_to_upgrade(ByteView text, const ListenerWebSocket& rules
   const auto nonce = request.key ? decode_base64(*request.key) : std::nullopt;
   if (!nonce || nonce->size() != kWebSocketKeyBytes)
     return refuse_form("Sec-WebSocket-Key is not 16 bytes in Base64");
-  // Browsers always send it. Other clients could send what they like.
+  // Browsers always send Origin. Other clients could forge it anyway.
   if (request.origin && !is_allowed(*request.origin, rules.origins))
     return refuse("403 Forbidden", "pages of this Origin may not connect");
   if (request.protocol.empty())  // [MQTT-6.0.0-3]

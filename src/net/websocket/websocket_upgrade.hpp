@@ -1,6 +1,7 @@
-// websocket_upgrade: the HTTP request by which a client asks for a WebSocket, and our answer (RFC
-// 6455 section 4.2, RFC 9110 for the rest, MQTT 5 section 6). Pure text. It serves nothing else: no
-// files, no second request, no body, and no extension is ever agreed on.
+// websocket_upgrade: checks the HTTP request with which a client asks for a WebSocket, and builds
+// the response (RFC 6455 section 4.2, RFC 9110, MQTT 5 section 6). It serves nothing else: no
+// files, no second request and no body, and it never negotiates an extension. Pure functions; any
+// thread.
 #pragma once
 
 #include "base/wire.hpp"
@@ -11,31 +12,31 @@
 
 namespace tandemq {
 
-inline constexpr std::size_t kUpgradeSizeMax = 8'192;  // Of a request; more is answered with 431.
-inline constexpr std::size_t kUpgradeLinesMax = 64;    // The same, with the request line.
+inline constexpr std::size_t kUpgradeSizeMax = 8'192;  // Bytes; a larger request gets status 431.
+inline constexpr std::size_t kUpgradeLinesMax = 64;    // Lines, including the request line.
 
 struct UpgradeResponse {
   bool accepted = false;
-  std::string bytes;   // To be sent.
-  std::string reason;  // It is not accepted, for the log.
-  // A browser asks for a page of another host, which the listener's `origin` does not list.
+  std::string bytes;   // The HTTP response to send.
+  std::string reason;  // The cause of a refusal, for the log.
+  // Whether the request comes from a web page of another host that `origin` does not list.
   bool foreign_page = false;
-  bool forwarded = false;  // An HTTP proxy has passed it on.
+  bool forwarded = false;  // Whether an HTTP proxy has forwarded the request.
 };
 
-// The size of the request that `received` begins with; 0: it has not come whole. Those bytes at the
-// front that were looked at before, less three, need not be looked at again.
+// Returns the size of the request at the start of `received`, or 0 if it is incomplete. `seen` is
+// the number of bytes that an earlier call has already searched.
 std::size_t upgrade_size(ByteView received, std::size_t seen);
 
-// Can `received`, the beginning of a request, still become one? It cannot with a byte that no line
-// of HTTP has, as in what a client of plain MQTT or of TLS sends.
+// Returns whether `received` can be part of a request. It cannot if it has a byte that HTTP
+// forbids, as the first bytes of plain MQTT and of TLS do.
 bool may_become_upgrade(ByteView received);
 
-// `is_local`: the listener has a loopback address.
+// Accepts or refuses a complete request. `is_local` says that the listener has a loopback address.
 UpgradeResponse respond_to_upgrade(ByteView request, const ListenerWebSocket& rules,
                                    bool is_local = false);
-UpgradeResponse refuse_malformed_upgrade();  // 400: it was not even text.
-UpgradeResponse refuse_oversized_upgrade();  // 431
-UpgradeResponse refuse_late_upgrade();       // 408
+UpgradeResponse refuse_malformed_upgrade();  // Returns a response with status 400.
+UpgradeResponse refuse_oversized_upgrade();  // Returns a response with status 431.
+UpgradeResponse refuse_late_upgrade();       // Returns a response with status 408.
 
 }  // namespace tandemq
