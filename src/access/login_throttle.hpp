@@ -21,7 +21,7 @@
 namespace tandemq {
 
 // Returns the key under which the throttle counts a client's address: "192.0.2.7" for
-// "192.0.2.7:50123", "2001:db8::/64" for "[2001:db8::1]:50123", and "unix:uid=1000" for
+// "192.0.2.7:50123", "1:2:3:4::/64" for "[1:2:3:4::9]:50123", and "unix:uid=1000" for
 // "unix:uid=1000,pid=42". Returns any other text unchanged.
 std::string network_of(std::string_view address);
 
