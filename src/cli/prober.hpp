@@ -33,9 +33,7 @@ class Prober {
   Result<void> start(const std::vector<DrillTarget>& targets);
   // The answers since the last call.
   [[nodiscard]] std::vector<Response> take_responses();
-  [[nodiscard]] std::uint64_t probe_count() const {
-    return probe_count_.load();
-  }  // Since the start.
+  [[nodiscard]] std::uint64_t probe_count() const { return probe_count_.load(); }
 
  private:
   struct Probe;

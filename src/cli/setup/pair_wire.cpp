@@ -249,7 +249,6 @@ Result<Descriptor> connect_to_inviter(const std::string& host, std::uint16_t por
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* list = nullptr;
-
   if (const int error = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &list);
       error != 0)
     return failure("'{}' has no address: {}.", host, ::gai_strerror(error));
@@ -270,8 +269,7 @@ Result<Descriptor> connect_to_inviter(const std::string& host, std::uint16_t por
   }
   return failure(
       "No connection to {}, port {}: {}. Is the command that showed the code waiting there, and "
-      "does a "
-      "firewall let the port through?",
+      "does a firewall let the port through?",
       host, port, reason);
 }
 
