@@ -16,7 +16,7 @@ std::uint32_t byte_at(std::string_view bytes, std::size_t i) {
   return i < bytes.size() ? static_cast<unsigned char>(bytes[i]) : 0U;
 }
 
-// Without padding.
+// Encodes without padding.
 std::string encode(std::string_view bytes, std::string_view alphabet) {
   std::string out;
   out.reserve((bytes.size() + 2) / 3 * 4);
@@ -32,7 +32,7 @@ std::string encode(std::string_view bytes, std::string_view alphabet) {
   return out;
 }
 
-// Lenient: what is not canonical does not encode to the same text again.
+// Decodes leniently. The callers reject text that is not canonical by encoding the result again.
 std::optional<std::string> decode(std::string_view text, std::string_view alphabet) {
   std::string out;
   out.reserve(text.size() / 4 * 3);
@@ -63,7 +63,7 @@ std::string encode_base64(std::string_view bytes) {
 
 std::optional<std::string> decode_base64(std::string_view text) {
   auto out = decode(text.substr(0, text.find('=')), kAlphabet);
-  // Wrong lengths, misplaced padding and bits that padding leaves over all end up here.
+  // This rejects a wrong length, misplaced padding, and unused bits that are not zero.
   if (out && encode_base64(*out) != text) return std::nullopt;
   return out;
 }

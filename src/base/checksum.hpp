@@ -1,5 +1,5 @@
-// Checksums and digests of bytes: XXH3 with 64 bits. Finds damage and difference; it does not
-// protect against deliberate collisions.
+// Checksums and hashes of bytes, with 64-bit XXH3. They detect corruption and differences, but do
+// not resist deliberate collisions. Any thread.
 #pragma once
 
 #include "base/wire.hpp"
@@ -10,10 +10,11 @@ namespace tandemq {
 
 std::uint64_t checksum(ByteView bytes, std::uint64_t seed = 0);
 
-// For hash tables in memory. `salt` makes different hashes of the same bytes.
+// Returns a hash for in-memory tables. It differs between processes, so it must not be stored.
+// Different salts give independent hashes of the same bytes.
 std::uint32_t table_hash(ByteView bytes, std::uint32_t salt = 0);
-// Random, so that an attacker cannot choose names with equal hashes. At the start of the process,
-// before there are tables and threads.
+// Seeds table_hash() with a random value, so that an attacker cannot choose names that collide.
+// Call it at startup, before any hash table or thread exists.
 void set_table_secret(std::uint64_t secret);
 
 }  // namespace tandemq

@@ -1,6 +1,6 @@
-// CommitLevel: where a record must be before it is acknowledged, from the weakest to the strongest;
-// what is committed at one level is committed at all that stand before it. A node has one level
-// (replication.mode); an acknowledgement may ask for another one (`ack`), see docs/DURABILITY.md.
+// CommitLevel: where a record must be before it is acknowledged, from the weakest level to the
+// strongest. A record that is committed at one level is committed at all weaker ones. A node has a
+// default level (replication.mode), which the setting `ack` can override; see docs/DURABILITY.md.
 #pragma once
 
 #include <cstddef>
@@ -9,12 +9,12 @@
 namespace tandemq {
 
 enum class CommitLevel : std::uint8_t {
-  memory,    // Nowhere but in this process.
+  memory,    // The record is only in the memory of this process.
   async,     // This node has written it, and the standby is not too far behind.
-  local,     // It is on the disk of this node, or the standby has it as the node's level asks.
+  local,     // It is synced on this node, or the standby has it at the node's default level.
   received,  // The standby has it in memory.
   written,   // Both nodes have written it.
-  flushed,   // It is on the disks of both.
+  flushed,   // Both nodes have synced it to disk.
 };
 inline constexpr std::size_t kCommitLevels = 6;
 

@@ -1,5 +1,4 @@
-// edit_distance: how many letters to insert, delete or replace (Levenshtein), for "did you mean".
-// Pure.
+// The Levenshtein distance of two texts, for "did you mean" suggestions. Pure.
 #pragma once
 
 #include <cstddef>
@@ -7,6 +6,7 @@
 
 namespace tandemq {
 
+// Returns the number of bytes to insert, delete or replace in order to turn `a` into `b`.
 std::size_t edit_distance(std::string_view a, std::string_view b);
 
 }  // namespace tandemq

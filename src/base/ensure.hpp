@@ -1,5 +1,6 @@
-// ENSURE: an invariant that only our own mistake can break. Always on, says where and why, aborts:
-// a crash is a failover, a wrong answer is a loss.
+// ENSURE checks an invariant that only a bug can break. It is enabled in every build. On failure it
+// prints the location and the reason, and aborts: a crash only causes a failover, while continuing
+// with wrong state could lose messages. docs/INVARIANTS.md lists every use. Any thread.
 #pragma once
 
 namespace tandemq {

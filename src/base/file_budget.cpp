@@ -5,8 +5,8 @@
 namespace tandemq {
 namespace {
 
-// Logs, directories and lock of the store, loops, listeners, the peer, the witness: about 40. Some
-// more for administration, HTTP logins, a backup.
+// About 40 descriptors are for logs, the store's directories and lock, event loops, listeners, the
+// peer and the witness. The rest are for administration, HTTP logins and a backup.
 constexpr std::uint64_t kOthers = 60;
 constexpr std::uint64_t kPart = 400;  // Tables and new connections each get 1/kPart of the files.
 constexpr std::uint64_t kPartMin = 32;

@@ -1,5 +1,5 @@
-// split_file_limit: divides the files that a process may open between clients and the node itself,
-// so that its store can always open one. Pure.
+// Divides the limit on open files between clients and the node itself, so that clients cannot use
+// up the descriptors that the store needs. Pure.
 #pragma once
 
 #include <cstdint>
@@ -8,10 +8,12 @@ namespace tandemq {
 
 struct FileBudget {
   std::uint32_t tables = 0;   // Table files that RocksDB keeps open.
-  std::uint32_t pending = 0;  // Connections that have not been accepted as clients.
+  std::uint32_t pending = 0;  // Connections that have not completed their login.
   std::uint32_t clients = 0;
 };
 
+// Returns the budget for a process that may open `files_max` files. Each share has a minimum, so
+// the sum can exceed a very low limit.
 FileBudget split_file_limit(std::uint64_t files_max);
 
 }  // namespace tandemq

@@ -18,7 +18,7 @@ std::optional<std::int64_t> number(std::string_view digits) {
   return is_digits(digits) ? parse_number<std::int64_t>(digits) : std::nullopt;
 }
 
-// ".5" is 500.
+// Converts a fraction of a second to milliseconds: ".5" is 500.
 std::optional<std::int64_t> fraction_ms(std::string_view text) {
   if (text.empty()) return 0;
   if (text.front() != '.' || !is_digits(text.substr(1))) return std::nullopt;
@@ -27,7 +27,7 @@ std::optional<std::int64_t> fraction_ms(std::string_view text) {
   return number(digits);
 }
 
-// "2026-11-21T10:00:00" and what stands behind it, up to the Z. Tables have a blank for the T.
+// Parses "2026-11-21T10:00:00", an optional fraction and a Z. Tables print a space for the T.
 std::optional<Instant> parse_date(std::string_view text) {
   constexpr std::string_view kForm = "dddd-dd-ddTdd:dd:dd";
   if (text.size() <= kForm.size() || text.back() != 'Z') return std::nullopt;

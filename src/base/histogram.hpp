@@ -1,6 +1,6 @@
-// Histogram: how often values of some size came, in buckets that are fixed when it is made. Whole
-// numbers in a unit that its owner chooses. Lock-free: observe() and snapshot() from any thread; a
-// snapshot may hold the count of a value whose sum comes with the next one.
+// Histogram: counts integer values in buckets that are fixed at construction. The owner chooses the
+// unit. It is lock-free, and any thread may call observe() and snapshot(). A snapshot may therefore
+// count a value that is not yet included in its sum.
 #pragma once
 
 #include <atomic>
@@ -13,13 +13,13 @@ class Histogram {
  public:
   struct Snapshot {
     std::vector<std::uint64_t> bounds;
-    std::vector<std::uint64_t> counts;  // Of the values in each bucket; one more than bounds.
-    std::uint64_t count = 0;            // Of all values.
+    std::vector<std::uint64_t> counts;  // The count of each bucket; one more than `bounds`.
+    std::uint64_t count = 0;            // The total number of values.
     std::uint64_t sum = 0;
   };
 
-  // `bounds` rise. A value belongs to the first bound that it does not exceed; what exceeds them
-  // all has a bucket of its own.
+  // `bounds` must be strictly ascending. A value is counted in the first bucket whose bound it does
+  // not exceed. An extra bucket counts the values above the last bound.
   explicit Histogram(std::vector<std::uint64_t> bounds);
 
   void observe(std::uint64_t value);

@@ -1,22 +1,23 @@
-// The numbers by which layers refer to things they do not own. Each is a type of its own, so that
-// one cannot be passed for another.
+// The ids by which one layer refers to objects that another layer owns. Each is a distinct type, so
+// that the compiler rejects a mix-up. Plain values.
 #pragma once
 
 #include <cstdint>
 
 namespace tandemq {
 
-// A session of a client. Dense and reused after the session has ended; chosen by the primary and
-// carried in the log, so it is the same on both nodes.
+// Identifies a client's session. Ids are dense, and reused after a session has ended. The primary
+// assigns them and the log records them, so they are the same on both nodes.
 enum class SessionId : std::uint32_t { none = 0 };
 
-// A message that the log holds. Rises by one a message and is never reused; none means that the
-// message is not in the log (QoS 0, or only for sessions that end with their connection).
+// Identifies a message in the log. Ids ascend and are never reused. `none` means that the message
+// is not in the log (QoS 0, or only for sessions that end with their connection).
 enum class MessageId : std::uint64_t { none = 0 };
 
-// A network connection of this process, never reused. It names the sink that owns the connection
-// (a net thread, or the admin server), the slot there, and how many connections the slot has seen,
-// so that owner and core find theirs without hashing, and a late message finds none.
+// Identifies a network connection of this process, and is never reused. It consists of the sink
+// that owns the connection (a network thread or the admin server), the slot in that sink, and the
+// number of connections that the slot has had. Both the sink and the core thread therefore find the
+// connection without hashing, and a late event for a closed connection matches nothing.
 //   bits 63..56 sink | 55..24 generation, from 1 | 23..0 slot
 enum class ConnectionId : std::uint64_t { none = 0 };
 
@@ -30,7 +31,7 @@ constexpr std::uint64_t number(ConnectionId id) {
   return static_cast<std::uint64_t>(id);
 }
 
-constexpr std::uint32_t kConnectionSlotsMax = 1U << 24U;  // A sink.
+constexpr std::uint32_t kConnectionSlotsMax = 1U << 24U;  // The limit for each sink.
 
 constexpr ConnectionId make_connection_id(std::uint8_t sink, std::uint32_t generation,
                                           std::uint32_t slot) {

@@ -1,6 +1,5 @@
-// JSON as the whole program writes it: the library's type under a name of ours, with the keys of an
-// object in the order in which they were put in. Only json.cpp instantiates the library's parser
-// and serializer. Owner: none, plain values.
+// The JSON type of the whole program. Objects keep their keys in insertion order. Only json.cpp
+// instantiates the library's parser and serializer, which saves build time. Plain values.
 #pragma once
 
 #include "base/result.hpp"
@@ -14,21 +13,21 @@ namespace tandemq {
 
 using Json = nlohmann::ordered_json;
 
-// Fails for text that is not JSON or has more than 64 levels.
+// Parses JSON. Fails if the text is malformed or nested more than 64 levels deep.
 Result<Json> parse_json(std::string_view text);
 // Returns whether the text is JSON, of any depth, in linear time. A zero byte ends the text.
 bool is_json(std::string_view text);
-// On one line, unless `indent` says by how many spaces each level is indented. Replaces bytes that
-// are not UTF-8, and escapes all control characters, so that logs and terminals can take the text.
+// Serializes `value`: on one line, or with `indent` spaces for each level. Replaces invalid UTF-8
+// and escapes all control characters, so that the text is safe for logs and terminals.
 std::string json_text(const Json& value, int indent = -1);
 
-// A member of an object; if it is not there: empty.
+// Return the string member and the object member of this name; an empty one if it is missing.
 std::string text_of(const Json& object, const char* name);
 Json part_of(const Json& object, const char* name);
 
-// A payload is text where it can be, under `key`, and base64 where it cannot, under `key`_base64.
+// Stores `bytes` as a string under `key` if they are UTF-8, and otherwise under `key`_base64.
 void put_payload(Json& object, std::string_view key, std::string_view bytes);
-// Empty if there is neither.
+// Returns the bytes that put_payload() stored, or "" if neither key exists. Fails for bad base64.
 Result<std::string> get_payload(const Json& object, std::string_view key);
 
 }  // namespace tandemq

@@ -1,7 +1,7 @@
-// Mailbox: values from many threads to one, drained whole. The first value put into an empty
-// mailbox calls `wake`, so the receiver is woken once a batch. It never blocks and never drops:
-// put() reports when the mailbox is over its limit, and the sender then stops reading its source.
-// put() from any thread; drain() from the owner only.
+// Mailbox: a queue from many threads to one receiver, which drains it all at once. Putting a value
+// into an empty mailbox calls `wake`, so the receiver is woken once for each batch. A mailbox never
+// blocks and never drops a value. Instead, put() reports that the limit is reached, and the sender
+// stops reading its own input. Any thread may call put(); only the receiver calls drain().
 #pragma once
 
 #include <cstddef>
@@ -13,7 +13,7 @@
 
 namespace tandemq {
 
-inline constexpr std::size_t kUnbounded = SIZE_MAX;  // Something else bounds what waits.
+inline constexpr std::size_t kUnbounded = SIZE_MAX;  // For senders that have their own limit.
 
 template <class T>
 class Mailbox {
@@ -21,7 +21,8 @@ class Mailbox {
   Mailbox(std::size_t count_max, std::function<void()> wake)
       : count_max_(count_max), wake_(std::move(wake)) {}
 
-  // True while there is room for more: false asks the sender to stop until it is resumed.
+  // Adds the value. Returns false if the mailbox is now full, in which case the sender should
+  // pause.
   bool put(T value) {
     bool first = false;
     bool room = false;
@@ -35,7 +36,7 @@ class Mailbox {
     return room;
   }
 
-  // Replaces the content of `into` by all that waits here.
+  // Moves all queued values to `into`, replacing its content.
   void drain(std::vector<T>& into) {
     into.clear();
     const std::lock_guard lock(mutex_);

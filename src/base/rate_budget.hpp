@@ -1,7 +1,6 @@
-// RateBudget: how much of something may happen now, if so much of it may happen in a second. A
-// bucket that fills at the rate and holds what comes in a second. What is taken may be more than
-// there is: then it is owed, and the next has to wait until that has come. Pure: time comes in as a
-// value. Owned by the object whose rate it limits.
+// RateBudget: a token bucket that refills at a fixed rate and holds one second's worth of tokens. A
+// caller may take more tokens than there are; the bucket is then empty until the debt is repaid.
+// Pure: the caller passes in the time. Owned by the object whose rate it limits.
 #pragma once
 
 #include "base/time.hpp"
@@ -14,16 +13,19 @@ class RateBudget {
  public:
   explicit RateBudget(std::uint64_t per_second) { set_rate(per_second); }
 
-  void set_rate(std::uint64_t per_second);  // 0: no limit. It is full.
+  // Sets the rate and fills the bucket. A rate of 0 means no limit.
+  void set_rate(std::uint64_t per_second);
+  // Adds the tokens that have accrued since the last call.
   void fill(Instant now);
-  // As of the last fill().
+  // These three describe the bucket as of the last fill().
   [[nodiscard]] bool has_any() const { return rate_ == 0 || parts_ >= kOne; }
   [[nodiscard]] bool is_full() const { return rate_ == 0 || parts_ >= kOne * rate_; }
-  [[nodiscard]] Instant next_at() const;  // When it has any.
+  [[nodiscard]] Instant next_at() const;  // The time at which one token is available.
   void take(std::uint64_t count);
 
  private:
-  static constexpr std::int64_t kOne = 1'000;  // One of them, in parts that come in a millisecond.
+  // The parts in one token. With this scale, `rate_` parts accrue each millisecond.
+  static constexpr std::int64_t kOne = 1'000;
 
   std::int64_t rate_ = 0;
   std::int64_t parts_ = 0;

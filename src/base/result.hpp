@@ -1,6 +1,12 @@
-// Result: a value or the reason why there is none. What the world can do wrong (input, files,
-// peers) travels as an Error; what only we can do wrong is ENSUREd (base/ensure.hpp).
-// Owner: none, plain values. Never throws by itself.
+// src/base holds the value types and small algorithms that every other layer may use: errors, time,
+// ids, text, bytes and a few containers. Nothing here knows about sessions or packets, and nothing
+// reads a clock, a file or a socket, so the broker's pure code and the simulator can depend on all
+// of it. Wrappers for system calls are in src/os.
+//
+// Result is a value, or the Error that explains why there is none. The program does not use
+// exceptions. A failure that comes from outside (input, files, peers) is returned as an Error. A
+// failure that only a bug can cause is checked with ENSURE (base/ensure.hpp).
+// Plain values; any thread.
 #pragma once
 
 #include <cstdint>
@@ -14,8 +20,8 @@
 namespace tandemq {
 
 struct Error {
-  std::string text;  // A whole sentence for an operator: what, which value, what is allowed.
-  // For callers that act on the kind of error, such as whether stored data may be repaired.
+  std::string text;  // The message for an operator: what failed, the value, what is allowed.
+  // The kind of error, for callers that act on it, for example to decide whether to repair.
   enum class Cause : std::uint8_t {
     other,
     damage,        // The stored data are lost.
@@ -35,7 +41,7 @@ inline tl::unexpected<Error> failure(std::string text, Error::Cause cause = Erro
   return tl::unexpected<Error>(Error{std::move(text), cause});
 }
 
-// Does the same, and formats the text: failure("'{}' is not a port.", text).
+// Returns an error with a formatted message: failure("'{}' is not a port.", text).
 template <class First, class... Rest,
           class = std::enable_if_t<!std::is_same_v<std::decay_t<First>, Error::Cause>>>
 tl::unexpected<Error> failure(fmt::format_string<const First&, const Rest&...> text,

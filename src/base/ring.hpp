@@ -1,9 +1,10 @@
-// Ring: a queue that holds nothing while it is empty, grows by doubling, and gives its memory back
-// when it has drained. Unlike std::deque an empty one costs 32 bytes and no allocation, which
-// matters with a million sessions. A long one consists of chunks: it grows without moving what is
-// in it. Index 0 is the oldest. Not shared between threads. Elements that are erased far from the
-// front leave a gap, and there is one gap at the most: so erasing many elements in their order
-// moves each of the others once.
+// Ring: a FIFO queue that grows by doubling and frees its memory when it has drained. Unlike an
+// empty std::deque, an empty Ring takes 32 bytes and no allocation, which matters with a million
+// sessions. A long ring consists of chunks, so it grows without moving most of its elements.
+//
+// Index 0 is the oldest element. Erasing an element far from the front leaves a gap, and there is
+// at most one gap, so erasing many elements in order moves each remaining one only once.
+// Not thread-safe.
 #pragma once
 
 #include "base/ensure.hpp"
@@ -30,7 +31,8 @@ class Ring {
 
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] bool empty() const { return size_ == 0; }
-  // In a large compile unit g++ would call these, a dozen times for each message.
+  // In a large translation unit g++ would not inline these, and each message uses them a dozen
+  // times.
   [[gnu::always_inline]] T& operator[](std::size_t i) { return in_slot(slot_of(i)); }
   [[gnu::always_inline]] const T& operator[](std::size_t i) const { return in_slot(slot_of(i)); }
   T& front() { return (*this)[0]; }
@@ -47,7 +49,7 @@ class Ring {
 
   void pop_front() { erase(0); }
 
-  // Removes the i-th and keeps the order of the others; cheap near the front and near the gap.
+  // Removes element `i` and keeps the order of the others. This is cheap near the front or the gap.
   void erase(std::size_t i) {
     ENSURE(i < size_, "only what is in the ring can be removed");
     if (i < kNear) {
@@ -56,14 +58,14 @@ class Ring {
       erase_far(i);
     }
     --size_;
-    if (gap_at_ == size_) gap_ = 0;  // What stands behind the last element is free anyway.
+    if (gap_at_ == size_) gap_ = 0;  // A gap after the last element is just free space.
     if (size_ == 0 && capacity_ > kKeptWhenEmpty) *this = Ring{};
   }
 
   void clear() { *this = Ring{}; }
 
   void swap(Ring& other) noexcept {
-    std::swap(slots_, other.slots_);  // Or the chunks.
+    std::swap(slots_, other.slots_);  // This also swaps `chunks_`.
     std::swap(capacity_, other.capacity_);
     std::swap(head_, other.head_);
     std::swap(size_, other.size_);
@@ -83,7 +85,7 @@ class Ring {
   }
   [[nodiscard]] bool is_long() const { return capacity_ > kChunk; }
 
-  // Moves those before it.
+  // Erases element `i` by moving the elements before it.
   void erase_near(std::size_t i) {
     for (; i > 0; --i) (*this)[i] = std::move((*this)[i - 1]);
     in_slot(head_) = T{};
@@ -92,7 +94,7 @@ class Ring {
     head_ &= capacity_ - 1;
   }
 
-  // Moves those between it and the gap, and widens the gap by its slot.
+  // Erases element `i` by moving the elements between it and the gap, which grows by one slot.
   void erase_far(std::size_t i) {
     const std::size_t mask = capacity_ - 1;
     const auto at = static_cast<std::uint32_t>(i);
@@ -107,7 +109,7 @@ class Ring {
     ++gap_;
   }
 
-  // Closes the gap, and grows if that does not give much.
+  // Makes room for one element: grows the ring if it is nearly full, and otherwise closes the gap.
   void make_room() {
     const bool grows = size_ >= capacity_ - capacity_ / 8;
     if (capacity_ < kChunk) return resize(capacity_ == 0 ? 2 : grows ? capacity_ * 2 : capacity_);
@@ -127,8 +129,8 @@ class Ring {
     gap_ = 0;
   }
 
-  // All slots are used: as many more come behind the last one. The chunks are put in order, and the
-  // first one, which is the last one too, gives half of itself to a new one.
+  // Doubles the capacity of a full ring. The chunks are reordered to begin with the head. The
+  // head's chunk also holds the newest elements, which move to a new chunk.
   void add_chunks() {
     const std::size_t count = capacity_ / kChunk;
     const std::size_t first = head_ / kChunk;
@@ -151,14 +153,14 @@ class Ring {
 
   // One pointer for both, so that the ring of an idle session stays small.
   union {
-    T* slots_ = nullptr;  // Up to kChunk of them are an array;
-    T** chunks_;          // more are in chunks. Null: it was not reached yet.
+    T* slots_ = nullptr;  // The array, if the capacity is at most kChunk.
+    T** chunks_;          // Otherwise the chunks. A chunk is null until it is first used.
   };
   std::uint32_t capacity_ = 0;  // Zero or a power of two.
   std::uint32_t head_ = 0;
   std::uint32_t size_ = 0;
-  std::uint32_t gap_at_ = 0;  // The gap is before this element;
-  std::uint32_t gap_ = 0;     // its size in slots, usually 0.
+  std::uint32_t gap_at_ = 0;  // The index of the element that follows the gap.
+  std::uint32_t gap_ = 0;     // The size of the gap in slots, usually 0.
 };
 
 }  // namespace tandemq

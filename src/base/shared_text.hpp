@@ -1,6 +1,6 @@
-// SharedText: a text that many objects have in common, such as the URL of a listener in each of its
-// connections, or the bytes of a record on their way to the disk and to the standby. It has the
-// size of one pointer. Never changes. Any thread.
+// SharedText: an immutable, reference-counted string that is the size of one pointer. It is for
+// text that many objects share, such as a listener's URL in each of its connections, or the bytes
+// of a record on their way to the disk and to the standby. Any thread.
 #pragma once
 
 #include <compare>
@@ -17,7 +17,7 @@ namespace tandemq {
 struct CountedString : std::string, boost::intrusive_ref_counter<CountedString> {
   explicit CountedString(std::string text) : std::string(std::move(text)) {}
 };
-using SharedString = boost::intrusive_ptr<const CountedString>;  // Null and empty differ.
+using SharedString = boost::intrusive_ptr<const CountedString>;  // May be null, which is not "".
 inline SharedString share_string(std::string text) {
   return new CountedString(std::move(text));
 }
@@ -43,7 +43,7 @@ class SharedText {
   friend bool operator==(const SharedText& a, const SharedText& b) { return a.text() == b.text(); }
 
  private:
-  SharedString text_;  // Null: empty.
+  SharedString text_;  // Null for the empty string.
 };
 
 }  // namespace tandemq

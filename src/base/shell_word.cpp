@@ -13,7 +13,8 @@ bool may_be_control(char c) {
   return byte < 0x20U || byte == 0x7FU || byte == 0xC2U;
 }
 
-// $'a\x0ab' of bash and zsh. It has no quote within, so any other shell reads it as text, too.
+// Returns the $'a\x0ab' form of bash and zsh. It contains no quote, so other shells also treat it
+// as plain text.
 std::string with_escapes(std::string_view text) {
   std::string word = "$'";
   for (const char c : text) {

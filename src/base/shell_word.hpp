@@ -1,6 +1,6 @@
-// shell_word: names as they stand in a command that an operator copies into a shell. Clients choose
-// their ids and topics, so no name may be read as anything but itself. Such a command ends its
-// text, after a colon and without quotes around it: those would undo the quotes within. Pure.
+// Quotes names for commands that an operator copies into a shell. Clients choose their own ids and
+// topics, so the shell must never interpret a name. A message puts such a command at its end, after
+// a colon, and without quotes around it, which would cancel the inner quotes. Pure.
 #pragma once
 
 #include <string>
@@ -8,9 +8,9 @@
 
 namespace tandemq {
 
-// As it is if no shell gives it a meaning, else in quotes. For the value in --option=VALUE.
+// Returns `text` as one shell word, quoted only if necessary. Use it for VALUE in --option=VALUE.
 std::string shell_word(std::string_view text);
-// The last argument of a command. If it looks like an option, "--" comes before it.
+// Returns `text` as the last argument of a command, after "--" if it looks like an option.
 std::string shell_argument(std::string_view text);
 
 }  // namespace tandemq

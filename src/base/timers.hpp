@@ -1,8 +1,8 @@
-// Timers: what is due when, as a heap of values. A timer is not cancelled: its handler checks
-// whether it still holds, and sets it again if it was postponed. So the heap has one entry a
-// subject however often a deadline moves, and sweep() removes those whose subject is gone. Ties
-// come in the order in which they were set.
-// No clock: the owner says what time it is.
+// Timers: a heap of values, each of which is due at some time. A timer cannot be cancelled.
+// Instead, its handler checks whether it still applies, and sets it again if the deadline has
+// moved. The heap therefore has one entry for each subject however often a deadline moves, and
+// sweep() removes the entries whose subject is gone. Timers with the same time fire in the order in
+// which they were set. Pure: the owner passes in the time. Not thread-safe.
 #pragma once
 
 #include "base/time.hpp"
@@ -19,6 +19,7 @@ namespace tandemq {
 template <class T>
 class Timers {
  public:
+  // Adds a timer, unless `at` is never().
   void set(Instant at, T what) {
     if (at.is_never()) return;
     heap_.push_back({at, next_order_++, std::move(what)});
@@ -43,7 +44,7 @@ class Timers {
   }
   [[nodiscard]] bool needs_sweep() const { return checks_owed_ > 0; }
 
-  // Takes the earliest that is due at `now`.
+  // Removes and returns the earliest timer that is due at `now`, if there is one.
   std::optional<T> take_due(Instant now) {
     if (heap_.empty() || heap_.front().at > now) return std::nullopt;
     std::pop_heap(heap_.begin(), heap_.end(), later);
@@ -56,7 +57,7 @@ class Timers {
   [[nodiscard]] std::size_t size() const { return heap_.size(); }
 
  private:
-  static constexpr std::size_t kUnsweptMax = 64;  // Timers; so few are not worth a sweep.
+  static constexpr std::size_t kUnsweptMax = 64;  // A smaller heap is not worth a sweep.
   static constexpr std::size_t kChecksPerSet = 4;
   static constexpr std::size_t kChecksPerSweep = 6;
   static constexpr std::size_t kOwedMax = 16'384;

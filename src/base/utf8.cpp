@@ -13,7 +13,7 @@ bool continues(char byte) {
   return (static_cast<unsigned char>(byte) & 0xC0U) == 0x80U;
 }
 
-// Length of the sequence at the front, 0 if it is not well-formed (Unicode table 3-7).
+// Returns the length of the first sequence, or 0 if it is not well-formed (Unicode table 3-7).
 std::size_t sequence_size(ByteView text) {
   const auto first = static_cast<unsigned char>(text[0]);
   if (first < 0x80) return 1;
@@ -36,7 +36,7 @@ bool is_ascii_8(const char* bytes) {
   return (swar::word_at(bytes) & swar::kHigh) == 0;
 }
 
-// `sequence` is well-formed.
+// Decodes a well-formed sequence.
 std::uint32_t code_point(ByteView sequence) {
   std::uint32_t point = static_cast<unsigned char>(sequence[0]);
   if (sequence.size() > 1) point &= 0x7FU >> sequence.size();
@@ -50,7 +50,7 @@ bool needs_escape(std::uint32_t point) {
          (point >= 0x2028 && point <= 0x202E) || (point >= 0x2066 && point <= 0x2069);
 }
 
-// `kept`: control characters that stay. `short_form`: \xNN where two digits are enough.
+// Escapes the control characters that are not in `kept`. With `short_form`, uses \xNN up to U+00FF.
 std::string escape_controls(ByteView text, ByteView kept, bool short_form) {
   std::string out;
   out.reserve(text.size());

@@ -1,4 +1,5 @@
-// UTF-8 as MQTT defines it: well-formed, no surrogates, no U+0000 [MQTT-1.5.4-1, -2].
+// Validates UTF-8, and escapes untrusted text for display. MQTT requires strings to be well-formed,
+// without surrogates and without U+0000 [MQTT-1.5.4-1, -2]. Pure.
 #pragma once
 
 #include "base/wire.hpp"
@@ -9,23 +10,25 @@
 
 namespace tandemq {
 
-bool is_mqtt_utf8(ByteView text);        // A UTF-8 Encoded String.
-bool is_payload_utf8(ByteView payload);  // Payload Format Indicator 1: U+0000 is allowed too.
+// Returns whether `text` is valid as a UTF-8 Encoded String of MQTT.
+bool is_mqtt_utf8(ByteView text);
+// Returns whether `payload` is valid with Payload Format Indicator 1, which also allows U+0000.
+bool is_payload_utf8(ByteView payload);
 
-// U+0001 to U+001F or U+007F to U+009F, in text that is well-formed.
+// Returns whether well-formed text contains any of U+0000 to U+001F or U+007F to U+009F.
 bool has_control_character(ByteView text);
 
-// Returns outside text in a form that cannot control a terminal or forge a line of a log: control
-// characters and bytes that are not UTF-8 become \xNN, and characters that change the direction of
-// writing or separate lines become \uNNNN.
+// Returns untrusted text in a form that cannot control a terminal or forge a log line. Control
+// characters and invalid UTF-8 become \xNN. Characters that change the writing direction or
+// separate lines become \uNNNN.
 std::string sanitize(ByteView text);
-// The same for text of several lines: line feeds and tabs stay.
+// Does the same for text of several lines, and keeps line feeds and tabs.
 std::string sanitize_lines(ByteView text);
-// The same for serialized JSON, which keeps its value: all escapes are \uNNNN.
+// Does the same for serialized JSON. All escapes are \uNNNN, so the JSON value does not change.
 std::string sanitize_json(ByteView json);
 
-// Nothing but ASCII, and of it neither U+0000 nor a wildcard: a topic as most of them are, for
-// which no other check is needed. Eight bytes at a time.
+// Returns whether `text` is ASCII without U+0000 and wildcards. Most topics are, and their
+// characters need no further check. Tests eight bytes at a time.
 bool is_plain_topic(ByteView text);
 
 namespace swar {
@@ -33,7 +36,7 @@ namespace swar {
 inline constexpr std::uint64_t kEach = 0x0101010101010101U;
 inline constexpr std::uint64_t kHigh = 0x8080808080808080U;
 
-// The high bit of each byte that is 0; perhaps of others above one that is.
+// Sets the high bit of each byte that is 0. It may also set that of bytes above a zero byte.
 constexpr std::uint64_t zeros(std::uint64_t word) {
   return (word - kEach) & ~word & kHigh;
 }

@@ -1,7 +1,7 @@
-// Reader and Writer: big-endian fields of a byte string, as MQTT, our log and our replication
-// frames use them. The Reader is sticky: after the first field that does not fit, everything it
-// returns is zero or empty and ok() is false, so a parser reads all fields and asks once. Neither
-// ever throws or reads outside its view. Not shared between threads.
+// Reader and Writer: the big-endian fields of MQTT packets, log records and replication frames. A
+// Reader's error is sticky: after the first field that does not fit, it returns only zeros and
+// empty views, and ok() is false. A parser can therefore read all fields and check once. A Reader
+// never reads outside its input. Not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +11,7 @@
 
 namespace tandemq {
 
-using ByteView = std::string_view;  // Bytes, not text.
+using ByteView = std::string_view;  // Binary data, as opposed to text.
 
 class Reader {
  public:
@@ -21,19 +21,20 @@ class Reader {
   std::uint16_t u16();
   std::uint32_t u32();
   std::uint64_t u64();
-  // 1 to 4 bytes of 7 bits, low first [MQTT-1.5.5-1]; a longer form than needed is an error.
+  // Reads a Variable Byte Integer of MQTT, 1 to 4 bytes. Fails if it is padded [MQTT-1.5.5-1].
   std::uint32_t variable_u32() { return is_short() ? take() : long_variable_u32(); }
-  // 1 to 10 bytes of 7 bits, low first: LEB128, for our own formats.
+  // Reads an unsigned LEB128 number of 1 to 10 bytes, which our own formats use.
   std::uint64_t varint() { return is_short() ? take() : long_varint(); }
   ByteView bytes(std::size_t size);
-  ByteView u16_bytes();     // 2 bytes of length, then the bytes.
-  ByteView varint_bytes();  // A varint of length, then the bytes.
-  ByteView remaining();     // All that is left.
+  ByteView u16_bytes();     // Reads a two-byte length, and then that many bytes.
+  ByteView varint_bytes();  // Reads a varint length, and then that many bytes.
+  ByteView remaining();     // Reads all remaining bytes.
   void fail() { ok_ = false, rest_ = {}; }
 
   [[nodiscard]] bool ok() const { return ok_; }
-  [[nodiscard]] bool done() const { return ok_ && rest_.empty(); }  // Everything read, all fit.
-  [[nodiscard]] std::size_t size() const { return rest_.size(); }   // Bytes left.
+  // Returns whether the whole input was read without an error.
+  [[nodiscard]] bool done() const { return ok_ && rest_.empty(); }
+  [[nodiscard]] std::size_t size() const { return rest_.size(); }  // The number of unread bytes.
 
  private:
   bool need(std::size_t size) { return rest_.size() >= size || (fail(), false); }

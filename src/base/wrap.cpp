@@ -12,7 +12,7 @@ std::size_t width_of(std::string_view text) {
 
 std::string wrap(std::string_view text, std::size_t columns, std::size_t indent) {
   if (columns == 0 || indent + width_of(text) <= columns) return std::string(text);
-  // A line break in a command would make another command of its rest.
+  // A line break would turn the rest of a command into a second command.
   const std::size_t colon = text.starts_with("Usage: ") ? text.npos : text.find(": tandemqctl ");
   const std::size_t command_size = colon == text.npos ? 0 : text.size() - colon - 1;
   std::string out;

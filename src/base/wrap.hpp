@@ -1,4 +1,4 @@
-// wrap: breaks text into lines for a terminal, between words. Pure.
+// Wraps text at word boundaries for a terminal. Pure.
 #pragma once
 
 #include <cstddef>
@@ -7,22 +7,24 @@
 
 namespace tandemq {
 
-// What an answer is printed to. A file or a pipe has no columns: nothing is cut or wrapped there.
+// The device that output is printed to. A file or a pipe has 0 columns, so its lines are neither
+// truncated nor wrapped.
 struct Screen {
   std::size_t columns = 0;
   bool colours = false;
 };
 
-// For Screen::colours.
+// The escape sequences to use if Screen::colours is set.
 inline constexpr std::string_view kRedText = "\x1b[31m";
 inline constexpr std::string_view kYellowText = "\x1b[33m";
 inline constexpr std::string_view kGreenText = "\x1b[32m";
 inline constexpr std::string_view kPlainText = "\x1b[0m";
 
-std::size_t width_of(std::string_view text);  // In characters, not bytes.
-// Lines of at most `columns` characters; 0: one line. Those behind the first begin with `indent`
-// blanks; the first one has that much room less, too. A longer word gets a line of its own, with
-// fewer blanks. A command at the end (base/shell_word.hpp) counts as one word.
+std::size_t width_of(std::string_view text);  // Returns the number of UTF-8 characters.
+// Breaks `text` into lines of at most `columns` characters, unless `columns` is 0. Continuation
+// lines begin with `indent` spaces, and the caller is assumed to have printed as many before the
+// first line. A word that is too long gets its own line, with less indentation. A command at the
+// end of the text (base/shell_word.hpp) is never broken.
 std::string wrap(std::string_view text, std::size_t columns, std::size_t indent = 0);
 
 }  // namespace tandemq

@@ -1,4 +1,4 @@
-// Committed: up to where the log is committed at each level. Plain values.
+// Committed: the last committed record at each CommitLevel. Plain values.
 #pragma once
 
 #include "base/commit_level.hpp"
@@ -12,7 +12,8 @@ namespace tandemq {
 
 class Committed {
  public:
-  // At every level. Implicit: one position is enough where no message has a level of its own.
+  // Sets every level to `lsn`, except `memory`, at which everything is committed. The conversion is
+  // implicit, because one LSN is enough where no message has its own level.
   Committed(Lsn lsn = 0) {  // NOLINT(google-explicit-constructor)
     up_to_.fill(lsn);
     up_to_[index(CommitLevel::memory)] = UINT64_MAX;
@@ -21,7 +22,8 @@ class Committed {
   [[nodiscard]] Lsn at(CommitLevel level) const { return up_to_[index(level)]; }
   void set(CommitLevel level, Lsn lsn) { up_to_[index(level)] = lsn; }
 
-  // Never falls. A level never passes the one before it: if both come to rise, so do their results.
+  // Raises each level to its value in `to`, and lowers none. If no level is ahead of a weaker one
+  // in either operand, the same holds for the result.
   void advance(const Committed& to) {
     for (std::size_t i = 0; i < kCommitLevels; ++i)
       if (up_to_[i] < to.up_to_[i]) up_to_[i] = to.up_to_[i];
@@ -34,11 +36,12 @@ class Committed {
 
 // The records for which the primary waits.
 struct Awaited {
-  // The first on which an output waits at a level other than the node's; UINT64_MAX: none.
+  // For each level other than the node's own, the first record that an output waits for, or
+  // UINT64_MAX if there is none.
   Lsn local = UINT64_MAX;
   Lsn written = UINT64_MAX;
   Lsn flushed = UINT64_MAX;
-  Lsn last = UINT64_MAX;  // Nothing waits for a later one, at any level.
+  Lsn last = UINT64_MAX;  // No output waits for a later record, at any level.
 };
 
 }  // namespace tandemq

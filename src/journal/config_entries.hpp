@@ -1,5 +1,6 @@
-// ConfigEntries: the shared configuration as the State holds it: the last ConfigPut of each key.
-// An entry never changes, so another thread may read a snapshot. Pure; core thread.
+// ConfigEntries: the shared configuration in the form that State holds, which is the last ConfigPut
+// for each key. Entries are immutable, so another thread may read a snapshot. Pure; the instance in
+// State belongs to the core thread.
 #pragma once
 
 #include "journal/mutation.hpp"
@@ -13,12 +14,12 @@
 
 namespace tandemq {
 
-using ConfigSnapshot = std::vector<std::shared_ptr<const ConfigPut>>;  // In the order of the keys.
+using ConfigSnapshot = std::vector<std::shared_ptr<const ConfigPut>>;  // Sorted by key.
 
-// Versions sort after blocks, and among themselves by number.
+// Return the keys of a block and of a version. Versions sort after all blocks, by number.
 std::string config_block_key(std::string_view sha256);
 std::string config_version_key(std::uint64_t number);
-// Returns 0 for any other key.
+// Returns the number in a version's key, or 0 for any other key.
 std::uint64_t config_version_of(std::string_view key);
 bool is_config_key(std::string_view key);
 
@@ -31,9 +32,9 @@ class ConfigEntries {
 
   [[nodiscard]] const ConfigPut* find(std::string_view key) const;  // Null if there is none.
   [[nodiscard]] ConfigSnapshot snapshot() const;
-  // The number of the newest version; 0 if there is none.
+  // Returns the number of the newest version, or 0 if there is none.
   [[nodiscard]] std::uint64_t version() const;
-  // A sum of checksums of all entries; 0 if there are none.
+  // Returns the sum of the checksums of all entries, or 0 if there are none.
   [[nodiscard]] std::uint64_t digest() const { return digest_; }
 
  private:

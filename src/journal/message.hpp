@@ -14,22 +14,22 @@ namespace tandemq {
 
 struct Message {
   MessageId id = MessageId::none;
-  mqtt::QoS qos = mqtt::QoS::at_most_once;  // As published; a delivery may have less.
-  bool retain = false;                      // As published (Retain As Published needs it).
-  // Only for QoS 2, and never stored. A record keeps the message from being published again after a
-  // crash, for example the one with its packet id. So all deliveries wait for the commit.
+  mqtt::QoS qos = mqtt::QoS::at_most_once;  // The publisher's QoS; a delivery may be lower.
+  bool retain = false;                      // The publisher's flag, for Retain As Published.
+  // Whether all deliveries must wait for the commit. It is set for a QoS 2 message if a record,
+  // such as the one with its packet id, prevents a second publication after a crash. Never stored.
   bool awaits_commit = false;
   Instant published_at;
   Instant expires_at = Instant::never();
   std::string topic;
   std::string payload;
   std::string forwarded;  // mqtt::forwarded_properties() of the PUBLISH or the will.
-  std::string publisher;  // Client id; only kept where it is needed later: retained messages.
-  // Of a message from another site: where it was before (mqtt/via.hpp). Null: it is from here.
+  std::string publisher;  // The client id; kept only for retained messages.
+  // The sites that the message has visited (mqtt/via.hpp). Null if it was published here.
   std::shared_ptr<const std::string> via;
 
   [[nodiscard]] bool expired_at(Instant now) const { return expires_at <= now; }
-  // What it takes of the limits that are counted in bytes.
+  // Returns the number of bytes that count towards limits.
   [[nodiscard]] std::size_t size() const {
     return topic.size() + payload.size() + forwarded.size();
   }
@@ -46,6 +46,6 @@ class StagedWriter;
 
 void write_message(Writer& writer, const Message& message);
 void write_message(StagedWriter& writer, const Message& message);
-Message read_message(Reader& reader);  // Ask the reader's ok() afterwards.
+Message read_message(Reader& reader);  // Check reader.ok() afterwards.
 
 }  // namespace tandemq

@@ -8,7 +8,8 @@
 namespace tandemq {
 namespace {
 
-// One visit() a kind lists its fields once, for both directions: `Out` writes them, `In` reads.
+// visit() lists the fields of each kind once, for both directions: Out writes them and In reads
+// them.
 class Out {
  public:
   explicit Out(StagedWriter& writer) : writer_(writer) {}
@@ -67,7 +68,7 @@ class In {
   }
   void operator()(SubscriptionIds& ids) {
     const std::uint64_t count = reader_.varint();
-    if (count > reader_.size()) return reader_.fail();  // Each takes a byte at least.
+    if (count > reader_.size()) return reader_.fail();  // Each takes at least one byte.
     for (std::uint64_t i = 0; i < count; ++i) ids.push_back(read_u32(reader_));
   }
 

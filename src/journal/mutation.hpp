@@ -1,11 +1,17 @@
-// Mutation: one change of the broker's state, the unit of the log. A step of the broker yields
-// mutations, State::apply() is the only place that carries them out, on the primary, on the
-// standby and in recovery. A mutation names what it changes by id, states the outcome and never a
-// decision, so applying it needs no clock, no settings and no luck.
+// src/journal defines the content of the log: mutations (this header), the messages that they
+// carry, and the records that group them (record.hpp). It does no I/O. The same bytes go to the
+// disk, the standby, followers and the archive, so all of them rebuild the same State with the same
+// code.
 //
-// Bytes: u8 kind, then the fields in the order of the struct. Numbers are varints, an Instant is a
-// varint of milliseconds (0: never), text is a varint of length and its bytes. Adding a kind adds a
-// row to the variant and a line to mutation.cpp; changing one bumps kRecordFormat.
+// A Mutation is one change to the broker's state. Each step of the broker produces mutations, and
+// only State::apply() executes them: on the primary, on the standby and during recovery. A mutation
+// records the outcome of a decision and not its inputs, so applying it needs no clock, no settings
+// and no random numbers. Plain values.
+//
+// Encoding: u8 kind, then the fields in the order of the struct. Numbers are varints, an Instant is
+// a varint of milliseconds (0 for never), and text is a varint length followed by the bytes. To add
+// a kind, append it to the variant and list its fields in mutation.cpp. To change one, increase
+// kRecordFormat.
 #pragma once
 
 #include "base/ids.hpp"
@@ -24,17 +30,17 @@
 
 namespace tandemq {
 
-// A client has opened a session of its own; there was none for this client id.
+// A new session was created for a client id that had none.
 struct SessionOpened {
   SessionId session{};
   std::string client_id;
   std::string user_name;
   std::uint32_t expiry_s = 0;  // 0xFFFFFFFF: never expires.
   Instant at;
-  bool persistent = false;  // False: ends with its connection; never in the log.
+  bool persistent = false;  // If false, it ends with its connection and is never logged.
 };
 
-// The client is back: the session waits for its connection's end again.
+// The client has reconnected to its session, which stops the expiry timer.
 struct SessionResumed {
   SessionId session{};
   std::string user_name;
@@ -42,14 +48,14 @@ struct SessionResumed {
   Instant at;
 };
 
-// The connection has ended, the session waits until it expires.
+// The connection has ended, and the session's expiry interval begins.
 struct SessionSuspended {
   SessionId session{};
   std::uint32_t expiry_s = 0;
   Instant at;
 };
 
-// The session is gone, with its subscriptions and deliveries.
+// The session is removed, with its subscriptions and deliveries.
 struct SessionEnded {
   SessionId session{};
 };
@@ -66,40 +72,40 @@ struct Unsubscribed {
   std::string filter;
 };
 
-// A message that mutations of the same record refer to for the first time.
+// Stores a new message. Later mutations of the same record refer to it by id.
 struct MessageStored {
   MessageRef message;
 };
 
 using SubscriptionIds = std::vector<std::uint32_t>;
 
-// The message waits for the session; with a packet id it is in flight already.
+// Adds a delivery to the session's queue. If it has a packet id, it is already in flight.
 struct Queued {
   SessionId session{};
-  std::uint64_t sequence = 0;  // Names the delivery within its queue; rises until that is empty.
+  std::uint64_t sequence = 0;  // Identifies the delivery; ascends until the queue is empty.
   MessageId message{};
   mqtt::QoS qos{};
   bool retain = false;  // The RETAIN flag to send.
   std::uint16_t packet_id = 0;
-  std::uint64_t share = 0;  // Key of the shared group it was taken for; 0: none.
+  std::uint64_t share = 0;  // The key of the shared subscription that chose the session, or 0.
   SubscriptionIds subscription_ids;
-  MessageRef volatile_message;  // Of a session that is not durable and a message not in the log.
+  MessageRef volatile_message;  // Only for a message that is not logged; never encoded.
 };
 
-// The oldest delivery that is not yet in flight is sent under this packet id. One of QoS 0 has no
-// packet id and is done with it.
+// The oldest queued delivery is sent with this packet id. A QoS 0 delivery has no packet id, and is
+// complete once it is sent.
 struct Sent {
   SessionId session{};
   std::uint16_t packet_id = 0;
 };
 
-// PUBREC with success: from now on PUBREL is what is repeated (Figure 4.3, sender).
+// A successful PUBREC has arrived, so PUBREL is now the packet to resend (Figure 4.3, sender).
 struct Released {
   SessionId session{};
   std::uint16_t packet_id = 0;
 };
 
-// PUBACK, PUBCOMP, or PUBREC with an error: the delivery is over.
+// The delivery is complete: PUBACK, PUBCOMP, or PUBREC with an error has arrived.
 struct Acknowledged {
   SessionId session{};
   std::uint16_t packet_id = 0;
@@ -112,12 +118,13 @@ struct Discarded {
   std::uint64_t sequence = 0;
 };
 
+// The client's PUBREL has arrived, so the packet id of its QoS 2 PUBLISH is free again.
 struct IncomingReleased {
   SessionId session{};
   std::uint16_t packet_id = 0;
 };
 
-// The message is the retained one of its topic from now on.
+// The message becomes the retained message of its topic.
 struct RetainedSet {
   MessageId message{};
 };
@@ -126,14 +133,15 @@ struct RetainedCleared {
   std::string topic;
 };
 
-// The will of a connected client. It does not hang on the session: the will of a session that is
-// not durable must survive too.
+// Sets the will of a connected client. It is keyed by client id and not by session, because it must
+// survive a crash even if the session is not persistent.
 struct WillSet {
   std::string client_id;
   std::string user_name;
   std::uint32_t delay_s = 0;
   std::optional<std::uint32_t> message_expiry_s;
-  std::shared_ptr<const Message> message;  // Without id and times; retain and QoS as it asks.
+  // Has the will's QoS and retain flag, but no id or times.
+  std::shared_ptr<const Message> message;
 };
 
 // The connection is gone and the will is due at this time.
@@ -142,37 +150,38 @@ struct WillScheduled {
   Instant at;
 };
 
-// Published, or no longer wanted.
+// The will was published or cancelled.
 struct WillCleared {
   std::string client_id;
 };
 
-// A primary begins its term. The first mutation of its first record, and of none else.
+// A primary begins its term. This is always the first mutation of the term's first record.
 struct TermStart {
   Term term;
-  Lsn first = 0;  // This record.
+  Lsn first = 0;  // The LSN of that record.
 };
 
-// A message of another site was taken. If it comes again by a second path, it is the same one.
+// A message from another site was accepted, so a copy that arrives by another path is a duplicate.
 struct SiteMessageAccepted {
-  std::uint64_t high = 0;  // Its digest, see session/site_messages.hpp.
+  std::uint64_t high = 0;  // The message's digest; see session/site_messages.hpp.
   std::uint64_t low = 0;
   Instant at;
-  std::uint32_t dropped_blocks = 0;  // Blocks of the oldest ones, that are forgotten with it.
+  std::uint32_t dropped_blocks = 0;  // The number of oldest blocks of digests to drop first.
 };
 
-// The settings of a bridge from now on.
+// Replaces the settings of a bridge.
 struct BridgeSet {
   std::string name;
-  std::string settings;  // Its lines, see bridge/bridge_settings.hpp. Empty: it was removed.
-  // The settings that routing needs. A limit of 0: that of limits.bridge_queued_*.
+  // The lines of the settings (bridge/bridge_settings.hpp). Empty if the bridge was removed.
+  std::string settings;
+  // Copies of the settings that routing needs. A limit of 0 means limits.bridge_queued_*.
   std::uint64_t queue_messages = 0;
   std::uint64_t queue_bytes = 0;
   bool queue_qos0 = false;
 };
 
-// The name of this site among bridged ones from now on (broker/bridging/site.hpp). Names are
-// numbers here, so that no stored value is too long for a packet.
+// Sets the name by which bridged sites know this one (broker/bridging/site.hpp). Names are stored
+// as numbers, so that no stored value can be too long for a packet.
 struct SiteNamed {
   std::uint64_t name = 0;
   std::uint64_t former = 0;                // The name before a restore.
@@ -192,7 +201,7 @@ struct IncomingAccepted {
 struct RetainedProgress {
   SessionId session{};
   std::string filter;
-  std::string from;   // The next topic, in LevelOrder. Empty: the first one.
+  std::string from;   // The next topic in LevelOrder; empty at the start.
   bool done = false;  // The subscription is owed no more retained messages.
 };
 
@@ -219,7 +228,7 @@ struct SparkplugNoted {
 // (settings/config_history.hpp). The broker does not look inside.
 struct ConfigPut {
   std::string key;
-  std::string value;  // Empty: the entry is deleted.
+  std::string value;  // Empty to delete the entry.
 };
 
 using Mutation =
@@ -236,7 +245,7 @@ constexpr std::size_t mutation_kind(std::size_t index) {
 inline constexpr std::size_t kLastMutationKind = mutation_kind(std::variant_size_v<Mutation> - 1);
 
 void write_mutation(Writer& writer, const Mutation& mutation);
-// A kind that is not known or fields that do not fit fail the reader.
+// Reads one mutation. An unknown kind or a malformed field fails the reader.
 Mutation read_mutation(Reader& reader);
 
 }  // namespace tandemq

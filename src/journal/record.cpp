@@ -11,7 +11,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kChecksumSize = 8;
-constexpr std::uint64_t kMutationsExpectedMax = 16'384;  // A wrong count reserves no more.
+constexpr std::uint64_t kMutationsExpectedMax = 16'384;  // Caps the memory for a corrupt count.
 
 std::string at(Lsn lsn) {
   return fmt::format("record {}: ", lsn);

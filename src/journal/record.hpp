@@ -1,12 +1,12 @@
-// Record: the mutations of one batch, sealed at a position of the log. The same bytes are written
-// to the log, streamed to the standby and replayed at start.
+// Record: the mutations of one batch, sealed at a position in the log. The same bytes are written
+// to disk, streamed to the standby and replayed at startup.
 //
 //   u8 format | u64 term counter | u64 term node | u64 lsn | u64 chain | u64 sealed at, ms
 //   | varint count | count mutations | u64 checksum of all before
 //
-// `chain` is the checksum of everything before it in the log, record by record: two logs with the
-// same chain at the same lsn are the same log up to there.
-// Pure values; the Draft belongs to the core thread.
+// `chain` is the checksum of the previous record, and also seeds this record's checksum. So two
+// logs that have the same checksum at the same LSN are identical up to that point.
+// Plain values; the RecordDraft belongs to the core thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -22,7 +22,7 @@ namespace tandemq {
 
 inline constexpr std::uint8_t kRecordFormat = 2;
 
-// Where a log stands after a record.
+// The position of a log just after a record. `chain` is that record's checksum.
 struct Position {
   Term term;
   Lsn lsn = 0;
@@ -42,7 +42,7 @@ class RecordDraft {
   [[nodiscard]] bool empty() const { return count_ == 0; }
   [[nodiscard]] std::uint64_t count() const { return count_; }
   [[nodiscard]] std::size_t size() const { return mutations_.size(); }
-  // Seals what was added after `previous`, and starts an empty record.
+  // Returns the added mutations as the record that follows `previous`, and empties the draft.
   Record seal(const Position& previous, Term term, Instant at);
 
  private:
@@ -50,16 +50,17 @@ class RecordDraft {
   std::uint64_t count_ = 0;
 };
 
+// A decoded record.
 struct OpenedRecord {
   Position position;
   std::uint64_t previous_chain = 0;
-  Instant at;  // When it was sealed.
+  Instant at;  // The time at which the record was sealed.
   std::vector<Mutation> mutations;
 };
 
-// Checks format and checksum, and that it follows `previous` by lsn and chain.
+// Decodes a record. Fails if its format or checksum is wrong, or if it does not follow `previous`.
 Result<OpenedRecord> open_record(ByteView bytes, const Position& previous);
-// Without knowing what stands before it: checks format and checksum alone.
+// Decodes a record whose predecessor is unknown, and checks only the record itself.
 Result<OpenedRecord> open_record(ByteView bytes);
 
 }  // namespace tandemq

@@ -1,6 +1,7 @@
-// Term: the reign of one primary. A term is durable before its first record, which is TermStart; so
-// a log shows which node wrote what. Raft's word; the node in it makes two claims of one number
-// differ. Plain values.
+// Term: the period during which one node is primary, as in Raft. A term is stored durably before
+// its first record, which begins with TermStart, so a log shows which node wrote each record. A
+// term includes the node's id, so two nodes that claim the same counter get different terms.
+// Plain values.
 #pragma once
 
 #include <compare>
@@ -10,7 +11,7 @@
 
 namespace tandemq {
 
-// One leader a term. Ordered by counter, then by node.
+// Terms are ordered by counter, then by node.
 struct Term {
   std::uint64_t counter = 0;
   std::uint64_t node = 0;
@@ -21,13 +22,13 @@ using Lsn = std::uint64_t;  // Log sequence number: the first record has 1.
 
 struct TermBegin {
   Term term;
-  Lsn first = 0;  // Its first record.
+  Lsn first = 0;  // The LSN of the term's first record.
   bool operator==(const TermBegin&) const = default;
 };
 
 using TermHistory = std::vector<TermBegin>;  // Oldest first.
 
-// Older ones are forgotten.
+// The maximum length of a TermHistory. Older terms are dropped.
 inline constexpr std::size_t kTermsKept = 100;
 
 }  // namespace tandemq

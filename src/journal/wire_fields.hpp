@@ -1,4 +1,5 @@
-// The field types that messages and mutations share in their bytes.
+// Encodes and decodes the field types that messages, mutations and table rows share. A value that
+// is out of range fails the Reader. Pure.
 #pragma once
 
 #include "base/ids.hpp"
@@ -41,17 +42,18 @@ class StagedWriter {
 
   Writer& out_;
   std::size_t size_ = 0;
-  std::array<char, 256> staged_;  // Only what is below size_ is ever read.
+  std::array<char, 256> staged_;  // Only the first size_ bytes are initialized.
 };
 
-// 0 stands for never, so that the common case takes one byte.
+// Write a varint of milliseconds. never() is written as 0, so the common case takes one byte.
 void write_instant(Writer& writer, Instant at);
 void write_instant(StagedWriter& writer, Instant at);
 Instant read_instant(Reader& reader);
 
-mqtt::QoS read_qos(Reader& reader, unsigned bits);  // Fails the reader above 2.
-std::uint32_t read_u32(Reader& reader);             // A varint of at most 32 bits.
-std::uint16_t read_u16(Reader& reader);             // A varint of at most 16 bits.
-SessionId read_session(Reader& reader);             // Never none.
+// Converts `bits` to a QoS, and fails the reader if it is above 2.
+mqtt::QoS read_qos(Reader& reader, unsigned bits);
+std::uint32_t read_u32(Reader& reader);  // Reads a varint of at most 32 bits.
+std::uint16_t read_u16(Reader& reader);  // Reads a varint of at most 16 bits.
+SessionId read_session(Reader& reader);  // Fails the reader for SessionId::none.
 
 }  // namespace tandemq

@@ -8,7 +8,8 @@
 namespace tandemq::mqtt {
 namespace {
 
-// The only valid flags of the fixed header (table 2-2); CONNECT and PUBLISH look at their own.
+// Checks the flags of the fixed header (table 2-2). The decoders of CONNECT and PUBLISH check their
+// own.
 bool are_flags_valid(const PacketBody& body) {
   switch (body.type) {
     case PacketType::connect:

@@ -18,11 +18,11 @@ constexpr unsigned will_qos(unsigned flags) {
   return (flags >> 3U) & 0x03U;
 }
 
-// The high bit of the level marks the bridges of Mosquitto, in 3.1 and 3.1.1 alone: 5.0 has options
-// of SUBSCRIBE for what the bit asks.
+// Mosquitto's bridges set the high bit of the protocol level. Only 3.1 and 3.1.1 use it, because
+// 5.0 has subscription options for the same purpose.
 constexpr unsigned kBridge = 0x80;
 
-// The version in whose form the sender of an unknown level may understand a CONNACK.
+// Returns the version whose CONNACK the sender of an unknown level is most likely to understand.
 Version nearest_version(unsigned level) {
   return (level & ~kBridge) >= 5 ? Version::v5 : Version::v311;
 }
@@ -31,12 +31,12 @@ Fault unsupported(std::string_view why, std::optional<Version> version) {
   return DecodeError{ReasonCode::unsupported_protocol_version, std::string(why), version};
 }
 
-// Protocol name and level (3.1.2.1, 3.1.2.2).
+// Reads the protocol name and level (3.1.2.1, 3.1.2.2).
 Fault read_protocol(PacketBody& body, Connect& out) {
   const ByteView name = body.reader.u16_bytes();
   const unsigned level = body.reader.u8();
   if (!body.reader.ok()) return malformed("the protocol name or level is cut off");
-  if (name != "MQTT" && name != "MQIsdp") {  // [MQTT-3.1.2-1]: closed without an answer.
+  if (name != "MQTT" && name != "MQIsdp") {  // [MQTT-3.1.2-1]: closed without a CONNACK.
     return unsupported("the protocol name is not MQTT", std::nullopt);
   }
   out.bridge = level == (3 | kBridge) || level == (4 | kBridge);
@@ -47,7 +47,8 @@ Fault read_protocol(PacketBody& body, Connect& out) {
   return std::nullopt;
 }
 
-// A property of two bytes takes 72 in memory, and CONNECT comes before any login.
+// Limits the number of properties. One of 2 bytes takes 72 in memory, and the client has not logged
+// in yet.
 Fault check_count(const Connect& packet) {
   constexpr std::size_t kPropertiesMax = 1'000;
   const std::size_t of_will = packet.will ? packet.will->properties.list().size() : 0;
@@ -55,7 +56,7 @@ Fault check_count(const Connect& packet) {
   return DecodeError{ReasonCode::quota_exceeded, "a CONNECT has at most 1000 properties", {}};
 }
 
-// 3.1 leaves unused bits of the flags to the sender; later versions do not.
+// Checks the connect flags. 3.1 ignores unused bits, but later versions require them to be zero.
 Fault check_flags(Version version, unsigned flags) {
   if (will_qos(flags) == 3) return malformed("the will has QoS 3");  // [MQTT-3.1.2-12]
   if (version == Version::v31) return std::nullopt;
@@ -145,7 +146,7 @@ Fault read_packet(PacketBody& body, Connack& out) {
   const unsigned flags = body.reader.u8();
   const std::uint8_t byte = body.reader.u8();
   if (!body.reader.ok()) return malformed("a CONNACK ends before its Reason Code");
-  if (body.version != Version::v31) {  // There the whole byte is unused.
+  if (body.version != Version::v31) {  // In 3.1 the whole byte is unused.
     if ((flags & 0xFEU) != 0) return malformed("reserved connect acknowledge flags are set");
     out.session_present = (flags & 0x01U) != 0;  // [MQTT-3.2.2-1] checked above.
   }

@@ -1,6 +1,5 @@
-// The decoders of the single packets, which decode() chooses from by type. Each reads the body of
-// one packet and says what is wrong with it. decode() itself looks after bytes left over at the
-// end. Private to this layer.
+// The decoders for each packet type. Each reads one packet's body and returns the error, if any.
+// decode() selects one, and then checks that no bytes are left over. Private to src/mqtt; pure.
 #pragma once
 
 #include "base/utf8.hpp"
@@ -13,23 +12,24 @@
 namespace tandemq::mqtt {
 
 struct PacketBody {
-  Reader reader;  // Behind the fixed header.
+  Reader reader;  // The bytes after the fixed header.
   PacketType type;
   std::uint8_t flags;  // The low four bits of the first byte.
   Version version;
   bool has_padded_length = false;
 };
 
+// The error of a decoder; empty on success.
 using Fault = std::optional<DecodeError>;
 
 Fault malformed(std::string_view why);
 Fault protocol_error(std::string_view why);
 
-// The list of a packet of 5.0; reads nothing before that.
+// Reads the property list of an MQTT 5 packet. Reads nothing in earlier versions.
 Fault read_properties(PacketBody& body, PropertyPlace place, Properties& out);
-// A UTF-8 Encoded String; `name` says in the error which one.
+// Reads a UTF-8 Encoded String. The error calls it `name`.
 Fault read_text(PacketBody& body, std::string_view name, std::string& out);
-// A Packet Identifier, which is never zero [MQTT-2.2.1-3].
+// Reads a Packet Identifier, which must not be zero [MQTT-2.2.1-3].
 Fault read_packet_id(PacketBody& body, std::uint16_t& out);
 bool has_wildcard_character(std::string_view topic);
 

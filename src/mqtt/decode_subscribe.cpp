@@ -5,7 +5,7 @@
 namespace tandemq::mqtt {
 namespace {
 
-// A topic filter; whether its levels are well-formed is for the topic layer to say.
+// Reads a topic filter. The topic layer checks later whether its levels are well-formed.
 Fault read_filter(PacketBody& body, std::string& out) {
   if (auto fault = read_text(body, "a topic filter", out)) return fault;
   if (out.empty()) return malformed("a topic filter is empty");  // [MQTT-4.7.3-1]
@@ -69,7 +69,7 @@ Fault read_packet(PacketBody& body, SubscriptionAck& out) {
   const bool suback = body.type == PacketType::suback;
   const auto place = suback ? PropertyPlace::suback : PropertyPlace::unsuback;
   if (auto fault = read_properties(body, place, out.properties)) return fault;
-  if (!suback && body.version != Version::v5) return std::nullopt;  // It has no payload there.
+  if (!suback && body.version != Version::v5) return std::nullopt;  // No payload before MQTT 5.
   for (const char byte : body.reader.remaining()) {
     const auto reason = reason_from(static_cast<std::uint8_t>(byte), body.type);
     const bool known_311 = reason <= ReasonCode::granted_qos2 ||

@@ -58,7 +58,8 @@ void write_body(Encoder& to, const Publish& packet) {
   to.writer.bytes(packet.payload);
 }
 
-// Reason and properties at the end of a packet, left out as far as they say nothing.
+// Writes the reason code and properties at the end of a packet, omitting those that are the
+// default.
 void write_reason(Encoder& to, ReasonCode reason, const Properties& properties) {
   if (!to.v5() || (reason == ReasonCode::success && properties.empty())) return;
   to.writer.u8(byte(reason));
@@ -95,7 +96,7 @@ void write_body(Encoder& to, const SubscriptionAck& packet) {
   write_properties(to, packet.properties);
   if (!to.v5() && packet.type == PacketType::unsuback) return;
   for (const ReasonCode reason : packet.reasons) {
-    // 3.1.1 knows one failure only [MQTT311-3.9.3-2].
+    // 3.1.1 has only one failure code [MQTT311-3.9.3-2].
     to.writer.u8(is_error(reason) && !to.v5() ? 0x80 : byte(reason));
   }
 }
@@ -128,11 +129,11 @@ std::uint8_t first_byte(const Packet& packet) {
                                              (publish->retain ? 0x01U : 0U));
 }
 
-// Returns where the packet starts.
+// Appends a fixed header, and returns the offset at which the packet starts.
 std::size_t begin_packet(std::uint8_t first, std::string& out) {
   Writer writer(out);
   writer.u8(first);
-  writer.u8(0);  // Place of the Remaining Length, nearly always one byte.
+  writer.u8(0);  // A placeholder for the Remaining Length, which nearly always takes one byte.
   return out.size() - 2;
 }
 
@@ -170,7 +171,7 @@ void encode(const Packet& packet, Version version, std::string& out) {
 }
 
 void encode_ack(const Ack& packet, Version version, std::string& out) {
-  if (packet.reason == ReasonCode::success && packet.properties.empty()) {  // Nearly all of them.
+  if (packet.reason == ReasonCode::success && packet.properties.empty()) {  // The usual case.
     constexpr std::uint32_t kRemainingLength = 2;
     const std::uint32_t first = first_byte(packet.type, 0);
     return Writer(out).u32(first << 24U | kRemainingLength << 16U | packet.packet_id);

@@ -1,6 +1,6 @@
-// Packets to bytes. encode() serves every packet both ways; the hot cases are a forwarded message,
-// which encode_publish() writes straight from its parts without a Publish in between, and its
-// acknowledgement.
+// Encodes packets. encode() handles every packet of both directions. The two hot cases have their
+// own functions: encode_publish() writes a forwarded message straight from its parts, without
+// building a Publish, and encode_ack() writes an acknowledgement. All append to `out`. Pure.
 #pragma once
 
 #include "mqtt/packet.hpp"
@@ -13,15 +13,15 @@
 
 namespace tandemq::mqtt {
 
-// Appends. What `version` does not have (properties, reason codes) is left out; a CONNACK reason is
-// translated for 3.1 and 3.1.1. What has no form there appends nothing: an AUTH, a CONNACK whose
-// reason has no return code, and a DISCONNECT with a reason other than success (only a client
-// sends one there, and only to leave without its will).
+// Appends the packet. Properties and reason codes are omitted before MQTT 5, and the reason of a
+// CONNACK is translated to a return code. Appends nothing if `version` cannot express the packet:
+// an AUTH, a CONNACK whose reason has no return code, or a DISCONNECT with a reason other than
+// success (before MQTT 5 only clients send DISCONNECT, and it cancels their will).
 void encode(const Packet& packet, Version version, std::string& out);
 
 void encode_ack(const Ack& packet, Version version, std::string& out);
 
-// All that makes up a forwarded PUBLISH. The views live as long as the call.
+// The parts of a forwarded PUBLISH. The views only need to be valid during the call.
 struct PublishParts {
   std::string_view topic;  // Empty when the alias is known to the receiver.
   std::string_view payload;
@@ -30,15 +30,16 @@ struct PublishParts {
   bool retain = false;
   bool dup = false;
   std::uint16_t packet_id = 0;
-  std::uint16_t topic_alias = 0;  // Zero: none.
+  std::uint16_t topic_alias = 0;  // 0 for no alias.
   std::optional<std::uint32_t> expiry_s;
   std::span<const std::uint32_t> subscription_ids;
 };
 
 void encode_publish(const PublishParts& parts, Version version, std::string& out);
-// The same without the payload itself: the caller sends that from where it lies.
+// Appends everything but the payload, which the caller sends from its own buffer.
 void encode_publish_head(const PublishParts& parts, Version version, std::string& out);
-std::size_t publish_size(const PublishParts& parts, Version version);  // Whole packet, bytes.
+// Return the size of the whole encoded packet in bytes.
+std::size_t publish_size(const PublishParts& parts, Version version);
 std::size_t encoded_size(const Packet& packet, Version version);
 
 }  // namespace tandemq::mqtt

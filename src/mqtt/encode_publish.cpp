@@ -13,7 +13,7 @@ std::size_t properties_size(const PublishParts& parts) {
   return size;
 }
 
-// Sizes of the parts that need counting before the first byte is written.
+// The sizes that must be known before the first byte is written.
 struct PublishLayout {
   std::size_t properties = 0;  // The list without its length.
   std::size_t body = 0;        // The Remaining Length.
@@ -59,7 +59,7 @@ char* put_u16(char* at, std::size_t value) {
   return at + 2;
 }
 
-// Written once for each receiver: the place is made for all of it, then filled.
+// Writes everything but the payload. This runs for each receiver, so it resizes `out` only once.
 void write_head(const PublishParts& parts, Version version, const PublishLayout& layout,
                 std::string& out) {
   ENSURE(layout.body <= kVariableU32Max, "a packet that is too large was dropped before");

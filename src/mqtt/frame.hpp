@@ -1,6 +1,5 @@
-// Cuts MQTT Control Packets out of a stream of bytes: fixed header and Remaining Length (section
-// 2.1), nothing more. Looks at no byte behind the header, so a frame that is too large is refused
-// before it is buffered.
+// Finds the boundaries of MQTT Control Packets in a byte stream (section 2.1). It reads only the
+// fixed header, so an oversized packet is rejected before it is buffered. Pure.
 #pragma once
 
 #include "base/wire.hpp"
@@ -13,19 +12,20 @@ namespace tandemq::mqtt {
 inline constexpr std::uint32_t kPacketSizeMax = 268'435'460;
 
 enum class FrameStatus : std::uint8_t {
-  complete,   // `size` bytes at the front are one packet.
-  need_more,  // `size` bytes are needed in all; 0 while even that is unknown.
-  malformed,  // The Remaining Length has more than four bytes, or type 0.
+  complete,   // The first `size` bytes are one packet.
+  need_more,  // The packet is incomplete. `size` is its full size, or 0 if that is unknown.
+  malformed,  // The Remaining Length has more than four bytes, or the packet type is 0.
   too_large,  // `size` is over the limit (0x95).
 };
 
 struct Frame {
   FrameStatus status = FrameStatus::need_more;
   std::size_t size = 0;
-  std::size_t header_size = 0;  // Of a complete one: what comes before its variable header.
+  std::size_t header_size = 0;  // The size of the fixed header; 0 if that is incomplete.
 };
 
-// size_max counts the whole packet, as Maximum Packet Size does (3.1.2.11.4).
+// Examines the first packet in `input`. `size_max` applies to the whole packet, as Maximum Packet
+// Size does (3.1.2.11.4).
 Frame cut_frame(ByteView input, std::uint32_t size_max);
 
 // Returns whether the Remaining Length of a complete frame has more bytes than it needs. Only

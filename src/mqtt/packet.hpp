@@ -1,5 +1,11 @@
-// The packets of MQTT 3.1, 3.1.1 and 5.0 as plain values. One set of structs serves all three
-// versions: what a version does not have stays empty. They own their bytes, never a buffer.
+// src/mqtt is the codec for MQTT 3.1, 3.1.1 and 5.0. It splits a byte stream into frames
+// (frame.hpp), decodes them to values (decode.hpp), and encodes values (encode.hpp). It knows
+// nothing about sessions or sockets, so the broker, bridges, sinks and tests all share it. The
+// rules for properties and reason codes are tables that follow those of the specification.
+//
+// This header has the packets as plain values that own their bytes. One set of structs serves all
+// three versions, and fields that a version lacks stay empty. The rest of the broker therefore
+// works in terms of MQTT 5 only.
 #pragma once
 
 #include "mqtt/property.hpp"
@@ -38,9 +44,9 @@ struct Will {
 struct Connect {
   static constexpr PacketType type = PacketType::connect;
   Version version = Version::v311;
-  bool bridge = false;      // Another broker, which says so by the high bit of its protocol level.
-  bool clean_start = true;  // Clean Session of 3.1 and 3.1.1.
-  bool from_sink_user = false;  // Not on the wire: the Unix user of the sink has sent it.
+  bool bridge = false;      // The client is a bridge: the high bit of its protocol level is set.
+  bool clean_start = true;  // Called Clean Session in 3.1 and 3.1.1.
+  bool from_sink_user = false;  // Not on the wire: the client runs as the sink's Unix user.
   std::uint16_t keep_alive_s = 0;
   std::string client_id;
   std::unique_ptr<Will> will;  // Null if none.
@@ -66,10 +72,12 @@ struct Publish {
   QoS qos = QoS::at_most_once;
   bool retain = false;
   std::uint16_t packet_id = 0;  // Zero for QoS 0.
-  bool too_large = false;       // Its payload was not kept (net/inbox.hpp); a clause stands there.
-  bool retried =
-      false;          // It found no room before (broker/messages/block.hpp), and was counted then.
-  std::string topic;  // Empty when an alias stands for it.
+  // Not on the wire: the payload was discarded (net/inbox.hpp), and `payload` holds the reason.
+  bool too_large = false;
+  // Not on the wire: a full queue blocked this packet earlier (broker/messages/block.hpp), so it
+  // has already been counted.
+  bool retried = false;
+  std::string topic;  // Empty if a Topic Alias replaces it.
   std::string payload;
   Properties properties;
 

@@ -32,8 +32,8 @@ struct PropertyRow {
   PropertyId id{};
   std::string_view name;
   PropertyType type{};
-  unsigned places = 0;      // Bits of the places where it may stand.
-  unsigned repeatable = 0;  // Those where it may stand more than once.
+  unsigned places = 0;      // A bit for each place where the property is allowed.
+  unsigned repeatable = 0;  // A bit for each place where it may be repeated.
   std::uint32_t number_min = 0;
   std::uint32_t number_max = 0xFFFFFFFFU;
   ReasonCode out_of_range = ReasonCode::protocol_error;
@@ -82,7 +82,7 @@ constexpr PropertyRow kRows[] = {
 
 constexpr std::size_t kIdEnd = 0x2B;
 
-// Row of each identifier, plus one; zero where there is none.
+// The index in kRows plus one for each identifier; 0 if the identifier is unknown.
 constexpr std::array<std::uint8_t, kIdEnd> kRowOf = [] {
   std::array<std::uint8_t, kIdEnd> rows{};
   std::uint8_t next = 1;
@@ -168,7 +168,7 @@ const std::string* Properties::text(PropertyId id) const {
 std::optional<PropertyError> read_properties(Reader& reader, PropertyPlace place, Properties& out) {
   Reader list(reader.bytes(reader.variable_u32()));
   if (!reader.ok()) return malformed("Property Length", " is malformed or beyond the packet");
-  std::uint64_t seen = 0;  // One bit an identifier.
+  std::uint64_t seen = 0;  // One bit for each identifier.
   while (list.size() > 0) {
     const std::uint32_t id = list.variable_u32();
     const PropertyRow* row = list.ok() ? row_of(id) : nullptr;

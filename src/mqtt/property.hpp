@@ -1,6 +1,6 @@
-// Properties of MQTT 5.0 (section 2.2.2): one table says for each identifier its type, the packets
-// that may carry it and whether it may repeat; decoding, encoding and checking read that table.
-// A Properties is the list as it stands in a packet, order kept. Plain values, any thread.
+// The properties of MQTT 5.0 (section 2.2.2). One table gives each identifier's type, the packets
+// that may carry it, and whether it may be repeated; decoding, encoding and validation all use that
+// table. Properties is the list of one packet, in its original order. Plain values; any thread.
 #pragma once
 
 #include "base/wire.hpp"
@@ -64,8 +64,9 @@ class Properties {
   }
   void add(Property property) { list_.push_back(std::move(property)); }
 
-  [[nodiscard]] std::optional<std::uint32_t> number(PropertyId id) const;  // The first, if any.
-  [[nodiscard]] const std::string* text(PropertyId id) const;              // Null if absent.
+  // Return the value of the first property with this id; nothing or null if there is none.
+  [[nodiscard]] std::optional<std::uint32_t> number(PropertyId id) const;
+  [[nodiscard]] const std::string* text(PropertyId id) const;
   [[nodiscard]] const std::vector<Property>& list() const { return list_; }
   [[nodiscard]] bool empty() const { return list_.empty(); }
   bool operator==(const Properties&) const = default;
@@ -74,7 +75,7 @@ class Properties {
   std::vector<Property> list_;
 };
 
-// Where a property list stands; CONNECT has two.
+// The place of a property list. A CONNECT has two lists: its own, and that of the will.
 enum class PropertyPlace : std::uint8_t {
   connect,
   will,
@@ -97,17 +98,21 @@ struct PropertyError {
   std::string why;
 };
 
-// Reads length and list. Unknown identifiers, wrong places, forbidden repeats, values out of range
-// and malformed text are errors: 0x81 or 0x82, as the clause says (2.2.2.2).
+// Reads the Property Length and the list. Returns an error for an unknown or misplaced identifier,
+// a forbidden repeat, a value out of range, or malformed text, with the reason code that the
+// specification requires (2.2.2.2).
 std::optional<PropertyError> read_properties(Reader& reader, PropertyPlace place, Properties& out);
 
-void write_property(Writer& writer, const Property& property);  // Identifier and value.
+// Writes the identifier and the value.
+void write_property(Writer& writer, const Property& property);
 std::size_t property_size(const Property& property);
-void write_properties(Writer& writer, const Properties& properties);  // Length and list.
-std::size_t properties_size(const Properties& properties);  // Of the list, not the length.
+// Writes the Property Length and the list.
+void write_properties(Writer& writer, const Properties& properties);
+// Returns the encoded size of the list in bytes, without the Property Length.
+std::size_t properties_size(const Properties& properties);
 
-// Of a PUBLISH or a will: those that travel with the message to its receivers, encoded in their
-// order (payload format, content type, response topic, correlation data, user properties).
+// Returns the encoded properties of a PUBLISH or a will that are forwarded to subscribers, in their
+// original order: payload format, content type, response topic, correlation data, user properties.
 std::string forwarded_properties(const Properties& properties);
 
 }  // namespace tandemq::mqtt

@@ -11,7 +11,8 @@ constexpr unsigned bit(PacketType type) {
 }
 
 constexpr unsigned kInConnack = bit(PacketType::connack);
-constexpr unsigned kInPuback = bit(PacketType::puback) | bit(PacketType::pubrec);  // Always as one.
+// The same codes.
+constexpr unsigned kInPuback = bit(PacketType::puback) | bit(PacketType::pubrec);
 constexpr unsigned kInPubrel = bit(PacketType::pubrel) | bit(PacketType::pubcomp);
 constexpr unsigned kInSuback = bit(PacketType::suback);
 constexpr unsigned kInUnsuback = bit(PacketType::unsuback);
@@ -87,7 +88,7 @@ constexpr ReasonRow kReasonRows[] = {
      kInSuback | kInDisconnect, kNoCode},
 };
 
-// Row of each byte value, plus one; zero where there is none.
+// The index in kReasonRows plus one for each byte value; 0 if the value is not a reason code.
 constexpr std::array<std::uint8_t, 256> kReasonRowOf = [] {
   std::array<std::uint8_t, 256> rows{};
   std::uint8_t next = 1;

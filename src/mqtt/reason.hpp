@@ -1,6 +1,6 @@
-// Reason codes of MQTT 5.0 (section 2.4) in one table: value, name, and the packets that may carry
-// it. The return codes of 3.1 and 3.1.1 are derived from them, so the broker decides in one
-// language. Plain values, any thread.
+// The reason codes of MQTT 5.0 (section 2.4), with their names and the packets that may carry them.
+// The return codes of 3.1 and 3.1.1 are derived from them, so the broker uses one set of codes for
+// all versions. Plain values; any thread.
 #pragma once
 
 #include <cstdint>
@@ -59,7 +59,7 @@ constexpr bool is_error(ReasonCode reason) {
   return static_cast<std::uint8_t>(reason) >= 0x80;
 }
 
-// The name as the specification writes it, for logs and `tandemqctl`.
+// Returns the name that the specification uses, for logs and `tandemqctl`.
 std::string_view name(ReasonCode reason);
 
 enum class PacketType : std::uint8_t {
@@ -82,12 +82,13 @@ enum class PacketType : std::uint8_t {
 
 std::string_view name(PacketType type);
 
-// Whether MQTT 5.0 lets this packet carry this reason code.
+// Returns whether MQTT 5.0 allows this reason code in this packet.
 bool allowed_in(ReasonCode reason, PacketType type);
+// Returns `byte` as a reason code, or nothing if the packet does not allow it.
 std::optional<ReasonCode> reason_from(std::uint8_t byte, PacketType type);
 
-// The CONNACK return code of 3.1 and 3.1.1 (0 to 5) that says it best; nullopt where none does and
-// the connection is closed without a CONNACK.
+// Returns the closest CONNACK return code of 3.1 and 3.1.1 (0 to 5). Returns nothing if none fits,
+// in which case the connection is closed without a CONNACK.
 std::optional<std::uint8_t> connack_code_311(ReasonCode reason);
 
 }  // namespace tandemq::mqtt

@@ -32,7 +32,7 @@ std::string first_via(std::int64_t published_ms, std::uint64_t id, std::string_v
 
 std::string renewed_via(std::int64_t now_ms, std::uint64_t id, std::string_view site,
                         const Via& earlier) {
-  constexpr std::size_t kNameSize = 17;  // With its blank.
+  constexpr std::size_t kNameSize = 17;  // Including the space.
   std::string text = first_via(now_ms, id, site);
   if (earlier.sites.size() > kSitesMax * kNameSize) return text;
   // A site that renews an identity is listed again when it sends the message. Once is enough.

@@ -1,14 +1,14 @@
-// The User Property that a message has on its way between sites, so that no site takes it twice:
+// The User Property that a message carries between sites, so that no site accepts it twice:
 //
 //   tandemq-via: TIME ID SITE [SITE ...]
 //
-// TIME is that of its publication, in ms since 1970, and ID rises in the order of publication at
-// the first SITE. The three are the identity of the message. The sites are those that it has been
-// at, in order. A bridge says with `tandemq-bridge` in its CONNECT that it is one, and then gets
-// the property with each message. Plain clients never see it, and theirs is removed.
+// TIME is the time of publication in ms since 1970, and ID ascends in the order of publication at
+// the first SITE. These three identify the message. The list has the sites that the message has
+// visited, in order. A bridge identifies itself with `tandemq-bridge` in its CONNECT, and then gets
+// the property with each message. Ordinary clients never see it, and it is removed if they send it.
 //
-// A bridge connects to its own broker, too. It says `tandemq-new-session` there if its session at
-// the other site is new. This one uses the packet ids of an earlier one again, for other messages.
+// A bridge also connects to its own broker. It sends `tandemq-new-session` there if its session at
+// the other site is new, because a new session reuses the old packet ids for different messages.
 // Pure functions.
 #pragma once
 
@@ -34,19 +34,20 @@ struct Via {
   std::string_view origin;  // The first SITE.
 };
 
-// Nothing: it is not of this form.
+// Parses the value of the property. The result points into `text`. Returns nothing if it is
+// malformed.
 std::optional<Via> parse_via(std::string_view text);
-// The message was at this site, or at too many.
+// Returns whether the message has visited this site, or more than kSitesMax sites.
 bool has_visited(const Via& via, std::string_view site);
-// Of a message that leaves the site where it was published.
+// Returns the value for a message that leaves the site where it was published.
 std::string first_via(std::int64_t published_ms, std::uint64_t id, std::string_view site);
-// Gives a message whose `earlier` identity is not believed a new one at `site`. The sites that it
-// has been at follow, unless they are longer than kSitesMax real names.
+// Returns a value with a new identity at `site`, for a message whose `earlier` identity is not
+// trusted. It keeps the visited sites, unless their list is longer than kSitesMax real names.
 std::string renewed_via(std::int64_t now_ms, std::uint64_t id, std::string_view site,
                         const Via& earlier);
 
-// The Subscription Identifier of what a bridge subscribes to on demand. Such a subscription causes
-// no demand at the other site: two sites would keep each other's subscriptions for ever.
+// The Subscription Identifier that marks a bridge's on-demand subscriptions. They create no demand
+// at the other site; otherwise two sites would keep each other's subscriptions alive forever.
 inline constexpr std::uint32_t kDemandIdentifier = 268'435'399;
 
 }  // namespace tandemq::mqtt

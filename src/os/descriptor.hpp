@@ -13,7 +13,7 @@
 
 namespace tandemq {
 
-// The size limit for files of configuration, and for devices and pipes, which may never end.
+// The size limit for configuration files, and for devices and pipes, which may be endless.
 inline constexpr std::size_t kSmallFileMax = 64U << 20U;
 
 class Descriptor {

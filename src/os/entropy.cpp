@@ -21,7 +21,7 @@ std::array<std::uint8_t, 16> Entropy::take() {
   }
   const auto from = bytes_.begin() + static_cast<std::ptrdiff_t>(used_);
   std::copy_n(from, taken.size(), taken.begin());
-  std::fill_n(from, taken.size(), std::uint8_t{0});  // What was given is not kept.
+  std::fill_n(from, taken.size(), std::uint8_t{0});  // Keep no copy of bytes that were handed out.
   used_ += taken.size();
   return taken;
 }

@@ -1,5 +1,5 @@
-// Entropy: random bytes of the kernel, fetched many at a time.
-// One thread.
+// Entropy: cryptographically secure random bytes from getrandom(), fetched 1 KB at a time. Not
+// thread-safe.
 #pragma once
 
 #include <array>

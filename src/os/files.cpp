@@ -199,7 +199,7 @@ Result<void> GrowingFile::sync() {
   return {};
 }
 
-// If truncating fails, a reader finds that the rest is no complete record.
+// If the truncation fails, readers will reject the remainder as an incomplete record.
 void GrowingFile::abandon() {
   if (!file_) return;
   if (synced_ == 0) ::unlink(path_.c_str());

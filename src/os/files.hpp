@@ -1,6 +1,10 @@
-// Files: operations on whole files and directories. Unless a function says otherwise, it syncs its
-// writes before it returns, so they survive a power loss. An error names the path.
-// Plain functions; any thread, but not two at the same path.
+// src/os wraps the Linux interfaces that several layers need: descriptors, files, users, socket
+// addresses and threads. Each job has one implementation, so that details such as EINTR, O_CLOEXEC
+// and syncing the directory after a rename are handled in one place. Pure code does not use it.
+//
+// This header has the operations on whole files and directories. Unless a function says otherwise,
+// it syncs its writes before it returns, so they survive a power loss. Errors name the path.
+// Any thread, but only one at a time for each path.
 #pragma once
 
 #include "base/result.hpp"
@@ -24,7 +28,7 @@ Result<std::string> read_file(const std::string& path, std::size_t size_max = SI
 // Creates a file that only its owner can read. Fails if the path exists.
 Result<void> write_file(const std::string& path, std::string_view bytes);
 
-// The owner and mode of a new file. An id of -1 leaves that of the writer.
+// The owner and mode of a new file. An id of -1 means the id of the calling process.
 struct FileRights {
   mode_t mode = 0600;
   uid_t uid = static_cast<uid_t>(-1);
@@ -34,8 +38,8 @@ struct FileRights {
 // new one. A symbolic link at either name is replaced, not followed.
 Result<void> replace_file(const std::string& path, std::string_view bytes,
                           const FileRights& rights = {});
-// Does the same without waiting for the disk, so a power loss may leave the file empty. The umask
-// applies to `mode`. Fails if PATH.new is a symbolic link. Not for root in a directory of a user.
+// Does the same without a sync, so a power loss may leave the file empty. The umask applies to
+// `mode`. Fails if PATH.new is a symbolic link. Root must not use it in another user's directory.
 Result<void> replace_file_unsynced(const std::string& path, std::string_view bytes, mode_t mode);
 // Gives a file that is complete and synced its final name, and syncs the directory of that name.
 Result<void> rename_file(const std::string& from, const std::string& to);
@@ -60,12 +64,13 @@ Result<void> make_empty_directory(const std::string& path);
 // Fails if an entry of the directory is a symbolic link, which RocksDB would follow.
 Result<void> check_no_links(const std::string& directory);
 
-// A file that grows at its end. Owned by one thread.
+// An append-only file. Owned by one thread.
 class GrowingFile {
  public:
   // Creates the file if it does not exist, and truncates it to `size` bytes.
   Result<void> open(const std::string& path, std::uint64_t size);
   Result<void> append(std::string_view bytes);
+  // Syncs the appended bytes to disk. Fails if the file has been deleted.
   Result<void> sync();
   // Truncates the file to its size at the last sync(), removes it if that is 0, and closes it.
   void abandon();

@@ -62,7 +62,7 @@ UnixUser user_of_file(const struct stat& file) {
   return found == nullptr ? UnixUser() : user_of_account(account);
 }
 
-// Links of root are trusted, and those of the person that has run sudo.
+// Returns whether the link belongs to root or to the user who ran sudo.
 bool is_trusted_link(const struct stat& link) {
   const char* const person = std::getenv("SUDO_UID");
   return link.st_uid == 0 || (person != nullptr && std::to_string(link.st_uid) == person);
@@ -75,8 +75,8 @@ void push_components(const std::filesystem::path& path, std::vector<std::string>
     if (!part->empty()) stack.push_back(part->string());
 }
 
-// The wrappers of the C library would change all threads, so these are plain system calls.
-// `real`: the real and the saved id; -1 leaves them as they are.
+// Switches the calling thread. It uses raw system calls, because the C library's wrappers would
+// switch all threads. `real_uid` and `real_gid` set the real and saved ids; -1 keeps them.
 void switch_thread(const UnixUser& user, long real_uid = -1, long real_gid = -1) {
   if (::syscall(SYS_setresuid, -1L, 0L, -1L) == 0 &&
       ::syscall(SYS_setgroups, user.groups.size(), user.groups.data()) == 0 &&

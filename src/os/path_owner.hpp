@@ -1,7 +1,7 @@
-// path_owner: lets root work on files that the daemon's user controls, or names, with only that
-// user's rights. A link or a forged name then leads nowhere that the user could not reach, and new
-// files belong to the user. For a process that root did not start, nothing here has any effect.
-// Any thread.
+// Lets root work on files that the daemon's user controls or names, with only that user's rights. A
+// symbolic link or a forged name then cannot lead anywhere that the user could not reach, and new
+// files belong to the user. Nothing here has any effect unless root started the process. Any
+// thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -14,7 +14,7 @@
 
 namespace tandemq {
 
-// The default is root.
+// The credentials of a user. The default value is root.
 struct UnixUser {
   uid_t uid = 0;
   gid_t gid = 0;
@@ -36,7 +36,8 @@ class ActingAs {
   bool switched_ = false;
 };
 
-// Switches the process to the user for good. Call it before any thread starts. Fails as ActingAs.
+// Switches the process to the user permanently. Call it before any thread starts. If the kernel
+// refuses, the process exits.
 void become(const UnixUser& user);
 
 // A path, resolved once without following a link of another user, and held open.
@@ -53,7 +54,7 @@ class OwnedPath {
   [[nodiscard]] std::string for_owner() const;
   // Returns a path that no other user can redirect. Fails if it has a link of another user.
   [[nodiscard]] Result<std::string> for_root() const;
-  // Returns the message with the original path in place of the one that these two have returned.
+  // Returns `message` with the result of for_owner() or for_root() replaced by the original path.
   [[nodiscard]] std::string with_original_path(std::string message) const;
 
  private:

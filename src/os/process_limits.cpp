@@ -14,7 +14,7 @@
 namespace tandemq {
 namespace {
 
-// Of a client without TLS, in the process and in the kernel, with some messages on their way.
+// The process and kernel memory of one client without TLS, with some messages in transit.
 constexpr std::uint64_t kClientBytes = 32 << 10;
 
 }  // namespace
@@ -36,7 +36,7 @@ void raise_open_files_max() {
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
   limit.rlim_cur = limit.rlim_max;
-  static_cast<void>(::setrlimit(RLIMIT_NOFILE, &limit));  // It was allowed, or stays as it is.
+  static_cast<void>(::setrlimit(RLIMIT_NOFILE, &limit));  // On failure the old limit remains.
 }
 
 std::uint32_t clients_max(std::uint32_t wanted, std::uint64_t files_max,

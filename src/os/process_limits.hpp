@@ -1,4 +1,4 @@
-// process_limits: the resource limits and capabilities of this process. Any thread.
+// The memory use, resource limits and capabilities of this process. Any thread.
 #pragma once
 
 #include <cstdint>
@@ -6,14 +6,17 @@
 
 namespace tandemq {
 
-std::uint64_t resident_bytes();  // 0 where the kernel does not say, as the next one.
+// Returns the resident set size in bytes, or 0 if it is not available.
+std::uint64_t resident_bytes();
+// Returns the soft limit on open files, or 0 if it is not available.
 std::uint64_t open_files_max();
-void raise_open_files_max();  // As far as this process may.
-// The effective limits.max_connections: `wanted`, capped by the limit on open files. If `wanted` is
-// 0, as many as files and memory allow.
+// Raises the soft limit on open files to the hard limit.
+void raise_open_files_max();
+// Returns the effective limits.max_connections: `wanted`, capped by the limit on open files. If
+// `wanted` is 0, returns as many as files and memory allow. A limit of 0 counts as unknown.
 std::uint32_t clients_max(std::uint32_t wanted, std::uint64_t files_max,
                           std::uint64_t memory_bytes);
-// CAP_NET_RAW, in force; nothing where the kernel does not say.
+// Returns whether CAP_NET_RAW is effective, or nothing if the kernel does not report it.
 std::optional<bool> has_cap_net_raw();
 
 }  // namespace tandemq

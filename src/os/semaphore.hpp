@@ -1,4 +1,4 @@
-// Semaphore: that of POSIX. std::counting_semaphore of libstdc++ spins and calls sched_yield()
+// Semaphore: a POSIX semaphore. libstdc++'s std::counting_semaphore spins and calls sched_yield()
 // before it sleeps, which costs several system calls for each wake-up. Any thread.
 #pragma once
 
@@ -21,9 +21,9 @@ class Semaphore {
 
   void release() { ::sem_post(&count_); }
   void acquire() {
-    while (::sem_wait(&count_) != 0) continue;  // A signal.
+    while (::sem_wait(&count_) != 0) continue;  // Interrupted by a signal.
   }
-  // False: the deadline came first.
+  // Waits like acquire(). Returns false if the deadline passes first.
   bool try_acquire_until(std::chrono::steady_clock::time_point deadline) {
     const auto since = deadline.time_since_epoch();
     const auto seconds = std::chrono::floor<Seconds>(since);

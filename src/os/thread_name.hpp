@@ -1,12 +1,11 @@
-// name_thread: the name of the calling thread, as `top -H -p PID` and debuggers show it. The core
-// thread keeps the name of the process.
+// Names threads for `top -H -p PID` and debuggers. The core thread keeps the name of the process.
 #pragma once
 
 #include <pthread.h>
 
 namespace tandemq {
 
-// At most 15 bytes; the kernel takes no longer name.
+// Names the calling thread. Has no effect if `name` is longer than the kernel's limit of 15 bytes.
 inline void name_thread(const char* name) {
   static_cast<void>(::pthread_setname_np(::pthread_self(), name));
 }

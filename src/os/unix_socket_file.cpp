@@ -24,14 +24,14 @@ Descriptor make_socket() {
   return Descriptor(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
 }
 
-// 0 if a process listens there, or else why not.
+// Returns 0 if a process listens on the path, and otherwise the errno.
 int try_to_connect(const std::string& path) {
   const sockaddr_un address = address_of(path);
   const Descriptor probe = make_socket();
   if (!probe) return errno;
   const int done =
       ::connect(probe.number(), reinterpret_cast<const sockaddr*>(&address), sizeof address);
-  return done == 0 || errno == EAGAIN ? 0 : errno;  // A process that listens may have no room.
+  return done == 0 || errno == EAGAIN ? 0 : errno;  // EAGAIN: the listener's backlog is full.
 }
 
 }  // namespace
@@ -45,7 +45,7 @@ UnixSocketFile::~UnixSocketFile() {
 
 Result<void> UnixSocketFile::remove_stale() const {
   struct stat status = {};
-  if (::lstat(path_.c_str(), &status) != 0) return {};  // bind() finds what else is wrong.
+  if (::lstat(path_.c_str(), &status) != 0) return {};  // bind() will report any other problem.
   if (!S_ISSOCK(status.st_mode)) return failure("'{}' exists and is not a socket", path_);
   const int error = try_to_connect(path_);
   if (error == 0) return failure("another process listens on '{}' ('ss -lxp' shows it)", path_);

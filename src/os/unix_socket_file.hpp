@@ -1,6 +1,6 @@
-// UnixSocketFile: the file of a unix socket on which clients come. It takes the place of one that a
-// dead process has left, never of one on which a process listens, and goes with us.
-// Owned by a Listener or the AdminSocket; its thread.
+// UnixSocketFile: the file of a listening unix socket. It replaces a stale socket file of a dead
+// process, but never one on which a process is listening, and it is removed on destruction.
+// Owned by a Listener or the AdminSocket, and used on the owner's thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -16,24 +16,25 @@ namespace tandemq {
 class UnixSocketFile {
  public:
   UnixSocketFile(std::string path, std::uint32_t mode);
-  ~UnixSocketFile();  // Removes it, unless another process has put its own there.
+  ~UnixSocketFile();  // Calls remove().
   UnixSocketFile(const UnixSocketFile&) = delete;
   UnixSocketFile& operator=(const UnixSocketFile&) = delete;
 
   // Binds and listens, and returns the non-blocking socket.
   // No client can connect before the file has its mode. The error names the path.
   Result<Descriptor> open(int backlog);
-  // Removes a file that a dead process has left. An error if open() would find another one there.
+  // Removes a socket file that a dead process has left. Fails if anything else exists at the path.
   [[nodiscard]] Result<void> remove_stale() const;
+  // Removes the file that open() created, unless another process has replaced it.
   void remove();
 
  private:
   const std::string path_;
   const std::uint32_t mode_;
-  ino_t inode_ = 0;  // Of our file; 0: there is none.
+  ino_t inode_ = 0;  // The inode of the file that open() created; 0 if there is none.
 };
 
-// The process that has connected, as the kernel knows it: "unix:uid=1000,pid=42".
+// Describes the process at the other end, "unix:uid=1000,pid=42", or returns "unix" on an error.
 std::string unix_peer_text(int socket);
 
 }  // namespace tandemq

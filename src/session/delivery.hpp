@@ -13,13 +13,13 @@
 namespace tandemq {
 
 struct DeliveryFields {
-  std::uint64_t share = 0;     // Key of the shared group; 0: none.
-  std::uint64_t sequence = 0;  // Names the delivery within its queue; rises.
+  std::uint64_t share = 0;     // The key of the shared subscription, or 0.
+  std::uint64_t sequence = 0;  // Identifies the delivery within its queue; ascending.
   std::uint16_t packet_id = 0;
   mqtt::QoS qos{};
   DeliveryPhase phase = DeliveryPhase::queued;
   bool retain = false;
-  bool has_row = false;  // Its block has a row with it, or the changes under way write one.
+  bool has_row = false;  // The delivery is in a table row, or in one that is being written.
 };
 
 // The results of message() and `subscription_ids` are valid until the queue changes or bodies are
@@ -28,16 +28,16 @@ struct Delivery : DeliveryFields {
   const SubscriptionIds* subscription_ids = nullptr;  // Null if none, the usual case.
   MessageSummary summary;                             // Empty once released.
 
-  // Null once released, and while the message is in its table only.
+  // Returns the message, or null if the delivery is released or the body has been evicted.
   [[nodiscard]] const MessageRef& message() const {
     return summary.body != nullptr ? *summary.body : kNoBody;
   }
   [[nodiscard]] bool on_disk() const {
     return summary.id != MessageId::none && summary.body == nullptr;
   }
-  // None if the message is not in the log.
+  // Returns the id, or `none` if the message is not in the log.
   [[nodiscard]] MessageId message_id() const { return summary.id; }
-  // Of the message and of what belongs to this delivery alone.
+  // Returns the size in bytes of the message and of this delivery's Subscription Identifiers.
   [[nodiscard]] std::size_t size() const {
     const std::size_t ids = subscription_ids != nullptr ? subscription_ids->size() : 0;
     return summary.size + ids * sizeof(SubscriptionIds::value_type);
@@ -50,8 +50,8 @@ struct Delivery : DeliveryFields {
 };
 
 struct DeliveryEntry : DeliveryFields {
-  MessageRef volatile_message;      // Of a session or message that is not in the log.
-  StoredMessage* stored = nullptr;  // Of the log. Both are null once released.
+  MessageRef volatile_message;      // The message, if the delivery is not logged.
+  StoredMessage* stored = nullptr;  // Otherwise the stored message. Both are null once released.
   std::unique_ptr<const SubscriptionIds> subscription_ids;  // Null if none, the usual case.
 
   [[nodiscard]] Delivery view() const {

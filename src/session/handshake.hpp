@@ -1,5 +1,5 @@
-// The sender's half of the QoS 1 and QoS 2 handshakes (section 4.3) as a table: phase of a delivery
-// × acknowledgement of the receiver -> what follows. Pure values.
+// The sender's half of the QoS 1 and QoS 2 handshakes (section 4.3), as a table that maps the phase
+// of a delivery and the receiver's acknowledgement to the next action. Pure.
 #pragma once
 
 #include "mqtt/packet.hpp"
@@ -11,18 +11,18 @@
 namespace tandemq {
 
 enum class DeliveryPhase : std::uint8_t {
-  queued,    // Waits for its turn; no packet id yet.
-  sent,      // PUBLISH is out, PUBACK or PUBREC is awaited.
-  released,  // PUBREC has come and PUBREL is out, PUBCOMP is awaited; the message is not needed.
+  queued,    // The delivery is queued, and has no packet id yet.
+  sent,      // PUBLISH was sent; waiting for PUBACK or PUBREC.
+  released,  // PUBREL was sent; waiting for PUBCOMP. The message is no longer needed.
 };
 
 enum class AckKind : std::uint8_t { puback, pubrec, pubrec_error, pubcomp };
 
 enum class AckOutcome : std::uint8_t {
-  done,           // The delivery is over.
-  release,        // Keep that it was received and send PUBREL.
-  repeat_pubrel,  // A PUBREC again: PUBREL again, nothing changes.
-  mismatch,       // An acknowledgement that does not belong to this handshake.
+  done,           // The delivery is complete.
+  release,        // Record the PUBREC, and send PUBREL.
+  repeat_pubrel,  // The PUBREC is a duplicate: send PUBREL again, and change nothing.
+  mismatch,       // The acknowledgement does not fit the delivery's QoS and phase.
 };
 
 struct HandshakeRow {
@@ -48,7 +48,7 @@ inline constexpr std::array kHandshake = {
                  AckOutcome::done, "[MQTT-4.3.3-6] PUBCOMP ends QoS 2"},
 };
 
-// What is not in the table is a mismatch.
+// Returns the action for an acknowledgement, or `mismatch` if the table has no row for it.
 constexpr AckOutcome handshake(mqtt::QoS qos, DeliveryPhase phase, AckKind ack) {
   for (const HandshakeRow& row : kHandshake)
     if (row.qos == qos && row.phase == phase && row.ack == ack) return row.outcome;

@@ -1,11 +1,11 @@
-// MessageTable: the messages of the log, by id, and the rows of Table::messages that hold them.
+// MessageTable: the logged messages by id, and the rows of Table::messages that hold them.
 //
-// A message is *packed* if its body is in the table only and no DeliveryEntry points to it. It then
+// A message is *packed* if its body is only on disk and no DeliveryEntry points to it. It then
 // takes about 12 bytes in its MessageRow. Every other message is a StoredMessage in one of 256 hash
-// tables. Neighbouring ids share one. When one of them grows, only its own messages are moved, so
-// no client waits for a million of them. Either form has all that State::apply() and
-// State::digest() need, so neither waits for the disk.
-// Part of State: changed by State alone.
+// tables, and adjacent ids share a table. Growing one table rehashes only its own messages, so no
+// client waits while a million are moved. Both forms have everything that State::apply() and
+// State::digest() need, so neither function waits for the disk.
+// Owned by State, which alone changes it.
 #pragma once
 
 #include "session/packed_numbers.hpp"
@@ -26,25 +26,26 @@ struct PackedMessage {
   Instant expires_at;
   std::uint64_t digest = 0;
   std::uint32_t size = 0;
-  std::uint32_t references = 0;  // All are those of packed deliveries.
+  std::uint32_t references = 0;  // The number of deliveries, all of which are packed.
 };
 
-// A row of Table::messages. It goes when the last of its messages does.
+// The index of one row of Table::messages. The row is deleted with its last message.
 class MessageRow {
  public:
   // Both take at least one message, in the order of the ids.
   explicit MessageRow(const std::vector<MessageRef>& unpacked);
   explicit MessageRow(const std::vector<PackedMessage>& packed);
 
-  // The messages that the row has on the disk, including those that are gone.
+  // Returns the number of messages in the row on disk, including those that have been removed
+  // since.
   [[nodiscard]] std::size_t size() const { return messages_.size(); }
   [[nodiscard]] MessageId id(std::size_t i) const {
     return static_cast<MessageId>(messages_.get(i, kId));
   }
-  // Returns size() if the row does not have the message.
+  // Returns the index of the message, or size() if the row does not have it.
   [[nodiscard]] std::size_t index_of(MessageId message) const;
 
-  std::size_t alive = 0;  // The number of its messages that are still there.
+  std::size_t alive = 0;  // The number of its messages that have not been removed.
 
  private:
   friend class MessageTable;
@@ -58,7 +59,7 @@ class MessageRow {
 
 class MessageTable {
  public:
-  using Rows = std::map<MessageId, MessageRow>;  // By the first message that each has had.
+  using Rows = std::map<MessageId, MessageRow>;  // Keyed by each row's original first message.
 
   // Returns null if the message is gone or packed.
   [[nodiscard]] StoredMessage* find_unpacked(MessageId id) {
@@ -72,7 +73,7 @@ class MessageTable {
   [[nodiscard]] bool holds(MessageId id) const;
   [[nodiscard]] std::size_t size() const { return unpacked_count_ + packed_count_; }
   [[nodiscard]] std::size_t packed_count() const { return packed_count_; }
-  // Both require that the table holds the message.
+  // Return the summary and the digest of a message, which must be in the table.
   [[nodiscard]] MessageSummary summary(MessageId id) const;
   [[nodiscard]] std::uint64_t digest(MessageId id) const;
 
@@ -100,10 +101,11 @@ class MessageTable {
   [[nodiscard]] Rows::iterator row_of(MessageId id) { return std::prev(rows_.upper_bound(id)); }
   // Returns true if no row has this message or a later one.
   [[nodiscard]] bool is_after_rows(MessageId id) const;
-  // Both add a row behind all others. Its messages are added by the second one only.
+  // Append a row after all others. The first overload is for messages that are already in the
+  // table; the second also adds the messages, in packed form.
   void add_row(MessageId first, const std::vector<MessageRef>& unpacked);
   void add_row(MessageId first, const std::vector<PackedMessage>& packed);
-  void erase_row(Rows::iterator row) { rows_.erase(row); }  // None of its messages is left.
+  void erase_row(Rows::iterator row) { rows_.erase(row); }
   // Removes the messages that are gone from the row, and returns the others. The result is empty if
   // there is no such row.
   std::vector<MessageId> trim_row(MessageId first);
@@ -120,7 +122,7 @@ class MessageTable {
   using Part = std::unordered_map<MessageId, StoredMessage>;
   using Place = std::pair<MessageRow*, std::size_t>;
   static constexpr std::size_t kParts = 256;
-  static constexpr std::uint64_t kNeighbours = 1'024;  // Ids that share a part.
+  static constexpr std::uint64_t kNeighbours = 1'024;  // Consecutive ids that share a part.
 
   Part& part_of(MessageId id) { return parts_[number(id) / kNeighbours % kParts]; }
   [[nodiscard]] Place find_packed(MessageId id) const;  // The row is null unless it is packed.

@@ -11,7 +11,7 @@ namespace {
 // While a queue is being sent, this many of its deliveries are unpacked, as they are read often.
 constexpr std::size_t kUnpackedAhead = 80;
 
-// Of the circle of packet ids, 1 to 65,535; from an id to itself it is all the way round.
+// Returns the distance on the circle of packet ids, 1 to 65,535. Equal ids are a full circle apart.
 std::uint32_t steps_between(std::uint16_t from, std::uint16_t to) {
   return from < to ? to - from : std::uint32_t{to} + UINT16_MAX - from;
 }
@@ -22,7 +22,8 @@ std::optional<std::size_t> Outgoing::find_inflight(std::uint16_t packet_id) cons
   if (inflight_ == 0) return std::nullopt;
   const std::uint16_t oldest = deliveries_[0].packet_id;
   if (packet_id == oldest) return 0;
-  // Ids rise by one, so it stands as far behind the oldest as its id does, or before that place.
+  // Ids are assigned consecutively, so the delivery's index is at most its id's distance from the
+  // oldest id.
   const std::size_t likely = std::min(steps_between(oldest, packet_id), inflight_ - 1);
   if (deliveries_[likely].packet_id == packet_id) return likely;
   // A standby checks that each new id is free. That must not cost a scan of the window.
@@ -112,7 +113,7 @@ void Outgoing::note_packet_id(std::uint16_t id) {
   const bool was_free = is_known_free(id);
   last_packet_id_ = id;
   if (was_free) return;
-  // Once a round of the circle, and at each id that an old delivery still has.
+  // This scan runs once for each cycle of the ids, and at each id that an old delivery still uses.
   next_used_id_ = id;
   for (std::size_t i = 0; i < inflight_; ++i)
     if (steps_between(id, deliveries_[i].packet_id) < steps_between(id, next_used_id_))

@@ -1,7 +1,7 @@
-// PackedNumbers: a short array of entries with kColumns numbers each. A column stores the distance
-// from a base, in as few bytes as its largest distance needs: none if all its numbers are equal.
-// A number that does not fit makes the array encode itself again, so it suits a few hundred
-// entries.
+// PackedNumbers: a short array of entries with kColumns numbers each. A column stores each number's
+// distance from a base, in as few bytes as the largest distance needs, and in none if all its
+// numbers are equal. Storing a number that does not fit re-encodes the whole array, so it suits a
+// few hundred entries. Not thread-safe.
 #pragma once
 
 #include <algorithm>
@@ -121,9 +121,10 @@ class PackedNumbers {
       bytes_[byte] = static_cast<std::uint8_t>(distance);
   }
 
-  std::vector<std::uint8_t> bytes_;  // Entry after entry; in each number the lowest byte first.
+  std::vector<std::uint8_t> bytes_;  // The entries in order; numbers are little-endian.
   Entry bases_{};
-  std::array<std::uint8_t, kColumns + 1> offsets_{};  // Within an entry; the last is its size.
+  // The offset of each column within an entry, followed by the size of an entry.
+  std::array<std::uint8_t, kColumns + 1> offsets_{};
   std::uint32_t size_ = 0;
 };
 

@@ -1,7 +1,7 @@
-// PackedQueue: the waiting deliveries behind the first ones of a persistent session, in about 4
-// bytes each. A packed delivery names its message by id, so the message can be packed too
+// PackedQueue: the tail of a persistent session's queue, in about 4 bytes for each delivery. A
+// packed delivery refers to its message by id, so the message can be packed too
 // (session/message_table.hpp). Access and removal at any index take logarithmic time.
-// Part of State: changed by State alone.
+// Owned by Outgoing; only State changes it.
 #pragma once
 
 #include "session/delivery.hpp"
@@ -29,7 +29,7 @@ class PackedQueue {
   // Appends a waiting delivery of this message, and counts the reference in `messages`. That table
   // must be the same each time, and must not move.
   Delivery push_back(DeliveryEntry&& entry, MessageId message, MessageTable& messages);
-  // Removes a delivery. The result has its reference to the message.
+  // Removes and returns delivery `i`. The result takes over its reference to the message.
   DeliveryEntry take(std::size_t i);
   void set_has_row(std::size_t i);
   void clear_has_row();
@@ -44,7 +44,8 @@ class PackedQueue {
     // The different lists of Subscription Identifiers. kIdentifiers is an index plus one, or 0.
     std::vector<std::unique_ptr<const SubscriptionIds>> identifiers;
 
-    [[nodiscard]] Delivery read(std::size_t i) const;  // Of the summary, only the id is set.
+    // Returns delivery `i`, with only the id set in its summary.
+    [[nodiscard]] Delivery read(std::size_t i) const;
     std::uint64_t add_identifiers(std::unique_ptr<const SubscriptionIds> ids);
   };
 

@@ -1,6 +1,5 @@
-// QueueDepths: how many sessions have a queue of each depth, so that the deepest one is known at
-// once. Costs two additions for each message that has to wait.
-// Part of State: changed by State alone.
+// QueueDepths: counts the sessions at each queue depth, so that the deepest queue is known without
+// a scan. It costs two additions for each queued message. Owned by State, which alone changes it.
 #pragma once
 
 #include <cstddef>
@@ -15,12 +14,12 @@ class QueueDepths {
   // Deeper queues are counted in a map, so that the memory does not grow with their depth.
   static constexpr std::size_t kShallowMax = 16'384;
 
-  // A queue has one message more or one less, and now `depth` messages.
+  // Record that a queue has gained or lost one message, and now has `depth` messages.
   void grow(std::size_t depth);
   void shrink(std::size_t depth);
-  void end(std::size_t depth);  // A session with `messages` messages has ended.
+  void end(std::size_t depth);  // Records the end of a session with `depth` queued messages.
 
-  [[nodiscard]] std::uint64_t messages() const { return messages_; }  // Of all queues.
+  [[nodiscard]] std::uint64_t messages() const { return messages_; }  // The total of all queues.
   [[nodiscard]] std::size_t deepest() const {
     return deep_.empty() ? queues_.size() : deep_.rbegin()->first;
   }
@@ -29,8 +28,9 @@ class QueueDepths {
   void note(std::size_t depth);
   void forget(std::size_t depth);
 
-  std::vector<std::uint32_t> queues_;  // Those with i + 1 messages. The last count is not 0.
-  std::map<std::size_t, std::uint32_t> deep_;  // By depth. No count is 0.
+  // The number of queues with i + 1 messages, at index i. The last element is never 0.
+  std::vector<std::uint32_t> queues_;
+  std::map<std::size_t, std::uint32_t> deep_;  // The counts by depth; none is 0.
   std::uint64_t messages_ = 0;
 };
 

@@ -12,7 +12,7 @@ namespace {
 // The Message itself, its reference count, and what malloc rounds up, measured with jemalloc.
 constexpr std::uint64_t kAroundBody = 256;
 
-// Fails the reader if the fields are inconsistent.
+// Reads one delivery, and fails the reader if its fields are inconsistent.
 RowDelivery read_delivery(std::uint64_t sequence, Reader& fields) {
   RowDelivery row;
   row.delivery.sequence = sequence;
@@ -118,7 +118,7 @@ std::unique_ptr<Session> read_session_fields(ByteView key, Reader& fields) {
 }
 
 void write_delivery(Writer& block, const Delivery& delivery) {
-  std::string fields;  // Short enough to need no memory of its own.
+  std::string fields;  // Usually short enough to need no allocation.
   Writer writer(fields);
   writer.varint(number(delivery.message_id()));
   writer.varint(delivery.share);

@@ -1,5 +1,5 @@
-// Rows: the keys and fields of the tables' rows, each kind written and read in one place.
-// Pure functions.
+// Encodes and decodes the keys and fields of the rows for sessions, subscriptions and queues.
+// session/tables.hpp describes the layout. Pure.
 #pragma once
 
 #include "session/session.hpp"
@@ -17,8 +17,8 @@ namespace tandemq {
 std::string session_key(SessionId id);
 std::string subscription_key(SessionId id, ByteView filter);
 std::string queue_key(SessionId id, std::uint64_t block);
-// The block of a session's queue that contains this delivery. Blocks are large enough to need few
-// rows, and small enough to rewrite when one delivery is removed.
+// Returns the block of a session's queue that contains this delivery. Blocks of 64 are large enough
+// to need few rows, and small enough to rewrite when one delivery is removed.
 constexpr std::uint64_t block_of(std::uint64_t sequence) {
   return sequence >> 6U;
 }
@@ -26,7 +26,7 @@ constexpr std::uint64_t first_sequence(std::uint64_t block) {
   return block << 6U;
 }
 
-// The memory that is accounted for a body, including overhead.
+// Returns the bytes of memory that are charged for a body, including overhead.
 std::uint64_t body_cost(const StoredMessage& message);
 
 // Return true if the broker can index the value and put it into packets. A checksum does not prove
@@ -37,12 +37,12 @@ bool is_usable_subscription(std::string_view filter, std::uint32_t identifier);
 bool are_usable_identifiers(const SubscriptionIds& identifiers);
 
 std::string session_fields(const Session& session);
-// Null if the fields do not fit.
+// Decodes a session's row. Returns null if the key or the fields are malformed.
 std::unique_ptr<Session> read_session_fields(ByteView key, Reader& fields);
 
 struct RowDelivery {
   MessageId message{};     // None once released.
-  DeliveryEntry delivery;  // Without its message.
+  DeliveryEntry delivery;  // The delivery, without a reference to its message.
 };
 struct QueueRow {
   SessionId session{};

@@ -1,7 +1,6 @@
-// Session: what the broker remembers of a client between its connections (section 4.1). A session
-// that is not durable ends with its connection and never appears in the log, but it is in the same
-// State and obeys the same rules.
-// Part of State: changed by State::apply alone.
+// Session: the state that the broker keeps for a client (section 4.1). A session that is not
+// persistent ends with its connection and never appears in the log, but it is in the same State and
+// follows the same rules. Owned by State, which alone changes it.
 #pragma once
 
 #include "base/ids.hpp"
@@ -19,8 +18,8 @@ namespace tandemq {
 
 inline constexpr std::uint32_t kNeverExpires = 0xFFFFFFFF;  // [MQTT-3.1.2-23] and 3.1.2.11.2.
 
-// The waiting deliveries of a persistent session that stay unpacked: while they are being sent, and
-// otherwise.
+// The number of a persistent session's queued deliveries that stay unpacked: while the queue is
+// being sent, and while it is idle.
 inline constexpr std::size_t kUnpackedSending = 1'024;
 inline constexpr std::size_t kUnpackedIdle = 2;
 
@@ -31,7 +30,7 @@ struct IncomingPublish {
   bool operator==(const IncomingPublish&) const = default;
 };
 
-// A third smaller than std::vector.
+// This type is a third smaller than std::vector.
 using IncomingPublishes = boost::container::vector<
     IncomingPublish, void,
     boost::container::vector_options_t<boost::container::stored_size<std::uint32_t>>>;
@@ -39,25 +38,25 @@ using IncomingPublishes = boost::container::vector<
 struct Session {
   SessionId id{};
   bool persistent = false;
-  bool bridge = false;  // To another site, or to a database.
-  bool marked = false;  // Among those whose rows may have to be written.
+  bool bridge = false;  // The session belongs to a bridge or a sink.
+  bool marked = false;  // The session is in TableMarks::sessions.
   std::uint32_t expiry_s = 0;
-  std::uint32_t filter_bytes = 0;  // Of all `filters`.
+  std::uint32_t filter_bytes = 0;  // The total length of `filters`.
   std::string client_id;
   std::string user_name;
   Instant opened_at;
-  Instant suspended_at = Instant::never();  // Never while it has a connection.
+  Instant suspended_at = Instant::never();  // never() while the client is connected.
   std::set<std::string, std::less<>> filters;
   Outgoing outgoing;
   IncomingPublishes incoming;      // Sorted by packet id.
-  std::uint64_t row_checksum = 0;  // Of its row in the tables; 0: it has none.
+  std::uint64_t row_checksum = 0;  // The checksum of its table row, or 0 if it has none.
 
   [[nodiscard]] bool connected() const { return suspended_at.is_never(); }
   [[nodiscard]] Instant expires_at() const {
     return connected() || expiry_s == kNeverExpires ? Instant::never()
                                                     : suspended_at + Seconds(expiry_s);
   }
-  // Returns true if the next delivery that waits has to be packed.
+  // Returns whether the next queued delivery must be packed.
   [[nodiscard]] bool packs_next(bool sending) const {
     return outgoing.packed_count() > 0 ||
            (persistent && outgoing.queued_count() >= (sending ? kUnpackedSending : kUnpackedIdle));

@@ -75,7 +75,7 @@ std::uint32_t SiteMessages::surplus_blocks(std::size_t count_max, Instant since)
   return blocks;
 }
 
-// A row that was damaged leaves a block without digests.
+// A damaged row leaves a gap in the numbers, which is filled with empty blocks.
 bool SiteMessages::restore(SiteBlock block) {
   if (block.digests.size() > kBlockSize) return false;
   if (!blocks_.empty()) {

@@ -16,8 +16,8 @@
 
 namespace tandemq {
 
-// Of its identity, its topic here and its content (broker/bridging/site.hpp). Two messages never
-// have the same one.
+// A digest of a message's identity, local topic and content (broker/bridging/site.hpp). With 128
+// bits, different messages do not collide in practice.
 struct SiteDigest {
   std::uint64_t high = 0;
   std::uint64_t low = 0;
@@ -26,7 +26,7 @@ struct SiteDigest {
 
 struct SiteBlock {
   std::uint64_t number = 0;
-  Instant at;  // When the last one was taken.
+  Instant at;  // The time at which the last digest was added.
   std::vector<SiteDigest> digests;
 };
 
@@ -35,27 +35,29 @@ class SiteMessages {
   static constexpr std::size_t kBlockSize = 1'024;
 
   [[nodiscard]] bool contains(const SiteDigest& digest) const;
-  void add(const SiteDigest& digest, Instant at);  // One that is not there.
-  void forget(std::size_t blocks);                 // The oldest; never the last one.
-  // The number of blocks to drop before adding a message, in order to keep about `count_max`
-  // messages and none accepted before `since`.
+  void add(const SiteDigest& digest, Instant at);  // The digest must be new.
+  void forget(std::size_t blocks);                 // Drops the oldest blocks, but never the last.
+  // Returns the number of blocks to drop before adding a message, in order to keep about
+  // `count_max` messages and none accepted before `since`.
   [[nodiscard]] std::uint32_t surplus_blocks(std::size_t count_max, Instant since) const;
 
   [[nodiscard]] const std::deque<SiteBlock>& blocks() const { return blocks_; }  // Oldest first.
-  [[nodiscard]] const SiteBlock* block(std::uint64_t number) const;  // Null if it is forgotten.
+  [[nodiscard]] const SiteBlock* block(std::uint64_t number) const;  // Null if it was dropped.
   [[nodiscard]] std::size_t size() const { return index_.size(); }
-  // Behind all others; false if it does not fit there.
+  // Appends a block from the tables. Returns false if it is too large or its number is out of
+  // order.
   bool restore(SiteBlock block);
-  [[nodiscard]] std::vector<std::string> check() const;  // Sentences; empty if all is well.
+  // Checks the index, and returns a message for each violation.
+  [[nodiscard]] std::vector<std::string> check() const;
 
  private:
   void index_last(std::size_t place);
 
   std::deque<SiteBlock> blocks_;
-  SlotTable index_;  // Places, by a part of the digest.
+  SlotTable index_;  // The position of each digest, by its low 32 bits.
 };
 
-// The row of a block: its number is the key.
+// Encode and decode the row of a block, whose key is block_key() of its number.
 std::string site_block_fields(const SiteBlock& block);
 std::optional<SiteBlock> read_site_block(ByteView key, Reader& fields);
 

@@ -40,7 +40,7 @@ const Session* State::find_session(std::string_view client_id) const {
 }
 
 std::size_t State::subscription_bytes() const {
-  // A session has its filters in a tree: a colour and three pointers each, beside the text.
+  // Each filter is also a node in its session's std::set: a colour, three pointers and the string.
   constexpr std::size_t kNodeSize = 4 * sizeof(void*) + sizeof(std::string);
   return subscriptions_.memory_size() + subscriptions_.size() * kNodeSize + filter_bytes_;
 }
@@ -102,7 +102,7 @@ void State::leave_row(MessageId id) {
   }
 }
 
-// A delivery that has left its session. A released one has given its reference back already.
+// Cleans up after a delivery that has left its session. A released one holds no reference.
 void State::forget(const Session& session, const DeliveryEntry& delivery) {
   if (delivery.has_row) {
     mark_block(session, delivery);
@@ -238,8 +238,9 @@ void State::apply_to(const Unsubscribed& m) {
 }
 
 MessageId State::next_message_id() const {
-  // A term has room for 10^12 messages. All ids are below 2^63, which is what databases hold. If
-  // two nodes lead at one time and restart, their terms can have one counter: then times differ.
+  // Each term has room for 10^12 messages. All ids are below 2^63, so they fit a database's BIGINT.
+  // If two nodes lead at the same time and restart, their terms can have the same counter; their
+  // messages then differ by time.
   constexpr std::uint64_t kCounterMax = (1U << 23U) - 1;
   const std::uint64_t counter = terms_.empty() ? 0 : terms_.back().term.counter;
   const auto first = static_cast<MessageId>((std::min(counter, kCounterMax) << 40U) + 1);

@@ -1,9 +1,13 @@
-// State: everything the broker has to remember. apply() is the only way to change it, on the
-// primary, on the standby, in recovery and in the simulator, so it is a function of the sequence of
-// mutations; digest() proves it. Decisions are made elsewhere, on a const State.
-// State also tracks which table rows must be written (session/tables.hpp) and which bodies are in
-// memory. This bookkeeping is not part of the replicated state.
-// Owner: the role object; core thread.
+// src/session holds the broker's state in memory, and converts it to and from table rows. It makes
+// no decisions and does no I/O. The broker decides on a const State and produces mutations, and
+// apply() is the only way to change the replicated state: on the primary, on the standby, during
+// recovery and in the simulator. That state is therefore a function of the log, which digest() lets
+// two nodes verify. Everything that apply() needs stays in memory, in packed form for long queues,
+// so it never waits for the disk.
+//
+// State has the sessions, subscriptions, queues, retained messages, wills and shared configuration.
+// It also tracks which table rows must be written (session/tables.hpp) and which message bodies are
+// in memory; that bookkeeping is local to the node. The role object owns it, on the core thread.
 #pragma once
 
 #include "base/ids.hpp"
@@ -33,13 +37,15 @@ namespace tandemq {
 
 // More sessions than any real broker has. A higher id indicates damage.
 inline constexpr std::size_t kSessionSlotsMax = 100'000'000;
-inline constexpr std::uint64_t kRowsExpectedMax = 10'000'000;  // What is guessed costs no more.
-inline constexpr std::size_t kDigestedEnds = 512;  // Deliveries at either end of a queue.
+// The most rows that reserve() allows for.
+inline constexpr std::uint64_t kRowsExpectedMax = 10'000'000;
+// The number of deliveries at each end of a queue that the partial digest covers.
+inline constexpr std::size_t kDigestedEnds = 512;
 
 struct RowDelivery;
 struct StoredWill {
   WillSet will;
-  Instant at = Instant::never();  // When it is due; never while its client is connected.
+  Instant at = Instant::never();  // The due time; never() while the client is connected.
 };
 
 // The subscriptions of a session that are still owed retained messages: the next topic, by filter.
@@ -47,32 +53,34 @@ using RetainedWalks = std::map<std::string, std::string, std::less<>>;
 
 class State {
  public:
+  // Applies a mutation, and aborts if it is invalid. See validation_error() for untrusted ones.
   void apply(const Mutation& mutation);
 
-  // Null if there is none.
+  // Return the session with this id or client id, or null.
   [[nodiscard]] const Session* session(SessionId id) const {
     return index(id) < sessions_.size() ? sessions_[index(id)].get() : nullptr;
   }
   [[nodiscard]] const Session* find_session(std::string_view client_id) const;
   [[nodiscard]] std::size_t session_count() const { return by_client_.size(); }
-  [[nodiscard]] std::size_t persistent_count() const { return persistent_count_; }  // Of sessions.
+  [[nodiscard]] std::size_t persistent_count() const { return persistent_count_; }
   [[nodiscard]] std::size_t persistent_count_of(std::string_view user_name) const;
   [[nodiscard]] std::size_t will_bytes() const { return will_bytes_; }
-  // Every session id in use is below this: a walk in pages goes from 1 to here.
+  // Returns a number above every session id in use, for iterating over the sessions in pages.
   [[nodiscard]] std::size_t session_slots() const { return sessions_.size(); }
   void for_each_session(const std::function<void(const Session&)>& visit) const;
   [[nodiscard]] const SubscriptionIndex& subscriptions() const { return subscriptions_; }
-  // Memory of all subscriptions, in the index and in their sessions.
+  // Returns the approximate memory use of all subscriptions in bytes.
   [[nodiscard]] std::size_t subscription_bytes() const;
 
   [[nodiscard]] const TopicTree& retained_topics() const { return retained_topics_; }
-  // The message behind a value of retained_topics().
+  // Returns the retained message for a value of retained_topics().
   [[nodiscard]] const MessageRef& retained(std::uint32_t slot) const {
     return retained_[slot]->body;
   }
   [[nodiscard]] MessageRef find_retained(std::string_view topic) const;
   [[nodiscard]] std::uint64_t retained_bytes() const { return retained_bytes_; }
-  [[nodiscard]] const RetainedWalks* retained_walks(SessionId session) const;  // Null if empty.
+  // Returns the session's subscriptions that are still owed retained messages, or null if none are.
+  [[nodiscard]] const RetainedWalks* retained_walks(SessionId session) const;
   // Returns the topic at which the subscription's retained messages continue; null if none are
   // owed.
   [[nodiscard]] const std::string* retained_from(SessionId session, std::string_view filter) const;
@@ -82,68 +90,75 @@ class State {
   [[nodiscard]] std::size_t message_count() const { return messages_->size(); }
   [[nodiscard]] std::size_t packed_message_count() const { return messages_->packed_count(); }
   [[nodiscard]] bool holds(MessageId id) const { return messages_->holds(id); }
-  // Returns null if the message is gone, or in its table only.
+  // Returns the message, or null if it has been removed or its body has been evicted.
   [[nodiscard]] MessageRef body(MessageId id) const;
   [[nodiscard]] std::uint64_t queued_count() const { return queues_.messages(); }
   [[nodiscard]] std::size_t deepest_queue() const { return queues_.deepest(); }
   [[nodiscard]] std::uint64_t inflight_count() const { return inflight_count_; }
   [[nodiscard]] const TermHistory& terms() const { return terms_; }
-  // After a repair this State is not the result of any log. Without a term in common, another node
-  // keeps all its own data in `diverged` before it takes these.
+  // Clears the term history, because a repaired State is not the result of any log. Another node
+  // then finds no common term, and saves all its own data in `diverged` before it copies this
+  // State.
   void forget_terms() { terms_.clear(); }
   [[nodiscard]] const SiteMessages& site_messages() const { return site_messages_; }
   using SparkplugNotes = std::map<std::string, SparkplugNoted, std::less<>>;  // By topic.
   [[nodiscard]] const SparkplugNotes& sparkplug_notes() const { return sparkplug_notes_; }
   [[nodiscard]] const std::optional<SiteNamed>& site() const { return site_; }
   [[nodiscard]] const ConfigEntries& config() const { return config_; }
-  // By name, including removed ones.
+  // Returns the bridges by name, including removed ones.
   [[nodiscard]] const std::map<std::string, BridgeSet, std::less<>>& bridges() const {
     return bridges_;
   }
-  [[nodiscard]] const BridgeSet* bridge_of(const Session& session) const;  // Null: of a client.
+  // Returns the settings of the session's bridge, or null if it is not the session of a bridge.
+  [[nodiscard]] const BridgeSet* bridge_of(const Session& session) const;
 
-  // The ids that a decision may assign next.
+  // Returns the id for the next new session.
   [[nodiscard]] SessionId free_session_id() const;
-  // Higher than the ids of any other term. An id is therefore unique in the history of a pair, even
-  // if the new primary lacks the last messages of the previous term.
+  // Returns the id for the next new message. It is above the ids of all earlier terms, so ids are
+  // unique in the history of a pair even if a new primary lacks the previous term's last messages.
   [[nodiscard]] MessageId next_message_id() const;
 
-  // A digest of all durable state. It is equal on two nodes that have applied the same log.
+  // Returns a digest of all persistent state. Nodes that have applied the same log get the same
+  // value.
   [[nodiscard]] std::uint64_t digest() const;
-  // A digest of the durable sessions in [first, last), both ends of their queues, and the counts of
-  // everything else. It is cheap enough to compare while both nodes are running.
+  // Returns a digest of the persistent sessions with ids in [first, last), both ends of their
+  // queues, and the counts of everything else. It is cheap enough to compare on running nodes.
   [[nodiscard]] std::uint64_t digest(std::size_t first, std::size_t last) const;
-  // Its invariants; each violation is a sentence. Empty if all hold. Walks everything: for tests,
-  // recovery and `store verify`.
+  // Checks all invariants, and returns a message for each violation. It visits everything, so it is
+  // only for tests, recovery and `store verify`.
   [[nodiscard]] std::vector<std::string> check() const;
-  // The reason why the mutation cannot be applied; empty if it can. Every mutation of an intact log
-  // can be applied. Recovery and the standby check each mutation first.
+  // Returns the reason why the mutation cannot be applied, or "" if it can. Recovery and the
+  // standby call it before each apply(). Every mutation of an intact log is valid.
   [[nodiscard]] std::string_view validation_error(const Mutation& mutation) const;
 
   // ---- The tables.
   [[nodiscard]] const TableMarks& marks() const { return marks_; }
-  // Collects the table changes from the last collection to this State, whose position is `at`. Call
-  // tables_written() before the next collection.
+  // Returns the table changes since the last collection. `at` is this State's position in the log.
+  // Call tables_written() before the next collection.
   [[nodiscard]] TableChanges collect_changes(const Position& at);
-  // Nothing is in the tables: the next collection is the whole State.
+  // Marks everything as unwritten, so that the next collection returns the whole State. All bodies
+  // must be in memory.
   void mark_all();
-  // The changes are in the tables: the bodies among them may leave memory.
+  // Records that the collected changes are in the tables, so their bodies may now be evicted.
   void tables_written();
-  // Takes over rows, before anything is applied, in the order of the tables and their keys. The
-  // body of a retained message has to be in memory.
+  // Load rows, in the order of the tables and their keys, before any mutation is applied. A
+  // retained message must be loaded with its body. An error means that the row, or a part of it,
+  // was skipped.
   void restore(const TablesMeta& at);
   Result<void> restore(Table table, ByteView key, ByteView value);
-  // Takes over a row of Table::messages, and leaves the bodies on the disk.
+  // Loads a row of Table::messages, but leaves the bodies on disk.
   Result<void> restore_without_bodies(ByteView key, ByteView value);
   void reserve(Table table, std::uint64_t rows);  // Reserves space for about `rows` rows.
-  // After the last row: forgets the messages that nothing refers to. Rows hold some of them.
+  // Completes the loading: removes the messages that nothing refers to, which rows may still
+  // contain.
   void finish_restore();
 
   // ---- Which bodies are in memory.
   [[nodiscard]] std::uint64_t body_bytes() const { return body_bytes_; }
   // Evicts bodies that are in the tables until those in memory take at most `bytes_max`.
   void keep_bodies_within(std::uint64_t bytes_max);
-  void restore_body(const MessageRef& message);  // Read back.
+  // Caches a body that was read from the tables, unless the message is gone or already has one.
+  void restore_body(const MessageRef& message);
 
   // See Outgoing::find_expired().
   std::vector<std::uint64_t> find_expired(SessionId session, Instant now, std::size_t count) {
@@ -215,12 +230,13 @@ class State {
 
   std::vector<std::unique_ptr<Session>> sessions_;  // By id; slot 0 stays empty.
   std::set<std::uint32_t> free_sessions_;           // Empty slots below sessions_.size().
-  SlotTable by_client_;                             // Ids, by the name of the client.
+  SlotTable by_client_;                             // Session ids, by client id.
   std::size_t persistent_count_ = 0;
-  std::map<std::string, std::size_t, std::less<>> persistent_by_user_;  // Without anonymous ones.
+  // The number of persistent sessions of each user, without anonymous clients.
+  std::map<std::string, std::size_t, std::less<>> persistent_by_user_;
   std::size_t will_bytes_ = 0;
   SubscriptionIndex subscriptions_;
-  std::size_t filter_bytes_ = 0;  // Of all sessions.
+  std::size_t filter_bytes_ = 0;  // The total length of all sessions' filters.
   // On the heap, because packed queues point to it and a State can be moved.
   std::unique_ptr<MessageTable> messages_ = std::make_unique<MessageTable>();
   TopicTree retained_topics_;
@@ -228,8 +244,8 @@ class State {
   std::vector<std::uint32_t> free_retained_;
   std::uint64_t retained_bytes_ = 0;
   std::map<SessionId, RetainedWalks> retained_walks_;  // No entry is empty.
-  QueueDepths queues_;                                 // Of all sessions,
-  std::uint64_t inflight_count_ = 0;                   // and their deliveries in flight.
+  QueueDepths queues_;                                 // The queue depths of all sessions.
+  std::uint64_t inflight_count_ = 0;                   // The in-flight deliveries of all sessions.
   std::map<std::string, StoredWill, std::less<>> wills_;
   MessageId next_message_id_{1};
   TermHistory terms_;
@@ -242,8 +258,8 @@ class State {
   TableMarks marks_;
   // The retained messages that have a row, by block of ids.
   std::map<std::uint64_t, RetainedBits> retained_blocks_;
-  StoredList being_written_;  // Their rows are in the changes under way.
-  StoredList evictable_;      // Their rows are in the table, their bodies in memory.
+  StoredList being_written_;  // Messages whose rows are being written.
+  StoredList evictable_;      // Messages that have a row, and a body in memory.
   std::uint64_t body_bytes_ = 0;
 };
 

@@ -1,5 +1,5 @@
-// Which bodies are in memory. Those of the youngest messages leave first: of a queue the oldest are
-// wanted first.
+// Evicts and restores message bodies. The newest bodies are evicted first, because queues deliver
+// their oldest messages first.
 #include "base/checksum.hpp"
 #include "session/rows.hpp"
 #include "session/state.hpp"
@@ -32,7 +32,7 @@ void State::keep_bodies_within(std::uint64_t bytes_max) {
 
 void State::restore_body(const MessageRef& message) {
   StoredMessage* const found = messages_->unpack(message->id);
-  if (found == nullptr || found->body) return;  // Gone, or asked for twice.
+  if (found == nullptr || found->body) return;  // Removed, or requested twice.
   found->body = message;
   body_bytes_ += body_cost(*found);
   evictable_.push_front(*found);

@@ -177,8 +177,8 @@ std::uint64_t State::digest(std::size_t first, std::size_t last) const {
 
 namespace {
 
-// Collects sentences, and makes them only if something is wrong: a million sessions are checked
-// before a node serves.
+// Collects violations. It builds a message only when a check fails, because a million sessions may
+// be checked before a node serves.
 class Violations {
  public:
   template <class... Parts>

@@ -32,7 +32,7 @@ void State::set_retained(StoredMessage& stored) {
   const auto before = retained_topics_.set(stored.body->topic, slot);
   retained_[slot] = &stored;
   if (before) forget_retained(*before);
-  stored.retained = true;  // Last: it may have been the one before, too.
+  stored.retained = true;  // Set last, because the replaced message may be this same one.
   mark_retained(stored);
 }
 
@@ -42,7 +42,7 @@ void State::forget_retained(std::uint32_t slot) {
   free_retained_.push_back(slot);
   stored.retained = false;
   mark_retained(stored);
-  // Others may still wait for it: from now on its body may leave memory.
+  // Deliveries may still refer to the message, but its body may now be evicted.
   if (stored.has_row && !stored.is_linked()) evictable_.push_back(stored);
   forget(stored);
 }
@@ -72,7 +72,7 @@ void State::collect_retained(TableChanges& changes) {
   }
 }
 
-// In a damaged store some messages of a row may be there and others not.
+// In a damaged store, only some of the row's messages may exist.
 Result<void> State::restore_retained(ByteView key, ByteView value) {
   const auto ids = read_retained_row(key, value);
   if (!ids) return tl::unexpected(ids.error());

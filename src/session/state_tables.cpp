@@ -1,4 +1,4 @@
-// The tables' books: what has to be written, and State as it comes back from rows.
+// Converts between State and table rows: collects the rows that have changed, and loads a State.
 #include "base/checksum.hpp"
 #include "base/ensure.hpp"
 #include "journal/wire_fields.hpp"
@@ -12,11 +12,11 @@
 namespace tandemq {
 namespace {
 
-// Of a row of messages, unless a single one is larger.
+// The limits for a row of messages. A single message may exceed the limit on bytes.
 constexpr std::size_t kRowMessagesMax = 256;
 constexpr std::uint64_t kRowBytesMax = 65'536;
-// A collection rewrites this much of sparse rows, or as much as it adds. The other rows wait: when
-// many sessions drain one after the other, all rows become sparse at once.
+// A collection rewrites sparse rows up to this many bytes, or up to as many as it adds. The other
+// rows wait, because all rows become sparse at once when many sessions drain in turn.
 constexpr std::uint64_t kRewrittenBytes = 2'000'000;
 
 TableRow sealed(Table table, std::string key, ByteView fields) {
@@ -71,7 +71,7 @@ TableChanges State::collect_changes(const Position& at) {
   for (const auto& [id, filter] : marks_.filters) {
     const Subscription* subscription = subscriptions_.find(filter, id);
     std::string key = subscription_key(id, filter);
-    const Session* owner = session(id);  // Another, perhaps, that is not durable.
+    const Session* owner = session(id);  // The id may now belong to a clean session.
     if (subscription == nullptr || owner == nullptr || !owner->persistent) {
       changes.deletes.push_back({Table::subscriptions, std::move(key)});
       continue;
@@ -118,11 +118,11 @@ void State::collect_session(SessionId id, TableChanges& changes) {
   Session& session = *sessions_[index(id)];
   if (!std::exchange(session.marked, false)) return;
   TableRow row = sealed(Table::sessions, session_key(id), session_fields(session));
-  // Much that happens to a session leaves it as it was: a QoS 2 message taken and released.
+  // Many changes cancel out, for example when a QoS 2 message is accepted and then released.
   const std::uint64_t now = checksum(row.value, 1);
   if (session.row_checksum != now) changes.puts.push_back(std::move(row));
   session.row_checksum = now;
-  // Those without a row stand at both ends: in the window at the front, and at the back.
+  // Deliveries without a row are at the two ends: in the in-flight window, and at the back.
   const Outgoing& outgoing = session.outgoing;
   for (std::size_t i = 0; i < outgoing.inflight_count(); ++i)
     if (!outgoing[i].has_row) mark_block(session, outgoing[i]);
@@ -133,14 +133,14 @@ void State::collect_session(SessionId id, TableChanges& changes) {
   }
 }
 
-// A row says what stands in its block now, so it does not matter how that came about.
+// Rewrites each marked block from its current content, regardless of which changes led to that.
 void State::collect_blocks(TableChanges& changes) {
   std::sort(marks_.blocks.begin(), marks_.blocks.end());
   const auto end = std::unique(marks_.blocks.begin(), marks_.blocks.end());
   std::string fields;
   for (auto block = marks_.blocks.begin(); block != end; ++block) {
     std::string key = queue_key(block->session, block->block);
-    const Session* owner = session(block->session);  // Another, perhaps, that is not durable.
+    const Session* owner = session(block->session);  // The id may have been reused.
     fields.clear();
     if (owner != nullptr && owner->persistent) {
       Writer writer(fields);
@@ -352,7 +352,7 @@ Result<MessageId> State::admit_message_row(ByteView key, MessageId last) {
   return first;
 }
 
-// Of a damaged store some deliveries may fit and others not.
+// In a damaged store, only some of the row's deliveries may be valid.
 Result<void> State::restore_queue(ByteView key, ByteView value) {
   auto row = read_queue_row(key, value);
   if (!row) return tl::unexpected(row.error());

@@ -1,6 +1,6 @@
-// Tables: the State as rows, so that recovery starts from live data instead of the start of the
-// log. The log is authoritative. The tables lag behind it and reflect one position, `tables_at`.
-// TableChanges advances them to a later position.
+// Tables: the State as rows, so that recovery can start from a recent State instead of the start of
+// the log. The log is authoritative. The tables lag behind it, and reflect the one position that
+// TablesMeta records. TableChanges advances them to a later position. See docs/STORAGE.md.
 //
 //   table          key                                fields of the value
 //   meta           "state"                            position, next message id, terms
@@ -44,7 +44,7 @@ inline constexpr char kSparkplugKey = '\0';  // In Table::wills; no client id co
 inline constexpr char kConfigKey = '\0';     // In Table::bridges; no bridge name contains it.
 inline constexpr std::string_view kSiteKey = "$site";  // In Table::bridges; not a bridge name.
 
-// In the order in which they have to be loaded: a row refers to rows of earlier tables only.
+// The tables, in the order in which they must be loaded: a row refers only to earlier tables.
 enum class Table : std::uint8_t {
   meta,
   sessions,
@@ -72,45 +72,47 @@ struct TableKey {
   std::string key;
 };
 
-// A row of Table::messages that loses all messages but these.
+// An instruction to rewrite a row of Table::messages with only these messages.
 struct KeptMessages {
-  MessageId row{};  // The first one that it had.
+  MessageId row{};  // The row's key, which is its original first message.
   std::vector<MessageId> messages;
 };
 
-// Carried out as one, in this order.
+// The changes of one collection. They are written atomically, in the order of these fields.
 struct TableChanges {
-  Position at;                    // Where the tables stand afterwards; a row of meta says so too.
-  std::vector<TableKey> deletes;  // Of rows that may not be there.
+  Position at;                    // The position of the tables afterwards; also in `puts`.
+  std::vector<TableKey> deletes;  // The rows to delete, which need not exist.
   std::vector<KeptMessages> kept;
   std::vector<TableRow> puts;
-  std::vector<std::vector<MessageRef>> messages;  // A row each, made by the thread that writes it.
+  std::vector<std::vector<MessageRef>> messages;  // One row each; the writing thread encodes them.
 };
 
+// Returns the value of a row: the format, the fields and the checksum.
 std::string seal_row(Table table, ByteView key, ByteView fields);
-// The fields. The error says what is wrong: the format, or the checksum.
+// Returns the fields of a row's value. Fails if the checksum or the format is wrong.
 Result<ByteView> open_row(Table table, ByteView key, ByteView value);
 
-// A message stands in the last row whose key is not behind its own.
+// Returns the key for a message id. A message is in the last row whose key is not above its own.
 std::string message_key(MessageId id);
-TableRow message_row(const std::vector<MessageRef>& messages);  // In the order of their ids.
+TableRow message_row(const std::vector<MessageRef>& messages);  // They must be sorted by id.
 Result<std::vector<MessageRef>> read_message_row(ByteView key, ByteView value);
 // Calls `visit` with each message of the row and its bytes. On failure some may have been visited.
 Result<void> visit_message_row(ByteView key, ByteView value,
                                const std::function<void(Message&&, ByteView)>& visit);
-// What a row's value becomes; as it was, if it cannot be read.
+// Returns the row's value with only the kept messages, or `value` unchanged if it is unreadable.
 std::string keep_messages(const KeptMessages& kept, ByteView value);
 
 // A row of Table::retained says which messages of a block of ids are retained; the messages have
 // the topics.
 inline constexpr std::uint64_t kRetainedBlockIds = 256;
 using RetainedBits = std::array<std::uint8_t, kRetainedBlockIds / 8>;  // The lowest bit first.
+// Returns the key of a block in Table::retained or Table::site_messages.
 std::string block_key(std::uint64_t block);
 TableRow retained_row(std::uint64_t block, const RetainedBits& bits);
 // Returns the ids of the retained messages, in order.
 Result<std::vector<MessageId>> read_retained_row(ByteView key, ByteView value);
 
-// The row of meta, key "state".
+// The content of the only row of Table::meta, whose key is "state".
 struct TablesMeta {
   Position position;
   MessageId next_message_id{1};

@@ -1,4 +1,10 @@
-// ConfigHistory: the versions of the shared configuration, read from the entries of the State.
+// src/settings keeps the configuration that both nodes share (users, access rules, certificates and
+// reloadable settings) in the replicated log. A change is thus committed like a message, and a
+// promoted standby cannot have older rules than its data. config_items.hpp defines what is shared,
+// and local_copies.hpp how a node's own files relate to it. All of it is pure; src/node does the
+// I/O.
+//
+// ConfigHistory: the versions of that configuration, decoded from the entries in the State.
 //
 // A version lists every item with the hashes of its blocks. Blocks end at lines that are chosen by
 // their checksum (content-defined chunking, as in rsync and restic), so versions share blocks:
@@ -32,7 +38,7 @@ inline constexpr std::size_t kConfigHistoryBytesMax = 64U << 20U;
 
 struct StoredItem {
   std::string hash;    // See hash_of().
-  std::string blocks;  // Their hashes, one after the other.
+  std::string blocks;  // The concatenated SHA-256 hashes of its blocks.
 };
 
 struct ConfigVersion {
@@ -42,7 +48,8 @@ struct ConfigVersion {
   std::string summary;
   std::map<std::string, StoredItem, std::less<>> items;
 
-  [[nodiscard]] const StoredItem* find(std::string_view name) const;  // Null if there is none.
+  // Returns the item, or null if this version does not have it.
+  [[nodiscard]] const StoredItem* find(std::string_view name) const;
 };
 
 // The content that was edited, and the last version that was seen to have it.
@@ -58,7 +65,8 @@ struct ItemEdit {
   // value the edit replaces any content.
   std::optional<ItemBase> based_on{};
 };
-// For the way from tandemqctl or a standby to the primary.
+// Encode and decode edits for sending from tandemqctl or a standby to the primary. Decoding fails
+// for malformed bytes and for an unknown item.
 std::string encode_edits(const std::vector<ItemEdit>& edits);
 Result<std::vector<ItemEdit>> decode_edits(std::string_view bytes);
 
@@ -68,7 +76,8 @@ struct ConfigChange {
   std::vector<ConfigPut> commit;  // The version, and the deletions. They go into one record.
 };
 
-// Identifies the newest version, also among diverged logs that use the same number. 0: none.
+// Returns a checksum of the newest version, or 0 if there is none. Unlike the version's number, it
+// differs between logs that have diverged.
 std::uint64_t stamp_of(const ConfigEntries& entries);
 
 class ConfigHistory {
@@ -78,32 +87,38 @@ class ConfigHistory {
   explicit ConfigHistory(const ConfigSnapshot& snapshot);
 
   [[nodiscard]] const std::vector<ConfigVersion>& versions() const { return versions_; }
-  [[nodiscard]] const ConfigVersion* newest() const;                    // Null if there is none.
-  [[nodiscard]] const ConfigVersion* find(std::uint64_t number) const;  // The same.
-  [[nodiscard]] const StoredItem* item(std::string_view name) const;    // Of the newest version.
+  // Return the newest version, the version with this number, and an item of the newest version. All
+  // three return null if there is none.
+  [[nodiscard]] const ConfigVersion* newest() const;
+  [[nodiscard]] const ConfigVersion* find(std::uint64_t number) const;
+  [[nodiscard]] const StoredItem* item(std::string_view name) const;
   [[nodiscard]] std::uint64_t number() const { return entries_.version(); }
   [[nodiscard]] std::uint64_t stamp() const { return stamp_of(entries_); }
-  // The newest version after `since` in which the item had this hash; null if there is none.
+  // Returns the newest version after `since` in which the item had this hash, or null.
   [[nodiscard]] const ConfigVersion* last_with(std::string_view name, std::string_view hash,
                                                std::uint64_t since = 0) const;
 
-  // Whether the item has had that content ever since. A change that was undone counts as a change:
-  // it may have reached a copy just before a crash, and an edit of that copy would contain it.
+  // Returns whether the item has had the content of `base` ever since. A change that was undone
+  // still counts: it may have reached a copy just before a crash, and an edit would then contain
+  // it.
   [[nodiscard]] bool is_unchanged(std::string_view name, const ItemBase& base) const;
 
-  // Both fail if a block is missing.
+  // Assemble the content of an item, or of all items of a version. They fail if a block is missing.
   [[nodiscard]] Result<ItemContent> content(const StoredItem& item) const;
   [[nodiscard]] Result<ItemContents> contents(const ConfigVersion& version) const;
-  // In the newest version; null if the item is unset or unknown.
+  // Returns the item's content in the newest version, or null if it is unset or unknown.
   [[nodiscard]] ItemContent content(std::string_view name) const;
-  // In any version; no value if none has it.
+  // Returns the item's content with this hash from any version, or nothing if none has it.
   [[nodiscard]] std::optional<ItemContent> content_with(std::string_view name,
                                                         std::string_view hash) const;
 
   // Returns the edits that change something. Fails if one is based on outdated content.
   [[nodiscard]] Result<std::vector<ItemEdit>> effective(std::vector<ItemEdit> edits) const;
+  // Returns the mutations that add a version with these edits, and delete versions beyond the
+  // limits.
   [[nodiscard]] ConfigChange append(const std::vector<ItemEdit>& edits, Instant at,
                                     std::string author, std::string summary) const;
+  // Returns the history as it will be after the change.
   [[nodiscard]] ConfigHistory with(const ConfigChange& change) const;
 
  private:

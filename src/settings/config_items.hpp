@@ -35,7 +35,7 @@ enum class ItemKind : std::uint8_t {
   list,         // A repeatable setting, one value a line.
   users,        // A password file.
   rules,        // An ACL file.
-  certificate,  // That of a listener, with its chain.
+  certificate,  // A listener's certificate, with its chain.
   private_key,
   ocsp,
   authorities,  // `ca` or `crl` of a listener.
@@ -43,26 +43,27 @@ enum class ItemKind : std::uint8_t {
 };
 ItemKind kind_of_item(std::string_view name);
 bool is_setting(ItemKind kind);
-// Whether output must not show the content: it has password hashes or keys.
+// Returns whether the content must be hidden, because it may have password hashes or keys.
 bool is_secret(std::string_view name, const ItemContent& content);
 
-// Whether the value of the option, or the content of the file that it names, is an item.
+// Returns whether the option's value, or the content of the file that it names, is an item.
 bool is_replicated(const ConfigOption& option);
 
 struct ItemFile {
   std::string name;
   std::string path;  // Empty: the item is unset.
 };
-// A path that several listeners name is one item, named after the lowest port.
+// Returns the files that are items. A path that several listeners share is one item, which is named
+// after the lowest port.
 std::vector<ItemFile> item_files(const Config& config);
-// The values of the settings that are items.
+// Returns the values of the settings that are items.
 ItemContents item_settings(const Config& config);
 
-// Begins the path of a file that only the log has, because this node's settings name no copy.
+// The prefix of the path of a file that exists only in the log, because this node names no copy.
 inline constexpr std::string_view kLogPath = "log:";
 
-// Puts the items in place of a node's own settings and files. Unknown items are ignored. The error
-// names a setting with a value that this version does not take.
+// Overrides a node's own settings and files with the items. Ignores unknown items. Fails, and names
+// the setting, if this version of tandemq does not accept a value.
 Result<void> apply_items(const ItemContents& items, Config& config, FileContents& files);
 
 }  // namespace tandemq

@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t kDiffLinesMax = 200;
 constexpr std::size_t kNamesInSummary = 3;
-constexpr std::size_t kCellsMax = 4'000'000;  // Of the table of common lines.
+constexpr std::size_t kCellsMax = 4'000'000;  // The size limit of the LCS table.
 
 using TextLines = std::vector<std::string_view>;
 
@@ -23,7 +23,7 @@ TextLines lines_of_item(const ItemContent& content) {
   return content ? split_lines(*content) : TextLines();
 }
 
-// "added anna, bob, carl and 7 more"
+// Appends a phrase such as "added anna, bob, carl and 7 more".
 void add_names(std::string& summary, const char* verb, const TextLines& names) {
   if (names.empty()) return;
   append_item(summary, fmt::format("{} {}", verb, join(names, ", ", kNamesInSummary)), "; ");
@@ -61,8 +61,8 @@ ItemDiff diff_of_users(const ItemContent& before, const ItemContent& after) {
   return diff;
 }
 
-// By the longest common subsequence. Beyond kCellsMax, all lines between the first and the last
-// change count as changed.
+// Compares by the longest common subsequence. If that needs more than kCellsMax cells, all lines
+// between the first and the last change count as changed.
 ItemDiff diff_of_lines(const ItemContent& before, const ItemContent& after) {
   TextLines old = lines_of_item(before);
   TextLines next = lines_of_item(after);

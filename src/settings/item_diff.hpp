@@ -1,5 +1,5 @@
-// item_diff: how an item has changed, in words for an operator. Secrets never appear: a password
-// file shows user names, and a key shows only a fingerprint. Pure.
+// Describes for an operator how an item has changed. Secrets never appear: a password file shows
+// only user names, and a key only a fingerprint. Pure.
 #pragma once
 
 #include "settings/config_items.hpp"

@@ -21,7 +21,7 @@ bool is_replaced_whole(ItemKind kind) {
          kind == ItemKind::private_key || kind == ItemKind::ocsp;
 }
 
-// Whether the log has a content that can be written to this node's file.
+// Returns whether the log has content that can be written to this node's file.
 bool can_pull(const LocalCopy& copy, const ConfigHistory& history) {
   const StoredItem* const item = history.item(copy.name);
   return !copy.path.empty() && item != nullptr && !item->hash.empty();
@@ -54,7 +54,7 @@ bool belongs_to_new_certificate(const LocalCopy& copy, const std::vector<LocalCo
   return found != all.end() && found->state == CopyState::edited;
 }
 
-// A word even if the hash is empty.
+// Encodes a hash as a word that is never empty.
 std::string word_of_hash(const std::string& hash) {
   return ":" + encode_base64(hash);
 }
@@ -157,7 +157,7 @@ CopyState LocalCopies::review(const LocalCopy& copy, const ConfigHistory& histor
   if (is_new || (!base.offered.empty() && base.offered == copy.hash))
     return move_base(nullptr, CopyState::outdated);
   if (base.hash == copy.hash) return CopyState::outdated;
-  // A tool that comes late, or a person that wants this content back: only the person knows.
+  // Either a deployment tool is late, or a person wants this content back. Only the person knows.
   if (history.last_with(copy.name, copy.hash, since) != nullptr) return CopyState::conflict;
   // A pull that was killed may have written the offered content, and the edit may contain it.
   const bool is_unchanged = history.is_unchanged(copy.name, {base.hash, base.last}) &&

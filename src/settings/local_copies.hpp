@@ -1,6 +1,6 @@
-// LocalCopies: decides what a node's copy of an item means. The log has the one copy that counts.
-// An edit takes effect at a reload, an unedited copy never changes anything, and an edit to an
-// outdated copy is refused, as git refuses a stale push.
+// LocalCopies: decides how a node's copy of an item relates to the log, whose version is
+// authoritative. An edit takes effect at a reload, an unedited copy never changes anything, and an
+// edit to an outdated copy is refused, as git refuses a stale push.
 //
 // For each item the node remembers a *base*: the content that it last synchronized.
 //
@@ -12,7 +12,7 @@
 //   was edited, and the item has changed too          conflict
 //
 // Single values, certificates, their keys and OCSP responses are replaced, not edited, so new
-// content of theirs never conflicts. Pure; the owner saves to_text() after each change.
+// content for them never conflicts. Pure; the owner saves to_text() after each change.
 #pragma once
 
 #include "base/result.hpp"
@@ -32,28 +32,30 @@ struct LocalCopy {
   std::string name;
   std::string path;  // Empty for a setting, and for a file that the settings do not name.
   ItemContent content;
-  std::string hash;              // Of `content`.
-  std::string error{};           // Why the file cannot be read.
-  State state = State::current;  // Set by review(),
-  std::string base{};            // with the hash of the base.
+  std::string hash;              // The hash of `content`.
+  std::string error{};           // The error, if the file cannot be read.
+  State state = State::current;  // Set by review().
+  std::string base{};            // The hash of the base; set by review().
 };
 std::string_view name_of(LocalCopy::State state);
 
-// Returns what a reload commits. Fails for an unreadable copy, and without `force` for a conflict.
+// Returns the edits that a reload commits. Fails for an unreadable copy, and for a conflict unless
+// `force` is set.
 Result<std::vector<ItemEdit>> edits_of(const std::vector<LocalCopy>& reviewed,
                                        const ConfigHistory& history, bool force);
 
 class LocalCopies {
  public:
   LocalCopies() = default;
-  // Lines that cannot be parsed are ignored, which is safe: a copy without a base is not applied.
+  // Loads the output of to_text(). It ignores malformed lines, which is safe because a copy without
+  // a base is never applied.
   explicit LocalCopies(std::string_view text);
   [[nodiscard]] std::string to_text() const;
 
   // Sets the state of each copy, and moves the bases of those that are not edited. While the log
   // has no version, every copy is its own base and counts as edited.
   void review(std::vector<LocalCopy>& copies, const ConfigHistory& history);
-  // The edits are in this version.
+  // Records that the edits were committed as `version`, which makes them the new bases.
   void note_committed(const std::vector<ItemEdit>& edits, std::uint64_t version);
   // Returns the files that `config pull` replaces with the newest version: outdated and unreadable
   // ones, and with `discard` edited ones too. Until the next call, that content does not count as
@@ -75,7 +77,7 @@ class LocalCopies {
   std::map<std::string, Base, std::less<>> bases_;
 };
 
-// Whether `config pull` would write the file, without discarding an edit.
+// Returns whether `config pull` would write the file without being told to discard edits.
 bool needs_pull(const LocalCopy& reviewed, const ConfigHistory& history);
 
 }  // namespace tandemq

@@ -43,7 +43,7 @@ BodiesRead read_bodies(const Store& store, const std::vector<MessageId>& ids,
                        std::uint64_t request) {
   BodiesRead read;
   read.request = request;
-  std::vector<MessageRef> row;    // Neighbours are mostly asked for together.
+  std::vector<MessageRef> row;    // The last row read; adjacent ids are usually requested together.
   std::set<MessageId> requested;  // Filled at the first failure.
   std::set<MessageId> unreadable;
   for (const MessageId id : ids) {

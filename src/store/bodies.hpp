@@ -1,4 +1,4 @@
-// Bodies: reads evicted message bodies back from their rows. Pure over the Store; any thread.
+// Reads evicted message bodies back from their table rows. Blocks on the Store; any thread.
 #pragma once
 
 #include "store/store.hpp"
@@ -13,13 +13,13 @@ struct BodiesRead {
   std::uint64_t request = 0;  // The number of a BodyRequest.
   std::vector<MessageRef> bodies;
   std::vector<MessageId> failed;  // All other messages of the request.
-  // Those of `failed` that the tables do not have. That is normal for a message that has been
+  // The part of `failed` that is not in the tables. That is normal for a message that has been
   // removed since the request, and damage for any other.
   std::vector<MessageId> absent;
-  std::string error;  // Why a row cannot be read. Empty: all of `failed` are absent.
+  std::string error;  // The last read error; empty if all of `failed` are absent.
 };
 
-// Reports rows that cannot be read to Store::damage().
+// Reads the bodies of the messages, and reports unreadable rows to Store::damage().
 BodiesRead read_bodies(const Store& store, const std::vector<MessageId>& ids,
                        std::uint64_t request = 0);
 

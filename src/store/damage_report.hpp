@@ -1,6 +1,6 @@
-// DamageReport: whether stored data of a running node have turned out to be unreadable, and which.
-// Readers of the store report here; the node then refills itself from its peer, or alerts the
-// operator. A failure that says nothing about the disk, such as too many open files, is no damage.
+// DamageReport: records that a running node has found stored data to be unreadable. Readers of the
+// store report here, and the node then resyncs from its peer or alerts the operator. A failure that
+// says nothing about the disk, such as too many open files, is not damage.
 // Owned by the Store; any thread.
 #pragma once
 
@@ -15,7 +15,7 @@ namespace tandemq {
 
 class DamageReport {
  public:
-  // `sentence` names the file or the record, and the error. The first one is kept.
+  // Reports damage. `message` names the file or record, and the error. Only the first is kept.
   void report(std::string message) {
     const std::scoped_lock lock(mutex_);
     ++count_;
@@ -24,14 +24,14 @@ class DamageReport {
     if (listener_) listener_(message_);
     found_ = true;
   }
-  // The same for wrong content in a file whose checksums match. A scrub cannot see such damage, so
+  // Reports wrong content in a file whose checksums match. A scrub cannot detect such damage, so
   // clear() has no effect from now on.
   void report_permanent(std::string message) {
     permanent_ = true;
     report(std::move(message));
   }
-  // Calls `listener` with the present sentence, if there is one, and with each later one before
-  // found() is true. It runs on the thread of the reader, and must not call this object.
+  // Calls `listener` at once if damage has been found, and from now on just before found() becomes
+  // true. It runs on the reporting thread, and must not call this object.
   void set_listener(std::function<void(const std::string&)> listener) {
     const std::scoped_lock lock(mutex_);
     listener_ = std::move(listener);
@@ -46,9 +46,9 @@ class DamageReport {
     return found_.exchange(false);
   }
 
-  [[nodiscard]] std::uint64_t count() const { return count_.load(); }  // Of all reports.
+  [[nodiscard]] std::uint64_t count() const { return count_.load(); }  // Counts every report.
   [[nodiscard]] bool found() const { return found_.load(); }
-  [[nodiscard]] std::string message() const {  // Empty: none was found.
+  [[nodiscard]] std::string message() const {  // Empty unless found().
     const std::scoped_lock lock(mutex_);
     return message_;
   }

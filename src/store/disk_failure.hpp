@@ -1,5 +1,5 @@
-// exit_on_disk_failure: ends the process after a failed write. Later data could not be stored, so
-// nothing more may be acknowledged. If there is a standby, it takes over.
+// Ends the process after a failed write or sync. Later data could not be stored, so nothing more
+// may be acknowledged. If there is a standby, it takes over. Any thread.
 #pragma once
 
 #include <cstdio>

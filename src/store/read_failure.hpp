@@ -1,5 +1,5 @@
-// Functions for code that reads stored data: they report a failed read, and bypass the page cache.
-// Any thread.
+// Helpers for code that reads stored data: they classify and report a failed read, and bypass the
+// page cache. Any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -9,6 +9,7 @@
 
 namespace tandemq {
 
+// The end of an error message about damage that prevents a start.
 inline constexpr const char* kRepairAdvice =
     "; start tandemqd once with --repair, which keeps all that can be read";
 

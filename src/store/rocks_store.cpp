@@ -15,7 +15,7 @@
 namespace tandemq {
 namespace {
 
-// What a memtable takes for an entry besides its key and its value.
+// The overhead of a memtable entry, in addition to its key and value.
 constexpr std::uint64_t kEntryBytes = 64;
 
 // Greater than any key of a table that begins with an id; topics are text, and text has no 0xFF.
@@ -54,8 +54,8 @@ void RocksStore::flush_tables() {
   flushed_lsn_ = written_lsn_;
 }
 
-// A deletion gives room back when it meets what it deletes: it must get into a file, and that file
-// be merged with others, which table_options() asks for where there are many deletions.
+// A deletion frees space only when it is flushed, and then compacted with the row that it deletes.
+// table_options() triggers that compaction for files with many deletions.
 void RocksStore::reclaim() {
   if (unflushed_bytes_ > 0) flush_tables();
 }
@@ -95,7 +95,7 @@ void RocksStore::write_tables(const TableChanges& changes) {
   if (much) flush_tables();
 }
 
-// The tables first: the log that is copied behind them leads on from where they stand.
+// Copies the tables first, so that the copy of the log reaches at least to their position.
 Result<void> RocksStore::checkpoint(const std::string& directory) const {
   const auto log = wal_->hold();
   rocksdb::Checkpoint* made = nullptr;

@@ -1,12 +1,11 @@
-// RocksStore: the log in files of its own (log_files.hpp), the tables in a RocksDB database in the
-// same directory, one column family each. It decides nothing about their content. rocks_store*.cpp
-// are the only files that include RocksDB.
+// RocksStore: the Store on disk. The log is a Wal (wal.hpp). The tables are a RocksDB database in
+// the same directory, with one column family each. Only rocks_store* files include RocksDB.
 //
-// The database has no write-ahead log, because the store's log contains everything in the tables.
-// The tables are flushed periodically, all in one atomic step. Before a row is written, the log is
-// synced up to that row's position. A crash therefore takes the tables back to an earlier position,
-// and recovery replays the log from there: at most two log files or kReplayRecords, plus one round.
-// Owned by node. store.hpp has the threading rules. Any thread may call the methods added here.
+// RocksDB's own write-ahead log is disabled, because our log has every change that the tables have.
+// Before a row is written, the log is synced up to that row's position, and all tables are flushed
+// in one atomic step. A crash therefore takes the tables back to an earlier position, and recovery
+// replays the log from there: at most two segments or kReplayRecords, plus one round of changes.
+// Owned by the node. store.hpp has the threading rules. Any thread may call the methods added here.
 #pragma once
 
 #include "store/damage_report.hpp"
@@ -32,18 +31,18 @@ class WriteBatch;
 namespace tandemq {
 
 struct RocksOptions {
-  std::string directory;  // Its parent has to exist.
+  std::string directory;  // Its parent must exist.
   // If set, unreadable data are skipped and reported, and a database that is too damaged to open is
   // rebuilt from its remains. Otherwise both are errors. Damaged files stay in place and would stop
   // a compaction, so copy the data into a new store.
   std::function<void(const std::string& message)> skipped;
-  // False, for a check: `skipped` is for reading, a damaged database is an error, and the files of
-  // the log stay as they are.
+  // If false, as for `store verify`, `skipped` applies only to reads, a damaged database is an
+  // error, and the WAL is opened read-only.
   bool may_rebuild = true;
   bool create_if_missing = true;
   std::uint64_t cache_bytes = 32ULL << 20;
-  std::uint64_t memtable_bytes = 64ULL << 20;  // Rows in memory, before they are written to files.
-  // Of a file of the log. The tables are written to files after twice as much.
+  std::uint64_t memtable_bytes = 64ULL << 20;  // The size at which the memtables are flushed.
+  // The size of a WAL segment. The tables are also flushed after twice this much has been logged.
   std::uint64_t wal_segment_bytes = Wal::kSegmentBytes;
 };
 
@@ -57,12 +56,12 @@ struct StoreInfo {
   Lsn last_lsn = 0;
   std::uint64_t log_bytes = 0;
   std::array<TableInfo, kTableCount> tables;
-  std::uint64_t disk_bytes = 0;  // All files of the directory.
+  std::uint64_t disk_bytes = 0;  // The total size of all files in the directory.
 };
 
 class RocksStore final : public Store {
  public:
-  // Of the log since the tables were last written to files. Replaying it takes half a second.
+  // The number of records after which the tables are flushed. Replaying them takes half a second.
   static constexpr std::uint64_t kReplayRecords = 150'000;
 
   static Result<std::unique_ptr<RocksStore>> open(RocksOptions options);
@@ -88,11 +87,11 @@ class RocksStore final : public Store {
   [[nodiscard]] std::unique_ptr<TableSnapshot> snapshot() const override;
   [[nodiscard]] DamageReport& damage() const override { return damage_; }
 
-  // A consistent copy in a new directory; files are shared as hard links, or copied to another
-  // disk.
+  // Creates a consistent copy of the store in a new directory. Files are hard-linked, or copied if
+  // the directory is on another file system.
   Result<void> checkpoint(const std::string& directory) const;
   [[nodiscard]] StoreInfo info() const;
-  // The size of the interrupted write that open() found at the end of the log, or 0.
+  // Returns the size in bytes of the interrupted write that open() found in the log, or 0.
   [[nodiscard]] std::uint64_t torn_bytes() const { return wal_->torn_bytes(); }
 
   // Receives the bytes that a scrub has just read, and may block to slow it down. Returns false to
@@ -120,23 +119,24 @@ class RocksStore final : public Store {
   [[nodiscard]] bool scrub_manifest() const;
 
   mutable DamageReport damage_;
-  std::atomic<bool> compaction_failed_{false};  // Because it could not read a file.
+  std::atomic<bool> compaction_failed_{false};  // A compaction could not read a file.
   // A read of the log that fails because of a concurrent trim() or cut() has found no damage.
   std::atomic<Lsn> trimmed_before_{0};
   std::atomic<std::uint64_t> cuts_{0};  // Odd during a cut().
   RocksOptions options_;
   std::unique_ptr<Wal> wal_;
   std::unique_ptr<rocksdb::DB> db_;
-  std::vector<Family> families_;  // Owned: closed before the database. default, then the tables.
+  // The default column family, then the tables. They are closed before the database.
+  std::vector<Family> families_;
 
-  // Of the thread that writes the tables.
+  // Only the thread that writes the tables uses these.
   std::unique_ptr<rocksdb::WriteBatch> batch_;  // Keeps its capacity from write to write.
-  std::uint64_t unflushed_bytes_ = 0;           // About what the rows in memory take.
-  std::uint64_t wal_bytes_at_flush_ = 0;        // Appended to the log when they went to files.
-  Lsn written_lsn_ = 0;                         // Where the tables stand.
+  std::uint64_t unflushed_bytes_ = 0;           // The approximate size of the memtables.
+  std::uint64_t wal_bytes_at_flush_ = 0;        // Wal::appended_bytes() at the last flush.
+  Lsn written_lsn_ = 0;                         // The position of the tables in memory.
   bool compactions_paused_ = false;
 
-  std::atomic<Lsn> flushed_lsn_{0};  // Where they stand on the disk.
+  std::atomic<Lsn> flushed_lsn_{0};  // The position of the tables on disk.
 };
 
 }  // namespace tandemq

@@ -1,4 +1,4 @@
-// Opening a store: what to do when its database is damaged, locked or missing.
+// Opens a store, and handles a database that is damaged, locked or missing.
 #include "os/files.hpp"
 #include "store/read_failure.hpp"
 #include "store/rocks_store.hpp"
@@ -55,7 +55,8 @@ tl::unexpected<Error> open_failure(const rocksdb::Status& status, const std::str
   return with(store + " cannot be opened", cause_of(text));
 }
 
-// RocksDB takes a directory without this file for an empty one, and would delete all the others.
+// Returns whether the database has lost its file CURRENT. RocksDB would treat the directory as
+// empty, and delete the other files.
 bool lacks_current_file(const std::string& directory) {
   std::error_code ignored;
   if (fs::exists(directory + "/CURRENT", ignored)) return false;

@@ -20,7 +20,7 @@ constexpr std::size_t kDeletionsMax = 512;
 rocksdb::BlockBasedTableOptions file_options(const std::shared_ptr<rocksdb::Cache>& cache) {
   rocksdb::BlockBasedTableOptions files;
   files.block_cache = cache;
-  // So that the cache bounds them as well.
+  // The cache's limit then covers index and filter blocks too.
   files.cache_index_and_filter_blocks = true;
   files.pin_l0_filter_and_index_blocks_in_cache = true;
   files.format_version = 5;
@@ -51,7 +51,7 @@ rocksdb::DBOptions database_options(const RocksOptions& options) {
   db.create_missing_column_families = true;
   db.paranoid_checks = true;
 
-  db.atomic_flush = true;           // Without a write-ahead log, files of all tables have to fit.
+  db.atomic_flush = true;           // Without its WAL, all tables must be flushed together.
   db.max_bgerror_resume_count = 0;  // A write error ends this process; nothing is retried.
 
   // One thread writes.
@@ -61,11 +61,11 @@ rocksdb::DBOptions database_options(const RocksOptions& options) {
   db.enable_write_thread_adaptive_yield = false;
   db.db_write_buffer_size = 3 * options.memtable_bytes;
 
-  // Without a bound a large store would take the files that clients leave.
+  // Without a limit, a large store would use up the descriptors that are meant for clients.
   db.max_open_files = static_cast<int>(split_file_limit(open_files_max()).tables);
-  db.table_cache_numshardbits = 2;  // Each shard has its part of them.
+  db.table_cache_numshardbits = 2;  // The limit is divided among the shards.
   db.max_background_jobs = 2;
-  db.bytes_per_sync = kMiB;  // A big file is written out on the way, not at its fsync.
+  db.bytes_per_sync = kMiB;  // Write a large file back gradually, not all at its fsync.
   db.compaction_readahead_size = kMiB;
   db.avoid_unnecessary_blocking_io = true;  // A reader does not delete files.
 
@@ -79,7 +79,7 @@ rocksdb::DBOptions database_options(const RocksOptions& options) {
 }
 
 std::vector<rocksdb::ColumnFamilyDescriptor> column_families(const RocksOptions& options) {
-  // One shard: the index of a file has to fit in, and few threads ask.
+  // Use one shard, because a file's index must fit into it and few threads read.
   const std::shared_ptr<rocksdb::Cache> cache = rocksdb::NewLRUCache(options.cache_bytes, 0);
   std::vector<rocksdb::ColumnFamilyDescriptor> families;
   families.emplace_back(rocksdb::kDefaultColumnFamilyName, table_options(options, cache));

@@ -1,5 +1,5 @@
-// The settings of RocksDB and why they are what they are; the order of the column families.
-// Plain values, made once when the database is opened.
+// The options with which RocksDB is opened, and the order of its column families. The source gives
+// the reason for each choice. Private to src/store.
 #pragma once
 
 #include "base/wire.hpp"
@@ -14,7 +14,7 @@
 namespace tandemq {
 
 rocksdb::DBOptions database_options(const RocksOptions& options);
-// The default one, then the tables in their order.
+// Returns the default column family, followed by one for each Table in order.
 std::vector<rocksdb::ColumnFamilyDescriptor> column_families(const RocksOptions& options);
 
 inline rocksdb::Slice slice(ByteView bytes) {

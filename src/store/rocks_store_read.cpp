@@ -1,5 +1,5 @@
-// Reading, also around damage: a block that cannot be read hides the keys in it, so the next key
-// that can be read is searched for by seeking.
+// Reads the store, and can skip damage. An unreadable block hides its keys, so the next readable
+// key is found by a binary search with seeks.
 #include "store/rocks_store.hpp"
 
 #include "base/ensure.hpp"
@@ -18,21 +18,21 @@
 namespace tandemq {
 namespace {
 
-// Bytes after the common beginning of two keys that the search distinguishes.
+// The number of bytes after the common prefix of two keys that the search distinguishes.
 constexpr std::size_t kSearchBytes = 24;
 
 using Rows = std::unique_ptr<rocksdb::Iterator>;
 using NewRows = std::function<Rows()>;
 
-// With an iterator of its own: one that has met a damaged block may call it sound when it is sent
-// there again.
+// Uses a new iterator, because one that has hit a damaged block may report no error the second
+// time.
 bool readable_from(const NewRows& new_rows, ByteView key) {
   const Rows rows = new_rows();
   rows->Seek(slice(key));
   return rows->status().ok();
 }
 
-// The least key that is greater than all that begin with `prefix`; nothing if there is none.
+// Returns the smallest key above all keys that begin with `prefix`, or nothing if there is none.
 std::optional<std::string> after_prefix(std::string prefix) {
   while (!prefix.empty() && prefix.back() == '\xff') prefix.pop_back();
   if (prefix.empty()) return std::nullopt;
@@ -40,7 +40,7 @@ std::optional<std::string> after_prefix(std::string prefix) {
   return prefix;
 }
 
-// Keys as big numbers of `size` digits: half way between two.
+// Returns the midpoint of two keys, which are treated as numbers of `size` base-256 digits.
 std::string between(const std::string& low, const std::string& high, std::size_t size) {
   const auto digit = [](const std::string& key, std::size_t at) -> unsigned {
     return at < key.size() ? static_cast<std::uint8_t>(key[at]) : 0U;
@@ -57,8 +57,8 @@ std::string between(const std::string& low, const std::string& high, std::size_t
   return half;
 }
 
-// A key from which on it can be read again, close behind `low`, from which it cannot: first in ever
-// greater steps, then between the last two. Rows between two damaged blocks may be missed.
+// Returns a readable key shortly after the unreadable key `low`. It searches in growing steps, and
+// then bisects the last step. Rows between two damaged blocks may be missed.
 std::optional<std::string> next_readable(const NewRows& rows, std::string low) {
   std::optional<std::string> high;
   for (std::size_t size = low.size(); size > 0; --size) {
@@ -66,7 +66,7 @@ std::optional<std::string> next_readable(const NewRows& rows, std::string low) {
     if (!high || readable_from(rows, *high)) break;
     low = *high;
   }
-  if (!high || *high == low) high = std::string(kSearchBytes, '\xff');  // Behind all tables.
+  if (!high || *high == low) high = std::string(kSearchBytes, '\xff');  // After all keys.
   if (*high <= low || !readable_from(rows, *high)) return std::nullopt;
   const auto common = std::mismatch(low.begin(), low.end(), high->begin(), high->end()).first;
   const std::size_t size = static_cast<std::size_t>(common - low.begin()) + kSearchBytes;
@@ -88,7 +88,7 @@ std::string unreadable(const std::string& family, ByteView from, const rocksdb::
                      status.ToString());
 }
 
-// Bytes of the rows for each byte that their compressed files have.
+// Returns the compression ratio of the table's files.
 double unpacked(rocksdb::DB& db, rocksdb::ColumnFamilyHandle* family) {
   rocksdb::TablePropertiesCollection files;
   std::uint64_t rows = 0;
@@ -112,7 +112,7 @@ class RocksSnapshot final : public TableSnapshot {
   RocksSnapshot(const RocksSnapshot&) = delete;
   RocksSnapshot& operator=(const RocksSnapshot&) = delete;
 
-  // Damage is an error here also for a store that skips it: a snapshot has all rows or is none.
+  // Fails on damage even if the store skips it elsewhere, because a snapshot must be complete.
   Result<void> read(Table table, ByteView after,
                     const std::function<bool(ByteView key, ByteView value)>& visit) const override {
     ENSURE(table < Table::count, "there is such a table");

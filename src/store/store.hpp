@@ -1,8 +1,14 @@
-// Store: holds the log and the tables. After a power loss, a prefix of the log survives that
-// includes everything up to the last sync(). The tables lag behind: a process crash may take them
-// back to tables_flushed_lsn(), and the log is replayed from there. A failed write does not return
-// an Error. It ends the process, because the disk can no longer be trusted, and the peer takes
-// over. Implemented by memory_store and rocks_store, which share one contract test. One thread
+// src/store keeps a node's data on disk: a write-ahead log (wal.hpp), to which every commit goes,
+// and tables in RocksDB (rocks_store.hpp), which are written in the background so that old records
+// can be deleted. Most messages are acknowledged before they would reach a table, so they are
+// written only once. docs/STORAGE.md explains the design.
+//
+// Store is the interface to both. After a power loss, a prefix of the log survives that includes
+// everything up to the last sync(). A crash may take the tables back to tables_flushed_lsn(), and
+// the log is replayed from there. A failed write does not return an Error. It ends the process,
+// because the disk can no longer be trusted, and the peer takes over.
+//
+// RocksStore and the tests' MemoryStore implement it, and share one contract test. One thread
 // writes the log and one writes the tables. Other threads may read concurrently.
 #pragma once
 
@@ -26,11 +32,11 @@ class DamageReport;
 class TableSnapshot {
  public:
   virtual ~TableSnapshot() = default;
-  // Calls `visit` with each row behind `after`, in the order of the keys, until it returns false.
+  // Calls `visit` with each row after the key `after`, in key order, until it returns false.
   virtual Result<void> read(
       Table table, ByteView after,
       const std::function<bool(ByteView key, ByteView value)>& visit) const = 0;
-  // About how many rows, and how many bytes.
+  // Return estimates of the number of rows, and of their uncompressed size in bytes.
   [[nodiscard]] virtual std::uint64_t rows() const = 0;
   [[nodiscard]] virtual std::uint64_t bytes() const = 0;
 };
@@ -42,16 +48,17 @@ class Store {
   // Appends records with consecutive lsns in one write. The very first record may have any lsn
   // (after a restore).
   virtual void append(std::span<const Record> records) = 0;
-  // All records that were appended are on the disk when it returns.
+  // Syncs all appended records to disk, and blocks until that is done.
   virtual void sync() = 0;
-  // Also flushes the tables, so that tables_flushed_lsn() is their current position. Blocks until
-  // done.
+  // Syncs the log and flushes the tables, so that tables_flushed_lsn() is their current position.
+  // Blocks until that is done.
   virtual void flush_tables() = 0;
   // Calls `visit` with the bytes of each record from `from` on, in order, until it returns false.
   virtual Result<void> read(Lsn from, const std::function<bool(Lsn, ByteView)>& visit) const = 0;
-  // Forgets every record before `before`.
+  // Removes all records before `before`.
   virtual void trim(Lsn before) = 0;
-  // Forgets every record from `from` on: a tail that does not belong here.
+  // Removes all records from `from` on, for example a tail that has diverged from the primary's
+  // log.
   virtual void cut(Lsn from) = 0;
 
   [[nodiscard]] virtual Lsn first_lsn() const = 0;  // last_lsn() + 1 if it holds none.
@@ -62,21 +69,22 @@ class Store {
   // in the background.
   virtual void reclaim() {}
 
-  // All of the changes or, after a crash, none, like all that are written later.
+  // Writes the changes atomically. If a crash loses them, it also loses all later changes.
   virtual void write_tables(const TableChanges& changes) = 0;
-  // The earliest position of the tables after a crash. The log must keep all later records.
+  // Returns the earliest position that the tables can have after a crash. The log must keep all
+  // later records.
   [[nodiscard]] virtual Lsn tables_flushed_lsn() const = 0;
   // Calls `visit` with each row, in the order of the keys, until it returns false.
   virtual Result<void> read_table(
       Table table, const std::function<bool(ByteView key, ByteView value)>& visit) const = 0;
-  // How many rows read_table() would visit, as far as that is known without reading them.
+  // Returns an estimate of the number of rows in the table, without reading them.
   [[nodiscard]] virtual std::uint64_t estimated_rows(Table table) const = 0;
-  // The last row whose key is at most `key`. The row is empty if there is none. An error means that
-  // the table cannot be read, and says nothing about whether the row exists.
+  // Returns the last row whose key is at most `key`, or an empty row if there is none. An error
+  // means that the table cannot be read, and says nothing about whether the row exists.
   [[nodiscard]] virtual Result<TableRow> find(Table table, ByteView key) const = 0;
   [[nodiscard]] virtual std::unique_ptr<TableSnapshot> snapshot() const = 0;
 
-  // What has turned out to be unreadable since the store was opened.
+  // Returns the report of the damage that has been found since the store was opened.
   [[nodiscard]] virtual DamageReport& damage() const = 0;
 };
 

@@ -24,9 +24,9 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::size_t kPartsMax = 1'024;          // That one pwritev() takes.
+constexpr std::size_t kPartsMax = 1'024;          // The most buffers that pwritev() accepts.
 constexpr std::size_t kClosingMax = 4;            // Deleted files that are still open.
-constexpr std::size_t kZeroedBytes = 64U << 10U;  // Ahead of the end, at a time.
+constexpr std::size_t kZeroedBytes = 64U << 10U;  // The zeros that are preallocated at a time.
 // For larger syncs, such as the periodic ones of a pair, the zeros cost more than they save.
 constexpr std::uint64_t kSmallSyncBytes = 8'192;
 
@@ -95,7 +95,7 @@ void Wal::append(std::span<const Record> records) {
   const std::uint64_t salt = segments_.back().salt;
   const std::uint64_t offset = segments_.back().size;
 
-  constexpr std::size_t kHeaderBytes = 32;  // More than any.
+  constexpr std::size_t kHeaderBytes = 32;  // More than any header needs.
   headers_.clear();
   headers_.reserve((records.size() + 1) * kHeaderBytes);  // The parts point into it.
   std::vector<iovec> parts;
@@ -130,8 +130,9 @@ void Wal::append(std::span<const Record> records) {
   ensure_done(write_end());
 }
 
-// A sync of a file that has grown must write its size as well: a second write to the disk, or a
-// commit of the file system's journal. So small groups overwrite zeros, as in PostgreSQL's log.
+// Preallocates zeros after `end`. Syncing a file that has grown must also write its size, which
+// takes a second disk write or a commit of the file system's journal. So small groups overwrite
+// zeros, as in PostgreSQL's WAL.
 void Wal::zero_ahead(std::uint64_t end) {
   static const std::string kZeros(kZeroedBytes, '\0');
   if (end < zeroed_end_ || end >= options_.segment_bytes) return;
@@ -157,7 +158,8 @@ void Wal::write_all(std::vector<iovec> parts, std::uint64_t offset) {
   }
 }
 
-// One at a time: the kernel reports a failed write to only one of two concurrent calls.
+// Only one sync runs at a time, because the kernel reports a failed write to only one of two
+// concurrent calls.
 void Wal::sync() {
   const std::scoped_lock only_one(sync_mutex_);
   const std::uint64_t appended = appended_bytes_;
@@ -189,7 +191,7 @@ bool Wal::write_end(Lsn limit) {
 void Wal::trim(Lsn before) {
   before = std::min(before, last_lsn() + 1);
   if (before <= first_lsn()) return;
-  first_lsn_ = before;  // First, so that a reader does not take a deleted file for damage.
+  first_lsn_ = before;  // Set first, so that readers do not report a deleted file as damage.
   std::vector<std::string> ended;
   {
     const std::scoped_lock lock(mutex_);
@@ -227,7 +229,7 @@ Result<void> Wal::cut(Lsn from) {
               ::fdatasync(end_file_.number()) == 0);
   while (!segments_.empty() && segments_.back().first >= from) drop_newest();
   Result<void> shortened = segments_.empty() ? Result<void>() : shorten_newest(from);
-  // The new file also hides the surplus records of a file that could not be shortened.
+  // The new segment also hides the surplus records of one that could not be shortened.
   if (segments_.empty() || !shortened) begin_segment(from);
   ensure_done(write_end());
   return shortened;
@@ -240,8 +242,9 @@ void Wal::publish(Lsn last) {
 
 // ---------------------------------------------------------------- files
 
-// A file appears with its complete header, and only after log-end, so a crash explains neither a
-// bad header nor a missing log-end. It replaces a file of the same name, which has no valid record.
+// A segment appears atomically with its complete header, and only after log-end exists. So a crash
+// can explain neither a bad header nor a missing log-end. An existing segment of the same name has
+// no valid record, and is replaced.
 void Wal::begin_segment(Lsn first) {
   sync();
   open_end();
@@ -285,7 +288,7 @@ void Wal::drop_newest() {
   sync_path(options_.directory);
 }
 
-// By a copy, because a backup may share the file and others may be reading it.
+// Shortens a copy and renames it, because a backup may share the file and others may be reading it.
 Result<void> Wal::shorten_newest(Lsn from) {
   const WalSegmentReader::Place place = place_of(from).begin;
   WalSegmentReader reader(place, options_.read_at);
@@ -314,7 +317,7 @@ Result<void> Wal::shorten_newest(Lsn from) {
 
 Result<void> Wal::copy_to(const std::string& directory) const {
   std::vector<std::string> paths;
-  std::uint64_t newest_size = 0;  // What lies behind it may change during the copy.
+  std::uint64_t newest_size = 0;  // Later bytes may change during the copy.
   WalEnd end;
   {
     const std::scoped_lock lock(mutex_);
@@ -344,7 +347,7 @@ Result<void> Wal::copy_to(const std::string& directory) const {
 // ---------------------------------------------------------------- reading
 
 Result<void> Wal::read(Lsn from, const Visit& visit) const {
-  const Lsn end = last_lsn() + 1;  // What is appended meanwhile is not awaited.
+  const Lsn end = last_lsn() + 1;  // Records that are appended meanwhile are not read.
   Result<bool> more = true;
   for (Lsn next = from; more && *more;) {
     if (next < first_lsn())

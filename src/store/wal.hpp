@@ -1,7 +1,15 @@
-// Wal: the log of a store, as files of its directory (log_file.hpp), each of which is written
-// once and deleted as a whole. records-00000000000000000017 begins with record 17 and ends before
-// the first record of the next file. The file log-end (log_end.hpp) says how far the log must
-// reach. One thread appends, trims and cuts. sync(), read() and copy_to() are for any thread.
+// Wal: the write-ahead log, to which every commit goes. It is a series of append-only segment files
+// (wal_segment.hpp) that are deleted whole. records-00000000000000000017 begins with record 17, and
+// ends before the first record of the next segment. The file log-end (wal_end.hpp) says how far the
+// log must reach, so that open() can tell an interrupted write from damage.
+//
+// We do not use RocksDB's log, because replication, backups and the archive need to read records by
+// LSN long after they were written. As keys in RocksDB, records were written twice: to its log, and
+// again to a table file. Here a commit is one pwritev() and at most one fdatasync(). The price is
+// that recovery from torn writes is our own code. docs/STORAGE.md has the reasons and measurements.
+//
+// Owned by RocksStore. One thread calls append(), trim() and cut(). Any thread may call sync(),
+// read() and copy_to(). A failed write ends the process.
 #pragma once
 
 #include "base/result.hpp"
@@ -35,48 +43,53 @@ class Wal {
 
   struct Options {
     std::string directory;
-    // Gets a sentence for each part that cannot be read and is skipped. Null: damage is an error.
+    // Receives a message for each unreadable part, which is skipped. If null, damage is an error.
     std::function<void(const std::string&)> skipped;
     std::uint64_t segment_bytes = kSegmentBytes;
-    bool read_only = false;  // For a check: open() changes no file.
+    bool read_only = false;  // If set, open() changes no file.
     std::uint64_t boot = this_boot();
     ReadAt read_at = ::pread;
   };
-  // Removes an interrupted write from the end of the log. Changes no file if it finds damage, which
-  // includes read errors and missing files. A file of another format and an error such as EACCES
-  // are no damage, and make it fail even with `skipped`.
+  // Opens the log, and removes an interrupted write from its end. Changes no file if it finds
+  // damage, which includes read errors and missing files. A segment of another format and an error
+  // such as EACCES are not damage, and make it fail even with `skipped`.
   static Result<std::unique_ptr<Wal>> open(Options options);
   static bool is_wal_file(const std::string& path);
   ~Wal();
   Wal(const Wal&) = delete;
   Wal& operator=(const Wal&) = delete;
 
+  // These four behave like the methods of Store with the same names.
   void append(std::span<const Record> records);
   void sync();
   Result<void> read(Lsn from, const Visit& visit) const;
   void trim(Lsn before);
-  // Always removes the records. The error says that a part of the remaining log is unreadable.
+  // Removes all records from `from` on, even if it returns an error. The error means that a part of
+  // the remaining log is unreadable.
   Result<void> cut(Lsn from);
-  // No file is deleted while it exists.
+  // Returns a token. While it exists, trim() deletes no segment.
   [[nodiscard]] std::shared_ptr<const void> hold() const { return held_; }
-  // To another directory, held meanwhile. The same files where the file system can share them.
+  // Copies the log to another directory, with hard links for complete segments where possible. The
+  // caller must keep a token from hold() meanwhile.
   Result<void> copy_to(const std::string& directory) const;
 
   [[nodiscard]] Lsn first_lsn() const { return first_lsn_.load(); }
   [[nodiscard]] Lsn last_lsn() const { return last_lsn_.load(); }
   [[nodiscard]] Lsn synced_lsn() const { return synced_lsn_.load(); }
   [[nodiscard]] std::uint64_t bytes() const { return bytes_.load(); }
-  [[nodiscard]] std::uint64_t appended_bytes() const { return appended_bytes_.load(); }  // Ever.
-  // The size of the interrupted write that open() found at the end of the log, or 0.
+  // Returns the number of bytes that have been appended since open().
+  [[nodiscard]] std::uint64_t appended_bytes() const { return appended_bytes_.load(); }
+  // Returns the size in bytes of the interrupted write that open() found at the end, or 0.
   [[nodiscard]] std::uint64_t torn_bytes() const { return torn_bytes_; }
-  // Whether open(), with `skipped`, found that records are missing after the last readable one.
+  // Returns whether open(), with `skipped`, found records to be missing after the last readable
+  // one.
   [[nodiscard]] bool lacks_tail() const { return lacks_tail_; }
 
  private:
   static constexpr std::uint64_t kMarkEveryBytes = 64U << 10U;
 
-  struct Findings;  // Of open().
-  struct Mark {     // Where a record begins, or the group that begins with it.
+  struct Findings;  // The damage and errors that open() has found.
+  struct Mark {     // The offset of a record, or of the group that begins with it.
     Lsn lsn = 0;
     std::uint64_t offset = 0;
   };
@@ -86,9 +99,9 @@ class Wal {
     std::uint64_t salt = kNoSalt;
     std::vector<Mark> marks;
   };
-  struct Place {  // Where to begin to read a file.
+  struct Place {  // The position at which to start reading a segment.
     WalSegmentReader::Place begin;
-    Lsn end = 0;  // The first record of the next file.
+    Lsn end = 0;  // The first record of the next segment.
   };
 
   explicit Wal(Options options) : options_(std::move(options)) {}
@@ -102,7 +115,8 @@ class Wal {
   [[nodiscard]] std::string path_of(Lsn first) const;
   [[nodiscard]] std::string end_path() const { return options_.directory + "/" + kWalEndFile; }
   [[nodiscard]] Place place_of(Lsn lsn) const;
-  // Visits the records of one file from `next` on, and advances it. False if the visitor stopped.
+  // Visits the records of one segment from `next` on, and advances `next`. Returns false if the
+  // visitor has stopped.
   Result<bool> read_segment_from(Lsn& next, Lsn end, const Visit& visit) const;
   void begin_segment(Lsn first);
   void open_newest();
@@ -117,8 +131,8 @@ class Wal {
 
   const Options options_;
   const std::shared_ptr<const int> held_ = std::make_shared<const int>(0);
-  std::string headers_;           // Of the records of one append().
-  std::uint64_t zeroed_end_ = 0;  // Of the newest file: zeros follow its records up to here.
+  std::string headers_;           // The buffer for the headers of one append().
+  std::uint64_t zeroed_end_ = 0;  // The end of the preallocated zeros in the newest segment.
   std::uint64_t torn_bytes_ = 0;
   bool lacks_tail_ = false;
   WalSizes sizes_;
@@ -126,7 +140,7 @@ class Wal {
 
   mutable std::mutex mutex_;                  // Guards the next two.
   std::vector<SegmentFile> segments_;         // Oldest first.
-  std::shared_ptr<const Descriptor> newest_;  // Null: the next append starts a new file.
+  std::shared_ptr<const Descriptor> newest_;  // If null, append() starts a new segment.
 
   std::mutex end_mutex_;  // Guards the next two, and orders the writes of log-end.
   Descriptor end_file_;   // The file log-end.
@@ -134,7 +148,7 @@ class Wal {
 
   std::mutex sync_mutex_;  // Held during a sync; guards the next one.
   std::uint64_t appended_at_sync_ = 0;
-  std::atomic<std::uint64_t> last_sync_bytes_{0};  // What the last sync had to write.
+  std::atomic<std::uint64_t> last_sync_bytes_{0};  // The bytes that the last sync covered.
 
   std::atomic<Lsn> first_lsn_{1};
   std::atomic<Lsn> last_lsn_{0};

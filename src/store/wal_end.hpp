@@ -1,9 +1,9 @@
-// WalEnd: the content of the file `log-end`, which says how far the log must reach. With it a start
+// WalEnd: the content of the file `log-end`, which says how far the log must reach. With it, open()
 // can distinguish a write that was interrupted from records that were lost later.
 //
 //   u64 boot | u64 written | u64 synced | u64 salt | u64 checksum
 //
-// Wal overwrites the file after each append and each sync, and forces it to the disk only at a
+// Wal overwrites the file after each append and each sync, but syncs the file itself only at a
 // clean stop and before a cut. Until the machine restarts, the page cache keeps it exact. After a
 // power loss it may be out of date, but it never claims too much. It lies within one sector, so a
 // write cannot tear it. Plain value and functions; any thread.
@@ -24,8 +24,8 @@ inline constexpr std::size_t kWalEndBytes = 40;
 struct WalEnd {
   std::uint64_t boot = 0;  // this_boot() of the writer.
   Lsn written = 0;         // The last record that was written completely.
-  Lsn synced = 0;          // The last record that was forced to the disk.
-  std::uint64_t salt = 0;  // Of the newest log file, in case its header is damaged.
+  Lsn synced = 0;          // The last record that was synced to disk.
+  std::uint64_t salt = 0;  // The newest segment's salt, in case its header is damaged.
 
   // Returns the last record that must exist. Only a restart of the machine loses unsynced writes.
   [[nodiscard]] Lsn required(std::uint64_t current_boot) const {

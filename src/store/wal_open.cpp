@@ -1,5 +1,5 @@
-// Opening a log: finds its files and its end, and distinguishes an interrupted write from damage.
-// No file is changed until everything has been checked.
+// Opens the WAL: finds its segments and its end, and distinguishes an interrupted write from
+// damage. No file is changed until everything has been checked.
 #include "store/wal.hpp"
 
 #include "base/text.hpp"
@@ -22,7 +22,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::string_view kFilePrefix = "records-";
-constexpr std::size_t kFileDigits = 20;  // Of the greatest lsn.
+constexpr std::size_t kFileDigits = 20;  // Enough for the largest LSN.
 // For a file whose salt is lost. Real salts are odd, so no record matches this one.
 constexpr std::uint64_t kLostSalt = 2;
 

@@ -1,4 +1,4 @@
-// The format of a log file, which Wal writes, and its reader.
+// The format of a WAL segment, and its reader. Wal writes the segments; see docs/STORAGE.md.
 //
 //   file:   header | group | group | ...
 //   header: "TQWAL" | u8 format | u64 lsn of the first record | u64 salt | u64 salt of the previous
@@ -39,8 +39,9 @@ struct WalSegmentHeader {
   std::uint64_t previous_salt = kNoSalt;
 };
 
+// Returns the header of a segment that begins with record `first`.
 std::string wal_segment_header(Lsn first, const WalSegmentHeader& header);
-// `offset` is the place in the file at which the header will be written.
+// Append a header to `out`. `offset` is the position in the segment at which it will be written.
 void put_group_header(std::string& out, std::uint64_t salt, std::uint64_t offset, Lsn first,
                       Lsn synced);
 void put_record_header(std::string& out, std::uint64_t salt, std::uint64_t offset, Lsn lsn,
@@ -54,7 +55,7 @@ class WalSegmentReader {
   struct Place {
     std::string path;
     std::uint64_t salt = kNoSalt;
-    std::uint64_t offset = 0;  // Of the record `lsn`, or of the group that begins with it.
+    std::uint64_t offset = 0;  // The offset of record `lsn`, or of the group that begins with it.
     Lsn lsn = 0;
     std::uint64_t end = 0;  // The offset at which reading ends.
   };
@@ -77,11 +78,12 @@ class WalSegmentReader {
   // The errno of the first failed open() or read, or 0. A file that ends early counts as EIO. The
   // reader continues after such an error, and treats unreadable blocks as invalid data.
   [[nodiscard]] int error() const { return error_; }
-  [[nodiscard]] Lsn lsn() const { return lsn_; }  // Of the next record.
-  // The start (including a group header) and the end of the record that was returned last.
+  [[nodiscard]] Lsn lsn() const { return lsn_; }  // The LSN of the next record.
+  // Return the start (including a group header) and the end of the last record from next().
   [[nodiscard]] std::uint64_t offset() const { return at_; }
   [[nodiscard]] std::uint64_t end_offset() const { return end_offset_; }
-  [[nodiscard]] Lsn synced() const { return synced_; }  // The highest of all groups so far.
+  // Returns the highest `synced` of the group headers that have been read.
+  [[nodiscard]] Lsn synced() const { return synced_; }
 
  private:
   ByteView peek(std::uint64_t offset, std::uint64_t size);

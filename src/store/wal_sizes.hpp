@@ -1,6 +1,6 @@
-// WalSizes: tracks the size of the log without storing a size for each record. It sets a mark every
-// kMarkBytes. Records between two marks are assumed to be of equal size.
-// Plain value; owned by the store that writes the log.
+// WalSizes: estimates the size of the log without storing a size for each record. It sets a mark
+// every kMarkBytes, and assumes that the records between two marks are of equal size.
+// Owned by the Wal, and used on the thread that appends.
 #pragma once
 
 #include "journal/record.hpp"
@@ -14,7 +14,7 @@ class WalSizes {
  public:
   static constexpr std::uint64_t kMarkBytes = 64ULL << 10;
 
-  // Nothing is held; the next record will be `first`.
+  // Resets to an empty log whose next record is `first`.
   void start(Lsn first);
   // Adds the records from the current end up to `next` (exclusive), `bytes` in total.
   void add(Lsn next, std::uint64_t bytes);
@@ -33,7 +33,7 @@ class WalSizes {
   [[nodiscard]] std::uint64_t offset_of(Lsn lsn) const;
 
   std::deque<Mark> marks_{Mark{}};  // Never empty; the front is the first record held.
-  Mark end_;                        // Behind the last record.
+  Mark end_;                        // The position after the last record.
 };
 
 }  // namespace tandemq

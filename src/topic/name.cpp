@@ -17,7 +17,7 @@ bool has_valid_size(std::string_view text, const TopicLimits& limits) {
   return static_cast<std::size_t>(separators) < limits.levels_max;
 }
 
-// What names and filters have in common [MQTT-4.7.3-1] [MQTT-4.7.3-2] [MQTT-4.7.3-3].
+// Checks the rules common to names and filters [MQTT-4.7.3-1] [MQTT-4.7.3-2] [MQTT-4.7.3-3].
 bool is_valid_text(std::string_view text, const TopicLimits& limits) {
   return has_valid_size(text, limits) && text.find('\0') == std::string_view::npos;
 }
@@ -79,7 +79,7 @@ bool matches(std::string_view filter, std::string_view topic) {
   LevelsView given(topic);
   while (!wanted.at_end()) {
     const std::string_view level = wanted.next();
-    if (level == "#") return true;  // Its parent level as well.
+    if (level == "#") return true;  // "#" also matches its parent level.
     if (given.at_end()) return false;
     const std::string_view actual = given.next();
     if (level != "+" && level != actual) return false;
@@ -101,7 +101,7 @@ std::optional<std::string> intersection(std::string_view first, std::string_view
   if (excludes(first, second) || excludes(second, first)) return std::nullopt;
   LevelsView a(first);
   LevelsView b(second);
-  std::string both;  // With a '/' behind each level.
+  std::string both;  // Has a '/' after each level.
   while (!a.at_end() && !b.at_end()) {
     const std::string_view rest_a = first.substr(a.position());
     const std::string_view rest_b = second.substr(b.position());

@@ -1,6 +1,5 @@
-// Rules for topic names and topic filters: which are valid, what a shared one consists of, and
-// which filter matches which name. Pure functions over text; one owner is not needed.
-// UTF-8 itself is checked by the codec before anything comes here.
+// The rules for topic names and topic filters: which are valid, how a shared filter is composed,
+// and which filter matches which name. The codec has already checked the UTF-8. Pure.
 #pragma once
 
 #include <cstddef>
@@ -16,14 +15,14 @@ struct TopicLimits {
   std::uint32_t size_max = 65535;
 };
 
-// A topic name that a message may be published to.
+// Returns whether `topic` is a well-formed topic name within the limits.
 bool is_valid_name(std::string_view topic, const TopicLimits& limits = {});
 
-// A topic filter without a $share part. For a shared one ask split_shared first and then this
-// about its inner filter.
+// Returns whether `filter` is well-formed and within the limits. For a shared subscription, call
+// split_shared() first and pass the inner filter.
 bool is_valid_filter(std::string_view filter, const TopicLimits& limits = {});
 
-// True if the filter holds a wildcard level. The filter is valid.
+// Returns whether the text contains '+' or '#'.
 bool has_wildcard(std::string_view filter);
 
 // Returns true for topics that no client, bridge, will, import or operator may publish to: $share/,
@@ -34,13 +33,13 @@ inline constexpr std::string_view kReservedTopicError =
     "clients cannot publish to $SYS, $share, $bridge or $sparkplug, except to "
     "$SYS/broker/connection/ID/state";
 
-// The bridges of this broker have client ids that begin so, and no other client has.
+// The prefix of the client ids of this broker's bridges. No other client may use it.
 inline constexpr std::string_view kBridgePrefix = "$bridge/";
 
-// Programs that write messages to a database have client ids that begin so, see
+// The prefix of the client ids of sinks, which write messages to a database. See
 // broker/clients/trust.hpp.
 inline constexpr std::string_view kSinkPrefix = "$sink/";
-inline constexpr std::string_view kSinkUser = "tandemq-sink";  // The packaged sink runs as it.
+inline constexpr std::string_view kSinkUser = "tandemq-sink";  // The sink's Unix user.
 
 inline bool is_bridge_or_sink(std::string_view client_id) {
   return client_id.starts_with(kBridgePrefix) || client_id.starts_with(kSinkPrefix);
@@ -52,30 +51,30 @@ struct SharedFilter {
   std::string_view filter;
 };
 
-// True if the filter asks to be shared. It may still be malformed, see split_shared.
+// Returns whether the filter begins with "$share/". It may still be malformed; see split_shared().
 bool is_shared(std::string_view filter);
 
-// Nothing if the filter is not shared or has no well-formed ShareName or no filter after it
-// [MQTT-4.8.2-1] [MQTT-4.8.2-2].
+// Splits a shared filter. Returns nothing if it is not shared, has a malformed ShareName, or has no
+// filter after the name [MQTT-4.8.2-1] [MQTT-4.8.2-2].
 std::optional<SharedFilter> split_shared(std::string_view filter);
 
-// True if a subscription to the filter (valid, not shared) receives the topic (valid).
+// Returns whether the filter matches the topic. Both must be valid, and the filter not shared.
 bool matches(std::string_view filter, std::string_view topic);
 
-// The filter that matches exactly the topics that both filters (valid, not shared) match. Nothing
-// if there is no such topic.
+// Returns the filter that matches exactly the topics that both filters match, or nothing if there
+// are no such topics. Both filters must be valid and not shared.
 std::optional<std::string> intersection(std::string_view first, std::string_view second);
 
-// A walk over the levels of a name or filter, empty ones included: "/a" has the levels "" and "a".
-// After the last level at_end() holds. Lives no longer than the text.
+// Iterates over the levels of a name or filter, including empty ones: "/a" has the levels "" and
+// "a". The text must outlive the view.
 class LevelsView {
  public:
   explicit LevelsView(std::string_view text, std::size_t start = 0) : text_(text), next_(start) {}
 
   bool at_end() const { return next_ > text_.size(); }
-  // Where the next level starts; text.size() + 1 at the end. A LevelsView can start there again.
+  // Returns the offset of the next level, or text.size() + 1 at the end. It is valid as `start`.
   std::size_t position() const { return next_; }
-  // The next level; not to be called at the end.
+  // Returns the next level and advances. Must not be called at the end.
   std::string_view next();
 
  private:

@@ -12,7 +12,7 @@ namespace {
 
 using Levels = std::vector<std::string_view>;
 
-constexpr std::size_t kAgreeMin = 2;  // Levels with text that agree, for one level more or less.
+constexpr std::size_t kAgreeMin = 2;  // Equal non-empty levels needed for NearMiss::level.
 
 std::string without_spaces(std::string_view text) {
   std::string out;
@@ -29,7 +29,7 @@ std::string without_slashes(std::string_view text) {
   return out;
 }
 
-// But for those between digits: press-1-1 is not press-11.
+// Removes '-', '_' and spaces, except between digits: press-1-1 is not press-11.
 std::string without_hyphens(std::string_view text) {
   const auto is_digit = [text](std::size_t at) {
     return at < text.size() && text[at] >= '0' && text[at] <= '9';
@@ -42,7 +42,7 @@ std::string without_hyphens(std::string_view text) {
   return out;
 }
 
-// Whether the filter would match with one level of the topic left out, or one of its own.
+// Returns whether the filter would match if one level were removed from it or from the topic.
 bool matches_but_for_a_level(std::string_view filter, std::string_view topic) {
   const Levels wanted = split(filter, '/');
   const Levels named = split(topic, '/');
@@ -66,7 +66,7 @@ bool matches_but_for_a_level(std::string_view filter, std::string_view topic) {
   return false;
 }
 
-// Whether both agree up to the first wildcard, apart from case, blanks, slashes and hyphens.
+// Returns whether both agree up to the first wildcard, ignoring case, spaces, slashes and hyphens.
 template <class Iterator>
 bool begin_alike(Iterator filter, Iterator filter_end, Iterator topic, Iterator topic_end) {
   constexpr char kCaseBit = 0x20;

@@ -1,5 +1,5 @@
-// near_miss: why a topic filter does not match a topic although it was probably meant to: upper
-// case, a blank, a hyphen, a slash too many, a level too few. Pure functions over text.
+// Explains why a topic filter fails to match a topic that it was probably meant to match: letter
+// case, a space, a hyphen, an extra slash or a missing level. Used for diagnostics. Pure.
 #pragma once
 
 #include <cstdint>
@@ -8,24 +8,25 @@
 namespace tandemq {
 
 enum class NearMiss : std::uint8_t {
-  none,         // It matches, or is about something else.
+  none,         // The filter matches, or is unrelated to the topic.
   letter_case,  // Upper and lower case differ.
-  space,        // One of them has blanks at the beginning or end of a level.
+  space,        // One of them has spaces at the beginning or end of a level.
   slash,        // One of them begins or ends with '/', or has '//'.
-  hyphen,       // One of them has a '-', '_' or blank in a name: press-7 and press7.
-  level,        // One of them has a level more, and the others agree.
+  hyphen,       // One of them has an extra '-', '_' or space: press-7 and press7.
+  level,        // One of them has an extra level, and the other levels agree.
 };
 
-// `filter` is valid and not shared, `topic` is a valid name.
+// Classifies the difference. `filter` must be valid and not shared, and `topic` a valid name.
 NearMiss near_miss(std::string_view filter, std::string_view topic);
 
-// The same, but `none` in place of `level`. Takes time in proportion to the size of the texts.
+// Does the same in linear time, but returns `none` instead of `level`.
 NearMiss misspelling(std::string_view filter, std::string_view topic);
 
-// "differs in upper case"; empty for none.
+// Returns a phrase such as "differs in upper case", or "" for `none`.
 std::string_view describe_near_miss(NearMiss miss);
 
-// False: near_miss() gives `none` or `level`. It allocates nothing, so a search calls it first.
+// Returns false only if misspelling() would return `none`. It does not allocate, so a search uses
+// it as a first filter.
 bool may_be_misspelled(std::string_view filter, std::string_view topic);
 
 }  // namespace tandemq

@@ -1,7 +1,6 @@
-// Pool: records of one type under small dense numbers. Grows by chunks, so a record never moves and
-// growing copies nothing; a released number is given out again first; the last release gives all
-// memory back. Record 0 always exists and is never given out, so that 0 can mean none.
-// Not shared between threads.
+// Pool: objects of one type, addressed by small dense ids. It grows in chunks, so objects never
+// move. Released ids are reused first, and releasing the last object frees all but one chunk.
+// Object 0 always exists and is never handed out, so that id 0 can mean none. Not thread-safe.
 #pragma once
 
 #include "base/ensure.hpp"
@@ -19,7 +18,7 @@ class Pool {
  public:
   Pool() { chunks_.push_back(std::make_unique<T[]>(kChunk)); }
 
-  // The number of a record in its initial state.
+  // Returns the id of an unused, default-initialized object.
   std::uint32_t obtain() {
     if (!free_.empty()) {
       const std::uint32_t id = free_.back();
@@ -43,14 +42,14 @@ class Pool {
   T& operator[](std::uint32_t id) { return chunks_[id / kChunk][id % kChunk]; }
   const T& operator[](std::uint32_t id) const { return chunks_[id / kChunk][id % kChunk]; }
 
-  // Records given out.
+  // Returns the number of objects in use.
   std::size_t size() const { return used_ - 1 - free_.size(); }
   std::size_t memory_size() const {
     return chunks_.size() * (kChunk * sizeof(T) + sizeof(chunks_[0])) + free_.capacity() * 4;
   }
 
  private:
-  static constexpr std::uint32_t kChunk = 256;  // Small enough for an empty index, few to list.
+  static constexpr std::uint32_t kChunk = 256;  // Objects; small, so an empty pool is cheap.
 
   std::vector<std::unique_ptr<T[]>> chunks_;
   std::vector<std::uint32_t> free_;

@@ -10,7 +10,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kCapacityMin = 16;
-// At most 4/5 full: a miss then looks at about 13 slots, which are neighbours.
+// The table is at most 4/5 full, so a miss examines about 13 adjacent slots.
 constexpr std::size_t kFullNumerator = 4;
 constexpr std::size_t kFullDenominator = 5;
 // Shrinks when less than 1/8 is used, which leaves room on both sides of the new size.
@@ -40,7 +40,7 @@ void SlotTable::erase(std::uint32_t hash, std::uint32_t number) {
     ENSURE(slots_[hole].number != 0, "only what is in the table can be erased");
     hole = (hole + 1) & mask();
   }
-  // Close the gap: whatever stands after it and is not nearer to its home than the gap moves up.
+  // Close the hole: move each later entry into it, unless that would put it before its home slot.
   for (std::size_t i = (hole + 1) & mask(); slots_[i].number != 0; i = (i + 1) & mask()) {
     const std::size_t home = slots_[i].hash & mask();
     if (((i - home) & mask()) < ((i - hole) & mask())) continue;

@@ -1,6 +1,6 @@
-// SlotTable: a flat hash table from a 32-bit hash to numbers of records, which the caller keeps and
-// compares. 8 bytes a slot, linear probing, no tombstones; grows and shrinks by powers of two
-// without looking at the records. Number 0 means none. Not shared between threads.
+// SlotTable: a flat hash table that maps a 32-bit hash to the numbers of objects, which the caller
+// stores and compares. It uses 8 bytes a slot, linear probing and no tombstones, and it grows and
+// shrinks by powers of two without touching the objects. Number 0 means none. Not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +11,7 @@ namespace tandemq {
 
 class SlotTable {
  public:
-  // The first number with this hash that `equal(number)` accepts, or 0.
+  // Returns the first number with this hash for which `equal(number)` is true, or 0.
   template <class Equal>
   std::uint32_t find(std::uint32_t hash, const Equal& equal) const {
     if (slots_.empty()) return 0;
@@ -23,9 +23,9 @@ class SlotTable {
 
   // Reserves space for `count` entries.
   void reserve(std::size_t count);
-  // The number is not 0 and not in the table.
+  // Adds a number, which must not be 0 or in the table already.
   void insert(std::uint32_t hash, std::uint32_t number);
-  // The number is in the table under this hash.
+  // Removes a number, which must be in the table under this hash.
   void erase(std::uint32_t hash, std::uint32_t number);
 
   std::size_t size() const { return size_; }

@@ -40,12 +40,12 @@ struct SparkplugTopic {
   std::string_view device{};
 };
 
-// A cheap test that is true for all topics that parse_sparkplug() accepts.
+// Returns true for all topics that parse_sparkplug() accepts, and some others. It is cheap.
 inline bool may_be_sparkplug(std::string_view topic) {
   return topic.starts_with(kSparkplugPrefix) || topic.starts_with(kOldStatePrefix);
 }
 
-// The result refers to `topic`. Its type is `none` for any other topic.
+// Parses a Sparkplug topic. The result points into `topic`; its type is `none` for other topics.
 SparkplugTopic parse_sparkplug(std::string_view topic);
 
 // Returns the topic of the birth whose certificate has this topic; empty for any other topic.

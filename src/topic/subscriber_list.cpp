@@ -8,7 +8,7 @@ namespace tandemq {
 
 namespace {
 
-// 6 KB a block: cheap to shift, and two thousand blocks hold a million subscribers.
+// A block takes 6 KB, so it is cheap to shift, and 2,000 full blocks hold a million subscribers.
 constexpr std::size_t kBlockCountMax = 512;
 
 bool session_before(const Subscription& subscription, SessionId session) {
@@ -64,7 +64,7 @@ void SubscriberList::append_to(std::vector<Subscription>& out) const {
   for (const Block& block : blocks_) out.insert(out.end(), block.begin(), block.end());
 }
 
-// The last block that starts at or before the session, else the first.
+// Returns the last block that starts at or before the session, or else the first block.
 std::size_t SubscriberList::block_of(SessionId session) const {
   const auto after =
       std::upper_bound(blocks_.begin() + 1, blocks_.end(), session,
@@ -81,7 +81,7 @@ void SubscriberList::split(std::size_t block) {
   blocks_.insert(blocks_.begin() + static_cast<std::ptrdiff_t>(block) + 1, std::move(second));
 }
 
-// Keeps blocks from wearing thin. Half a block together leaves room before the next split.
+// Merges two blocks if together they fill at most half a block, so the next split is far off.
 void SubscriberList::join_with_next(std::size_t block) {
   if (block + 1 == blocks_.size()) return;
   Block& next = blocks_[block + 1];

@@ -1,6 +1,6 @@
-// SubscriberList: the plain subscribers of one filter, ordered by session. Kept in blocks, so that
-// a million clients can leave a topic that all of them read without moving a million entries each.
-// Not shared between threads.
+// SubscriberList: the non-shared subscribers of one filter, sorted by session. It is stored in
+// blocks, so that unsubscribing one of a million clients does not move a million entries.
+// Owned by SubscriptionIndex; not thread-safe.
 #pragma once
 
 #include "topic/subscription.hpp"
@@ -12,14 +12,14 @@ namespace tandemq {
 
 class SubscriberList {
  public:
-  // Adds, or replaces the one of the same session. True if it was not there before.
+  // Adds the subscription, or replaces that of the same session. Returns true if it is new.
   bool put(const Subscription& subscription);
-  // True if it was there.
+  // Removes the session's subscription. Returns false if there was none.
   bool erase(SessionId session);
-  // Null if it is not there.
+  // Returns the session's subscription, or null.
   const Subscription* find(SessionId session) const;
 
-  // The first one; not to be called when empty.
+  // Returns the first subscription. The list must not be empty.
   const Subscription& front() const { return blocks_.front().front(); }
   std::size_t size() const { return size_; }
   void append_to(std::vector<Subscription>& out) const;
@@ -31,7 +31,7 @@ class SubscriberList {
   void split(std::size_t block);
   void join_with_next(std::size_t block);
 
-  std::vector<Block> blocks_;  // Ordered: all of a block before all of the next.
+  std::vector<Block> blocks_;  // Sorted, and their ranges of sessions do not overlap.
   std::size_t size_ = 0;
 };
 

@@ -8,7 +8,7 @@
 
 namespace tandemq {
 
-// What happens to retained messages when the subscription is made (MQTT 5, 3.8.3.1).
+// Whether retained messages are sent when the subscription is made (MQTT 5, 3.8.3.1).
 enum class RetainHandling : std::uint8_t { send = 0, send_if_new = 1, do_not_send = 2 };
 
 // Encoded as the byte in SUBSCRIBE: bits 0-1 QoS, 2 No Local, 3 Retain As Published,
@@ -24,7 +24,8 @@ struct SubscriptionOptions {
 
 std::uint8_t encode_options(const SubscriptionOptions& options);
 
-// Nothing if the QoS or the Retain Handling is 3 or a reserved bit is set [MQTT-3.8.3-5].
+// Decodes the options byte. Returns nothing if the QoS or the Retain Handling is 3, or if a
+// reserved bit is set [MQTT-3.8.3-5].
 std::optional<SubscriptionOptions> decode_options(std::uint8_t byte);
 
 struct Subscription {

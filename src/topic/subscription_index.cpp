@@ -24,7 +24,7 @@ std::uint32_t edge_hash(std::uint32_t level_hash, std::uint32_t parent) {
   return static_cast<std::uint32_t>((product ^ (product >> 32U)) * kOdd >> 32U);
 }
 
-// Finds by a text member in a vector of pointers that is ordered by it.
+// Returns the position that the group has, or would have, in a vector that is sorted by name.
 template <class Groups>
 auto group_place(Groups& groups, std::string_view name) {
   return std::lower_bound(groups.begin(), groups.end(), name,
@@ -86,8 +86,8 @@ void SubscriptionIndex::match(std::string_view topic, Matches& out) const {
   if (topic.empty()) return;
   if (const std::uint32_t exact = find_exact(topic); exact != 0) report(exact, out);
   if (nodes_[0].children == 0 && nodes_[0].below == 0) return;  // There are no wildcards.
-  // Depth first with a stack of our own. Every node is visited at most once, since it has one
-  // parent, so the work is bounded by the nodes that exist, however many "+" meet.
+  // Search depth first, with an explicit stack. Each node has one parent and is visited at most
+  // once, so the size of the trie bounds the work, however many "+" levels match.
   LevelsView rest(topic);
   out.steps.push_back({0, 0});
   while (!out.steps.empty()) {
@@ -149,7 +149,7 @@ const Subscription* SubscriptionIndex::find(std::string_view filter, SessionId s
 }
 
 std::size_t SubscriptionIndex::memory_size() const {
-  // A subscription stands in a list, unless its filter has no other one.
+  // A subscription is in a list, unless it is the only one of its filter.
   const std::size_t in_lists = counts_.subscriptions - counts_.filters + subscriber_lists_;
   const std::size_t lists =
       subscriber_lists_ * (sizeof(Subscribers) + sizeof(std::vector<Subscription>)) +
@@ -255,7 +255,7 @@ void SubscriptionIndex::drop_filter(std::string_view filter, std::uint32_t id) {
   drop_unused_nodes(node);
 }
 
-// Removes the node and those above it that nothing needs any more.
+// Removes the node and its ancestors, as long as they have no filter and no child.
 void SubscriptionIndex::drop_unused_nodes(std::uint32_t node) {
   while (node != 0) {
     const Node& dead = nodes_[node];
@@ -338,8 +338,8 @@ bool SubscriptionIndex::remove_member(Filter& filter, std::string_view name, Ses
   return true;
 }
 
-// The checksum of the whole shared filter. Two that collide, which takes intent, get different keys
-// by order of arrival, which the log decides.
+// Returns a key for a new group: the checksum of its whole filter. After a collision, which would
+// have to be deliberate, the key depends on the order of arrival. The log fixes that order.
 std::uint64_t SubscriptionIndex::unused_key(std::string_view shared) const {
   std::uint64_t seed = 0;
   while (groups_.count(checksum(shared, seed)) != 0) ++seed;

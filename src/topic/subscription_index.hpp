@@ -1,7 +1,12 @@
-// Which subscriptions receive a topic. Filters without wildcards live in one flat hash table, those
-// with wildcards in one table of edges (parent node, level) -> node, shared ones as groups beside
-// the plain subscribers of the same filter. Knows no sessions beyond their number.
-// Owned by State; used by the thread that owns State.
+// src/topic matches topics with filters, in both directions: SubscriptionIndex finds the
+// subscriptions for a published topic, and TopicTree finds the retained topics for a new filter.
+// Both must hold millions of entries, so they use flat tables and small integer ids where they can.
+// name.hpp has the rules themselves. The directory is pure, and knows sessions only by id.
+//
+// SubscriptionIndex keeps filters without wildcards in one hash table, so most topics need a single
+// lookup. Filters with wildcards form a trie, whose edges (parent node, level) -> node are in a
+// second hash table. A shared subscription is a group next to the ordinary subscribers of its inner
+// filter. Owned by State, and used on the thread that owns State.
 #pragma once
 
 #include "topic/pool.hpp"
@@ -19,14 +24,14 @@
 
 namespace tandemq {
 
-// The answer to one match. Keep one and use it again: a match then allocates nothing.
+// The result of SubscriptionIndex::match(). Reuse one object, so that matching does not allocate.
 struct Matches {
-  // Valid until the next change of the index.
+  // A matching shared subscription. Valid until the index changes.
   struct Group {
     std::uint64_t key;
     const std::vector<Subscription>* members;  // Never null or empty; in order of joining.
   };
-  // The wildcard nodes still to be visited, each with the number of levels above it.
+  // A trie node that is still to be visited, with the number of levels above it.
   struct Step {
     std::uint32_t node;
     std::uint32_t depth;
@@ -40,8 +45,8 @@ struct Matches {
   std::vector<Subscription> direct;  // A session appears once for each of its matching filters.
   std::vector<Group> groups;
   std::vector<Step> steps;    // Working memory of SubscriptionIndex::match; empty outside of it.
-  std::vector<Level> levels;  // The same.
-  std::size_t visited = 0;    // Wildcard nodes; a measure of the work of the search.
+  std::vector<Level> levels;  // Working memory as well.
+  std::size_t visited = 0;    // The number of trie nodes visited, as a measure of work.
 
   void clear();
 };
@@ -53,37 +58,38 @@ class SubscriptionIndex {
 
   struct Counts {
     std::size_t subscriptions = 0;
-    std::size_t filters = 0;  // Distinct ones; a shared filter counts with its inner filter.
-    std::size_t nodes = 0;    // Of wildcard filters, without the root.
+    std::size_t filters = 0;  // Distinct filters; a shared one counts as its inner filter.
+    std::size_t nodes = 0;    // Trie nodes, without the root.
     std::size_t groups = 0;
 
     bool operator==(const Counts&) const = default;
   };
 
-  // Adds the subscription, or replaces the one of the same session to the same filter. The filter
-  // is valid and may be "$share/GROUP/FILTER". True if it was not there before.
+  // Adds the subscription, or replaces that of the same session and filter. The filter must be
+  // valid, and may be "$share/GROUP/FILTER". Returns true if the subscription is new.
   bool add(std::string_view filter, const Subscription& subscription);
-  // True if it was there.
+  // Removes the subscription. Returns false if there was none.
   bool remove(std::string_view filter, SessionId session);
 
-  // Clears `out` and fills it. The order depends only on what the index holds and how it came
-  // there: two nodes with the same log see the same order.
+  // Replaces `out` with the subscriptions that match the topic. Their order depends only on the
+  // sequence of changes to the index, so two nodes with the same log get the same order.
   void match(std::string_view topic, Matches& out) const;
 
-  // The members of a group in order of joining; null if the group has none left.
+  // Returns the members of a group in the order in which they joined, or null if it has none.
   const std::vector<Subscription>* shared_members(std::uint64_t group_key) const;
-  // The same, by "$share/GROUP/FILTER".
+  // Does the same for the group "$share/GROUP/FILTER".
   const std::vector<Subscription>* shared_members(std::string_view filter) const;
-  // "$share/GROUP/FILTER" of a group that has members.
+  // Returns "$share/GROUP/FILTER" for a group, which must have members.
   const std::string& shared_filter(std::uint64_t group_key) const;
-  // The subscription of this session to exactly this filter; null if there is none.
+  // Returns the session's subscription to exactly this filter, or null.
   const Subscription* find(std::string_view filter, SessionId session) const;
 
   std::size_t size() const { return counts_.subscriptions; }
   const Counts& counts() const { return counts_; }
-  // The levels of wildcard filters beyond kShallowLevels. Filters share those of a common prefix.
+  // Returns the number of trie nodes below kShallowLevels. Filters with a common prefix share
+  // nodes.
   std::size_t deep_nodes() const { return deep_nodes_; }
-  // Bytes held, about: capacity of tables and pools, text, lists; not the allocator's overhead.
+  // Returns the approximate memory use in bytes, without the allocator's overhead.
   std::size_t memory_size() const;
 
  private:
@@ -94,29 +100,29 @@ class SubscriptionIndex {
     std::string filter;  // With "$share/GROUP/".
     std::vector<Subscription> members;
   };
-  // What a filter needs that does not have exactly one plain subscriber.
+  // The subscribers of a filter that has several, or a shared one.
   struct Subscribers {
     SubscriberList direct;
-    std::vector<std::unique_ptr<Group>> groups;  // By name.
+    std::vector<std::unique_ptr<Group>> groups;  // Sorted by name.
   };
   // One distinct filter. Most have one subscriber, which costs no allocation of its own.
   struct Filter {
-    std::unique_ptr<char[]> text;       // Of an exact filter; null for one with wildcards.
-    std::unique_ptr<Subscribers> many;  // If set, holds all subscribers and `only` means nothing.
+    std::unique_ptr<char[]> text;       // Null for a filter with wildcards.
+    std::unique_ptr<Subscribers> many;  // If set, it has all subscribers, and `only` is unused.
     Subscription only;
     std::uint32_t text_size = 0;
 
     std::string_view name() const { return {text.get(), text_size}; }
   };
-  // A prefix of wildcard filters that ends with `level`. Its literal children are found by the
-  // edge table; 0 means none, because node 0 is the root and filter 0 is never used.
+  // A trie node: a prefix of wildcard filters that ends with `level`. Its literal children are in
+  // `edges_`. An id of 0 means none, because node 0 is the root and filter 0 is never used.
   struct Node {
     std::string level;
     std::uint32_t parent = 0;
     std::uint32_t plus = 0;      // The child for the level "+".
     std::uint32_t here = 0;      // The filter that ends here.
     std::uint32_t below = 0;     // The filter that ends with "#" after this.
-    std::uint32_t children = 0;  // Literal ones and plus.
+    std::uint32_t children = 0;  // The number of children, including `plus`.
     std::uint32_t depth = 0;     // 1 for the first level.
   };
 
@@ -145,7 +151,7 @@ class SubscriptionIndex {
   SlotTable edges_;                                   // Parent node and level -> node.
   std::unordered_map<std::uint64_t, Group*> groups_;  // By key; the filters own them.
   Counts counts_;
-  std::size_t subscriber_lists_ = 0;  // Filters that have one.
+  std::size_t subscriber_lists_ = 0;  // The number of filters whose `many` is set.
   std::size_t deep_nodes_ = 0;
   std::size_t text_size_ = 0;
 };

@@ -13,16 +13,16 @@ namespace tandemq {
 
 namespace {
 
-// What a search makes of one topic.
+// The result of comparing one topic with a filter.
 enum class Comparison {
   match,
-  skip,  // No match, and none before the name it seeks next.
-  end,   // No match, and none after it either.
+  skip,  // No match; the search continues at a later name.
+  end,   // No match, and no later topic can match.
 };
 
 // Names up to this size live inside std::string.
 constexpr std::size_t kInlineName = 15;
-// What std::map keeps beside a pair: color and three pointers.
+// The overhead of a std::map node: its colour and three pointers.
 constexpr std::size_t kMapNodeSize = 32;
 // A longer topic counts as several visits, because a search compares it with many others.
 constexpr std::size_t kVisitBytes = 512;
@@ -33,7 +33,8 @@ std::size_t text_cost(std::string_view topic) {
   return topic.size() > kInlineName ? topic.size() + 1 : 0;
 }
 
-// Appends the level and those after it, up to the first wildcard: the least name that can match.
+// Appends this level and the following ones up to the first wildcard, which gives the smallest name
+// that can match.
 void append_literals(std::string_view level, LevelsView rest, std::string& seek) {
   if (level == "+" || level == "#") return;
   seek.append(level);
@@ -44,8 +45,8 @@ void append_literals(std::string_view level, LevelsView rest, std::string& seek)
   }
 }
 
-// The least name behind everything that starts with the levels of `prefix`. No name holds a 0 byte,
-// so nothing stands between.
+// Sets `seek` to the smallest name after `prefix` and all its descendants. No name contains a zero
+// byte, so none is skipped.
 void seek_after(std::string_view prefix, std::string& seek) {
   seek.assign(prefix).push_back('\0');
 }
@@ -58,7 +59,7 @@ Comparison compare_with_filter(std::string_view filter, std::string_view topic, 
     seek = "%";                                    // The byte after '$'.
     return Comparison::skip;
   }
-  std::optional<std::size_t> plus_end;  // Where the last level ends that "+" accepted.
+  std::optional<std::size_t> plus_end;  // The end of the last level that "+" matched.
   const auto next_sibling = [&] {
     if (!plus_end) return Comparison::end;
     seek_after(topic.substr(0, *plus_end), seek);

@@ -1,7 +1,7 @@
-// Topic names in order, each with a 32-bit value of the owner (a slot of its own table): the index
-// of retained messages. Finds by filter, in pages, so that "#" over a million topics does not hold
-// up the thread. A hash index finds a whole name without a search. Never looks at the values.
-// Owned by State; used by the thread that owns State.
+// TopicTree: the index of retained messages. It maps topic names, in sorted order, to 32-bit values
+// that mean something only to the owner. A search by filter runs in pages, so that "#" over a
+// million topics does not block the thread. A hash index finds an exact name without a search.
+// Owned by State, and used on the thread that owns State.
 #pragma once
 
 #include "topic/slot_table.hpp"
@@ -17,17 +17,17 @@
 
 namespace tandemq {
 
-// Order of names level by level: '/' sorts before every other byte, so that a topic and all below
-// it are neighbours and siblings come in lexical order.
+// Orders names level by level. '/' sorts before every other byte, so a topic and its descendants
+// are adjacent, and siblings are in lexical order.
 struct LevelOrder {
   using is_transparent = void;
   bool operator()(std::string_view left, std::string_view right) const;
 };
 
-// How far a search has come. Stays good while the tree changes: topics that are set or erased
-// meanwhile are found or not found according to where they stand in the order.
+// The position of a paged search. It stays valid while the tree changes: a topic that is added
+// meanwhile is found only if it sorts at or after the position.
 struct TopicCursor {
-  std::string from;   // Every topic before this one has been dealt with.
+  std::string from;   // All topics before this name have been examined.
   bool done = false;  // Nothing is left to find.
 };
 
@@ -38,32 +38,33 @@ class TopicTree {
     std::uint32_t value;
   };
 
-  // Not copied: the index points into the map.
+  // The tree cannot be copied, because the index points into the map.
   TopicTree() = default;
   TopicTree(TopicTree&&) = default;
   TopicTree& operator=(TopicTree&&) = default;
 
-  // Returns the value that it replaces, if any.
+  // Sets the topic's value. Returns the previous value, if any.
   std::optional<std::uint32_t> set(std::string_view topic, std::uint32_t value);
-  // Returns the value that was there, if any.
+  // Removes the topic. Returns its value, if it existed.
   std::optional<std::uint32_t> erase(std::string_view topic);
   std::optional<std::uint32_t> find(std::string_view topic) const;
 
   // Appends the values of all topics that the filter matches, in LevelOrder.
   void match(std::string_view filter, std::vector<std::uint32_t>& out) const;
-  // The same in pages: goes on at the cursor, looks at no more than `visits_max` topics (at least
-  // 1), appends those that match and moves the cursor. A page may be empty before it is done.
-  // A very long topic counts as several.
+  // Appends one page of matches, and advances the cursor. Examines at most `visits_max` topics,
+  // which must be at least 1; a very long topic counts as several. A page may be empty even though
+  // the search is not done.
   void match(std::string_view filter, TopicCursor& cursor, std::size_t visits_max,
              std::vector<Found>& out) const;
-  // All topics in pages, those that begin with '$' too.
+  // Appends the next `topics_max` topics, including those that begin with '$', and advances the
+  // cursor.
   void walk(TopicCursor& cursor, std::size_t topics_max, std::vector<Found>& out) const;
 
-  // All topics in LevelOrder.
+  // Calls `visit` for every topic, in LevelOrder.
   void for_each(const std::function<void(std::string_view, std::uint32_t)>& visit) const;
 
   std::size_t size() const { return topics_.size(); }
-  // Bytes held, about; without the allocator's overhead.
+  // Returns the approximate memory use in bytes, without the allocator's overhead.
   std::size_t memory_size() const;
 
  private:
