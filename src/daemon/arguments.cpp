@@ -68,7 +68,8 @@ std::string help_text() {
          key_list();
 }
 
-// What the parts of the daemon would refuse when they are built.
+// Adds the errors that the daemon would otherwise find only when it parses these files, URLs and
+// commands at startup.
 void check_parts(const Config& config, std::vector<Finding>& findings) {
   const auto check = [&](const std::string& key, const auto& parsed) {
     if (!parsed) findings.push_back({Finding::Severity::error, key + parsed.error().text});
@@ -142,7 +143,7 @@ Result<Arguments> parse_arguments(int argc, const char* const* argv) {
     findings.push_back({Finding::Severity::error,
                         "command line: --verbose needs --version; for a more detailed log, use "
                         "--log.level=debug"});
-  // A configuration that is to be checked is judged as a whole, with what its file says.
+  // --check-config reports these errors later, together with those of the file.
   if (!any_error(findings) || arguments.action == DaemonAction::check_config) return arguments;
   return failure(report_of(findings) + "Try: tandemqd --help\n");
 }

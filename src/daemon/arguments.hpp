@@ -1,5 +1,8 @@
-// Arguments: the parsed command line of tandemqd, and the output for options that do not start a
-// broker. main prints that output. Never throws.
+// src/daemon is the entry point of tandemqd. It only parses the command line, sets up the process,
+// and builds a Node (src/node), so that everything else can be tested without main().
+//
+// This unit parses the command line, and produces the output of the options that do not start a
+// broker. main() prints that output. Used by the main thread; never throws.
 #pragma once
 
 #include "base/result.hpp"
@@ -13,8 +16,8 @@ namespace tandemq {
 
 struct Arguments {
   enum class Action : std::uint8_t {
-    run,                  // Be a broker.
-    repair,               // --repair: the same, and set damaged data aside before.
+    run,                  // Run the broker.
+    repair,               // --repair: move damaged data aside, then run the broker.
     help,                 // --help
     version,              // --version
     check_config,         // --check-config
@@ -23,22 +26,22 @@ struct Arguments {
   };
 
   Action action = Action::run;
-  bool verbose = false;      // --verbose, only with --version: main adds the libraries.
-  std::string config_path;   // --config; empty: no file.
-  SettingList command_line;  // For load_config(), at start and on SIGHUP.
+  bool verbose = false;      // --verbose, only with --version: list the libraries too.
+  std::string config_path;   // The value of --config; empty if no file is read.
+  SettingList command_line;  // The settings to pass to load_config(), also on SIGHUP.
 };
 
 struct ActionOutput {
-  int exit_code = 0;   // 1: there is an error.
-  std::string output;  // For standard output.
-  std::string errors;  // For standard error.
+  int exit_code = 0;   // 0, or 1 after an error.
+  std::string output;  // The text for the standard output.
+  std::string errors;  // The text for the standard error.
 };
 
-// The error has a line for each thing that is wrong.
+// Parses the command line. The error has one line for each mistake.
 Result<Arguments> parse_arguments(int argc, const char* const* argv);
 
-// Nothing for Action::run and Action::repair: then load_config(config_path, command_line) is next.
-// Reads the disk for Action::check_config only.
+// Executes an action that does not start a broker, and returns its output. Returns nullopt for
+// Action::run and Action::repair. Only Action::check_config reads files.
 std::optional<ActionOutput> run_action(const Arguments& arguments);
 
 }  // namespace tandemq

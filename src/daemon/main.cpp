@@ -1,5 +1,5 @@
-// tandemqd: reads the configuration, builds a node, runs it. Exit codes: 0 after a stop that was
-// asked for, 1 if it could not start or the answer is an error.
+// tandemqd reads the configuration, builds a Node and runs it. It exits with 0 after a requested
+// stop, and with 1 if it cannot start or an action such as --check-config finds an error.
 #include "base/checksum.hpp"
 #include "base/components.hpp"
 #include "base/utf8.hpp"
@@ -60,8 +60,7 @@ void raise_file_limit(std::uint32_t wanted, spdlog::logger& log) {
         wanted, files, most);
 }
 
-// A signal that arrives between two roles waits for the next node; one that the last node was given
-// when it had stopped already is known here.
+// Remembers a stop signal that arrives while one Node has stopped and the next does not exist yet.
 class Signals {
  public:
   Signals() { wait(); }
@@ -85,7 +84,8 @@ class Signals {
   bool stop_requested_ = false;
 };
 
-// systemd names the socket behind the standard error as "device:inode".
+// Returns whether the standard error goes to the journal, whose socket systemd names as
+// "device:inode".
 bool writes_to_journal() {
   const char* stream = std::getenv("JOURNAL_STREAM");
   struct stat error {};
@@ -121,9 +121,9 @@ int serve(const Arguments& arguments) {
 
   failover::RoleCounts counts;
   AdminSocket admin_socket(config.admin_socket);
-  bool again = true;  // After the loss of its role, or with other data, a new Node is built.
+  bool again = true;  // A new Node is built after a loss of the role or a change of data.
   std::optional<Signals> signals;
-  bool repair = arguments.action == Arguments::Action::repair;  // For the first Node only.
+  bool repair = arguments.action == Arguments::Action::repair;  // Applies only to the first Node.
   while (again) {
     if (const auto room = check_disk_floor(config); !room) return fail(room.error().text);
     auto data = open_data(config, std::exchange(repair, false), *log,
@@ -135,7 +135,7 @@ int serve(const Arguments& arguments) {
         return fail(opened.error().text);
       for (const std::string& warning : configuration.in_force.certificates.warnings())
         std::fprintf(stderr, "warning: %s\n", sanitize(warning).c_str());
-      signals.emplace();  // Before that, a signal may simply end the process.
+      signals.emplace();  // Until now, a signal simply ends the process.
     }
     Node node(configuration, admin_socket, std::move(*data), counts, log);
     if (const auto started = node.start(); !started) return fail(started.error().text);
@@ -155,9 +155,9 @@ int run(int argc, char** argv) {
     std::fputs(reply->errors.c_str(), stderr);
     return reply->exit_code;
   }
-  ::umask(0027);                  // Messages are not for every user of the machine.
-  std::signal(SIGPIPE, SIG_IGN);  // Of a socket or a pipe whose reader is gone: an error, no end.
-  // What the unit gives to this process is not for the commands of the operator that it runs.
+  ::umask(0027);                  // Other users must not read stored messages.
+  std::signal(SIGPIPE, SIG_IGN);  // Writing to a closed socket or pipe returns an error instead.
+  // The operator's commands that the broker runs must not inherit the unit's capabilities.
   static_cast<void>(::prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0));
   return serve(*arguments);
 }
@@ -168,7 +168,7 @@ int run(int argc, char** argv) {
 int main(int argc, char** argv) {
   try {
     return tandemq::run(argc, argv);
-  } catch (const std::exception& error) {  // Memory, or a library that knows no error codes.
+  } catch (const std::exception& error) {  // Out of memory, or a library that throws.
     return tandemq::fail(error.what());
   }
 }
