@@ -1,5 +1,5 @@
-// `tandemqctl pair add-follower`: a third machine, at another site, follows the pair from now on.
-// It joins as the second node does, with `pair join`.
+// Runs `tandemqctl pair add-follower`, which makes a third machine at another site follow the pair.
+// That machine uses `pair join`, as the second node does.
 #include "base/ip_address.hpp"
 #include "cli/handlers.hpp"
 #include "cli/output.hpp"
@@ -24,11 +24,11 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::uint16_t kNextFollowerPort = 7403;  // The broker has follower.listen.
+constexpr std::uint16_t kNextFollowerPort = 7403;  // Used if the broker already has kFollowerPort.
 constexpr Seconds kKeepAliveInterval = 10s;
 constexpr Milliseconds kFollowerPollInterval = 200ms;
 
-// FollowerPort: this node takes followers. Undone unless kept.
+// Makes this node listen for followers. The change is undone unless keep() is called.
 class FollowerPort {
  public:
   explicit FollowerPort(const AdminClient& client) : client_(client) {}
@@ -69,7 +69,8 @@ class FollowerPort {
   bool changed_ = false;
 };
 
-// The virtual one, which leads to the primary also after a failover.
+// Returns the address for `pair join`: preferably the virtual IP, which also reaches the primary
+// after a failover.
 std::string shown_address(const Config& config) {
   const std::vector<std::string> vips = vip_addresses(config.failover.vip_address);
   if (!vips.empty()) return without_prefix(vips.front());
@@ -146,7 +147,7 @@ Result<std::string> AddFollower::add(PairWire& wire, const JoiningMachine& follo
       node, node);
   if (done) done = wire.finish(text);
   if (!done) {
-    // Tell the other side before this one is undone.
+    // Tell the other machine before the changes here are undone.
     static_cast<void>(wire.send({{"failed", done.error().text}}));
     return tl::unexpected(done.error());
   }
@@ -165,7 +166,7 @@ Result<void> AddFollower::send_files(PairWire& wire, const JoiningMachine& follo
   return send_offer(wire, node, make_offer(*settings, *files));
 }
 
-// All data go over the line first, which may take hours.
+// Waits until the follower is in sync. Copying all data may take hours.
 Result<void> AddFollower::await_sync(PairWire& wire, const std::string& node, FollowerWait& wait) {
   const Clock::time_point began = Clock::now();
   Clock::time_point sent_at = Clock::now();

@@ -23,7 +23,7 @@ class FollowerWait {
 
  private:
   const std::string node_;
-  const std::uint64_t earlier_syncs_;  // The primary remembers a follower of the same name.
+  const std::uint64_t earlier_syncs_;  // The full syncs of an earlier follower of that name.
   std::array<std::uint64_t, 3> progress_{};
   Milliseconds progress_at_{};
   Milliseconds connected_at_{};

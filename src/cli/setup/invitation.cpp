@@ -26,7 +26,7 @@ Result<std::string> random_pair_code() {
   return make_pair_code(random);
 }
 
-// Fails, on both machines, if the machine cannot be added.
+// Receives the joining machine's facts. If it cannot be added, sends it the reasons and fails.
 Result<JoiningMachine> receive_machine(PairWire& wire, const Invitation& invitation) {
   const auto hello = wire.receive(kStepTimeout);
   if (!hello) return tl::unexpected(hello.error());
@@ -64,7 +64,7 @@ int invite(const Invitation& invitation) {
     if (reported.size() < kWrongCodesShownMax && reported.insert(address).second)
       print_error(address + " tried to join: The code is wrong.");
   };
-  std::string code;  // Empty: the last code is used up.
+  std::string code;  // Empty if a new code is needed.
   const auto await_join = [&]() -> Result<PairWire> {
     const auto listener = listen_for_join(invitation.port);  // The broker needs the port later.
     if (!listener) return tl::unexpected(listener.error());

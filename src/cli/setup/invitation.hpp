@@ -1,6 +1,6 @@
-// invitation: shows a code and waits for a machine that runs `pair join` with it. Used by the
-// commands that add a machine: `pair create`, `pair replace` and `pair add-follower`. Called by
-// main, its thread, which waits.
+// Shows a code, and waits for a machine that runs `pair join` with it. Used by the commands that
+// add a machine: `pair create`, `pair replace` and `pair add-follower`. The functions block the
+// main thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -16,14 +16,14 @@
 
 namespace tandemq {
 
-// To write the files, restart and be in sync.
+// The time that the other machine gets for one step, such as writing its files and restarting.
 inline constexpr Seconds kStepTimeout = 2min;
 
 // The first message of the machine that joins.
 struct JoiningMachine {
   MachineFacts facts;
-  std::string host;      // Where it has found this machine.
-  bool discard = false;  // Its data may be deleted.
+  std::string host;      // The address at which it reached this machine.
+  bool discard = false;  // Whether its data may be deleted.
 };
 
 struct Invitation {
@@ -37,10 +37,12 @@ struct Invitation {
   std::function<void(const std::string&)> print = print_line;  // Prints a line for the operator.
 };
 
-// Sends its configuration to the machine `node`, and waits until its broker has restarted.
+// Sends `offer` to the machine `node`, and waits until its broker has restarted. Fails if `offer`
+// is an error or that machine reports one.
 Result<void> send_offer(PairWire& wire, const std::string& node, const Result<Json>& offer);
 
-// Waits at most 30 minutes, and returns the exit status. If `add` fails, a new code is shown.
+// Shows a code, waits up to 30 minutes for a machine, adds it, and returns the exit status. If
+// `add` fails, a new code is shown.
 int invite(const Invitation& invitation);
 
 }  // namespace tandemq

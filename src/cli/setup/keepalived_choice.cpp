@@ -11,7 +11,8 @@
 namespace tandemq {
 namespace {
 
-// Where the clients are: beside the virtual IP; or else where the other node is.
+// Returns this machine's address in the virtual IP's network, or else the one from --local-ip or
+// replication.listen. Returns null if there is none.
 const NetworkAddress* find_own(const Config& config, const KeepalivedOptions& options,
                                const std::vector<NetworkAddress>& here) {
   const std::vector<std::string> vips = vip_addresses(config.failover.vip_address);
@@ -47,7 +48,7 @@ Result<void> check_keys(const FailoverConfig& config) {
   return {};
 }
 
-// Other pairs of the network have another virtual address, whose last byte differs.
+// Returns the last byte of the first virtual IP, which differs between the pairs in one network.
 std::uint32_t default_router_id(const std::string& vip) {
   constexpr std::uint32_t kInsteadOfZero = 83;
   const IpAddress address =

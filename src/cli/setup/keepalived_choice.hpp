@@ -1,6 +1,6 @@
-// choose_keepalived_config: what the keepalived.conf of a node says, from its settings, from what
-// the operator has added, and from the addresses of the machine: clients come in where the network
-// of the virtual IP is. Pure.
+// Chooses the values for a node's keepalived.conf from its settings, the operator's options and the
+// machine's addresses. Clients are assumed to arrive on the interface that is in the virtual IP's
+// network. Pure.
 #pragma once
 
 #include "base/result.hpp"
@@ -16,7 +16,7 @@ namespace tandemq {
 
 struct Config;
 
-// What the operator has said; empty or 0: nothing.
+// The operator's options. An empty value or 0 means that the option was not given.
 struct KeepalivedOptions {
   std::string interface = {};
   std::string local_ip = {};
@@ -27,7 +27,8 @@ struct KeepalivedOptions {
 // Returns the virtual_router_id of the instance that tracks `role_file`, or 0 if there is none.
 std::uint32_t router_id_in(std::string_view keepalived_conf, const std::string& role_file);
 
-// The error says which key or option is missing.
+// Returns the values for keepalived.conf. `here` are this machine's addresses. The error names the
+// setting or option that is missing.
 Result<KeepalivedConfig> choose_keepalived_config(const Config& config,
                                                   const KeepalivedOptions& options,
                                                   const std::vector<NetworkAddress>& here);

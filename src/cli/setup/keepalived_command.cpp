@@ -15,8 +15,9 @@
 namespace tandemq {
 namespace {
 
-// keepalived runs as root and creates the directories of these files, so the word of a broker with
-// fewer rights is not enough.
+// Returns whether the role and claim files that the broker names can be trusted. keepalived creates
+// their directories as root, so root's own configuration must confirm the paths from a less
+// privileged broker.
 bool are_files_confirmed(const AdminClient& client, const FailoverConfig& named) {
   if (::geteuid() != 0 || client.broker_user().uid == 0) return true;
   const FailoverConfig own = load_config(kConfigFile, {}).config.failover;

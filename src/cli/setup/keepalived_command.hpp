@@ -1,5 +1,4 @@
-// keepalived_command: `tandemqctl keepalived-config`. Called by main, its thread, which waits;
-// returns the exit status.
+// Runs `tandemqctl keepalived-config`. The functions block the main thread.
 #pragma once
 
 #include "cli/client.hpp"
@@ -16,6 +15,7 @@ struct Config;
 // or from keepalived's own. Returns 0 if neither has one, and fails if one cannot be read.
 Result<std::uint32_t> installed_router_id(const std::string& config_file, const Config& config);
 
+// Prints this node's keepalived.conf, and returns the exit status.
 int run_keepalived_config(const AdminClient& client, const Request& request);
 
 }  // namespace tandemq

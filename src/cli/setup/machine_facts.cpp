@@ -35,12 +35,13 @@ using Clock = std::chrono::steady_clock;
 constexpr std::uint16_t kDiscardPort = 9;  // RFC 863, discard: a datagram without an effect.
 constexpr Milliseconds kNeighbourTimeout = 500ms;
 
-// The routers of /proc/net/route, whose addresses are hexadecimal numbers in network order.
+// Returns the default gateways from /proc/net/route, which has addresses in hexadecimal and in
+// network byte order.
 std::vector<std::string> default_gateways() {
   std::vector<std::string> all;
   std::ifstream table("/proc/net/route");
   std::string line;
-  std::getline(table, line);  // The titles.
+  std::getline(table, line);  // Skip the headings.
   while (std::getline(table, line)) {
     std::istringstream fields(line);
     std::string interface;
@@ -140,7 +141,6 @@ MachineFacts collect_machine_facts(const AdminClient& client, const std::string&
   return facts;
 }
 
-// The kernel asks the network for the machine that has an address before it sends there.
 bool responds_to_ping(const std::string& address) {
   asio::io_context io;
   constexpr Milliseconds kPingInterval = 100ms;
@@ -153,13 +153,14 @@ bool responds_to_ping(const std::string& address) {
   return probe.record().responded_at() > Instant{};
 }
 
+// Sends a datagram, which makes the kernel send an ARP request, and then watches the ARP table.
 bool is_address_taken(const std::string& address) {
   const auto ip = parse_ip_address(address);
   if (!ip || ip->is_v6) return false;
   const SocketAddress to({*ip, kDiscardPort});
   const Descriptor socket(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   if (!socket) return false;
-  arpreq known{};  // What was true a minute ago.
+  arpreq known{};  // A cached entry may be stale, so it is deleted.
   std::memcpy(&known.arp_pa, to.get(), sizeof known.arp_pa);
   ::ioctl(socket.number(), SIOCDARP, &known);
   static_cast<void>(::sendto(socket.number(), "", 0, 0, to.get(), to.size()));

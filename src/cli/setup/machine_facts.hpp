@@ -1,5 +1,5 @@
-// MachineFacts: what a machine says of itself before it becomes a node of a pair, as plain values.
-// The two machines exchange them; pair_plan judges them. Collected by collect_machine_facts().
+// MachineFacts describes a machine that is about to join a pair, as plain values. The two machines
+// exchange their facts, and pair_plan checks them. The functions block the main thread.
 #pragma once
 
 #include "base/json.hpp"
@@ -14,28 +14,32 @@
 namespace tandemq {
 
 struct MachineFacts {
-  std::string node;     // Its node.id in the pair.
-  std::string version;  // Of tandemq.
+  std::string node;     // The machine's node.id in the pair.
+  std::string version;  // The version of tandemq.
   std::int64_t clock_ms = 0;
   std::vector<NetworkAddress> addresses;
-  std::vector<std::string> gateways;  // Of its default routes, those that answer a ping.
-  std::uint64_t sessions = 0;         // What its broker holds;
-  std::uint64_t messages = 0;         // the retained ones, too.
-  // replication.peer in force, or follower.of. Empty: it is in no pair.
+  std::vector<std::string> gateways;  // The default gateways that respond to a ping.
+  std::uint64_t sessions = 0;         // The number of sessions in its broker.
+  std::uint64_t messages = 0;         // The number of retained messages in its broker.
+  // The broker's replication.peer or follower.of; empty if the machine is in no pair.
   std::string peer;
   bool has_keepalived = true;
-  std::vector<std::string> blockers;  // Problems to fix on this machine first, as sentences.
+  std::vector<std::string> blockers;  // A message for each problem to fix on this machine.
 };
 
 Json to_json(const MachineFacts& facts);
+// Reverses to_json(). Fails if a member is missing or has the wrong type.
 Result<MachineFacts> parse_machine_facts(const Json& object);
 
-// `node` empty: the name of the host. `ports` are those that the pair will use.
+// Returns the facts of this machine. An empty `node` stands for the host's name. Each of `ports`
+// that another program uses becomes a blocker.
 MachineFacts collect_machine_facts(const AdminClient& client, const std::string& node,
                                    const std::vector<std::uint16_t>& ports);
-// Waits half a second. As failover.gateway, a router that does not answer would block a takeover.
+// Returns whether the address responds to a ping, which takes half a second. As failover.gateway, a
+// router that does not respond would block a takeover.
 bool responds_to_ping(const std::string& address);
-// Whether another machine of the network has this address already. IPv4 only; waits half a second.
+// Returns whether another machine in the network has this address. Takes up to half a second, and
+// returns false for IPv6.
 bool is_address_taken(const std::string& address);
 
 }  // namespace tandemq

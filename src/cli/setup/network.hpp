@@ -1,5 +1,5 @@
-// network: the addresses of this machine's interfaces, as the kernel lists them, and how two
-// addresses relate. Called by main, its thread.
+// Lists the addresses of this machine's interfaces, and compares IP addresses given as text. Used
+// by the main thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -17,14 +17,16 @@ struct NetworkAddress {
 
 Result<std::vector<NetworkAddress>> network_addresses();
 
-// Whether both are addresses of one family whose first `prefix` bits are the same.
+// Returns whether both are IP addresses of the same family with the same first `prefix` bits.
 bool same_network(const std::string& one, const std::string& other, unsigned prefix);
+// Returns whether both are the same IP address. Returns false for a host name.
 bool same_address(const std::string& one, const std::string& other);
 // Returns the host of HOST:PORT, or an empty string if the text has another form.
 std::string host_in(const std::string& address);
 // Returns whether `host` is one of these addresses.
 bool is_among(const std::vector<NetworkAddress>& addresses, const std::string& host);
-// Not that of the network itself, nor the one of IPv4 by which all its machines are reached.
+// Returns false for the network address and the broadcast address of an IPv4 network, and true
+// otherwise.
 bool is_host_address(const std::string& address, unsigned prefix);
 
 }  // namespace tandemq

@@ -40,7 +40,7 @@ Result<NodeBefore> inspect_node(const AdminClient& client) {
   return before;
 }
 
-// Empty: the configuration has all the values.
+// Returns the first key whose value in `config` differs, or an empty string.
 std::string first_other_key(const Config& config, const SettingValues& values) {
   for (const auto& [key, wanted] : values)
     if (values_in(config, key) != wanted) return key;
@@ -71,7 +71,7 @@ Result<void> check_settings(const NodeFiles& next, const NodeChange& change) {
   return {};
 }
 
-// After an error the files are as they were.
+// Writes the files, and reloads keepalived if needed. After an error the old files are restored.
 Result<void> install_node_files(const NodeFiles& next, const NodeChange& change) {
   if (auto done = change.before_install ? change.before_install() : Result<void>(); !done)
     return done;
@@ -101,7 +101,7 @@ Result<void> roll_out(const AdminClient& client, const NodeBefore& before, const
   return restarted.map([](const std::string&) {});
 }
 
-// Nothing: unknown.
+// Returns whether the peer has the same values for these keys, or nullopt if it is not connected.
 std::optional<bool> peer_has_settings(const AdminClient& client, const SettingValues& values) {
   const Json peer = part_of(client.ask("status").value_or(Json()), "peer");
   if (!peer.value("connected", false)) return std::nullopt;

@@ -1,7 +1,6 @@
-// node_change: applies a change of settings that need a restart to this machine of a pair, without
-// an outage. For `vip`, `pair set` and `witness`. The new settings come from root's own files and
-// arguments; answers of the broker only decide whether and when they are written.
-// Called by main, its thread, which waits.
+// Changes settings that need a restart on this node of a pair, without an outage. Used by `vip`,
+// `pair set` and `witness`. The new settings come from root's own files and arguments; the broker's
+// responses decide only whether and when they are written. The functions block the main thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -21,30 +20,34 @@ namespace tandemq {
 // This machine before the change.
 struct NodeBefore {
   NodeFiles files;
-  Config config;  // From the files.
+  Config config;  // The settings in those files.
   std::vector<NetworkAddress> addresses;
-  std::optional<Json> status;  // Empty: the broker is not running.
+  std::optional<Json> status;  // Nullopt if the broker is not running.
 };
 
 struct NodeChange {
-  std::string result;  // Completes the sentence "Now ...".
+  std::string result;  // The text that follows "Now " in the final message.
   SettingValues settings;
-  std::optional<std::string> keepalived_conf = std::nullopt;  // Empty: not concerned.
-  // The files are written before a switchover, because keepalived needs them to move the address.
+  std::optional<std::string> keepalived_conf = std::nullopt;  // Nullopt if it is unchanged.
+  // Whether to write the files before a switchover, because keepalived needs them to move the
+  // address.
   bool before_switchover = false;
   std::function<Result<void>()> check = nullptr;  // Runs unless the change is in force already.
   BeforeRestart before_install = nullptr;         // Runs before the files are written.
   BeforeRestart before_restart = nullptr;         // Runs after the files were written.
-  // Whether the other node has the change too. Null: the settings that the nodes compare show it.
+  // Returns whether the other node has the change too, or nullopt if that is unknown. If the
+  // function is null, peer.different_settings decides.
   std::function<std::optional<bool>()> is_complete = nullptr;
 };
 
 using ChangePlanner = Result<NodeChange> (*)(const AdminClient&, const Request&, const NodeBefore&);
 
-// Reads the arguments dry_run and alone. Returns the exit status.
+// Applies the change that `plan` returns, and returns the exit status. Honours --dry-run and
+// --alone.
 int run_node_change(const AdminClient& client, const Request& request, ChangePlanner plan);
 
-// Each plans its command for run_node_change(). plan_vip() plans `vip add` and `vip remove`.
+// Each function plans its command for run_node_change(). plan_vip() plans both `vip add` and `vip
+// remove`.
 Result<NodeChange> plan_set_address(const AdminClient&, const Request&, const NodeBefore&);
 Result<NodeChange> plan_set_network(const AdminClient&, const Request&, const NodeBefore&);
 Result<NodeChange> plan_set_gateway(const AdminClient&, const Request&, const NodeBefore&);

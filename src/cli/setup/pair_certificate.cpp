@@ -59,11 +59,12 @@ bool set_serial(X509* certificate) {
          BN_to_ASN1_INTEGER(number.get(), X509_get_serialNumber(certificate)) != nullptr;
 }
 
-// Sets the fields that both kinds have. Strict clients require the key identifiers.
+// Sets the fields that CA and server certificates share. Strict clients require the key
+// identifiers.
 bool fill(X509* certificate, X509* issuer, EVP_PKEY* key, const std::string& common_name) {
   X509_NAME* const subject = X509_get_subject_name(certificate);
   const auto* const common = reinterpret_cast<const unsigned char*>(common_name.c_str());
-  // The clocks of clients may be behind, so the certificate is valid since yesterday.
+  // The clocks of clients may be behind, so the validity starts a day ago.
   return X509_set_version(certificate, X509_VERSION_3) == 1 && set_serial(certificate) &&
          X509_gmtime_adj(X509_getm_notBefore(certificate), -24h / 1s) != nullptr &&
          X509_NAME_add_entry_by_txt(subject, "CN", MBSTRING_UTF8, common, -1, -1, 0) == 1 &&

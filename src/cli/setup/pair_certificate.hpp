@@ -1,6 +1,6 @@
-// pair_certificate: the small certificate authority (CA) of a pair, and the server certificate that
-// it signs. Devices trust the CA, so the server certificate can get other names without a visit to
-// each device.
+// The small certificate authority (CA) of a pair, and the server certificate that it signs. Devices
+// trust the CA, so the server certificate can get new names without a visit to each device. Used by
+// the main thread.
 #pragma once
 
 #include "base/result.hpp"

@@ -68,7 +68,8 @@ bool is_one_remote_host(const std::string& host) {
   return is_name || !(ip.is_loopback() || ip.is_unspecified() || ip.is_multicast());
 }
 
-// The addresses that this node has listened on, as far as the machine still has them.
+// Adds this node's former listening addresses to replication.fallback_listen, if the machine still
+// has them.
 void keep_old_listeners(const Config& config, const std::vector<NetworkAddress>& here,
                         SettingValues& settings) {
   std::vector<std::string> all = std::exchange(settings["replication.fallback_listen"], {});

@@ -1,6 +1,6 @@
-// pair_change: plans the changes of `tandemqctl pair set` for one machine. Only the lines of the
-// changed settings are replaced, so the operator's other edits stay. A plan for files that already
-// have the change leaves them as they are. Pure.
+// Plans the changes of `tandemqctl pair set` for one machine. Only the lines of the changed
+// settings are replaced, so the operator's other edits stay. Files that already have the change are
+// left as they are. Pure.
 #pragma once
 
 #include "base/result.hpp"
@@ -14,15 +14,15 @@
 namespace tandemq {
 
 struct NodeFiles {
-  std::string pair_conf;        // kPairConf
-  std::string keepalived_conf;  // kKeepalivedConf
+  std::string pair_conf;        // The content of kPairConf.
+  std::string keepalived_conf;  // The content of kKeepalivedConf.
   bool operator==(const NodeFiles&) const = default;
 };
 
 // The values by key. A key without values is deleted.
 using SettingValues = std::map<std::string, std::vector<std::string>>;
 
-// Replaces the lines of these keys. A key that the text lacks is appended.
+// Returns `text` with the lines of these keys replaced. A key that the text lacks is appended.
 std::string with_settings(const std::string& text, const SettingValues& values);
 // Returns the values that are in force for a key, in the form of SettingValues.
 std::vector<std::string> values_in(const Config& config, const std::string& key);
@@ -31,21 +31,23 @@ struct AddressChange {
   SettingValues settings;
   std::string keepalived_conf;
 };
-// Gives this node (`is_own`) or the other one a new address in one of the networks that the pair
-// uses. `here`: the addresses of this machine. This node goes on listening on its old address while
-// the machine has it, because a refused connection would show the peer that this process is dead.
+// Plans a new address for this node (`is_own`) or its peer, in a network that the pair already
+// uses. `here` are this machine's addresses. This node keeps listening on its old address while the
+// machine has it, because the peer would take a refused connection as proof that this process is
+// dead.
 Result<AddressChange> plan_address(const Config& config, const std::string& keepalived_conf,
                                    bool is_own, const std::string& address,
                                    const std::vector<NetworkAddress>& here);
 
-// Moves replication into `network`, ADDRESS/BITS. The old addresses become the fallback, and the
-// second path unless that is in a third network. `peer`: the other node's address in `network`;
-// empty if the settings have it.
+// Plans moving replication into `network`, given as ADDRESS/BITS. The old addresses become the
+// fallback, and also the heartbeat path unless that is in a third network. `peer` is the other
+// node's address in `network`, and may be empty if the settings contain it.
 Result<SettingValues> plan_network(const Config& config, const std::string& network,
                                    const std::string& peer,
                                    const std::vector<NetworkAddress>& here);
 
-// Whether an address can be a gateway: it belongs to one machine that is not a node of the pair.
+// Returns whether the address can be a gateway: it must belong to a single machine that is not a
+// node of the pair.
 bool is_third_machine(const std::string& address, const Config& config,
                       const std::string& keepalived_conf, const std::vector<NetworkAddress>& here);
 

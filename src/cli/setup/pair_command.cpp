@@ -1,5 +1,5 @@
-// Runs `tandemqctl pair ...`. `create` waits for the other machine and is the server that it joins,
-// so the broker needs no protocol for it.
+// Runs `tandemqctl pair create`, `replace`, `join`, `leave`, `plan` and `follower-key`. `create` is
+// itself the server that the other machine joins, so the broker needs no protocol for that.
 #include "base/text.hpp"
 #include "cli/handlers.hpp"
 #include "cli/output.hpp"
@@ -23,7 +23,7 @@ namespace {
 
 using Readers = ConfigFile::Readers;
 
-constexpr std::uint16_t kReplacePort = 7401;  // The broker has kPairPort.
+constexpr std::uint16_t kReplacePort = 7401;  // The running broker already uses kPairPort.
 constexpr Seconds kSyncTimeout = 60s;
 
 // ---------------------------------------------------------------- files
@@ -34,7 +34,7 @@ std::vector<ConfigFile> with_node_files(std::vector<ConfigFile> files, const Pai
   return files;
 }
 
-// Those that are there already are not written again.
+// Returns the files whose content differs from that on the disk.
 std::vector<ConfigFile> changed_files(std::vector<ConfigFile> files) {
   std::erase_if(files, [](const ConfigFile& one) {
     const auto there = read_text_file(one.path);
@@ -69,7 +69,7 @@ class PairCreator {
   const std::string vip_;
   const std::string node_;
   const Config config_;
-  const bool replaces_;  // The pair is there, and gets another second node.
+  const bool replaces_;  // Whether an existing pair gets a new second node.
 };
 
 int PairCreator::run() {
@@ -81,7 +81,7 @@ int PairCreator::run() {
   if (!blockers.empty()) return print_refusal(blockers);
 
   const auto check = [&](const JoiningMachine& second) {
-    first = own_facts();  // Its clock, above all.
+    first = own_facts();  // Refreshes the clock reading in particular.
     return pair_blockers(vip_, first, second.facts, second.discard);
   };
   const auto add = [&](PairWire& wire, const JoiningMachine& second) {
@@ -95,12 +95,13 @@ Result<std::string> PairCreator::pair_up(PairWire& wire, const MachineFacts& fir
                                          const MachineFacts& second) {
   PairNode node(client_);
   auto formed = form(wire, node, first, second);
-  // Tell the other side before this one is undone, which takes seconds.
+  // Tell the other machine before the changes here are undone, which takes seconds.
   if (!formed) static_cast<void>(wire.send({{"failed", formed.error().text}}));
   return formed;
 }
 
-// The second node comes first: as long as it fails, no client of this one notices anything.
+// Sets up both nodes. The second goes first, so that a failure there does not affect this node's
+// clients.
 Result<std::string> PairCreator::form(PairWire& wire, PairNode& node, const MachineFacts& first,
                                       const MachineFacts& second) {
   const auto router_id = replaces_ ? installed_router_id(kConfigFile, config_) : 0U;
@@ -134,8 +135,8 @@ Result<std::string> PairCreator::form(PairWire& wire, PairNode& node, const Mach
 
 // ---------------------------------------------------------------- join, leave, plan
 
-// Whether the other side has said that the nodes are in sync; if it is lost, what this node says
-// counts. A follower at another site may wait for hours.
+// Waits until the inviting machine reports the outcome, and returns its message. If the connection
+// is lost, this node's own status decides. A follower may wait for hours.
 Result<std::string> await_end(PairWire& wire, PairNode& node) {
   auto end = wire.receive(kStepTimeout);
   while (end && end->contains("waits")) end = wire.receive(kStepTimeout);
@@ -159,7 +160,7 @@ std::string leave_message(bool follows, bool in_sync, const std::string& other) 
                             "clients connect to the address of this machine.");
 }
 
-// NAME=ADDRESS/BITS, as if that machine had said so.
+// Parses the argument `name`, NAME=ADDRESS/BITS, into the facts of such a machine.
 Result<MachineFacts> parse_machine_argument(const Json& arguments, const char* name) {
   const std::string text = text_of(arguments, name);
   const std::size_t equals = text.find('=');

@@ -1,5 +1,5 @@
-// pair_files: the files that each machine gets that becomes part of a pair, and their form on a
-// PairWire. Reads the files of this machine. Called by main, its thread.
+// The files that each machine of a pair needs, and the message that carries them over a PairWire.
+// Reads the files of this machine, in the main thread.
 #pragma once
 
 #include "base/json.hpp"
@@ -15,8 +15,9 @@ namespace tandemq {
 
 struct Config;
 
-// Secrets, CA, certificate, users, rules and what else the settings name. Those that exist are
-// taken as they are. A new certificate is for `names`.
+// Returns the files that both nodes share: secrets, CA, certificate, users, rules and any others
+// that the settings name. Existing files are used as they are, and missing ones are generated. A
+// new certificate is issued for `names`.
 Result<std::vector<ConfigFile>> common_files(const Config& config,
                                              const std::vector<std::string>& names);
 // Returns those files for a follower: the follower key replaces the secret, the token is new, and

@@ -25,7 +25,7 @@ constexpr Milliseconds kSyncPollInterval = 100ms;
 constexpr std::array kData = {"store", "node.state", "config.bases", "console", "decoy.key"};
 constexpr const char* kDataAside = "/before-pair/";
 
-// In sync, and clients reach the node that leads.
+// Returns whether the nodes are in sync and, if this node is the primary, it has the virtual IP.
 bool is_ready(const Json& status) {
   const bool has_address = part_of(status, "vip").value("assigned", false);
   return meets(status, {"", true}) && (has_address || text_of(status, "role") != "primary");
@@ -74,9 +74,9 @@ Result<void> PairNode::set_data_aside() {
 void PairNode::put_data_back() {
   if (data_dir_.empty()) return;
   const ActingAs acting(owner_of(data_dir_));
-  std::error_code ignored;  // Each is tried.
+  std::error_code ignored;  // One failure must not stop the other files from being restored.
   for (const char* const name : kData) {
-    if (restarted_) fs::remove_all(fs::path(data_dir_) / name, ignored);  // Of the pair.
+    if (restarted_) fs::remove_all(fs::path(data_dir_) / name, ignored);  // The pair's data.
     fs::rename(data_dir_ + kDataAside + name, fs::path(data_dir_) / name, ignored);
   }
   fs::remove(data_dir_ + kDataAside, ignored);

@@ -1,6 +1,6 @@
-// PairNode: makes this machine a node of a pair, or takes it out again: its files, its data and its
-// services. What was not kept is undone at the end, so a step that fails or Ctrl-C leaves all of it
-// as it was. Called by main, its thread, which waits.
+// PairNode changes this machine's files, data and services when it joins or leaves a pair. Unless
+// keep() is called, the destructor undoes everything, so a failed step or Ctrl-C leaves the machine
+// as it was. A command owns it, and it blocks the main thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -23,11 +23,13 @@ class PairNode {
 
   Result<void> put(const std::vector<ConfigFile>& files) { return files_.put(files); }
   Result<void> remove(const std::string& path) { return files_.remove(path); }
-  // With the files as they are now. `empty`: its data are not those of the pair.
+  // Restarts the broker and keepalived with the current files. With `empty`, the broker's data are
+  // moved aside first. Fails if the configuration is invalid.
   Result<void> restart(bool empty);
-  // Until it is in sync, or leads a standby in sync and has the virtual address. An error of
-  // `check`, which is called ten times a second, ends it.
+  // Waits until the nodes are in sync and, on a primary, the virtual IP is assigned. Calls `check`
+  // ten times a second. Fails if `check` does, on a timeout, and on a signal.
   Result<void> await_pair(Milliseconds timeout, const std::function<Result<void>()>& check);
+  // Makes the changes final, and deletes the data that were moved aside.
   void keep();
 
  private:
@@ -37,7 +39,7 @@ class PairNode {
   const AdminClient& client_;
   ConfigFiles files_;
   bool restarted_ = false;
-  std::string data_dir_;  // Whose data are aside; empty: none are.
+  std::string data_dir_;  // The data.dir whose content was moved aside; empty if none was.
 };
 
 }  // namespace tandemq

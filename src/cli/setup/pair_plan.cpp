@@ -23,7 +23,7 @@ namespace {
 
 constexpr std::uint16_t kMqttPort = 1883;
 constexpr std::uint16_t kMqttTlsPort = 8883;
-constexpr std::uint16_t kAdminHttpPort = 9883;  // And the web console.
+constexpr std::uint16_t kAdminHttpPort = 9883;  // For metrics and the web console.
 constexpr Milliseconds kClocksApartMax = 1s;
 constexpr const char* kDirectory = "/etc/tandemq/";
 
@@ -33,7 +33,7 @@ unsigned prefix_of(const std::string& vip) {
   return leading_number<unsigned>(rest).value_or(0);
 }
 
-// That of the machine in the network of the virtual one; null: it has none.
+// Returns the machine's own address in the virtual IP's network, or null.
 const NetworkAddress* find_in_vip_network(const std::string& vip, const MachineFacts& machine) {
   const std::string address = without_prefix(vip);
   const auto found = std::ranges::find_if(machine.addresses, [&](const NetworkAddress& one) {
@@ -51,7 +51,8 @@ std::string addresses_of(const MachineFacts& machine) {
   return text.empty() ? "none" : text;
 }
 
-// A network that both have besides that of the clients: the addresses of a second path.
+// Returns the machines' addresses in a common network other than the clients', for a second
+// heartbeat path. Both are empty if there is none.
 std::pair<std::string, std::string> second_path(const NetworkAddress& first_own,
                                                 const MachineFacts& first,
                                                 const MachineFacts& second) {
@@ -76,7 +77,7 @@ std::string line_of(std::string_view key, const std::string& value) {
   return fmt::format("{} = {}\n", key, value);
 }
 
-// What the pair needs and the settings of the first node do not have.
+// Returns the lines that a pair needs and the first node's settings lack.
 std::string missing_settings(const Config& config) {
   std::string text;
   if (!has_public_listener(config, false))
@@ -102,7 +103,7 @@ std::string option_lines(const Config& config, Wanted wanted) {
   return text;
 }
 
-// Those of the first node that the second one has to have, too.
+// Returns the settings of the first node that the second node must have too.
 std::string shared_lines(const Config& config) {
   std::string text;
   for (const ListenerConfig& listener : config.listeners)
@@ -118,7 +119,7 @@ constexpr std::array<std::string_view, 3> kAddressKeys = {"replication.", "heart
 constexpr std::array<std::string_view, 6> kPairKeys = {"replication.", "heartbeat.", "failover.",
                                                        "vip.",         "follower.",  "witness."};
 
-// Those that begin with one of the keys, or all others.
+// Returns the lines that begin with one of the keys or, if `wanted` is false, all other lines.
 std::string lines_with(std::string_view text, bool wanted, std::span<const std::string_view> keys) {
   std::string kept;
   while (!text.empty()) {
@@ -140,7 +141,7 @@ struct Side {
 constexpr const char* kHeader =
     "# Written by 'tandemqctl pair'. Put settings of your own into 90-local.conf, which wins.\n";
 
-// Of monitoring and the web console.
+// Returns the settings for metrics and the web console.
 std::string metrics_lines() {
   return line_of("admin.http",
                  fmt::format("https://{}?cert={}&key={}",
@@ -191,7 +192,8 @@ Result<PairPlan::Node> node_of(const std::string& vip, const Side& own, const Si
                         std::move(*keepalived)};
 }
 
-// ConfigFiles uses the suffixes .new and .before-pair while it replaces a file.
+// Returns whether the path may be written on another machine. ConfigFiles reserves the suffixes
+// .new and .before-pair.
 bool is_copyable_path(const std::string& path) {
   const auto has = [&](const char* part) { return path.find(part) != std::string::npos; };
   if (!path.starts_with(kDirectory) || has("//") || has("/./") || has("/../") ||
@@ -236,7 +238,7 @@ bool may_be_offered(const Setting& setting) {
          fixed.find("\n" + line_of(setting.key, setting.value)) != std::string::npos;
 }
 
-// What speaks against any machine that joins `first`.
+// Returns the reasons why the machine cannot join `first`, as a node or as a follower.
 std::vector<std::string> joining_blockers(const MachineFacts& first, const MachineFacts& second,
                                           bool discard) {
   std::vector<std::string> all;
@@ -270,8 +272,8 @@ std::vector<std::string> joining_blockers(const MachineFacts& first, const Machi
   return all;
 }
 
-// Those that the first node has at every address. Other addresses do not exist at another site, so
-// if there are no others, they are opened at every address, too.
+// Returns the first node's listeners on wildcard addresses. Its other addresses do not exist at
+// another site, so if it has only such listeners, they are moved to a wildcard address.
 std::string follower_listeners(const Config& config) {
   std::string everywhere;
   std::string moved;

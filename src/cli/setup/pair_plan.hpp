@@ -1,6 +1,12 @@
-// pair_plan: from two machines and a virtual address to the files that make them a pair. `pair
-// create` has them written on both; `pair plan` prints them, for Ansible and the like. Also the
-// settings of a follower at another site. Pure.
+// src/cli/setup has the commands that create a pair and change it: `pair`, `vip`, `witness`,
+// `site`, `tls issue` and `keepalived-config`. Each command first computes the new files in a pure
+// planning unit, and then applies them in a way that can be undone or repeated. So the plans are
+// tested without machines, and an interrupted command does no harm. Most commands run as root, and
+// validate whatever the broker or another machine sends.
+//
+// This unit computes the files that turn two machines and a virtual IP into a pair, and the
+// settings of a follower at another site. `pair create` installs the files on both machines, and
+// `pair plan` prints them for tools such as Ansible. Pure.
 #pragma once
 
 #include "base/result.hpp"
@@ -13,7 +19,7 @@
 
 namespace tandemq {
 
-inline constexpr std::uint16_t kPairPort = 7400;  // Of replication, and before it of `pair join`.
+inline constexpr std::uint16_t kPairPort = 7400;      // For `pair join`, then for replication.
 inline constexpr std::uint16_t kFollowerPort = 7402;  // follower.listen
 inline constexpr const char* kPairConf = "/etc/tandemq/conf.d/50-pair.conf";
 inline constexpr const char* kPairSecret = "/etc/tandemq/pair/secret";
@@ -27,45 +33,46 @@ inline constexpr const char* kPairUsers = "/etc/tandemq/passwd";
 inline constexpr const char* kPairRules = "/etc/tandemq/acl";
 inline constexpr const char* kKeepalivedConf = "/etc/tandemq/keepalived.conf";
 
-// The ports that a pair uses on each machine.
+// Returns the ports that a pair uses on each machine.
 std::vector<std::uint16_t> pair_ports();
 
 struct PairPlan {
   struct Node {
-    std::string address;     // In the network of the virtual one.
-    std::string settings;    // kPairConf
-    std::string keepalived;  // kKeepalivedConf
+    std::string address;     // The node's address in the virtual IP's network.
+    std::string settings;    // The content of kPairConf.
+    std::string keepalived;  // The content of kKeepalivedConf.
   };
-  std::string vip;  // Without its prefix.
-  Node first;       // It has the data, and leads.
+  std::string vip;  // The virtual IP without its prefix length.
+  Node first;       // The node that has the data and becomes the primary.
   Node second;
 };
 
-// The address of the machine in the network of the virtual one; empty: it has none there.
+// Returns the machine's own address in the virtual IP's network, or an empty string.
 std::string address_in_vip_network(const std::string& vip, const MachineFacts& machine);
-// What speaks against a machine as a node of a pair, a sentence each.
+// Returns a message for each reason why the machine cannot be a node of a pair.
 std::vector<std::string> machine_blockers(const std::string& vip, const MachineFacts& machine);
-// What speaks against the pair, a sentence each: all of it is said at once. `first_config` are the
-// settings in force on the first node: the second one gets what both need. `discard`: what the
-// second one holds may be deleted.
+// Returns a message for each reason why the two machines cannot form a pair. With `discard`, data
+// on the second machine are no such reason.
 std::vector<std::string> pair_blockers(const std::string& vip, const MachineFacts& first,
                                        const MachineFacts& second, bool discard);
-// For machines against which nothing speaks. The error says which setting does not fit a pair.
-// `router_id` is the VRRP router id of a running pair, or 0 for the default.
+// Returns the files for two machines that have no blockers. `first_config` is the first node's
+// configuration, whose shared settings the second node gets. `router_id` is the VRRP router id of a
+// running pair, or 0 for the default. The error names a setting that does not suit a pair.
 Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
                            const MachineFacts& second, const Config& first_config,
                            std::uint32_t router_id = 0);
 
-// What speaks against a machine as a follower of the pair of `first` and `other_node`.
+// Returns a message for each reason why the machine cannot follow the pair of `first` and
+// `other_node`.
 std::vector<std::string> follower_blockers(const MachineFacts& first, const std::string& other_node,
                                            const MachineFacts& follower, bool discard);
-// Where a follower finds the pair, HOST:PORT each. `host` is the address of the leading node
-// `first` that it has used. If only that node has it, the address of the other one is added.
-// `config`: the settings of `first`.
+// Returns the HOST:PORT addresses at which a follower reaches the pair. `host` is the address at
+// which it reached the primary `first`, whose settings are `config`. If that is the primary's own
+// address and not a virtual IP, the other node's address is added.
 std::vector<std::string> followed_addresses(const std::string& host, std::uint16_t port,
                                             const MachineFacts& first, const Config& config);
-// The kPairConf of a follower: listeners, users and limits as the pair has them. The error says
-// which setting does not fit.
+// Returns a follower's kPairConf, with the pair's listeners, users and limits. The error names a
+// setting that cannot be copied.
 Result<std::string> follower_settings(const std::string& node,
                                       const std::vector<std::string>& followed,
                                       const Config& config);
@@ -73,22 +80,24 @@ Result<std::string> follower_settings(const std::string& node,
 // The settings that the inviting machine sends to the joining one, which writes them as root.
 struct OfferedSettings {
   Config config;                   // Only the offered settings.
-  std::string text;                // kPairConf
+  std::string text;                // The content for kPairConf.
   std::vector<std::string> files;  // The paths of the files that may come with the settings.
 };
-// Accepts only the settings that pair_plan() and follower_settings() write, and only files below
-// /etc/tandemq that no program reads as its own configuration. The error names the first other one.
+// Parses offered settings. Accepts only the settings that pair_plan() and follower_settings()
+// write, and only files below /etc/tandemq that no program reads as its own configuration. The
+// error names the first one that is not allowed.
 Result<OfferedSettings> parse_offered_settings(const std::string& text);
 // Returns kKeepalivedConf for the machine `own` from the addresses in `offered`. Fails unless they
 // are IP addresses that fit this machine.
 Result<std::string> offered_keepalived(const Config& offered, const MachineFacts& own,
                                        std::uint32_t router_id);
 
-// The settings of a node that gets another second node: `before` with the addresses of `fresh`.
+// Returns the settings `before` with the addresses from `fresh`, for a node whose peer is replaced.
 std::string with_addresses_of(const std::string& fresh, const std::string& before);
-// Those of a node that becomes part of a new pair: `fresh`, and what `before` has besides.
+// Returns `fresh` plus the unrelated settings of `before`, for a node that forms a new pair.
 std::string with_rest_of(const std::string& before, const std::string& fresh);
-// Those of a node that is alone again: its listeners, users and metrics stay.
+// Returns `before` without the pair's settings, for a node that leaves. Its listeners, users and
+// metrics stay.
 std::string without_pair(const std::string& before);
 
 }  // namespace tandemq

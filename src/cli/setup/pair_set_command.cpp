@@ -1,4 +1,4 @@
-// Runs `tandemqctl pair set address`, `network` and `gateway`, and `witness add` and `remove`.
+// Plans `tandemqctl pair set address`, `network` and `gateway`, and `witness add` and `remove`.
 #include "base/text.hpp"
 #include "base/version.hpp"
 #include "cli/setup/machine_facts.hpp"
@@ -34,7 +34,8 @@ bool is_without_peer(const Json& arguments, const NodeBefore& before) {
   return arguments.value("alone", false) && !peer_status(before).value("connected", false);
 }
 
-// The words become lines of a file.
+// Returns the values of an argument. They become lines of a file, so whitespace and '#' are
+// rejected.
 Result<std::vector<std::string>> words_at(const Json& arguments, const char* name) {
   if (!arguments.contains(name)) return std::vector<std::string>();
   const Json& given = arguments.at(name);

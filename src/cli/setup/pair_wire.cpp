@@ -29,12 +29,13 @@ using Clock = std::chrono::steady_clock;
 
 constexpr Milliseconds kHandshakeTimeout = 10s;
 constexpr Milliseconds kFinalMessageTimeout = 1s;
-constexpr std::size_t kMessageSizeMax = 64 * 1'024 * 1'024;  // Users, rules and certificates.
+// It carries users, rules and certificates.
+constexpr std::size_t kMessageSizeMax = 64 * 1'024 * 1'024;
 constexpr std::size_t kHandshakesMax = 128;
 
 volatile std::sig_atomic_t interrupted = 0;
 
-// False: the time is over, or a signal came.
+// Waits for `events` on the socket. Returns false on a timeout or a signal.
 bool wait_for(int socket, short events, Milliseconds timeout, bool interruptible = true) {
   const Clock::time_point end = Clock::now() + timeout;
   while (!interruptible || !is_interrupted()) {
@@ -47,8 +48,8 @@ bool wait_for(int socket, short events, Milliseconds timeout, bool interruptible
   return false;
 }
 
-// Does `step` of TLS again until it is done; the socket does not block. 0: time is over or the
-// connection has ended.
+// Repeats a TLS call on a non-blocking socket until it succeeds, and returns its result. Returns 0
+// on a timeout, a signal or an error.
 template <class Step>
 int retry_tls(SSL* tls, int socket, Milliseconds timeout, bool interruptible, Step step) {
   while (true) {

@@ -1,6 +1,7 @@
-// PairWire: the connection of `pair join` to `pair create`: TLS 1.3 by the code that the operator
-// has typed, and lines of JSON. Both ends wait, at most as long as they say; SIGINT, SIGTERM and
-// SIGHUP end each wait, so that what was begun can be undone. Called by main, its thread.
+// PairWire is the connection from `pair join` to the inviting command. It carries lines of JSON
+// over TLS 1.3, keyed by the code that the operator typed. Every wait has a timeout, and SIGINT,
+// SIGTERM and SIGHUP end it, so that the command can undo its changes. A command owns it, and it
+// blocks the main thread.
 #pragma once
 
 #include "base/json.hpp"
@@ -19,8 +20,10 @@
 
 namespace tandemq {
 
-// From now on these signals only end waits.
+// Makes SIGINT, SIGTERM and SIGHUP end the current wait instead of the process, and ignores
+// SIGPIPE.
 void catch_interruptions();
+// Returns whether one of those three signals has arrived.
 bool is_interrupted();
 
 class PairWire {
@@ -34,9 +37,11 @@ class PairWire {
                                  std::chrono::steady_clock::time_point deadline,
                                  const std::function<void(const std::string&)>& on_wrong_code);
 
+  // Send or receive one message. Both fail on a timeout, a signal or a lost connection.
   Result<void> send(const Json& message);
   Result<Json> receive(Milliseconds timeout);
-  // While the other side should only wait: an error if it has given up. Does not wait.
+  // Fails if the other side, which should be waiting silently, has given up or disconnected.
+  // Returns at once if it has sent nothing.
   Result<void> check_waiting();
   // Sends "done" and waits for the decision of the joining side, also after a signal. Fails if that
   // side has given up meanwhile. Succeeds if the connection is lost, because a joining side that is
@@ -53,8 +58,9 @@ class PairWire {
   bool interruptible_ = true;  // Whether a signal ends send() and receive().
 };
 
-// A listening socket for all addresses.
+// Returns a socket that listens on `port` at all IPv4 and IPv6 addresses.
 Result<Descriptor> listen_for_join(std::uint16_t port);
+// Returns a non-blocking socket that is connected to the inviting machine.
 Result<Descriptor> connect_to_inviter(const std::string& host, std::uint16_t port);
 
 }  // namespace tandemq

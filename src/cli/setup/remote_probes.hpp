@@ -1,6 +1,6 @@
-// remote_probes: asks other machines before a command changes this one. Each probe has a timeout.
-// The broker may control the files with keys and passwords, so probes run as the broker's user.
-// Called by main, its thread, which waits.
+// Queries other machines before a command changes this one. Each probe has a timeout. The broker
+// may control the files with keys and passwords, so probes that read them run as the broker's user.
+// The functions block the main thread.
 #pragma once
 
 #include "base/result.hpp"

@@ -1,5 +1,5 @@
 // Runs `tandemqctl site follow` and `site switchover`. The file that root writes comes from the
-// command line; answers of the broker only decide whether and when.
+// command line; the broker's responses decide only whether and when it is written.
 #include "cli/config_files.hpp"
 #include "cli/handlers.hpp"
 #include "cli/output.hpp"
@@ -202,7 +202,8 @@ Result<std::string> switch_site(const AdminClient& client, const Json& arguments
     return tl::unexpected(fit.error());
   if (arguments.value("dry_run", false)) return std::string(kSiteDryRun);
   const bool joins = *step == SiteStep::join;
-  // By the record from before the disaster, a peer that has not followed could lead on old data.
+  // With the record from before the disaster, a peer that never followed could become the primary
+  // with old data.
   const bool resets = *step == SiteStep::take_over && !config->witness.etcd.empty();
   auto done = resets ? reset_witness(*config, term) : Result<void>();
   if (done) done = return_to_pair(client, *step);

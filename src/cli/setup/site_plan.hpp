@@ -1,5 +1,5 @@
-// site_plan: decides what `tandemqctl site follow` and `site switchover` do on one machine. Each
-// decision starts from the present state, so an interrupted command can be repeated. Pure.
+// Decides what `tandemqctl site follow` and `site switchover` do on one machine. Each decision
+// starts from the current state, so an interrupted command can be repeated. Pure.
 #pragma once
 
 #include "base/json.hpp"
@@ -18,16 +18,17 @@ inline constexpr const char* kFollowConf = "/etc/tandemq/conf.d/95-follower.conf
 
 // Returns HOST:PORT for the argument of `site follow`.
 Result<std::string> site_address(const std::string& host);
+// Returns the content of kFollowConf for following `address`.
 std::string follow_conf(const std::string& address);
-// Returns the configuration with `text` in the place of kFollowConf; empty: without that file.
+// Returns the configuration as if kFollowConf contained `text`. An empty `text` stands for no file.
 LoadedConfig with_follow_conf(SettingList settings, const std::string& text);
 // Fails unless a node with this node.state can follow a site that leads in `term`.
 Result<void> check_site_term(const NodeState& state, Term term);
 
-// Whether the broker with this `status` runs with follower.of.
+// Returns whether the broker with this `status` runs with follower.of.
 bool runs_as_follower(const Json& status);
 
-// The state of replication.peer.
+// The state of the peer, as a probe of replication.peer shows it.
 enum class PeerPort : std::uint8_t {
   unreachable,
   closed,          // The peer is a follower, or is stopped.
@@ -36,11 +37,12 @@ enum class PeerPort : std::uint8_t {
 };
 enum class SiteStep : std::uint8_t {
   none,       // The node is in its pair already.
-  take_over,  // Ask the other site for the lead, then continue as for `lead`.
-  lead,       // The node has the lead: restart it as the primary of the pair.
+  take_over,  // Request a handover from the other site, then continue as for `lead`.
+  lead,       // The node has taken over: restart it as the primary of the pair.
   join,       // The peer is back in the pair: restart this node as its standby.
 };
-// `alone`: the operator accepts an unreachable peer. The error says what to do.
+// Returns the next step of `site switchover`. With `alone`, an unreachable peer is accepted. The
+// error says what to do first.
 Result<SiteStep> next_site_step(const Json& status, PeerPort peer, bool alone);
 
 }  // namespace tandemq

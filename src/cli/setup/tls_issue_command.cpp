@@ -21,7 +21,7 @@ namespace {
 
 struct Reissue {
   std::string path;
-  UnixUser user;  // The owner of the directory, as which root reads and writes the file.
+  UnixUser user;  // The directory's owner, with whose rights root reads and writes the file.
   std::string before;
   std::string after;
   std::vector<std::string> names;

@@ -23,7 +23,7 @@ struct TextRange {
   std::size_t size = 0;
 };
 
-// The value of vip.address.
+// Returns the position of the value of vip.address.
 Result<TextRange> vip_value_in(const std::string& pair_conf) {
   const std::size_t key = pair_conf.find(kVipKey);
   if (key == std::string::npos)
@@ -32,7 +32,7 @@ Result<TextRange> vip_value_in(const std::string& pair_conf) {
   return TextRange{begin, std::min(pair_conf.find('\n', begin), pair_conf.size()) - begin};
 }
 
-// The line of a virtual_ipaddress block that begins with the address, with its end.
+// Returns the position of the address's line in a virtual_ipaddress block, including its line feed.
 std::optional<TextRange> vip_line_in(const std::string& keepalived_conf,
                                      const std::string& address) {
   std::size_t begin = keepalived_conf.find("virtual_ipaddress");
@@ -45,7 +45,7 @@ std::optional<TextRange> vip_line_in(const std::string& keepalived_conf,
   return std::nullopt;
 }
 
-// Another address of the same family, which keepalived has in the same block.
+// Returns another virtual IP of the same family, which keepalived has in the same block.
 std::string other_vip_of_family(const std::string& vip_address, const std::string& address) {
   for (const std::string& one : vip_addresses(vip_address))
     if (!lists_vip(one, address) && same_network(without_prefix(one), without_prefix(address), 0))

@@ -1,4 +1,4 @@
-// `tandemqctl vip add` and `vip remove`, for this machine. A primary hands over first, so
+// Plans `tandemqctl vip add` and `vip remove` for this machine. A primary switches over first, so
 // keepalived and the broker change only on a standby.
 #include "cli/setup/machine_facts.hpp"
 #include "cli/setup/node_change.hpp"
@@ -11,11 +11,11 @@
 namespace tandemq {
 namespace {
 
-// `on_primary`: the rows of `vip list`.
+// Fails if another machine uses the address. `on_primary` are the rows of `vip list`.
 Result<void> check_free(const std::string& address, const std::vector<Json>& on_primary,
                         const std::vector<NetworkAddress>& here) {
   for (const Json& row : on_primary)
-    if (lists_vip(text_of(row, "address"), address)) return {};  // The other node came first.
+    if (lists_vip(text_of(row, "address"), address)) return {};  // The other node has added it.
   if (!is_among(here, address) && !is_address_taken(address)) return {};
   return failure("A machine already has the address {}.", address);
 }
