@@ -15,7 +15,7 @@
 namespace tandemq {
 namespace {
 
-constexpr int kAnyPort = 1;           // A unix socket has none.
+constexpr int kAnyPort = 1;           // httplib needs a port, but a Unix socket has none.
 constexpr uid_t kOverflowId = 65534;  // The user and group that own nothing.
 constexpr Milliseconds kLiveTimeout = Days(3650);
 
@@ -50,7 +50,8 @@ Error error_of_response(int status, const std::string& body) {
   return {std::move(text), usage ? Error::Cause::usage : Error::Cause::other};
 }
 
-// Passes on the whole lines of `text` and leaves the rest in it.
+// Passes each complete line of `text` to the reader and removes it. Returns false if the reader
+// cancels.
 bool pass_lines(std::string& text, const AdminClient::LineReader& read_line) {
   std::size_t begin = 0;
   bool keep_reading = true;
@@ -72,7 +73,7 @@ Result<void> AdminClient::run(std::string_view command, const Json& arguments, b
   client.set_address_family(AF_UNIX);
   client.set_read_timeout(live ? kLiveTimeout : timeout_);
   int status = 0;
-  bool stopped = false;  // By the reader.
+  bool stopped = false;  // Whether the reader has cancelled the command.
   std::string text;
   httplib::Request request;
   request.method = "POST";
@@ -80,8 +81,8 @@ Result<void> AdminClient::run(std::string_view command, const Json& arguments, b
   request.headers.emplace("Host", "localhost");
   request.headers.emplace("Content-Type", "application/json");
   request.body = json_text(arguments);
-  // The broker may close the connection while the request is sent. Once the answer begins, a closed
-  // standard output has to end the program again.
+  // The broker may close the connection while the request is being sent, so SIGPIPE is ignored. It
+  // is restored when the response begins, because a closed standard output must end the program.
   const auto on_closed_pipe = std::signal(SIGPIPE, SIG_IGN);
   request.response_handler = [&](const httplib::Response& response) {
     std::signal(SIGPIPE, on_closed_pipe);
@@ -133,7 +134,7 @@ Result<std::vector<Json>> AdminClient::ask_rows(std::string_view command,
 }
 
 // The owner of the directory can replace the socket at any time. In a directory such as /tmp, a
-// broker that has answered can delete its socket, and must not count as root then.
+// broker could delete its socket after it has responded, and must not be taken for root then.
 UnixUser AdminClient::broker_user() const {
   for (const std::string& path : {socket_path_, parent_directory(socket_path_)})
     if (UnixUser user = owner_of(path); user.uid != 0) return user;

@@ -20,10 +20,11 @@ namespace tandemq {
 
 class AdminClient {
  public:
-  // Receives each line as it arrives, without its line feed. Returns false to end the command.
+  // Receives each line as it arrives, without its line feed. Returns false to cancel the command.
   using LineReader = std::function<bool(std::string_view line)>;
 
-  // `timeout` limits the silence of the broker, which itself gives up on a command after 5 s.
+  // `timeout` is the longest wait for data from the broker. The broker itself gives up on a command
+  // after 5 s.
   explicit AdminClient(std::string socket_path, Milliseconds timeout = 30s)
       : socket_path_(std::move(socket_path)), timeout_(timeout) {}
 

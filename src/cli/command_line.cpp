@@ -21,7 +21,7 @@ using Type = CommandArgument::Type;
 constexpr std::size_t kEditDistanceMax = 3;  // The largest edit distance of a suggestion.
 
 struct Option {
-  std::string name;  // As it was written, without the dashes.
+  std::string name;  // The name as typed, without the dashes.
   std::optional<std::string> value;
 };
 
@@ -37,7 +37,8 @@ const CommandArgument* option_named(const Command& command, std::string_view opt
   return nullptr;
 }
 
-// An option means the same in every command, so it may also come before the command.
+// Returns whether the option takes a value. That is the same in every command, so an option may
+// come before the command.
 bool takes_value(std::string_view option) {
   for (const Command& command : commands())
     if (const auto* argument = option_named(command, option)) return argument->kind == Kind::option;
@@ -69,7 +70,8 @@ Result<SplitWords> split_arguments(const std::vector<std::string>& words) {
   return parts;
 }
 
-// Few slips for the size of the word: three in a word of five letters make another one.
+// Returns whether `candidate` is the best match so far, and then lowers `best_distance`. At most a
+// third of its letters may differ, or it would be a different word.
 bool is_near(std::string_view typed, std::string_view candidate, std::size_t& best_distance) {
   const std::size_t distance = edit_distance(typed, candidate);
   if (distance == 0 || distance >= best_distance || distance * 3 > candidate.size()) return false;
@@ -77,7 +79,7 @@ bool is_near(std::string_view typed, std::string_view candidate, std::size_t& be
   return true;
 }
 
-// What the first one or two words were meant to be; empty: nothing looks like them.
+// Returns the command that the first one or two words resemble, or an empty string.
 std::string nearest_command(const std::vector<std::string>& positional) {
   std::size_t best_distance = kEditDistanceMax + 1;
   std::string nearest;
@@ -94,7 +96,8 @@ std::string nearest_command(const std::vector<std::string>& positional) {
   return {};
 }
 
-// Returns the command that the first words name, longest first, and removes them. Null: none.
+// Returns the longest command that the first words name, and removes them. Returns null if there is
+// none.
 const Command* take_name(std::vector<std::string>& positional) {
   constexpr std::ptrdiff_t kNameWordsMax = 3;
   for (auto count = std::min(std::ssize(positional), kNameWordsMax); count > 0; --count) {
@@ -130,7 +133,8 @@ Result<const Command*> take_command(std::vector<std::string>& positional) {
                  guess);
 }
 
-// A number as a number, what is none as text: check_arguments() then says what is allowed.
+// Converts the text to the argument's type. An invalid number stays text, so that check_arguments()
+// reports the allowed values.
 Json value_of(const CommandArgument& argument, const std::string& text) {
   if (argument.type != Type::number) return text;
   const auto number = parse_number<std::uint64_t>(text);
@@ -168,7 +172,7 @@ Result<void> apply_option(Request& request, const Option& option) {
   return {};
 }
 
-// "-n N" is --limit=N, where a command has that.
+// Rewrites "-n N" as --limit=N if the command has that option.
 void expand_short_limit(const Command& command, std::vector<std::string>& positional,
                         std::vector<Option>& options) {
   const auto dash = std::find(positional.begin(), positional.end(), "-n");

@@ -1,4 +1,5 @@
-// words: what a command line of tandemqctl asks for. Pure: reads no environment and prints nothing.
+// Parses the command line of tandemqctl into a Request. Pure: it reads no environment variable and
+// prints nothing.
 #pragma once
 
 #include "admin/commands/command.hpp"
@@ -14,25 +15,25 @@ namespace tandemq {
 
 struct Request {
   enum class Action : std::uint8_t {
-    run,      // The command, with its arguments.
-    help,     // --help: of the topic, the beginning of a command's name, or of everything.
+    run,      // Run the command.
+    help,     // --help: describe `topic`.
     version,  // --version
   };
 
   Action action = Action::run;
-  std::string socket;    // --socket; empty: not given.
+  std::string socket;    // The value of --socket; empty if it was not given.
   bool json = false;     // --json
   bool verbose = false;  // --verbose, with --version: list the libraries too.
-  std::string topic;     // The subject of help.
+  std::string topic;     // A group, a command or its first words; empty for the overview.
   const Command* command = nullptr;
-  Json arguments = Json::object();  // As check_arguments() wants them.
-  std::string file;                 // --file; empty: not given.
+  Json arguments = Json::object();  // The arguments in the form that is sent to the broker.
+  std::string file;                 // The value of --file; empty if it was not given.
   bool payload_stdin = false;       // --stdin
   Instant now;                      // The time at which the command started; set by run_command().
 };
 
-// `words` are those behind the name of the program. Options may stand anywhere, "--" ends them. The
-// error says what is wrong and how to get on.
+// Parses the words after the program's name. Options may appear anywhere, and "--" ends them. The
+// error explains the mistake and shows the correct usage.
 Result<Request> parse_request(const std::vector<std::string>& words);
 
 }  // namespace tandemq

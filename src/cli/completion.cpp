@@ -22,7 +22,7 @@ std::set<std::string> options_of(const Command* command) {
 
 std::set<std::string> completions(const std::vector<std::string>& words) {
   if (words.empty()) return {};
-  std::string line;  // Without options and the last word: "trace start ".
+  std::string line;  // The finished words without options, such as "trace start ".
   for (auto word = words.begin(); word + 1 != words.end(); ++word)
     if (!word->starts_with("-")) line += *word + " ";
 

@@ -1,4 +1,4 @@
-// completion: what a shell offers when Tab is pressed in a command line of tandemqctl. Pure.
+// Tab completion for the command line of tandemqctl. Pure.
 #pragma once
 
 #include <set>
@@ -7,8 +7,9 @@
 
 namespace tandemq {
 
-// `words` are those behind the name of the program. The last one is being typed, and may be empty.
-// An option that takes a value ends in '='.
+// Returns the candidates for the last of `words`, which is being typed and may be empty. `words`
+// follow the program's name. The shell filters the candidates by prefix. An option that takes a
+// value ends in '='.
 std::set<std::string> completions(const std::vector<std::string>& words);
 
 }  // namespace tandemq

@@ -48,7 +48,7 @@ int send_edits(const AdminClient& client, const Request& request,
 
 // ---------------------------------------------------------------- export and apply
 
-// Only values that differ from the default, as in any configuration file.
+// Returns the setting's lines for a configuration file, or nothing if it has its default value.
 std::string setting_lines(const std::string& key, const std::string& values) {
   if (values == default_of(*find_option(key))) return {};
   if (values.empty()) return key + " =\n";
@@ -58,8 +58,9 @@ std::string setting_lines(const std::string& key, const std::string& values) {
   return text;
 }
 
-// Returns a row for each file. The broker names the items, so only known names become files. A
-// secret file of an earlier export is always renewed, or `apply` would bring old users back.
+// Writes the items to `directory`, and returns a row for each file. The names come from the broker,
+// so only known names become files. A secret file of an earlier export is always rewritten, or
+// `apply` would bring old users back.
 Result<std::vector<Json>> write_items(const std::vector<Json>& items, const std::string& directory,
                                       bool with_secrets) {
   std::vector<Json> rows;
@@ -75,7 +76,7 @@ Result<std::vector<Json>> write_items(const std::vector<Json>& items, const std:
     } else if (kind == ItemKind::unknown) {
       rows.push_back({{"change", name + ": left out; this tandemqctl is older than the broker"}});
     } else if (!item.value("set", false)) {
-      std::filesystem::remove(path, error);  // Left by an earlier export.
+      std::filesystem::remove(path, error);  // An earlier export may have written it.
       if (error) return failure("'{}' cannot be deleted: {}", name, error.message());
     } else if (is_secret(name, content) && !with_secrets && !std::filesystem::exists(path, error)) {
       rows.push_back({{"change", name + ": left out; it needs --secrets"}});
@@ -138,7 +139,7 @@ Result<std::vector<ItemEdit>> read_directory(const std::string& directory) {
 
 // ---------------------------------------------------------------- tls set
 
-// Checks the key, the dates and the chain, as a listener would.
+// Reads both files, and checks the key, the dates and the chain as a listener would.
 Result<FileContents> read_certificate(const std::string& cert, const std::string& key) {
   FileContents files;
   for (const std::string& path : {cert, key}) {
@@ -236,7 +237,7 @@ int run_config_export(const AdminClient& client, const Request& request) {
   return print_rows(request, rows);
 }
 
-// At a terminal it shows the changes first, and asks.
+// At a terminal, shows the changes first and asks for confirmation.
 int run_config_rollback(const AdminClient& client, const Request& request) {
   Json arguments = request.arguments;
   if (::isatty(STDIN_FILENO) == 1 && !request.json && !arguments.value("dry_run", false)) {

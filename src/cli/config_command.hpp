@@ -1,5 +1,6 @@
-// config_command: `tandemqctl config export`, `apply`, `rollback` and `pull`, and `tls set`. They
-// read or write the operator's files, which the broker may be unable to reach. Called by main.
+// Runs `tandemqctl config export`, `apply`, `rollback` and `pull`, and `tls set`. These commands
+// read or write the operator's files, which the broker may be unable to reach. Used by the main
+// thread.
 #pragma once
 
 #include "cli/client.hpp"
@@ -11,17 +12,18 @@
 
 namespace tandemq {
 
-// Each returns the exit status.
+// Each function runs its command and returns the exit status.
 int run_config_export(const AdminClient& client, const Request& request);
 int run_config_apply(const AdminClient& client, const Request& request);
 int run_config_rollback(const AdminClient& client, const Request& request);
 int run_config_pull(const AdminClient& client, const Request& request);
 int run_tls_set(const AdminClient& client, const Request& request);
 
-// Reads a file that the operator has named. Root follows no link of another user.
+// Reads a file that the operator has named. As root, it fails if the path contains a symbolic link
+// of another user.
 Result<std::string> read_operator_file(const std::string& path);
 
-// For `doctor`: what the next reload or start of the running broker would apply, or refuse.
+// Adds a finding for each edited file that the running broker has not applied or cannot read.
 void add_unapplied_edits(const AdminClient& client, std::vector<Finding>& findings);
 
 }  // namespace tandemq

@@ -52,7 +52,7 @@ Result<void> ConfigFiles::make_directory_of(const std::string& path) {
   return sync_directory(directory.parent_path());
 }
 
-// A second link, so that the file is never missing.
+// Saves the old file as a hard link, so that `path` is never missing.
 Result<void> ConfigFiles::save_old_file(const std::string& path) {
   if (std::ranges::find(changes_, path, &Change::path) != changes_.end()) return {};
   std::error_code error;
@@ -88,11 +88,12 @@ Result<void> ConfigFiles::remove(const std::string& path) {
 }
 
 void ConfigFiles::undo() {
-  std::error_code ignored;  // Each is tried, whatever became of the others.
+  std::error_code ignored;  // One failure must not stop the other changes from being undone.
   for (; !changes_.empty(); changes_.pop_back()) {
     const Change& change = changes_.back();
     if (!change.saved_as.empty()) fs::rename(change.saved_as, change.path, ignored);
-    // A directory too, when it is empty. rename() leaves both names if they are the same file.
+    // This also removes a new, empty directory. rename() leaves both names if they are links to the
+    // same file.
     fs::remove(change.saved_as.empty() ? change.path : change.saved_as, ignored);
     static_cast<void>(sync_directory(parent_directory(change.path)));
   }

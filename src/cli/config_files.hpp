@@ -1,5 +1,5 @@
-// ConfigFiles: files of /etc/tandemq that are written together: all of them, or none is changed.
-// Called by main, its thread.
+// ConfigFiles changes several files in /etc/tandemq as one transaction: unless keep() is called,
+// all of them are restored. It lives on the stack of a command, in the main thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -14,30 +14,33 @@ struct ConfigFile {
   enum class Readers : std::uint8_t { broker, owner, all };
   std::string path;
   std::string content;
-  // Files of the broker belong to its user, the others to the user that writes them. Root
-  // trusts settings (*.conf), so these are never the broker's: its group may read them.
+  // The users who may read the file. A `broker` file belongs to the broker's user, and the others
+  // to the user who writes them. Root trusts *.conf files, so the broker never owns one, and reads
+  // it through its group.
   Readers readers = Readers::broker;
 };
 
 class ConfigFiles {
  public:
   ConfigFiles() = default;
-  ~ConfigFiles();  // Undoes what was put and not kept.
+  ~ConfigFiles();  // Calls undo().
   ConfigFiles(const ConfigFiles&) = delete;
   ConfigFiles& operator=(const ConfigFiles&) = delete;
 
-  // Each is on the disk when it returns. After an error, undo() or the destructor restores all.
+  // Writes and syncs the files, and creates a missing parent directory. After an error, undo() or
+  // the destructor restores the old files.
   Result<void> put(const std::vector<ConfigFile>& files);
+  // Deletes the file if it exists. undo() restores it.
   Result<void> remove(const std::string& path);
-  // Puts back what was there before.
+  // Reverts all changes since the last keep(), and ignores errors.
   void undo();
-  // Everything stays; what was there before is deleted.
+  // Makes the changes final, and deletes the saved copies of the old files.
   void keep();
 
  private:
   struct Change {
     std::string path;
-    std::string saved_as;  // The file that was there; empty: there was none.
+    std::string saved_as;  // The path of the saved old file; empty if there was none.
   };
   Result<void> make_directory_of(const std::string& path);
   Result<void> save_old_file(const std::string& path);

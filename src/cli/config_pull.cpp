@@ -28,15 +28,17 @@ namespace {
 constexpr int kPullRoundsMax = 10;  // The version may change while files are written.
 constexpr Milliseconds kLockTimeout = 30s;
 
-// Two pulls at a time could write an older version over a newer one.
-// Without the directory there is no socket either, and the command reports that.
+// Locks the socket's directory, because concurrent pulls could write an older version over a newer
+// one. Returns false on a timeout. If the directory is missing, so is the socket, and the command
+// reports that.
 bool lock_for_pull(const Descriptor& directory) {
   return !directory || poll_until(kLockTimeout, [&] {
     return ::flock(directory.number(), LOCK_EX | LOCK_NB) == 0;
   });
 }
 
-// After root's own symbolic links, such as /etc/tandemq/ssl -> /etc/ssl.
+// Returns whether the path is below /etc/tandemq once links are resolved, such as /etc/tandemq/ssl
+// -> /etc/ssl.
 bool is_below_etc(const std::string& path) {
   std::error_code error;
   const std::string etc = std::filesystem::canonical(parent_directory(kConfigFile), error);
@@ -61,7 +63,8 @@ Result<UnixUser> writer_of(const std::string& name, const std::string& path,
   return client.broker_user();
 }
 
-// Returns what became of the file, or nothing if it was left for the next round.
+// Writes the file and returns a description of the outcome, or an empty string if the file has
+// changed since the broker read it.
 Result<std::string> write_offered(const Json& row, const std::string& path, bool discard) {
   if (std::error_code error; std::filesystem::is_symlink(path, error))
     return std::string("outdated, and left alone because it is a symbolic link");
@@ -103,7 +106,7 @@ Result<PulledFiles> pull_files(const AdminClient& client, bool discard) {
       Descriptor::open(parent_directory(client.socket_path()), O_RDONLY | O_DIRECTORY);
   if (!lock_for_pull(lock)) return failure("Another 'tandemqctl config pull' is still running.");
   PulledFiles pulled;
-  std::set<std::string> tried;  // Path and version.
+  std::set<std::string> tried;  // Each entry is a path and a version.
   // The last round writes nothing: it lets the broker see the new files.
   for (int round = 0; round < kPullRoundsMax; ++round) {
     const bool discards = discard && round == 0;

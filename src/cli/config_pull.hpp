@@ -1,11 +1,11 @@
-// config_pull: writes the version in force over this node's outdated files. The broker never writes
-// to /etc, so tandemqctl does, usually as root.
+// Updates this node's outdated files to the current version of the shared configuration. The broker
+// never writes to /etc, so tandemqctl does, usually as root.
 //
-// The broker supplies path and content, and is not trusted with either. Root uses its own rights
-// only if /etc/tandemq/tandemq.conf names that path for that item, and the file is a password file,
-// an ACL file, or below /etc/tandemq. Other files are written as the broker's user; for the broker
-// of that configuration file, only those that it names. A symbolic link is never followed or
-// replaced. Called by main.
+// The broker supplies the path and the content, and is not trusted with either. Root uses its own
+// rights only if /etc/tandemq/tandemq.conf names that path for that item, and the file is a
+// password file, an ACL file, or below /etc/tandemq. Other files are written as the broker's user.
+// For the broker that tandemq.conf configures, only the files named there are written. A symbolic
+// link is never followed or replaced. Used by the main thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -18,19 +18,24 @@
 namespace tandemq {
 
 struct PulledFiles {
+  // A message for each file that was updated or skipped.
   std::vector<std::string> lines;
-  std::vector<std::string> errors;  // One for each file that could not be written.
+  std::vector<std::string> errors;  // A message for each file that could not be written.
 };
 
-// `discard`: edited files are replaced too. Content that no version has is saved as NAME.old.
+// Updates the outdated files. With `discard`, locally edited files are replaced too. Content that
+// is in no version is saved as NAME.old. Fails if the broker does not respond or another pull is
+// running.
 Result<PulledFiles> pull_files(const AdminClient& client, bool discard);
-// So that the files are current when a command ends. Writes failures to the standard error.
+// Updates the files after a command has changed the shared configuration. Writes failures to the
+// standard error.
 void pull_after_change(const AdminClient& client);
 
-// Reads a regular file without following a link in its last component. No value: it is missing.
+// Reads a regular file without following a link in its last component. Returns nullopt if the file
+// does not exist.
 Result<std::optional<std::string>> read_plain_file(const std::string& path);
-// Replaces a file that the broker reads, and keeps its owner and mode. A new file, or one that only
-// root may read, is given to the broker's user. `like`: the file whose owner and mode apply.
+// Replaces a file that the broker reads, with the owner and mode of the file `model`. If `model` is
+// missing or only root may read it, root gives the new file to the broker's user.
 Result<void> replace_broker_file(const std::string& path, const std::string& content,
                                  const std::string& model);
 

@@ -47,7 +47,7 @@ std::string socket_of(const Request& request) {
 int run_on_broker(const AdminClient& client, const Request& request, const Json& arguments) {
   const Command& command = *request.command;
   const bool live = command.response == Command::Response::live || arguments.value("follow", false);
-  // The columns of a table that soon ends are made to fit all its rows.
+  // `bridge test` ends soon, so its rows are buffered to align the columns.
   const bool row_by_row = live && command.name != "bridge test";
   Printer printer(command, request.json, row_by_row, stdout_screen());
   const auto done = client.run(command.name, arguments, live, [&](std::string_view line) {
@@ -59,7 +59,7 @@ int run_on_broker(const AdminClient& client, const Request& request, const Json&
   return done ? kExitOk : print_error(done.error());
 }
 
-// The short form also shows the problems.
+// Prints the summary with the open problems, unless --all or --json is given.
 int run_status(const AdminClient& client, const Request& request) {
   if (request.json || request.arguments.contains("all"))
     return run_on_broker(client, request, request.arguments);
@@ -222,7 +222,7 @@ int run_command(Request request) {
   request.now = wall_time();
   for (const CommandArgument& argument : request.command->arguments) {
     if (argument.name == "author") request.arguments.emplace("author", login_name());
-    // The broker has another working directory.
+    // Paths are made absolute, because the broker has a different working directory.
     const auto found = request.arguments.find(std::string(argument.name));
     if (argument.type == CommandArgument::Type::path && found != request.arguments.end())
       *found = std::filesystem::absolute(found->get<std::string>()).lexically_normal().string();

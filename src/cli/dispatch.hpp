@@ -1,5 +1,12 @@
-// Dispatches a command of tandemqctl. One table names the commands that need work on this side;
-// every other command is sent to the broker, and its response is printed.
+// src/cli is tandemqctl, the operator's tool. Most commands are only parsed, sent to the broker's
+// admin socket and printed, all driven by the command table in admin/commands. A command gets code
+// here only if it needs something that the sandboxed broker lacks: the operator's files, root's
+// rights, systemd, or a stopped broker. Because tandemqctl often runs as root, it does not trust
+// paths that the broker names. Decisions are kept in pure units (drill, restart, the plans in
+// setup/), so they are tested without a machine.
+//
+// This unit dispatches a parsed command: one table names the commands that have a handler here, and
+// every other command goes to the broker. Used by the main thread.
 #pragma once
 
 #include "cli/client.hpp"
@@ -12,7 +19,7 @@ namespace tandemq {
 // Runs a command in the main thread, and returns the exit status.
 using CliHandler = int (*)(const AdminClient& client, const Request& request);
 
-// Returns null if the command is only sent to the broker.
+// Returns the command's handler, or null if the command is only sent to the broker.
 CliHandler find_cli_handler(std::string_view command);
 // Runs the command of a parsed command line, and returns the exit status.
 int run_command(Request request);

@@ -15,18 +15,19 @@ namespace {
 
 constexpr std::string_view kPlain = "mqtt";
 
-// A listener on all addresses is reached at the one that only this machine has.
+// Returns the loopback address for a wildcard address, and otherwise `host`.
 std::string reachable(const std::string& host) {
   if (host == "0.0.0.0") return "127.0.0.1";
   return host == "::" ? "::1" : host;
 }
 
-// Only proxies can connect there, or only users with the right to the file.
+// Returns whether the listener accepts only proxies, or is a Unix socket.
 bool is_closed_here(const ListenerConfig& listener) {
   return !listener.proxies.empty() || !listener.unix_path.empty();
 }
 
-// Clients are on other machines; and of a listener in plain MQTT more can be learned.
+// Ranks a listener as a probe target. It prefers one that remote clients use, and then plain MQTT,
+// where a probe can wait for CONNACK.
 int rank(const ListenerConfig& listener) {
   if (is_closed_here(listener)) return -1;
   return (is_loopback(listener.host) ? 0 : 2) + (listener.scheme == kPlain ? 1 : 0);

@@ -1,6 +1,6 @@
-// drill: what a drill has seen of a switchover there and back, and what that says: whether one may
-// begin, how long clients were not served, whether all is as it was before, and what to do if it is
-// not. Pure; cli/drill_command looks and moves.
+// The logic of `tandemqctl drill`, which switches over to the standby and back: whether a drill may
+// start, how long clients were not served, and whether anything was lost. Pure; drill_command.cpp
+// talks to the broker.
 #pragma once
 
 #include "base/json.hpp"
@@ -16,7 +16,7 @@ namespace tandemq {
 
 struct Config;
 
-// What a node says of the pair at one moment.
+// The state of the pair at one moment, as this node reports it.
 struct DrillSnapshot {
   std::string node;
   std::string peer;
@@ -25,24 +25,25 @@ struct DrillSnapshot {
   std::uint64_t term = 0;
   std::uint64_t lsn = 0;
   std::uint64_t peer_lsn = 0;
-  std::uint64_t committed = 0;  // Of the one that leads, as far as this node knows.
+  std::uint64_t committed = 0;  // The primary's committed position, as far as this node knows.
   std::uint64_t persistent_sessions = 0;
-  // Of `verify`; empty: it was not asked for.
+  // The digests from `verify`; empty if it was not run.
   std::string digest;
   std::string peer_digest;
 };
 DrillSnapshot drill_snapshot_of(const Json& status);
 
-// One move of the leadership.
+// The measurements of one switchover.
 struct DrillSwitchover {
   std::string to;
   std::uint64_t term = 0;
   std::uint64_t lsn = 0;  // The first record of the new term.
   Milliseconds took{};
-  std::optional<Milliseconds> gap;  // None: no client was served any more.
+  // The longest time without service; nullopt if service did not resume.
+  std::optional<Milliseconds> gap;
   std::uint64_t probes = 0;
-  std::uint64_t responses = 0;  // Of them.
-  Milliseconds sync_time{};     // Until the pair was in sync again.
+  std::uint64_t responses = 0;  // The number of probes that got a response.
+  Milliseconds sync_time{};     // The time until the pair was in sync again.
 };
 
 struct Drill {
@@ -51,40 +52,41 @@ struct Drill {
   DrillSnapshot between;
   DrillSwitchover switchback;
   DrillSnapshot after;
-  std::uint64_t truncated_records = 0;  // Records that this node has cut off its log meanwhile.
+  std::uint64_t truncated_records = 0;  // The records cut off this node's log during the drill.
 };
 
-// Why no drill begins, with what this status says.
+// Fails, with the reason, unless `status` is that of a primary whose standby can take over.
 Result<void> check_drill_possible(const Json& status);
 
-// The longest time without an answer, between the two. `response_times` in any order.
+// Returns the longest interval between `begin` and `end` without a response. `response_times` may
+// be in any order.
 Milliseconds longest_gap(std::vector<Milliseconds> response_times, Milliseconds begin,
                          Milliseconds end);
 
-// Acknowledged records that the new primary did not have.
+// Returns the number of committed records that the new primary lacked.
 std::uint64_t lost_records(const DrillSnapshot& before, const DrillSwitchover& move);
 
 struct DrillVerdict {
   std::uint64_t rpo_records = 0;
-  std::optional<Milliseconds> rto;    // The longer one of the two gaps.
-  std::vector<std::string> problems;  // Sentences; none: all is as it was before.
+  std::optional<Milliseconds> rto;    // The longer of the two gaps; nullopt if either is unknown.
+  std::vector<std::string> problems;  // A message for each problem; empty if the drill passed.
 };
 DrillVerdict evaluate_drill(const Drill& drill);
 
-// Which node leads now, and what to do, after a drill that failed. Without a status the node does
-// not answer.
+// Returns a message that says which node is the primary after a failed drill, and what to do.
+// `began_as` is the former primary. `status` is nullopt if this node does not respond.
 std::string drill_failure_advice(const std::string& began_as, const std::optional<Json>& status);
 
 struct DrillTarget {
   std::string host;
   std::uint16_t port = 0;
-  bool speaks_mqtt = true;  // False: TLS or so; that it accepts has to do.
+  bool speaks_mqtt = true;  // False for TLS or WebSocket, where the probe only connects.
 };
-// Where clients connect: `named` (HOST:PORT, separated by commas), else the virtual address, else
-// the listener of this node and that of its peer, which is taken to have the same port.
+// Returns the addresses to probe: `named` (HOST:PORT, separated by commas), or else the virtual IP,
+// or else this node's listener and the same port on the peer. Fails if no listener can be probed.
 Result<std::vector<DrillTarget>> drill_targets(const Config& config, const std::string& named);
 
-// {step, what, value}
+// Each function returns rows of the drill's report, with the keys step, item and value.
 Json drill_row(const char* step, std::string item, Json value);
 std::vector<Json> rows_of(const char* step, const DrillSnapshot& snapshot);
 std::vector<Json> rows_of(const char* step, const DrillSnapshot& before,

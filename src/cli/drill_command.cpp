@@ -1,5 +1,5 @@
-// Rehearses a failover on a pair that works: the leadership moves to the standby and back, while a
-// Prober asks like a client. What it sees is judged by cli/drill.
+// Runs `tandemqctl drill`, which rehearses a failover on a healthy pair: it switches over to the
+// standby and back while a Prober connects like a client. cli/drill evaluates the measurements.
 #include "admin/commands/table.hpp"
 #include "base/text.hpp"
 #include "cli/drill.hpp"
@@ -24,8 +24,9 @@ namespace {
 using Steady = std::chrono::steady_clock;
 
 constexpr Milliseconds kResponsePollInterval = 5ms;
-constexpr Milliseconds kServedTimeout = 10s;  // Of clients after a move; before one, a fifth.
-constexpr Milliseconds kSettleTime = 1s;      // What is served for a moment only is not served.
+// The wait for service after a switchover. Before one, the wait is a fifth of this.
+constexpr Milliseconds kServedTimeout = 10s;
+constexpr Milliseconds kSettleTime = 1s;  // The minimum time for probing after a switchover.
 constexpr Milliseconds kDrillResponseTimeout = 30s;
 constexpr const char* kDefaultDrillTimeout = "5m";
 
@@ -61,10 +62,10 @@ class DrillRun {
   Drill drill_;
   std::uint64_t diverged_before_ = 0;
   std::optional<Prober> prober_;
-  // Of the move that is under way.
+  // The state of the current switchover.
   Steady::time_point began_;
   std::uint64_t probes_before_ = 0;
-  std::vector<Milliseconds> response_times_;  // Since it began.
+  std::vector<Milliseconds> response_times_;  // The times of the responses, counted from began_.
 };
 
 void progress(const std::string& text) {
@@ -90,7 +91,7 @@ int DrillRun::run() {
   return verdict.problems.empty() ? kExitOk : kExitFailure;
 }
 
-// Everything that can speak against it, before anything moves.
+// Runs all checks before the first switchover.
 Result<void> DrillRun::prepare() {
   const auto status = client_.ask("status");
   if (!status) return failure(status.error().text);
@@ -146,7 +147,8 @@ Result<void> DrillRun::switch_over_and_back() {
   return {};
 }
 
-// Asked of this node, whether it leads or not; it comes back when the pair is as wanted.
+// Requests a switchover from this node, in either role. Returns a snapshot once the pair is in the
+// wanted state.
 Result<DrillSnapshot> DrillRun::move(const WantedState& wanted, DrillSwitchover& made) {
   if (const auto begun = begin_probing(); !begun) return tl::unexpected(begun.error());
   response_times_.clear();
@@ -201,7 +203,7 @@ std::optional<DrillSnapshot> DrillRun::observe(const WantedState& wanted,
   return drill_snapshot_of(*status);
 }
 
-// Whether a client is served.
+// Starts a new prober, and returns whether a probe got a response.
 Result<bool> DrillRun::begin_probing() {
   prober_.emplace();
   if (auto started = prober_->start(targets_); !started) return tl::unexpected(started.error());
@@ -215,7 +217,7 @@ Result<bool> DrillRun::begin_probing() {
   return last_sent >= begin;
 }
 
-// Returns when the last one of those that were answered was asked.
+// Records the new responses, and returns the time at which the latest of their probes was sent.
 Steady::time_point DrillRun::collect_responses(Steady::time_point from) {
   Steady::time_point last{};
   for (const Prober::Response& response : prober_->take_responses()) {
@@ -226,7 +228,8 @@ Steady::time_point DrillRun::collect_responses(Steady::time_point from) {
   return last;
 }
 
-// A standby that has just been admitted may be asked for something else still.
+// Stores the digests of both nodes. It retries, because a standby that has just rejoined may still
+// be busy with another request.
 Result<void> DrillRun::compare(DrillSnapshot& snapshot) {
   const Steady::time_point deadline = Steady::now() + timeout_;
   const auto verified = poll_until(timeout_, [&] { return client_until(deadline).ask("verify"); });

@@ -28,7 +28,7 @@ int help(const Request& request) {
   return kExitOk;
 }
 
-// For the completion scripts of shells, which give the words of the line after --.
+// Prints the candidates for a shell's completion script, which passes the typed words after "--".
 int complete(const std::vector<std::string>& words) {
   for (const std::string& word : completions({words.begin() + 2, words.end()}))
     print_text(word + "\n");

@@ -1,5 +1,5 @@
-// manual: the texts that are made from the command table: --help, and docs/man/tandemqctl.1, which
-// a test compares with man_page(). Pure.
+// Generates --help and docs/man/tandemqctl.1 from the command table. A test compares that file with
+// man_page(). Pure.
 #pragma once
 
 #include <string>
@@ -11,6 +11,7 @@ namespace tandemq {
 // of one screen if `topic` is empty. Returns an empty string for an unknown topic.
 std::string help_text(std::string_view topic);
 
-std::string man_page();  // roff, section 1.
+// Returns the manual page in roff format.
+std::string man_page();
 
 }  // namespace tandemq

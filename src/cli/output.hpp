@@ -1,5 +1,5 @@
 // The output and the exit status of tandemqctl. Messages may quote files, clients and other nodes,
-// so their control characters are escaped.
+// so their control characters are escaped. Used by the main thread.
 #pragma once
 
 #include "base/json.hpp"

@@ -1,6 +1,6 @@
-// 'tandemqctl passwd set|generate|delete|list', which edit a password file. The file changes whole
-// or not at all. Unless --password-file names one, it is the file in force, and the broker and the
-// other node of a pair get the change.
+// Runs `tandemqctl passwd set`, `generate`, `delete` and `list`. The password file is replaced
+// atomically. Unless --password-file names another file, the commands edit the one in use, and the
+// change reaches the broker and the other node of a pair.
 #include "access/lines.hpp"
 #include "access/password_edit.hpp"
 #include "access/password_file.hpp"
@@ -32,10 +32,10 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kNewSaltSize = 16;
-constexpr std::size_t kGeneratedBytes = 16;  // Of a password, which has them as hex digits.
-constexpr std::uint32_t kNewScramIterations = 15'000;  // RFC 7677 wants 4,096 at least.
+constexpr std::size_t kGeneratedBytes = 16;            // The random bytes in a generated password.
+constexpr std::uint32_t kNewScramIterations = 15'000;  // RFC 7677 asks for at least 4,096.
 
-// The terminal shows nothing of what is typed meanwhile.
+// Turns off the terminal's echo until the end of the scope.
 class EchoOff {
  public:
   EchoOff() {
@@ -77,7 +77,7 @@ Result<std::string> read_password() {
   return password;
 }
 
-// A file that is not there is an empty one if one may be made.
+// Returns the file's content. With `may_be_missing`, a missing file counts as empty.
 Result<std::string> read_password_file(const std::string& path, bool may_be_missing) {
   if (std::error_code error; std::filesystem::is_symlink(path, error))
     return failure("'{}' is a symbolic link. Name its target with --password-file.", path);
@@ -96,7 +96,7 @@ Result<std::string> secret_bytes(std::size_t count) {
 
 struct GeneratedUsers {
   UserLines lines;
-  std::vector<Json> rows;  // With the passwords.
+  std::vector<Json> rows;  // The rows to print, which contain the passwords.
 };
 
 Result<GeneratedUsers> generate_users(const Request& request) {
@@ -120,10 +120,10 @@ Result<GeneratedUsers> generate_users(const Request& request) {
   return generated;
 }
 
-// What a command does to a password file.
+// The change to one user of a password file.
 struct UserChange {
   std::string user;
-  std::string kind;  // Of the hash. This and `line` are empty if the user is deleted.
+  std::string kind;  // The kind of hash. This and `line` are empty if the user is deleted.
   std::string line;
 
   [[nodiscard]] Json row(const std::string& done) const {
@@ -182,7 +182,8 @@ Result<std::vector<Json>> rows_of(const Request& request, const std::string& pat
 struct EditedFile {
   std::string path;
   UnixUser editor;
-  std::string item{};  // Its name in the log of a running broker. Empty: the file itself is edited.
+  // The file's name in the shared configuration; empty if the file is edited directly.
+  std::string item{};
 };
 
 // Returns the file of the running broker, otherwise that of the configuration. Root edits it with
@@ -217,7 +218,8 @@ Result<EditedFile> file_in_force(const AdminClient& client) {
       join(files));
 }
 
-// For a file that is not in the log. Returns where the change is in force, as a sentence.
+// Makes the broker reload a file that is not shared. Returns a message that says where the change
+// applies.
 Result<std::string> reload_broker(const AdminClient& client) {
   const auto reloaded = client.ask_rows("config reload");
   if (reloaded) return std::string("In force on this node.");
@@ -235,7 +237,7 @@ Result<Json> ask_password_item(const AdminClient& client, const std::string& ite
   return rows->front();
 }
 
-// All users are added in one version, which is refused if another one has been committed meanwhile.
+// Adds all users in one version. Fails if another version has been committed meanwhile.
 Result<std::vector<Json>> generate_in_item(const AdminClient& client, const Request& request,
                                            const std::string& item, const std::string& author) {
   auto users = generate_users(request);

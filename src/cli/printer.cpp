@@ -10,7 +10,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kRowBatchSize = 1'000;  // Rows whose columns are made to fit together.
+constexpr std::size_t kRowBatchSize = 1'000;  // The number of rows that are aligned together.
 
 }  // namespace
 
@@ -31,7 +31,7 @@ std::string Printer::add_line(std::string_view line, Instant now) {
                        count);
   }
   if (value->contains("note")) {
-    // An answer of sentences alone has no titles.
+    // A response that has only notes gets no headings.
     const bool is_first = notes_++ == 0 && (printed_ || !rows_.empty());
     const std::string rows = is_first ? flush(now) + "\n" : std::string();
     printed_ = true;
@@ -45,7 +45,7 @@ std::string Printer::add_line(std::string_view line, Instant now) {
   return live_ || rows_.size() == kRowBatchSize ? heading + flush(now) : std::string();
 }
 
-// Each measurement is a table of its own, below its time.
+// Starts a new table for each sample of `clients top`, and returns the line with its time.
 std::string Printer::begin_sample(const Json& row) {
   const std::int64_t at_ms = row.value("at", std::int64_t{0});
   if (std::exchange(sample_ms_, at_ms) == at_ms) return {};

@@ -1,6 +1,6 @@
-// Printer: the lines of an answer, as what tandemqctl prints: JSON as it came, or for a person a
-// record, or a table. Rows of a list are gathered so that their columns fit; live ones are not.
-// Owned by main. Touches no file: the text comes back.
+// Printer formats the lines of a response for output: as JSON, or as a record or a table for
+// people. It buffers the rows of a list to align their columns, but not those of a live stream. It
+// returns the text and writes nothing itself. A command owns it, in the main thread.
 #pragma once
 
 #include "admin/commands/command.hpp"
@@ -24,11 +24,13 @@ class Printer {
         screen_(screen),
         table_(command.columns, screen) {}
 
+  // Adds one JSON line, and returns the text that can be printed now, which may be empty.
   std::string add_line(std::string_view line, Instant now);
-  // Behind the last line. A list that came whole has its titles even if it has no rows.
+  // Returns the remaining text after the last line. A `complete` list gets its headings even if it
+  // has no rows.
   std::string finish(bool complete, Instant now);
 
-  // What an answer that began well said at its end; empty if nothing went wrong.
+  // Returns the error that ended the response, or an empty string.
   [[nodiscard]] const std::string& error() const { return error_; }
 
  private:
@@ -42,7 +44,7 @@ class Printer {
   RowTable table_;
   std::vector<Json> rows_;
   bool printed_ = false;
-  std::size_t notes_ = 0;       // They come behind the rows.
+  std::size_t notes_ = 0;       // The number of notes so far. Notes follow the rows.
   std::int64_t sample_ms_ = 0;  // The time of the last row of `clients top`.
   std::string error_;
 };

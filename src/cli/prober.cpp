@@ -22,7 +22,7 @@ constexpr std::uint32_t kConnackSize = 4;  // In MQTT 3.1.1.
 
 }  // namespace
 
-// The handler of its deadline keeps a probe alive.
+// One connection attempt. The handler of its timer keeps it alive.
 struct Prober::Probe : std::enable_shared_from_this<Prober::Probe> {
   explicit Probe(Prober& owner)
       : prober(owner),

@@ -1,8 +1,8 @@
-// Prober: connects to addresses again and again, as a client does: every 10 ms a connection to
-// each, on which a plain listener has to answer CONNECT with CONNACK, and another one has to
-// accept. What has no answer within a second has none. A refusal is an answer, but for "server
-// unavailable".
-// Owned by main, whose thread calls it; it works in a thread of its own.
+// Prober measures when clients are served during a drill. Every 10 ms it opens a connection to each
+// target. A plain MQTT listener must respond to CONNECT with CONNACK within a second, and any other
+// listener must accept the connection. A refusal counts as a response, except for "server
+// unavailable". The drill owns it and calls it from the main thread; the probes run in the Prober's
+// own thread.
 #pragma once
 
 #include "base/mailbox.hpp"
@@ -29,10 +29,11 @@ class Prober {
 
   ~Prober() { worker_.stop(); }
 
-  // Once. The error says which name has no address.
+  // Resolves the targets and starts probing. Call it once. Fails if a host name does not resolve.
   Result<void> start(const std::vector<DrillTarget>& targets);
-  // The answers since the last call.
+  // Returns the responses that have arrived since the last call.
   [[nodiscard]] std::vector<Response> take_responses();
+  // Returns the number of probes sent since start().
   [[nodiscard]] std::uint64_t probe_count() const { return probe_count_.load(); }
 
  private:

@@ -1,5 +1,5 @@
-// restart: what `tandemqctl restart` does next, and whether the node is back, from what the node
-// says of itself. Pure; restart_command does it.
+// Decides from a node's status what `tandemqctl restart` does next, and whether the restart is
+// complete. Pure; restart_command executes the steps.
 #pragma once
 
 #include "base/json.hpp"
@@ -10,27 +10,27 @@
 namespace tandemq {
 
 enum class RestartStep : std::uint8_t {
-  restart,     // Clients of this node notice nothing, or it is alone.
-  switchover,  // The other node is in sync and leads first.
-  wait,        // This node leads, and the other one is on its way.
-  blocked,     // This node leads, and the other one is away or blocked.
+  restart,     // The node is a standby, or has no peer.
+  switchover,  // The standby must take over first.
+  wait,        // The standby is connected, but cannot take over yet.
+  blocked,     // The standby is disconnected or blocked.
 };
 
 RestartStep restart_step(const Json& status);
-// Returns the error for the operator when `wait` or `keep` has lasted too long.
+// Returns the error message for a `wait` or `blocked` step that has timed out.
 std::string restart_refusal(const Json& status);
 
-// After the restart: what is still missing.
+// The reason why a restart is not complete yet.
 enum class RestartProblem : std::uint8_t {
   none,
   no_response,
-  peer_disconnected,  // It is not connected.
+  peer_disconnected,
   not_in_sync,
 };
 
-// `status`: null if the node does not answer.
+// Returns the problem that remains after a restart. `status` is null if the node does not respond.
 RestartProblem restart_problem(const Json* status);
-// For the operator, with what to do; not of `nothing`.
+// Returns the error message with advice, or an empty string for `none`.
 std::string restart_problem_text(RestartProblem problem);
 
 }  // namespace tandemq

@@ -25,7 +25,6 @@ class RestartRun {
   RestartRun(const AdminClient& client, Milliseconds timeout, const BeforeRestart& before)
       : client_(client), timeout_(timeout), before_(before) {}
 
-  // What was done. The error: the node was not restarted, or is not back as it should be.
   Result<std::string> run() {
     while (true) {
       const auto status = await_status(client_, before_ ? timeout_ - waited() : 0ms);
@@ -54,8 +53,8 @@ class RestartRun {
 
   [[nodiscard]] Milliseconds away_timeout() const { return std::min(kAwayTimeout, timeout_); }
 
-  // Each attempt makes clients wait, so there are few. A standby that has just started may decline
-  // the first ones.
+  // Attempts a switchover if one is due. Each attempt pauses clients, so their number is limited. A
+  // standby that has just started may decline the first few.
   Result<void> switch_over() {
     if (waited() < next_attempt_ && waited() < timeout_) return {};
     if (switchovers_ == kSwitchoversMax)
@@ -73,7 +72,8 @@ class RestartRun {
     return {};
   }
 
-  // One that does not answer may have no admin.socket, so its answer is not waited for.
+  // Restarts a broker that does not respond. It may have no admin.socket, so there is no wait
+  // afterwards.
   static Result<std::string> restart_unresponsive() {
     if (!systemctl({"is-active", "--quiet", kBrokerUnit}))
       return failure(

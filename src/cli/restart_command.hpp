@@ -1,4 +1,5 @@
-// restart_command: runs `tandemqctl restart`. Called by main, its thread, which waits.
+// Runs `tandemqctl restart`, which restarts the broker without an outage by switching over first.
+// The functions block the main thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -11,14 +12,16 @@
 
 namespace tandemq {
 
-// Runs when this node no longer leads, just before its restart. An error prevents the restart.
+// Runs just before the restart, after any switchover. An error prevents the restart.
 using BeforeRestart = std::function<Result<void>()>;
-// Returns what was done. `before` may be null.
+// Restarts the broker, and returns a description of what was done. `before` may be null. Fails if
+// the node was not restarted, or the pair is not in sync again in time.
 Result<std::string> restart_node(const AdminClient& client, Milliseconds timeout,
                                  const BeforeRestart& before);
-// Waits for the broker's `status`: a node that changes its role does not answer for a moment.
+// Returns the broker's `status`. It retries until `timeout`, because a node does not respond while
+// it changes its role.
 Result<Json> await_status(const AdminClient& client, Milliseconds timeout);
-// After a start: waits until the nodes are in sync. The error names what is missing.
+// Waits until the broker responds and, in a pair, is in sync. The error names what is missing.
 Result<void> await_pair(const AdminClient& client, Milliseconds timeout);
 
 int run_restart(const AdminClient& client, const Request& request);

@@ -1,4 +1,4 @@
-// The commands whose exit status is the answer: wait, health, verify, fence.
+// The commands that report their result in the exit status: wait, health, verify and fence.
 #include "cli/handlers.hpp"
 #include "cli/output.hpp"
 #include "cli/wanted_state.hpp"
@@ -14,10 +14,10 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr Milliseconds kFenceTimeout = 40s;  // The command has 30 s.
-constexpr Milliseconds kHealthTimeout = 3s;  // A broker that is busy answers within 1 s.
+constexpr Milliseconds kFenceTimeout = 40s;  // The fence command may take 30 s.
+constexpr Milliseconds kHealthTimeout = 3s;  // Even a busy broker responds within 1 s.
 
-// The last answer, shown after a timeout.
+// Describes the last status, for the message after a timeout.
 std::string describe_status(const Result<Json>& status) {
   if (!status) return status.error().text;
   const Json state = state_of(*status);

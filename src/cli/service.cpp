@@ -14,13 +14,13 @@ namespace tandemq {
 
 namespace {
 
-// The error is a clause that goes on after the command.
+// Runs a program and waits for it. The error text is meant to follow the command's name.
 Result<void> run_program(std::vector<std::string> words) {
   std::vector<char*> arguments;
   for (std::string& word : words) arguments.push_back(word.data());
   arguments.push_back(nullptr);
-  // Ctrl-C is for us: a service is not left half restarted. Without our terminal, a program
-  // that runs as the broker's user cannot type commands into root's shell.
+  // The child gets its own session. So Ctrl-C cannot leave a service half restarted, and a program
+  // that runs as the broker's user cannot type commands into root's terminal.
   posix_spawnattr_t attributes{};
   ::posix_spawnattr_init(&attributes);
   ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);

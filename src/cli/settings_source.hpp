@@ -1,5 +1,5 @@
-// settings_source: the settings of the node that a command is about: those in force in the broker
-// that answers, or those of a configuration file. Called by main, its thread, which waits.
+// Gets the settings of this node, either from the running broker or from a configuration file. The
+// functions block the main thread.
 #pragma once
 
 #include "cli/client.hpp"
@@ -12,9 +12,11 @@ namespace tandemq {
 
 inline constexpr const char* kConfigFile = "/etc/tandemq/tandemq.conf";
 
-// The settings as the broker has them; of those that may stand there several times only listener.
+// Returns the settings that the running broker uses. Keys that this tandemqctl does not know are
+// skipped.
 Result<LoadedConfig> ask_settings(const AdminClient& client);
-// With all that is wrong with the file, and with the files that it names.
+// Loads a configuration file and checks the files that it names. The findings list all problems.
+// node.id defaults to the host's name.
 LoadedConfig read_settings(const std::string& path);
 // Returns the settings, or fails with all findings if one of them is an error.
 Result<Config> valid_config(LoadedConfig loaded);

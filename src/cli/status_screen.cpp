@@ -30,7 +30,7 @@ void add(std::string& list, const std::string& text) {
   if (!text.empty()) append_item(list, text);
 }
 
-// "3 subscriptions"; nothing for none.
+// Appends an item such as "3 subscriptions", unless the count is zero.
 void add_count(std::string& list, std::uint64_t count, std::string_view one,
                std::string_view many) {
   if (count > 0) add(list, fmt::format("{} {}", format_count(count), count == 1 ? one : many));
@@ -82,7 +82,7 @@ std::string peer_of(const Json& status) {
   return text + (status["peer"].value("in_sync", false) ? ", in sync" : ", not in sync yet");
 }
 
-// "2026-12-03 04:12:07Z, clients had no broker for 0.18 s"
+// Returns, for example, "2026-12-03 04:12:07Z, clients had no broker for 0.18 s".
 std::string takeover_of(const Json& status) {
   const Json::json_pointer takeover("/failover/last_takeover");
   if (!status.contains(takeover)) return {};
@@ -94,7 +94,7 @@ std::string takeover_of(const Json& status) {
                                     : format_duration(unserved));
 }
 
-// "b takes over if this node fails. If b fails, this node goes on alone: ..."
+// Returns, for example, "b takes over if this node fails. If b fails, this node goes on alone".
 std::string failover_text(const Json& status) {
   const std::string forecast = text_at(status, "/failover/if_peer_dies");
   if (!status.contains("peer") || forecast.empty()) return forecast;
@@ -116,7 +116,7 @@ std::string failover_text(const Json& status) {
                      ready && !status.contains("vip") ? kNoVip : "", then);
 }
 
-// "far, 12 records (0.3 s) behind"
+// Returns, for example, "far, 12 records (3 s) behind".
 std::string followers_of(const Json& status) {
   std::string text;
   for (const Json& one : status.value("followers", Json::array())) {
@@ -131,19 +131,19 @@ std::string followers_of(const Json& status) {
   return text;
 }
 
-// A follower at another site that leads now.
+// Returns whether this node is a follower that has been promoted.
 bool was_promoted(const Json& status) {
   return status.contains("other_site") && !status["other_site"].value("followed", false);
 }
 
-// What is wrong with the node itself; the rows of `problems` tell the rest.
+// Returns the problems of the node itself. The rows of `problems` cover the rest.
 std::string node_problems_of(const Json& status) {
   std::string text;
   const std::string verdict = text_at(status, "/failover/verdict/state");
   if (status.contains(Json::json_pointer("/other_site/other_primary"))) {
     add(text, "the other site leads, too");
   } else if (was_promoted(status)) {
-    // The site that it has followed is gone.
+    // The site that it used to follow is expected to be unreachable.
   } else if (status.contains("peer") && !status["peer"].value("connected", false)) {
     add(text, "the other node is not connected");
   } else if (verdict == "behind" || verdict == "blocked") {

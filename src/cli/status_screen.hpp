@@ -1,5 +1,5 @@
-// status_screen: `tandemqctl status` for a person: role, health and the other node first, then the
-// problems, on a screen of 80 x 24. What is zero is left out; --all shows everything. Pure.
+// Formats `tandemqctl status` for a screen of 80 x 24: the role, the health and the other node
+// first, then the problems. Counts of zero are omitted; --all shows everything. Pure.
 #pragma once
 
 #include "base/json.hpp"
@@ -10,7 +10,8 @@
 
 namespace tandemq {
 
-// `status` is the answer of the command, `problems` are the rows of `problems`, the worst first.
+// Returns the text of the screen. `status` is the response of `status`, and `problems` are the rows
+// of `problems`, worst first.
 std::string status_screen(const Json& status, const std::vector<Json>& problems,
                           const Screen& screen);
 

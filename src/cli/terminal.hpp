@@ -1,4 +1,4 @@
-// The terminal that the standard output goes to, and the person who uses it.
+// Describes the terminal of the standard output, and its user. Used by the main thread.
 #pragma once
 
 #include "base/wrap.hpp"
@@ -7,7 +7,8 @@
 
 namespace tandemq {
 
-// Returns the width and the colours; none for a file or a pipe. Honours NO_COLOR and TERM=dumb.
+// Returns the terminal's width and whether it shows colours. A file or a pipe has width 0 and no
+// colours. Honours NO_COLOR and TERM=dumb.
 Screen stdout_screen();
 // Returns the name of the user, or under sudo that of the user who ran sudo.
 std::string login_name();

@@ -15,7 +15,7 @@ struct Unit {
 constexpr Unit kUnits[] = {{"ms", 1ms}, {"s", 1s}, {"m", 1min}, {"h", 1h}, {"", 1s}};
 constexpr Milliseconds kDurationMax = 24h;
 
-// A node without a peer has no failover: it is alone.
+// Returns failover.role, or "solo" for a node without a peer.
 std::string failover_of(const Json& status) {
   return part_of(status, "failover").value("role", std::string("solo"));
 }

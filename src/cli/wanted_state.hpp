@@ -1,4 +1,4 @@
-// WantedState: what `tandemqctl wait` waits for, and whether a status says that it has come. Pure.
+// WantedState is the state that `tandemqctl wait` waits for. Pure.
 #pragma once
 
 #include "base/json.hpp"
@@ -11,17 +11,18 @@
 namespace tandemq {
 
 struct WantedState {
-  std::string role;  // As status has it, or its failover; empty: any.
+  std::string role;  // A value of `role` or `failover.role` in the status; empty for any.
   bool in_sync = false;
 };
 
+// Returns whether `status` shows the wanted state.
 bool meets(const Json& status, const WantedState& wanted);
-// "primary in sync"
+// Returns a description such as "primary in sync".
 std::string name_of(const WantedState& wanted);
-// What `wait` answers with: what the status says of it.
+// Returns the record that `wait` prints: node, role, failover and in_sync.
 Json state_of(const Json& status);
 
-// "500ms", "30s", "5m"; a bare number is in seconds. At most a day.
+// Parses "500ms", "30s", "5m", "2h" or a number of seconds. Fails for more than a day.
 Result<Milliseconds> parse_duration(std::string_view text);
 
 }  // namespace tandemq

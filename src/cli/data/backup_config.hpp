@@ -1,5 +1,5 @@
-// backup_config: /etc/tandemq as a part of a backup: reads the directory, compares it, and replaces
-// it as a whole. Called by main, its thread.
+// Handles /etc/tandemq as a part of a backup: reads the directory, compares it, and replaces it as
+// a whole. Used by the main thread.
 #pragma once
 
 #include "base/result.hpp"

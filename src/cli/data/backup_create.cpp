@@ -109,7 +109,7 @@ Result<void> add_config(BackupWriter& writer) {
   return {};
 }
 
-// Reads from the disk or the file server, not from the page cache.
+// Verifies the backup, reading from the disk or the file server instead of the page cache.
 Result<Json> read_back(std::FILE* file, const std::string& path) {
   const off_t bytes = ::ftello(file);
   ::posix_fadvise(::fileno(file), 0, 0, POSIX_FADV_DONTNEED);

@@ -88,7 +88,7 @@ Result<RestoreRequest> restore_order_of(const Json& arguments, const OpenedBacku
   return order;
 }
 
-// Returns whether the broker is alone, without a session or a retained message.
+// Returns whether the broker has no peer, no session and no retained message.
 bool is_unused_broker(const Json& status) {
   return text_of(status, "role") == "primary" && part_of(status, "peer").empty() &&
          status.value("sessions", 1) == 0 && part_of(status, "retained").value("count", 1) == 0;
@@ -220,7 +220,8 @@ class MachineRestore {
     return restore_backup(order_, progress_);
   }
 
-  // Returns the end of the error message.
+  // Puts back the old configuration, restarts the broker if it was running, and returns the end of
+  // the error message.
   [[nodiscard]] std::string undo(const Error& error, bool was_running) const {
     Result<void> done =
         old_config_.empty() ? Result<void>() : restore_config_directory(old_config_);
@@ -256,7 +257,7 @@ class MachineRestore {
   UnixUser broker_;
   SavedFiles saved_;
   bool keeps_old_ = false;  // The replaced configuration has content that the backup lacks.
-  std::string old_config_;  // Its directory after the exchange.
+  std::string old_config_;  // The directory that holds the old configuration after the exchange.
   Config config_;           // The settings with which the broker will start.
 };
 

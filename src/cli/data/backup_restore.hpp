@@ -1,6 +1,6 @@
-// backup_restore: `backup restore`. With --data-dir it restores only the store. Without, it
-// restores this machine: it stops the broker, replaces configuration and store, and starts the
-// services. Called by main, its thread, which waits.
+// Runs `backup restore`. With --data-dir it restores only the store. Otherwise it restores this
+// machine: it stops the broker, replaces the configuration and the store, and starts the services.
+// It blocks the main thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -9,7 +9,8 @@
 
 namespace tandemq {
 
-// Returns the record of the command. If the store cannot be restored, the machine stays as it was.
+// Restores the backup, and returns the record to print. If the store cannot be restored, the
+// machine's configuration is put back.
 Result<Json> restore_from_backup(const AdminClient& client, const Json& arguments, Instant now,
                                  const OnProgress& progress);
 

@@ -1,4 +1,4 @@
-// backup_retention: the names of scheduled backups, and which of them are deleted. Pure.
+// Names scheduled backups, and decides which of them have expired. Pure.
 #pragma once
 
 #include "base/result.hpp"

@@ -82,7 +82,8 @@ Result<void> set_schedule(const Json& arguments, const std::string& data_dir, In
   return failure("The schedule is set, but the first backup has failed: " + done.error().text);
 }
 
-// The data of a standby that is not in sync may be old or empty, and must displace no good backup.
+// Fails on a standby that is not in sync. Its data may be old or empty, and must not displace a
+// good backup.
 Result<void> check_current(const AdminClient& client) {
   const auto status = client.ask("status");
   if (!status) return failure(status.error().text);

@@ -1,6 +1,6 @@
-// ImportSender: gathers lines into pages, sends them to a broker, and adds up what it answers. The
-// next page goes when the broker has committed the one before.
-// Owned by its caller; its thread, which waits.
+// ImportSender groups the lines of an import into pages, sends them to a broker, and sums the
+// counts in the responses. It sends a page only after the broker has committed the previous one. A
+// command owns it, and it blocks the main thread.
 #pragma once
 
 #include "base/json.hpp"
@@ -17,19 +17,22 @@ namespace tandemq {
 
 class ImportSender {
  public:
-  // Whatever answers "import lines" with these arguments.
+  // Executes "import lines" with these arguments, and returns the response.
   using Send = std::function<Result<Json>(const Json& arguments)>;
+  // Receives the number of each line that the broker refuses, and the reason.
   using OnRefused = std::function<void(std::uint64_t line, const std::string& reason)>;
 
   ImportSender(Send send, ExistingSession on_conflict, OnRefused refused)
       : send_(std::move(send)), on_conflict_(on_conflict), on_refused_(std::move(refused)) {}
 
-  // The next line of the file; empty ones are skipped.
+  // Adds the next line of the file, and sends the page if it is full. Skips empty lines.
   Result<void> add(std::string_view line);
-  Result<void> finish();  // Behind the last one.
+  // Sends the last page, which completes the import.
+  Result<void> finish();
 
-  [[nodiscard]] std::uint64_t lines() const { return lines_; }  // Given to add().
-  // The sums of all answers, as the columns of the command table name them.
+  // Returns the number of lines passed to add().
+  [[nodiscard]] std::uint64_t lines() const { return lines_; }
+  // Returns the summed counts as a record: imported, kept, expired and refused_count.
   [[nodiscard]] Json totals() const;
   [[nodiscard]] std::uint64_t refused_count() const { return refused_count_; }
 
@@ -40,9 +43,9 @@ class ImportSender {
   ExistingSession on_conflict_;
   OnRefused on_refused_;
   std::string page_;
-  std::vector<std::uint64_t> line_numbers_;  // Of the lines of the page, in the file.
+  std::vector<std::uint64_t> line_numbers_;  // The file's line number for each line of the page.
   std::uint64_t lines_ = 0;
-  Json import_id_;  // As the broker names it; null before its first answer.
+  Json import_id_;  // Assigned by the broker; null before its first response.
   Json imported_ = Json::object();
   std::uint64_t kept_ = 0;
   std::uint64_t expired_ = 0;

@@ -22,7 +22,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// "9d66eef0.0": the names by which OpenSSL finds the certificates of a directory.
+// Returns whether the name is like "9d66eef0.0", by which OpenSSL finds certificates in a
+// directory.
 bool is_hashed_name(const std::string& name) {
   constexpr std::size_t kHashSize = 8;
   return name.size() > kHashSize + 1 && name[kHashSize] == '.' &&
@@ -43,14 +44,15 @@ Result<std::string> read_certificates(const std::string& directory) {
   return all;
 }
 
-// Of the broker that runs, otherwise of the configuration file; the defaults if there is neither.
+// Returns the settings of the running broker, or else those of the configuration file, or else the
+// defaults.
 Config current_settings(const AdminClient& client) {
   if (auto asked = ask_settings(client)) return std::move(asked->config);
   std::error_code ignored;
   return fs::exists(kConfigFile, ignored) ? load_config(kConfigFile, {}).config : Config();
 }
 
-// Does the broker read the file by the 'include' line of its configuration?
+// Returns whether the 'include' line of the broker's configuration covers the file.
 bool is_read_by_broker(const std::string& out) {
   std::error_code ignored;
   return fs::exists(kConfigFile, ignored) &&

@@ -1,5 +1,5 @@
-// mosquitto_conf_files: what the translation of a mosquitto.conf reads and writes: the files that
-// it names, and copies of them that the broker can read. Called by main, its thread.
+// The file access for translating a mosquitto.conf: reads the files that it names, and writes
+// copies that the broker can read. Used by the main thread.
 #pragma once
 
 #include "cli/client.hpp"
@@ -9,12 +9,12 @@
 
 namespace tandemq {
 
-// `out` is the new configuration file; empty: there is none.
+// Returns the description of this machine that the translation needs. `out` is the path of the new
+// configuration file, or empty if none is written.
 MosquittoTarget mosquitto_target(const AdminClient& client, const std::string& out);
 
-// Writes the configuration `text` to `out`, and the files that it names beside it: all or none. An
-// `out` that exists is not overwritten. If the broker reads it and would not start with it, nothing
-// is written.
+// Writes the configuration `text` to `out`, together with the files that it names: all or none.
+// Fails if `out` exists, or if the broker includes it and would no longer start.
 Result<void> write_mosquitto_conf(const MosquittoConf& conf, const std::string& out,
                                   const std::string& text);
 

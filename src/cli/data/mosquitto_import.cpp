@@ -30,9 +30,9 @@ namespace tandemq {
 namespace {
 
 constexpr std::uint64_t kRefusalsShownMax = 20;
-constexpr std::uint64_t kReleaseEvery = 10'000;  // Lines.
+constexpr std::uint64_t kReleaseEvery = 10'000;  // The number of lines between calls to release().
 
-// The file as it is on the disk: of any size, and without a copy in memory.
+// Maps a file of any size into memory, read-only.
 class MappedFile {
  public:
   explicit MappedFile(const std::string& path) {
@@ -52,7 +52,7 @@ class MappedFile {
 
   [[nodiscard]] bool is_open() const { return is_open_; }
   [[nodiscard]] ByteView bytes() const { return {static_cast<const char*>(data_), size_}; }
-  // What was read leaves the memory of this process. It is read again if it is needed.
+  // Drops the pages that have been read. The kernel reads them again if they are needed.
   void release() const {
     if (size_ > 0) ::madvise(data_, size_, MADV_DONTNEED);
   }
@@ -63,7 +63,7 @@ class MappedFile {
   bool is_open_ = false;
 };
 
-// When it was written last, with the file that SQLite keeps beside it.
+// Returns the latest modification time of the database and its SQLite WAL file, but at most `now`.
 Instant written_at(const std::string& path, Instant now) {
   Instant latest{0};
   for (const std::string& one : {path, path + "-wal"}) {
@@ -92,10 +92,11 @@ Result<std::vector<std::string>> read_db(const std::string& path, const Mosquitt
   return failure("'{}' cannot be imported: {}", path, report.error().text);
 }
 
-// Where the lines go: a running broker, or the store of one that does not run.
+// The destination of the lines: a running broker, or the store of a stopped one.
 class ImportTarget {
  public:
-  // `config`: the configuration of a broker that does not run; empty: take the one that answers.
+  // `config` is the configuration file of a stopped broker. If it is empty, the running broker is
+  // used, or else the default file.
   static Result<ImportTarget> find(const AdminClient& client, const std::string& config) {
     ImportTarget target;
     const auto status = client.ask("status");
@@ -133,7 +134,7 @@ class ImportTarget {
   std::unique_ptr<OfflineBroker> offline_;
   ImportSender::Send send_;
   std::string data_dir_;
-  UnixUser user_;  // The broker's.
+  UnixUser user_;  // The broker's user.
 };
 
 int check_db(const std::string& path, const MosquittoDbOptions& info) {

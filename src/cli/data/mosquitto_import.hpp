@@ -1,5 +1,5 @@
-// mosquitto_import: the database of a Mosquitto goes to a running broker, or to the store of one
-// that does not run. Called by main, its thread, which waits.
+// Imports a Mosquitto database into a running broker, or into the store of a stopped one. It blocks
+// the main thread.
 #pragma once
 
 #include "cli/client.hpp"
@@ -10,7 +10,8 @@
 
 namespace tandemq {
 
-// Returns the exit status. Of `about` it finds written_at itself.
+// Imports the database at `path`, and returns the exit status. Sets info.written_at from the file's
+// modification time.
 int import_mosquitto_db(const AdminClient& client, const Request& request, const std::string& path,
                         MosquittoDbOptions info);
 

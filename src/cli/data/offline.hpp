@@ -1,5 +1,5 @@
-// `store info` and `store verify` on the files of a stopped broker. If root runs them, the process
-// becomes the owner of the store. Called by the main thread, which waits.
+// Runs `store info` and `store verify` on the files of a stopped broker. If root runs them, the
+// process becomes the owner of the store. It blocks the main thread.
 #pragma once
 
 #include "base/json.hpp"

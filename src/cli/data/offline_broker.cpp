@@ -18,7 +18,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Only the data of a broker without a standby may change behind its back.
+// Returns node.state. Fails for a node of a pair, whose data must not change while it is stopped,
+// and for a restored one.
 Result<NodeState> lone_node_state(const std::string& data_dir) {
   auto found = read_node_state(data_dir);
   if (!found) return tl::unexpected(std::move(found.error()));
@@ -34,7 +35,7 @@ Result<NodeState> lone_node_state(const std::string& data_dir) {
   return node;
 }
 
-// No client waits for them. They are in the store, where the broker finds them.
+// Disables the cache of message bodies, because no client will read them here.
 Config without_bodies(Config config) {
   config.memory.message_cache_bytes = 0;
   return config;
@@ -73,7 +74,7 @@ Result<std::unique_ptr<OfflineBroker>> OfflineBroker::open(const Config& config)
 
 Result<void> OfflineBroker::copy_store() const {
   std::error_code error;
-  fs::remove_all(copy_directory_, error);  // Of an import that was interrupted.
+  fs::remove_all(copy_directory_, error);  // An interrupted import may have left it.
   if (error) return failure("{} cannot be removed: {}.", copy_directory_, error.message());
   if (!fs::exists(store_directory_, error)) return {};
   RocksOptions options;
@@ -136,7 +137,7 @@ Result<Json> OfflineBroker::import_lines(const Json& arguments) {
   return to_json(*page, std::move(*response));
 }
 
-// A node that starts finishes the last step if this process could not.
+// If this process dies between the renames, the broker completes them when it starts.
 Result<void> OfflineBroker::keep() {
   const ActingAs acting(owner_);
   store_->sync();

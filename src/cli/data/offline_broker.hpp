@@ -1,8 +1,7 @@
-// OfflineBroker: takes an import into the store of a data.dir that no broker serves, by the rules
-// of a running one: the same Primary and ImportCoordinator, without clients. It works on a copy in
-// data.dir/import.tmp, which shares its files with the store; keep() puts it in place. Without
-// keep() nothing has changed. Root does all of it as the owner of data.dir.
-// Owned by main, its thread, which waits.
+// OfflineBroker imports into the store of a stopped broker. It runs the same Primary and import
+// code as a running broker, but has no clients. It works on a checkpoint in data.dir/import.tmp,
+// which shares its files with the store, so nothing changes until keep() is called. Root does all
+// of this as the owner of data.dir. The import command owns it, and it blocks the main thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -20,14 +19,16 @@ namespace tandemq {
 
 class OfflineBroker {
  public:
-  // The error says why the store cannot take an import, and what to do.
+  // Opens a copy of the store. Fails, with advice, if the store is in use, is damaged, belongs to a
+  // pair or comes from a backup.
   static Result<std::unique_ptr<OfflineBroker>> open(const Config& config);
   ~OfflineBroker();
   OfflineBroker(const OfflineBroker&) = delete;
   OfflineBroker& operator=(const OfflineBroker&) = delete;
 
-  // Takes the arguments of "import lines", and answers as a running broker.
+  // Executes "import lines", and returns the response that a running broker would give.
   Result<Json> import_lines(const Json& arguments);
+  // Replaces the store with the copy. No other call may follow.
   Result<void> keep();
 
  private:
@@ -41,7 +42,7 @@ class OfflineBroker {
   const UnixUser owner_;
   const std::string store_directory_;
   const std::string copy_directory_;
-  Milliseconds log_ahead_{};  // The time of the log before the wall clock.
+  Milliseconds log_ahead_{};  // The log's clock minus the wall clock.
   std::unique_ptr<RocksStore> store_;
   State state_;
   std::unique_ptr<Primary> primary_;

@@ -32,7 +32,7 @@ class ExportCount {
   [[nodiscard]] std::uint64_t lines() const { return lines_; }
   [[nodiscard]] std::string summary() const {
     std::string text = fmt::format("{} lines exported", lines_);
-    for (std::size_t i = 1; i < counts_.size(); ++i)  // Without the header.
+    for (std::size_t i = 1; i < counts_.size(); ++i)  // Index 0 is the header.
       text += fmt::format("{}{} {}", i == 1 ? ": " : ", ", line_type(i), counts_[i]);
     return text + ".";
   }
@@ -93,7 +93,8 @@ Result<void> open_input(const std::string& path, std::ifstream& file) {
 }
 
 int run_export(const AdminClient& client, const Request& request) {
-  // It takes its name when it is whole, so that no half export stands in the place of another.
+  // The file gets its final name only when it is complete, so a partial export never replaces a
+  // good one.
   const bool to_file = !request.file.empty() && request.file != "-";
   const OwnedPath directory(parent_directory(request.file));
   const auto safe = to_file ? directory.for_root() : std::string();

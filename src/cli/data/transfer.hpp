@@ -1,7 +1,10 @@
-// transfer: export, import and import mosquitto as tandemqctl does them: files and standard
-// streams, pages to and from a broker, progress on the standard error. What is in the files is
-// judged by src/migrate.
-// Called by main, its thread, which waits; each returns the exit status.
+// src/cli/data has the commands that move a broker's data in or out: export, import, backup,
+// restore, and work on a stopped broker's store. They run in tandemqctl because the sandboxed
+// broker cannot reach the operator's files. The formats themselves are in src/migrate and
+// src/recovery.
+//
+// This unit runs `export`, `import` and `import mosquitto`. It connects files and standard streams
+// to the broker, and prints progress to the standard error. The functions block the main thread.
 #pragma once
 
 #include "cli/client.hpp"
@@ -18,11 +21,12 @@ namespace tandemq {
 // broker, so root follows no link of another user.
 Result<void> open_input(const std::string& path, std::ifstream& file);
 
+// Each function runs its command and returns the exit status.
 int run_export(const AdminClient& client, const Request& request);
 int run_import(const AdminClient& client, const Request& request);
 int run_import_mosquitto(const AdminClient& client, const Request& request);
 
-// Says on the standard error how far it is, every other second.
+// Prints a count and a label to the standard error, at most every two seconds.
 class Progress {
  public:
   explicit Progress(std::string label) : label_(std::move(label)) {}
@@ -33,6 +37,7 @@ class Progress {
   std::chrono::steady_clock::time_point printed_at_ = std::chrono::steady_clock::now();
 };
 
+// Returns a function that sends the pages of an import to a running broker.
 ImportSender::Send send_to(const AdminClient& client);
 
 }  // namespace tandemq

@@ -1,4 +1,5 @@
-// import mosquitto: its configuration becomes text; cli/data/mosquitto_import takes its database.
+// Runs `import mosquitto`: translates the configuration, and passes the database to
+// cli/data/mosquitto_import.
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "cli/data/mosquitto_conf_files.hpp"
@@ -25,7 +26,7 @@ namespace {
 constexpr const char* kMosquittoConf = "/etc/mosquitto/mosquitto.conf";
 constexpr const char* kTranslatedConf = "/etc/tandemq/conf.d/60-mosquitto.conf";
 
-// The files of a directory that an include_dir takes in, in the order of their names.
+// Returns the files that an include_dir includes, sorted by name.
 Result<std::vector<MosquittoText>> read_include_dir(const std::string& directory) {
   const auto names = list_directory(directory);
   if (!names) return tl::unexpected(names.error());
@@ -72,7 +73,7 @@ Result<void> output_conf(const MosquittoConf& conf, const std::string& path, con
   return {};
 }
 
-// max_queued_messages of Mosquitto, as far as the configuration changes it.
+// Returns Mosquitto's max_queued_messages: the configured value, or else the default.
 std::size_t queue_max_of(const MosquittoConf& conf) {
   constexpr std::string_view kKey = "limits.max_queued_messages = ";
   std::size_t count = MosquittoDbOptions().queue_max;
@@ -82,7 +83,7 @@ std::size_t queue_max_of(const MosquittoConf& conf) {
   return count;
 }
 
-// The process of the Mosquitto that uses this configuration; empty: it does not run.
+// Returns the process id of the Mosquitto that uses this configuration, or an empty string.
 std::string running_mosquitto(const std::string& conf_path) {
   for (const std::string& pid : list_directory("/proc").value_or(FileNames())) {
     std::ifstream file(fmt::format("/proc/{}/cmdline", pid), std::ios::binary);
@@ -110,7 +111,7 @@ int run_import_mosquitto(const AdminClient& client, const Request& request) {
   if (!conf_path.empty()) {
     const auto conf = read_conf(conf_path, mosquitto_target(client, out));
     if (!conf) return print_error(conf.error());
-    // A translation that is there has been read, and perhaps changed, by a person.
+    // An existing translation is kept, because the operator may have edited it.
     if (uses_defaults && !is_dry && std::filesystem::exists(out))
       std::cerr << out << " already exists, and is left unchanged.\n";
     else if (auto put = output_conf(*conf, conf_path, out, is_dry); !put)

@@ -15,10 +15,11 @@
 namespace tandemq::doctor {
 namespace {
 
-constexpr std::uint64_t kFullPercent = 85;  // Of the connections that are possible.
+// The share of a connection limit that causes a warning.
+constexpr std::uint64_t kFullPercent = 85;
 constexpr Milliseconds kClocksApart = 1s;
 constexpr Milliseconds kClocksFarApart = 60s;
-constexpr std::string_view kNoPrimaryPhase = "no primary";  // As status has it.
+constexpr std::string_view kNoPrimaryPhase = "no primary";  // A value of replication.phase.
 
 bool broker_responds(const Facts& facts) {
   return facts.status_error.empty();
@@ -174,7 +175,7 @@ void check_secrets(const Facts& facts, Report& report) {
   check_secret_file("replication.tls.key", replication.tls_key, facts.key, report);
 }
 
-constexpr std::int64_t kExpiryWarningDays = 14;  // Before a certificate ends.
+constexpr std::int64_t kExpiryWarningDays = 14;
 
 void check_certificate(const CertificateFacts& facts, Report& report) {
   constexpr const char* kRenew = ": renew it, then 'tandemqctl tls reload'";
@@ -294,7 +295,7 @@ void check_witness(const Facts& facts, Report& report) {
                (facts.witness_problem.empty() ? "it has not answered yet" : facts.witness_problem));
 }
 
-// What two nodes alone cannot guarantee.
+// Explains the limits of the failover policy for a pair without a witness.
 void check_policy(const Facts& facts, Report& report) {
   if (!has_peer(facts) || !facts.config->witness.etcd.empty()) return;
   switch (failover::settings_of(*facts.config).policy) {

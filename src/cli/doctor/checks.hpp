@@ -1,5 +1,5 @@
-// checks: what can be wrong with a node and its pair. One row a check; each says in one line how
-// things are, and if they are wrong what to do. A new check is a function over Facts and a row in
+// The checks of `tandemqctl doctor`. Each check reports its result in one line, with advice if
+// something is wrong. To add a check, write a function over Facts and add a row to the table in
 // checks.cpp. Pure.
 #pragma once
 
@@ -20,12 +20,13 @@ struct Diagnosis {
 };
 
 std::string_view name_of(Diagnosis::Level level);
-// In the order of the table; those that do not apply are left out.
+// Runs all checks in the order of the table. A check that does not apply adds no result.
 std::vector<Diagnosis> run_checks(const Facts& facts);
 
-// What the checks of a part of the whole write to.
+// Collects the results of the checks.
 class Report {
  public:
+  // Names the check to which the following results belong.
   void begin(std::string_view check) { check_ = check; }
   void ok(std::string text) { add(Diagnosis::Level::ok, std::move(text)); }
   void warning(std::string text) { add(Diagnosis::Level::warning, std::move(text)); }
@@ -40,10 +41,10 @@ class Report {
   std::vector<Diagnosis> diagnoses_;
 };
 
-// Of the virtual address.
+// Check the virtual IP address, and the keepalived that moves it.
 void check_vip(const Facts& facts, Report& report);
 void check_keepalived(const Facts& facts, Report& report);
-// Of followers at other sites.
+// Checks the followers at other sites, and this node if it is a follower.
 void check_followers(const Facts& facts, Report& report);
 
 }  // namespace tandemq::doctor

@@ -64,7 +64,7 @@ doctor::FileFacts inspect_directory_of(const std::string& path) {
   return inspect_file(path.empty() ? path : fs::path(path).parent_path().string());
 }
 
-// The addresses of a name; none if it has none.
+// Resolves a host name. Returns an empty list on failure.
 std::vector<std::string> addresses_of(const std::string& host) {
   std::vector<std::string> all;
   addrinfo hints{};
@@ -78,7 +78,7 @@ std::vector<std::string> addresses_of(const std::string& host) {
   return all;
 }
 
-// Whether replication.peer is an address of this node.
+// Returns whether replication.peer is this node's own replication address.
 bool is_self(const ReplicationConfig& config) {
   const auto peer = parse_host_port(config.peer);
   const auto listen = parse_host_port(config.listen);
@@ -96,7 +96,7 @@ bool is_self(const ReplicationConfig& config) {
   return false;
 }
 
-// The first of `names` that a process of this machine has; empty: none.
+// Returns one of `names` that is running on this machine, or an empty string.
 std::string first_running_program(std::initializer_list<std::string_view> names) {
   for (const std::string& pid : list_directory("/proc").value_or(FileNames())) {
     const auto text = read_file(fmt::format("/proc/{}/comm", pid));
@@ -117,7 +117,7 @@ double cpu_ms_of(const Work& work) {
 // Times one hash of each slow kind on this machine, and scales it to the work that the broker
 // reports.
 doctor::ColdStartFacts estimate_cold_start(const Json& work) {
-  constexpr double kLoginMs = 0.2;  // Without its hash.
+  constexpr double kLoginMs = 0.2;  // The cost of a login without the password hash.
   constexpr std::uint32_t kIterations = 2'000;
   constexpr std::string_view kSample = "sixteen bytes...";
   const auto users = work.value("users", std::uint64_t{0});
@@ -180,14 +180,15 @@ void read_status(const Json& status, doctor::Facts& facts) {
                                one.contains("promoted_in_term")});
   facts.other_primary = text_of(part_of(status, "other_site"), "other_primary");
   facts.unreachable_sites = status.value("unreachable_sites", std::vector<std::string>());
-  if (!facts.peer_connected) return;  // What it said before may be true no more.
+  if (!facts.peer_connected) return;  // The last report of a disconnected peer may be stale.
   facts.peer_version = text_of(peer, "version");
   facts.clock_offset = optional_member<std::int64_t, Milliseconds>(peer, "clock_offset_ms");
   facts.peer_vip_assigned = optional_member<bool>(peer, "vip_assigned");
   facts.different_settings = peer.value("different_settings", std::vector<std::string>());
 }
 
-// The settings of the broker; or those of the file that is named, or of the usual one.
+// Adds the settings from `file` if it is given, or else from the broker, or else from the default
+// file.
 void add_settings_facts(const AdminClient& client, const std::string& file, doctor::Facts& facts) {
   if (file.empty() && facts.status_error.empty()) {
     auto asked = ask_settings(client);
@@ -209,7 +210,7 @@ bool is_world_readable(const std::string& path) {
   return !error && (permissions & fs::perms::others_read) != fs::perms::none;
 }
 
-// Those that the broker shows.
+// Adds the certificates that the running broker presents.
 void add_certificate_facts(const AdminClient& client, const UnixUser& user, Instant now,
                            doctor::Facts& facts) {
   const auto rows = client.ask_rows("tls list");
@@ -240,7 +241,8 @@ void add_idle_sessions(const AdminClient& client, doctor::Facts& facts) {
       client.run("sessions list", Json{{"idle", doctor::kIdleSessionAge}}, false, add_row));
 }
 
-// The check of the queues reports the fullest ones.
+// Returns whether the problem is about one of the fullest queues, which the queue check already
+// reports.
 bool is_among_fullest(const Json& problem, const Json& status) {
   const std::string kind = text_of(problem, "kind");
   if (kind != "queue_full" && kind != "queue_near_limit") return false;
@@ -260,7 +262,7 @@ void add_problem_facts(const AdminClient& client, const Json& status, doctor::Fa
   facts.problems = std::move(lines);
 }
 
-// Those that it would show.
+// Returns the certificates that a broker with this configuration would present.
 std::vector<doctor::CertificateFacts> inspect_certificates(const Config& config,
                                                            const UnixUser& user, Instant now) {
   const ActingAs acting(user);
@@ -274,7 +276,7 @@ std::vector<doctor::CertificateFacts> inspect_certificates(const Config& config,
     if (!made) facts.problem = made.error().text;
     if (made) facts.expires_in = Seconds(made->expires_at_s - now.ms / kMsPerSecond);
     if (made) facts.notes = made->notes;
-    if (made && made->certificate.empty()) all.pop_back();  // It has shared keys only.
+    if (made && made->certificate.empty()) all.pop_back();  // The listener uses only PSKs.
   }
   return all;
 }
@@ -294,7 +296,7 @@ std::optional<std::string> ask_bridges(const AdminClient& client) {
   return text;
 }
 
-// Of this node. Each node has its own certificates and passwords.
+// Checks this node's files for each bridge. Each node has its own certificates and passwords.
 std::vector<doctor::BridgeFacts> inspect_bridges(const std::optional<std::string>& in_force,
                                                  const Config& config, Instant now) {
   std::vector<doctor::BridgeFacts> all;

@@ -1,6 +1,7 @@
-// doctor: `tandemqctl doctor`: collects what src/cli/doctor judges: from the broker, if one
-// answers, from the settings, and from this machine. It decides nothing. Called by main, its
-// thread, which waits; returns the exit status: 1 if there is an error.
+// src/cli/doctor is `tandemqctl doctor`, which finds faults in a node, its machine and its pair.
+// Collecting is separate from checking: this unit gathers Facts from the broker, the settings and
+// the machine, and the pure functions behind checks.hpp evaluate them. So each check is tested with
+// plain values, and doctor also works when the broker is down. The functions block the main thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -12,9 +13,11 @@
 
 namespace tandemq {
 
-// `arguments` are those of the command.
+// Collects the facts, runs all checks, and returns their results. `arguments` are those of the
+// `doctor` command.
 std::vector<doctor::Diagnosis> diagnose(const AdminClient& client, const Json& arguments,
                                         Instant now);
+// Prints the results, and returns the exit status, which is 1 if a check found an error.
 int run_doctor(const AdminClient& client, const Request& request);
 
 }  // namespace tandemq

@@ -1,6 +1,6 @@
-// Facts: what `tandemqctl doctor` has seen of a node, of its machine and of the other node, as
-// plain values. What was not to be seen is empty. Collected by cli/doctor/doctor; judged by
-// checks.hpp.
+// Facts holds what `tandemqctl doctor` has observed about a node, its machine and its peer, as
+// plain values. A value that could not be observed is empty. doctor.cpp collects the facts, and
+// checks.hpp evaluates them.
 #pragma once
 
 #include "base/time.hpp"
@@ -19,46 +19,46 @@ inline constexpr const char* kIdleSessionAge = "7d";
 
 struct FileFacts {
   bool exists = false;
-  bool readable_by_others = false;  // Than its owner.
-  std::string unreadable;           // Why, if it cannot be read at all.
+  bool readable_by_others = false;  // Whether the group or other users may read it.
+  std::string unreadable;           // The error if the file cannot be inspected.
 };
 
-// Of a listener with TLS.
+// The certificate of a TLS listener.
 struct CertificateFacts {
   std::string listener;  // "mqtts://0.0.0.0:8883"
-  std::string problem;   // Why tandemqd would not take it; empty: it would.
+  std::string problem;   // The reason why tandemqd would reject it; empty if none.
   Seconds expires_in{};
-  std::string key;  // Its file.
+  std::string key;  // The path of the private key.
   bool key_world_readable = false;
-  std::vector<std::string> notes{};  // Warnings of other things, such as a chain with a gap.
+  std::vector<std::string> notes{};  // Other warnings, such as an incomplete chain.
 };
 
-// A connection of bridge.file.
+// One address of a bridge.
 struct BridgeFacts {
   std::string name;
   std::string address;
-  std::string problem;   // Why a file of it cannot be used; empty: all can.
-  Seconds expires_in{};  // Of our certificate; 0: there is none.
+  std::string problem;   // The reason why one of its files is unusable; empty if none.
+  Seconds expires_in{};  // The time until the client certificate expires; 0 if there is none.
 };
 
-// Settings of the kernel that decide how soon clients are back after a failover. None: it does not
-// say, or has no such part.
+// The kernel settings that affect how soon clients reconnect after a failover. A value is nullopt
+// if the kernel does not expose it.
 struct KernelFacts {
   std::optional<std::uint64_t> accept_queue;     // net.core.somaxconn
-  std::optional<std::uint64_t> conntrack_count;  // Connections that the firewall knows,
-  std::optional<std::uint64_t> conntrack_max;    // and their limit.
-  std::optional<std::uint64_t>
-      conntrack_tcp_loose;  // nf_conntrack_tcp_loose: also those begun elsewhere.
+  std::optional<std::uint64_t> conntrack_count;  // The connections that the firewall tracks.
+  std::optional<std::uint64_t> conntrack_max;    // The limit on tracked connections.
+  // Nonzero if the firewall also tracks connections that began on another machine.
+  std::optional<std::uint64_t> conntrack_tcp_loose;
 };
 
-// failover::Verdict, as the status has it.
+// The failover.verdict of the status: whether the standby could take over.
 struct TakeoverFacts {
   std::string state;
   std::string reason;
   std::string remedy;
 };
 
-// The time for checking each password of the files in force once, on this machine.
+// The estimated cost of checking every user's password once on this machine.
 struct ColdStartFacts {
   std::uint64_t users = 0;
   Milliseconds cpu_time{};
@@ -66,66 +66,67 @@ struct ColdStartFacts {
 };
 
 struct Facts {
-  // The settings of the broker, or of a file if none answers.
+  // The settings of the broker, or of a file if the broker does not respond.
   std::optional<Config> config;
   std::vector<Finding> config_findings;
 
   // The broker.
-  std::string status_error;  // Why it does not answer; empty: it does.
-  std::string version;       // Of tandemqd.
+  std::string status_error;  // The error of `status`; empty if the broker responds.
+  std::string version;       // The version of tandemqd.
   std::string own_version;
   bool is_primary = false;
-  std::string failover_role;  // "paired"; empty: there is no peer.
+  std::string failover_role;  // For example "paired"; empty without a peer.
   std::string phase;          // A standby's replication.phase in the status.
-  std::string waiting_for;    // What it lacks, and which command decides; empty: it does not wait.
+  std::string waiting_for;    // The condition that the node waits for, with advice; may be empty.
   bool in_sync = false;
   TakeoverFacts takeover;
-  std::uint64_t max_open_files = 0;  // Limit on open files; 0: not known.
+  std::uint64_t max_open_files = 0;  // The limit on open files; 0 if unknown.
   std::uint64_t connections = 0;
-  std::uint64_t connections_max = 0;      // 0: not known.
-  std::uint64_t connections_refused = 0;  // For lack of places, since it leads.
-  std::optional<bool> net_raw;            // It has CAP_NET_RAW.
-  std::string memory_pressure;            // "publishers"; empty: not known.
+  std::uint64_t connections_max = 0;      // 0 if unknown.
+  std::uint64_t connections_refused = 0;  // The connections refused at that limit.
+  std::optional<bool> net_raw;            // Whether tandemqd has CAP_NET_RAW.
+  std::string memory_pressure;            // For example "publishers"; empty if unknown.
   std::uint64_t memory_max_bytes = 0;
-  std::vector<std::string> full_queues;  // The fullest ones; each with whose it is, and since when.
-  std::optional<bool> vip_assigned;      // On this machine.
-  std::uint64_t idle_sessions = 0;       // Without their client for kIdleSessionAge;
-  std::uint64_t idle_messages = 0;       // the messages queued in them,
-  std::string idle_client;               // most of them for this one.
-  std::optional<std::vector<std::string>>
-      problems;                            // That go on, with what to do; none: not known.
-  std::optional<Milliseconds> login_wait;  // Of the login that waits longest for its check.
-  std::uint64_t repeated_logins = 0;       // So often the same wrong password has come from
-  std::string repeated_client;             // this client,
-  std::string repeated_user;               // with this user name
-  std::string repeated_address;            // and address.
+  std::vector<std::string> full_queues;  // A message for each of the fullest queues.
+  std::optional<bool> vip_assigned;      // Whether this machine has the virtual IP.
+  std::uint64_t idle_sessions = 0;       // The sessions unused for kIdleSessionAge.
+  std::uint64_t idle_messages = 0;       // The messages queued in those sessions.
+  std::string idle_client;               // The idle client with the most messages.
+  // A message for each unresolved problem; nullopt if unknown.
+  std::optional<std::vector<std::string>> problems;
+  std::optional<Milliseconds> login_wait;  // The longest current wait for a password check.
+  std::uint64_t repeated_logins = 0;       // The repetitions of one wrong password.
+  std::string repeated_client;             // The client id, user name and address of that login.
+  std::string repeated_user;
+  std::string repeated_address;
   ColdStartFacts cold_start;
 
   // The witness, if there is one.
   std::optional<bool> witness_available;
-  std::string witness_problem;  // Why not, or what is wrong with its record.
+  std::string witness_problem;  // The reason why it is unavailable, or the fault in its record.
 
   // The other node.
   bool peer_connected = false;
-  bool peer_is_self = false;  // replication.peer is where this node listens.
-  std::string peer_problem;   // Why there is no connection to it.
+  bool peer_is_self = false;  // Whether replication.peer is this node's own address.
+  std::string peer_problem;   // The reason why the peer is not connected.
   std::string peer_version;
-  std::optional<Milliseconds> clock_offset;  // So much is its clock ahead.
+  std::optional<Milliseconds> clock_offset;  // The peer's clock minus this node's.
   std::optional<bool> peer_vip_assigned;
-  std::vector<std::string> different_settings;  // Their keys.
+  std::vector<std::string> different_settings;  // The keys whose values differ on the peer.
 
-  // Followers at other sites, of a node that leads.
+  // A follower at another site, as the primary sees it.
   struct Follower {
     std::string node;
     bool connected = false;
     std::uint64_t lag_records = 0;
     Milliseconds lag_time{};
-    bool is_primary = false;  // An operator has promoted it.
+    bool is_primary = false;  // Whether an operator has promoted it.
   };
   std::vector<Follower> followers;
-  std::string other_primary;  // Of a follower that was promoted: this node leads there, too.
+  // On a promoted follower, the node that is also primary at the old site.
+  std::string other_primary;
 
-  // The other sites of bridges that the standby does not reach, a sentence each.
+  // A message for each remote broker of a bridge that the standby cannot reach.
   std::vector<std::string> unreachable_sites;
 
   // The machine.
@@ -136,12 +137,12 @@ struct Facts {
   FileFacts key;     // replication.tls.key
   std::vector<CertificateFacts> certificates;
   std::vector<BridgeFacts> bridges;
-  FileFacts role_directory;   // The directory of vip.role_file,
-  FileFacts claim_directory;  // and of vip.claim_file.
-  std::string proxy;          // A program that runs here and can forward connections; empty: none.
+  FileFacts role_directory;   // The directory of vip.role_file.
+  FileFacts claim_directory;  // The directory of vip.claim_file.
+  std::string proxy;          // The name of a proxy that runs here; empty if none.
   bool keepalived_runs = false;
   std::string keepalived_path;
-  std::string keepalived_unreadable;  // Why.
+  std::string keepalived_unreadable;  // The error from reading keepalived_path.
   std::optional<KeepalivedFile> keepalived;
 };
 

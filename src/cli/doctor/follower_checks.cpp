@@ -1,4 +1,4 @@
-// What can be wrong with followers at other sites, and with this node if it is one.
+// The checks of followers at other sites, and of this node if it is a follower.
 #include "cli/doctor/checks.hpp"
 
 #include <fmt/core.h>
@@ -8,7 +8,7 @@ namespace {
 
 constexpr Milliseconds kFollowerBehind = 60s;
 
-// Of a follower at another site.
+// Checks a node that is a follower.
 void check_followed(const Facts& facts, Report& report) {
   if (!facts.other_primary.empty())
     return report.error(

@@ -1,4 +1,4 @@
-// What can be wrong with the virtual address, and with the keepalived that moves it.
+// The checks of the virtual IP address, and of the keepalived that moves it.
 #include "cli/doctor/checks.hpp"
 #include "config/vip_addresses.hpp"
 
@@ -21,7 +21,7 @@ void check_directory(const char* key, const std::string& path, const FileFacts& 
       key, path, kRestart));
 }
 
-// Where it is, as far as that is known.
+// Checks that the primary, and only the primary, has the address.
 void check_vip_location(const Facts& facts, Report& report) {
   const std::string vip = "vip.address = " + facts.config->failover.vip_address;
   const bool here = *facts.vip_assigned;
@@ -49,7 +49,7 @@ bool tracks(const KeepalivedFile::Instance& instance, const std::string& name) {
   return std::ranges::any_of(instance.tracked, [&](const auto& one) { return one.name == name; });
 }
 
-// All of vip.address.
+// Returns whether the instance has every address of vip.address.
 bool has_addresses(const KeepalivedFile::Instance& instance, const std::string& vip) {
   const std::vector<std::string> wanted = vip_addresses(vip);
   return std::ranges::all_of(wanted, [&](const std::string& address) {
@@ -59,7 +59,7 @@ bool has_addresses(const KeepalivedFile::Instance& instance, const std::string& 
   });
 }
 
-// As keepalived names its files in what follows.
+// The keepalived.conf that is being checked, and the report for its errors.
 struct KeepalivedCheck {
   const std::string& path;
   const KeepalivedFile& file;
@@ -113,7 +113,7 @@ void check_instance(const FailoverConfig& config, const KeepalivedCheck& conf,
         conf.path, named, config.vip_claim_file, kPrint));
 }
 
-// Earlier examples made the directory of the role file so.
+// Checks keepalived.conf. Earlier example files created the role file's directory with /bin/mkdir.
 void check_file(const FailoverConfig& config, const KeepalivedCheck& conf) {
   if (conf.file.startup_script.starts_with("/bin/"))
     conf.error(
