@@ -84,7 +84,7 @@ TEST_CASE(
   CHECK(tests::log_of(store) == LogContent{{1, "one"}, {2, "another two"}});
 }
 
-TEST_CASE("a crash takes the tables back to where they stood at tables_kept()") {
+TEST_CASE("a crash takes the tables back to tables_flushed_lsn()") {
   MemoryStore store;
   for (Lsn lsn = 1; lsn <= 22; ++lsn) {
     append(store, lsn, "record");

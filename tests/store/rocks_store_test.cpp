@@ -383,7 +383,7 @@ TEST_CASE("a copy that is made while others write has a log that leads on from i
   for (const auto& [lsn, bytes] : tests::log_of(*copy)) CHECK(bytes == std::to_string(lsn));
 }
 
-TEST_CASE("a crash takes the tables back to where tables_kept() stood, and the log has the rest") {
+TEST_CASE("a crash takes the tables back to tables_flushed_lsn(), and the log has the rest") {
   const TempDirectory directory;
   const auto store = opened(directory.path() + "/store");
   const auto crashed = [&] {  // What a killed process leaves.
