@@ -22,6 +22,7 @@ std::string blank_directives(const Source& source) {
 bool opens_function(std::string_view heading) {
   for (const std::string_view word : {"namespace", "TEST_SUITE", "extern"})
     if (find_word(heading, word) != std::string_view::npos) return false;
+  if (heading.substr(0, heading.find_last_not_of(" \n") + 1).ends_with('=')) return false;  // Data.
   const std::size_t parenthesis = heading.find('(');
   if (parenthesis == std::string_view::npos) return false;
   const std::size_t aligned = find_word(heading, "alignas");
