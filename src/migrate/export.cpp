@@ -10,8 +10,9 @@ namespace {
 using Stage = ExportCursor::Stage;
 
 constexpr std::size_t kPageLines = 1'000;
-constexpr std::size_t kPageVisits = 10'000;      // Empty places count too.
-constexpr std::uint64_t kPageBytes = 1'000'000;  // Of the messages that the lines name.
+constexpr std::size_t kPageVisits = 10'000;  // Includes empty session slots.
+// The size of the messages that the lines refer to.
+constexpr std::uint64_t kPageBytes = 1'000'000;
 
 MessageId message_named_by(const Line& line) {
   if (const auto* queued = std::get_if<QueuedLine>(&line)) return queued->message;
@@ -91,7 +92,7 @@ void Page::add_next_session() {
     if (!begun) add_session(*session);
     if (!cursor_.has_filters) add_filters(*session);
     if (cursor_.has_filters) add_deliveries(*session);
-    if (!has_room()) return;  // Perhaps it has more.
+    if (!has_room()) return;  // The session may have more lines.
   }
   cursor_.client.clear();
   ++cursor_.slot;
@@ -146,7 +147,7 @@ void Page::add_delivery(const Session& session, const Delivery& delivery) {
   line.qos = delivery.qos;
   line.retain = delivery.retain;
   line.released = delivery.phase == DeliveryPhase::released;
-  if (line.released && cursor_.has_queued) return;  // Its receiver has it.
+  if (line.released && cursor_.has_queued) return;  // The subscriber has the message.
   if (!cursor_.has_queued) line.packet_id = delivery.packet_id;
   if (delivery.subscription_ids) line.identifiers = *delivery.subscription_ids;
   line.share = delivery.share;

@@ -28,7 +28,7 @@ bool is_connected(const Step& step, const Session& session) {
   return step.context.clients.connections.of(session.id) != nullptr;
 }
 
-// Why these settings do not grant the subscription; empty if they do.
+// Returns why the settings forbid the subscription; empty if they allow it.
 std::string rejection_of(const Step& step, const Session& session, const SubscriptionLine& line) {
   const LimitsConfig& limits = step.context.policy.config.limits;
   const auto shared = split_shared(line.filter);
@@ -70,7 +70,8 @@ std::string rejection_of(const Step& step, const Message& message) {
   return {};
 }
 
-// A delivery that its receiver has already needs no message, but has to have had one.
+// Adds a delivery in the released state. It needs no message any more, but can only reach that
+// state with one, so an empty message is stored first.
 void add_released(Step& step, Queued queued) {
   Message message;
   message.id = step.state.next_message_id();
@@ -103,8 +104,8 @@ Result<ImportReport> Importer::apply(Step& step, const std::vector<Line>& page) 
   return report;
 }
 
-// What follows has ids of its own. Sessions of an imported file were opened when it was written, so
-// a second import of it is noticed and repeats no message.
+// Starts a new file, with its own message ids. The sessions of a Mosquitto database have the file's
+// time as their opening time, so a second import of it is detected and duplicates no message.
 Result<Importer::Outcome> Importer::import_line(Step& step, const HeaderLine& line) {
   messages_.clear();
   cached_.clear();
@@ -125,7 +126,7 @@ bool Importer::is_merged(const Step& step, const Session& session) const {
   return merged_.contains(session.id) || is_connected(step, session);
 }
 
-// A session that ends with its connection has ended the old one.
+// Adopts an existing session for the merge. A non-persistent one has discarded the old session.
 Importer::Outcome Importer::merge(const Session& session) {
   if (imported_before_ || !session.persistent || is_imported(session)) return Outcome::kept;
   sessions_[session.id] = session.opened_at;
@@ -153,7 +154,7 @@ Result<Importer::Outcome> Importer::import_line(Step& step, const SessionLine& l
   if (auto made = remove_existing(step, line); !made)
     return tl::unexpected(std::move(made.error()));
   const SessionId id = step.state.free_session_id();
-  // The log cannot hold a time before 1 ms: the standby would read another one.
+  // The log cannot hold a time before 1 ms, so the standby would read a different one.
   const bool has_time = !line.opened_at.is_never() && line.opened_at.ms > 0;
   const Instant opened_at = has_time ? line.opened_at : step.now;
   const std::uint32_t expiry_s =
@@ -227,7 +228,7 @@ Result<Importer::KnownMessage*> Importer::find(MessageId id) {
 Result<MessageId> Importer::store(Step& step, KnownMessage& known, bool with_body) {
   if (with_body ? step.state.body(known.stored) != nullptr : step.state.holds(known.stored))
     return known.stored;
-  // It is new, or all its receivers have acknowledged it since.
+  // The message is new, or all its subscribers have acknowledged it since it was stored.
   if (!known.body)
     return failure("Its message line is more than 64 MB before this line; move it closer.");
   auto message = std::make_shared<Message>(*known.body);
@@ -317,7 +318,7 @@ Result<Importer::Outcome> Importer::import_line(Step& step, const WillLine& line
     return failure("The will cannot be accepted: {}.", name(problem));
   if (step.state.wills().contains(client)) clear_will(step, client);
   step.apply(line.will);
-  // Connected clients have lost the connection now, as after a crash.
+  // A client that was connected loses its connection now, as after a crash.
   const Instant delayed = session != nullptr ? step.now + Seconds(line.will.delay_s) : step.now;
   schedule_will(step, client, line.at.is_never() ? delayed : line.at);
   return Outcome::imported;

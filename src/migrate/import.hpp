@@ -1,9 +1,8 @@
-// Import: loads lines (migrate/line.hpp) into a running broker. Every change goes through
-// Step::apply, so it is in the log and on the standby before it is answered. An imported session
-// waits for its client, and its expiry counts from the import. Lines that cannot be imported are
-// refused individually. ExistingSession selects what happens to a session that this import did not
-// create.
-// An Importer is for one import. Core thread.
+// Importer: loads lines (migrate/line.hpp) into a running broker. Every change goes through
+// Step::apply, so it is in the log and on the standby before the import is acknowledged. An
+// imported session waits for its client, and its expiry interval starts at the import. Lines that
+// cannot be imported are refused individually.
+// ImportCoordinator owns one Importer per import; core thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -24,27 +23,27 @@
 namespace tandemq {
 
 inline constexpr std::size_t kImportPageLines = 1'000;
-inline constexpr std::size_t kImportPageBytes = 1'000'000;  // Unless a line alone is longer.
+inline constexpr std::size_t kImportPageBytes = 1'000'000;  // A single line may be longer.
 
 struct RefusedLine {
-  std::size_t line = 0;  // Of the page, from 0.
-  std::string reason;    // A sentence.
+  std::size_t line = 0;  // The index of the line in its page.
+  std::string reason;    // The message for the operator.
 };
 
-// What happens to a session that exists already when a line describes one of the same client.
+// The policy for a session line whose client already has a session on this broker.
 enum class ExistingSession : std::uint8_t {
-  keep,     // It is not touched; the lines of its client are refused.
-  replace,  // If its client is away, the imported session takes its place.
-  // It gets the subscriptions and messages that it lacks, also while its client is connected. For a
-  // client that has moved here before its data: it began this session without Session Present, so
-  // what was in flight is sent as new.
+  keep,     // Leaves the session unchanged, and refuses the lines of its client.
+  replace,  // Replaces the session, unless its client is connected.
+  // Adds the missing subscriptions and messages, even while the client is connected. This is for a
+  // client that moved here before its data did. It began its session without Session Present, so
+  // messages that were in flight are sent as new ones.
   merge,
 };
 
 struct ImportReport {
-  std::array<std::uint64_t, std::variant_size_v<Line>> imported{};  // By Line::index().
-  std::uint64_t kept = 0;     // Lines for which the broker has something newer; merge only.
-  std::uint64_t expired = 0;  // Messages whose Message Expiry Interval has run out meanwhile.
+  std::array<std::uint64_t, std::variant_size_v<Line>> imported{};  // The counts by Line::index().
+  std::uint64_t kept = 0;     // The lines skipped in a merge because the broker has newer data.
+  std::uint64_t expired = 0;  // The lines skipped because their message has expired.
   std::vector<RefusedLine> refused;
 };
 
@@ -52,19 +51,20 @@ class Importer {
  public:
   explicit Importer(ExistingSession existing) : on_existing_(existing) {}
 
-  // The error says why nothing of the page was taken.
+  // Imports a page, and returns the counts and the refused lines. Fails, and imports nothing, if
+  // the disk is nearly full.
   Result<ImportReport> apply(Step& step, const std::vector<Line>& page);
 
  private:
-  // Bodies stay for lines that name them later, as many as fit into this.
+  // The limit for the message bodies that are cached for later lines.
   static constexpr std::uint64_t kCachedBytesMax = 64'000'000;
 
   enum class Outcome : std::uint8_t { imported, expired, kept };
   struct KnownMessage {
-    MessageId stored = MessageId::none;  // Its id here; none until a line names it.
+    MessageId stored = MessageId::none;  // The id on this broker; none until a line refers to it.
     Instant expires_at = Instant::never();
     std::size_t size = 0;
-    MessageRef body;  // Null if it is not kept any more.
+    MessageRef body;  // The cached body; null once it has been evicted.
   };
 
   Result<Outcome> import_line(Step& step, const HeaderLine& line);
@@ -77,22 +77,23 @@ class Importer {
 
   Result<void> remove_existing(Step& step, const SessionLine& line);
   Outcome merge(const Session& session);
-  // Null: what the client has here stays as it is; merge only.
+  // Returns the imported session of the client. Returns null if a merge leaves its session alone.
   Result<const Session*> session_of(const Step& step, std::string_view client) const;
   [[nodiscard]] bool is_imported(const Session& session) const;
-  // Whether the client has begun this session here, and so knows nothing of old packet ids.
+  // Returns whether the client began this session here, and so knows none of the old packet ids.
   [[nodiscard]] bool is_merged(const Step& step, const Session& session) const;
   void cache(const MessageRef& message);
   Result<KnownMessage*> find(MessageId id);
-  // What the log knows of the message, stored now if this is its first mention.
+  // Returns the message's id on this broker, and first stores the message if the State lacks it.
   Result<MessageId> store(Step& step, KnownMessage& known, bool with_body);
 
   ExistingSession on_existing_;
-  bool imported_before_ = false;                          // A session of the same file is here.
-  std::unordered_map<SessionId, Instant> sessions_;       // Of this import; when each was opened.
-  std::unordered_set<SessionId> merged_;                  // Those of them that were here before.
-  std::unordered_map<MessageId, KnownMessage> messages_;  // By the id of the lines.
-  std::deque<MessageId> cached_;                          // Those whose body is kept, oldest first.
+  bool imported_before_ = false;  // Whether a session from the same file already exists.
+  // The imported sessions and their opening times.
+  std::unordered_map<SessionId, Instant> sessions_;
+  std::unordered_set<SessionId> merged_;  // The imported sessions that already existed.
+  std::unordered_map<MessageId, KnownMessage> messages_;  // The messages, by their id in the file.
+  std::deque<MessageId> cached_;  // The messages with a cached body, oldest first.
   std::uint64_t cached_bytes_ = 0;
 };
 

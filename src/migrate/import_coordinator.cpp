@@ -9,7 +9,7 @@
 namespace tandemq {
 namespace {
 
-constexpr Milliseconds kImportIdleTimeout = 60s;  // Since the last page of an unfinished import.
+constexpr Milliseconds kImportIdleTimeout = 60s;  // Counts from the last page of an import.
 
 void convert_to_log_time(Line& line, Milliseconds ahead) {
   if (ahead == 0ms) return;

@@ -10,7 +10,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::uint64_t kIdMax = INT64_MAX;  // More than enough, and a number for every reader.
+constexpr std::uint64_t kIdMax = INT64_MAX;  // Any JSON reader with 64-bit integers can hold this.
 
 void put_content(Json& json, const Message& message) {
   json["topic"] = message.topic;

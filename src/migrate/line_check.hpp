@@ -1,7 +1,7 @@
 // LineCheck: checks that lines are consistent before any is imported. Each item must be defined
 // once, before it is referred to. In-flight deliveries must precede queued ones. A broker may still
 // refuse the lines, depending on its data.
-// One per file; its caller's thread.
+// The caller owns one per file, and uses it on one thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -17,13 +17,14 @@ namespace tandemq {
 
 class LineCheck {
  public:
-  // The error describes the problem. Later lines are checked as if an invalid line were absent.
+  // Checks the next line, and returns its problem as an error. Later lines are checked as if an
+  // invalid line were absent.
   Result<void> add(const Line& line);
 
  private:
   struct Queue {
     std::set<std::uint16_t> packet_ids;
-    bool has_queued = false;  // A line of it waits.
+    bool has_queued = false;  // Whether a line without a packet id has been seen.
   };
 
   Result<void> check_line(const HeaderLine& line);

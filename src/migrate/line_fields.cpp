@@ -27,7 +27,7 @@ bool is_text(const Json& value) {
   return value.is_string() && is_importable_text(value.get_ref<const std::string&>());
 }
 
-// The list behind Message::forwarded; nothing if it is not one.
+// Decodes Message::forwarded; returns nothing if it is invalid.
 std::optional<mqtt::Properties> decode_forwarded(std::string_view forwarded) {
   if (forwarded.size() > kVariableU32Max) return std::nullopt;
   std::string bytes;
@@ -99,7 +99,7 @@ bool add_property(mqtt::Properties& properties, const std::string& key, const Js
   return true;
 }
 
-// In the order of the keys; nothing if a key or a value is not allowed.
+// Encodes the properties in the order of their keys; returns nothing if one is invalid.
 std::optional<std::string> encode_forwarded(const Json& object) {
   if (!object.is_object()) return std::nullopt;
   mqtt::Properties properties;
@@ -282,8 +282,8 @@ void put_bytes(Json& object, std::string_view key, std::string_view bytes) {
   }
 }
 
-// The object cannot say that a user property stood between others. What does not come back the same
-// from it goes as bytes.
+// The object cannot express that a user property was between other properties. So properties that
+// do not survive the round trip through it are written as bytes.
 void put_properties(Json& object, std::string_view forwarded) {
   if (forwarded.empty()) return;
   if (const auto properties = decode_forwarded(forwarded)) {

@@ -93,7 +93,8 @@ bool BridgeProbe::on_frame(const Frame& frame) {
   }
   set_result(trials->steps);
   result_unsent_ = false;
-  if (trials->answers != last_request_) return true;  // It was not requested.
+  // This result is not the response to the pending request.
+  if (trials->answers != last_request_) return true;
   if (const Reply reply = std::exchange(reply_, nullptr)) reply(result_);
   return true;
 }

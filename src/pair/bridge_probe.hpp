@@ -1,6 +1,7 @@
-// BridgeProbe: whether the standby of a pair reaches the other sites of the bridges, so that a
-// missing file or a firewall is known before a failover. The standby tries each hour, after its
-// settings were read again, and when the primary asks: as far as TLS, without a login.
+// BridgeProbe: checks that the standby can reach the remote sites of the bridges, so that a missing
+// file or a firewall rule is noticed before a failover. The standby probes every hour, after a
+// reload or a change of the bridges, and when the primary requests it. A probe goes as far as the
+// TLS handshake, and does not log in.
 // Owned by PairService; core thread.
 #pragma once
 
@@ -26,16 +27,17 @@ class BridgeProbe {
 
   explicit BridgeProbe(const NodeParts& node) : node_(node) {}
 
-  void schedule() { due_at_ = Instant{}; }  // The settings were read again.
-  // The primary wants to know it now. `answered` gets the steps of all bridges.
+  void schedule() { due_at_ = Instant{}; }  // Makes the next probe due at once.
+  // Requests a probe from the standby. `reply` gets the steps of all bridges, or an error if the
+  // link is lost or another request replaces this one. Only for the primary.
   void request(Reply reply);
-  void on_link_lost();  // The link was lost.
-  // Returns the frames to send now. `follows` is true on the standby.
+  void on_link_lost();  // Fails the pending request, if there is one.
+  // Returns the frames to send to the peer now. On the standby it also advances the probe.
   std::vector<Frame> frames_to_send(bool is_standby);
-  // False: the frame is about something else.
+  // Handles a request or a result from the peer. Returns false for any other frame.
   bool on_frame(const Frame& frame);
 
-  // Why the standby would not reach a site, a sentence for each step that failed.
+  // Returns a message for each step that failed in the standby's last probe.
   [[nodiscard]] std::vector<std::string> errors() const;
 
  private:
@@ -45,20 +47,20 @@ class BridgeProbe {
 
   const NodeParts& node_;
   Instant due_at_;
-  Instant compared_at_;                 // The bridges in force
-  std::vector<BridgeSettings> probed_;  // with these.
-  // Of a standby, while it tries.
-  std::vector<BridgeSettings> remaining_;  // The last one is tried.
-  std::unique_ptr<BridgeTester> probe_;    // Null: it does not.
+  Instant compared_at_;                 // The time of the last check for changed bridges.
+  std::vector<BridgeSettings> probed_;  // The bridges of the last probe.
+  // The state of a running probe, on the standby.
+  std::vector<BridgeSettings> remaining_;  // The bridges left; the last one is being probed.
+  std::unique_ptr<BridgeTester> probe_;    // Null while no probe runs.
   Steps steps_;
-  std::uint64_t responds_to_ = 0;  // The question of the primary; 0: none.
-  // Of the standby, whichever node it is.
+  std::uint64_t responds_to_ = 0;  // The number of the primary's request; 0: none.
+  // The standby's last result, which both nodes keep.
   Steps result_;
   bool result_unsent_ = false;
-  // Of a primary.
-  std::uint64_t last_request_ = 0;  // Number of the last question.
-  bool request_unsent_ = false;     // It has to be sent.
-  Reply reply_;                     // Null: cancelled.
+  // The state of a request, on the primary.
+  std::uint64_t last_request_ = 0;  // The number of the last request.
+  bool request_unsent_ = false;
+  Reply reply_;  // Null if no request is pending.
 };
 
 }  // namespace tandemq

@@ -10,7 +10,7 @@
 namespace tandemq {
 namespace {
 
-// Without a frame for the command. 'verify' takes up to 25 s, and tandemqctl waits for 30 s.
+// The longest wait for a frame of a command. 'verify' takes up to 25 s; tandemqctl waits for 30 s.
 constexpr Seconds kForwardTimeout = 28s;
 constexpr Milliseconds kForwardPoll = 100ms;
 constexpr const char* kLinkLost = "The link to the primary was lost before the command ended.";
@@ -103,7 +103,7 @@ bool CommandForwarder::on_frame(Frame& frame, const std::shared_ptr<PeerLink>& l
   const bool is_awaited = call != calls_.end() && call->second;
   if (is_awaited) ++call->second->frames;
   const bool is_stray = !is_awaited && part->kind == CommandPart::Kind::more;
-  // The rest of an answer that was cancelled never comes, so its parts must not be kept.
+  // The rest of a cancelled response never arrives, so its parts must not be kept.
   if (is_stray) *part = {part->number, CommandPart::Kind::last, {}};
   if (auto page = parts_.receive(std::move(*part)); page && is_awaited)
     std::exchange(call->second, nullptr)->page.set_value(std::move(*page));

@@ -1,7 +1,7 @@
 // CommandForwarder: the standby's end of the transport for forwarded commands. It sends a request
 // to the primary, and fetches the response page by page, so a slow reader slows only its own
 // command. A page is a JSON object; admin/forwarding.hpp gives requests and pages their meaning.
-// The core thread only passes parts on: the thread of the caller writes and parses the JSON.
+// The core thread only passes parts on, and the caller's thread writes and parses the JSON.
 // replication/README.md describes the messages. Owned by PairService.
 #pragma once
 
@@ -23,7 +23,7 @@ namespace tandemq {
 
 class CommandForwarder {
  public:
-  // One forwarded command. The destructor ends it on both nodes. Any thread but the core's.
+  // One forwarded command. The destructor ends it on both nodes. Any thread but the core thread.
   class Stream {
    public:
     explicit Stream(CommandForwarder& forwarder)
@@ -51,19 +51,19 @@ class CommandForwarder {
   [[nodiscard]] bool is_active() const { return !leads_ && !is_follower_; }
 
   // ---- Core thread.
-  // Sees each frame from the primary. True: the frame was for this object alone.
+  // Inspects each frame from the primary. Returns true if it has consumed the frame.
   bool on_frame(Frame& frame, const std::shared_ptr<PeerLink>& link);
   void disconnect();   // Fails the commands under way.
-  void on_promoted();  // This node leads.
+  void on_promoted();  // Stops forwarding, because this node is now the primary.
 
  private:
   // A thread that waits for a page.
   struct Waiter {
     std::promise<Result<PartedText>> page;
-    std::atomic<std::uint64_t> frames{0};  // Received for its command.
+    std::atomic<std::uint64_t> frames{0};  // The number of frames received for its command.
   };
 
-  // ---- Any thread but the core's.
+  // ---- Any thread but the core thread.
   Result<Json> fetch(std::uint64_t number, PartedText request);
   void cancel(std::uint64_t number);
 
@@ -76,9 +76,9 @@ class CommandForwarder {
   const bool is_follower_;
   std::atomic<bool> leads_{false};
   std::atomic<std::uint64_t> last_number_{0};
-  std::weak_ptr<PeerLink> link_;  // To a primary that has welcomed this node.
+  std::weak_ptr<PeerLink> link_;  // The link to a primary that has sent its Welcome.
   CommandParts parts_;
-  // The commands under way on this link. Null: no page is awaited at the moment.
+  // The commands under way on this link, by number. The value is null while no page is awaited.
   std::map<std::uint64_t, std::shared_ptr<Waiter>> calls_;
 };
 

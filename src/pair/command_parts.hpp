@@ -1,7 +1,8 @@
 // CommandParts: one end of the exchange of forwarded commands. A message, which is a request or a
-// page of an answer, travels in parts. The other end confirms each part, and at most kWindowBytes
-// are unconfirmed. So however large a message is, a heartbeat or a record waits for little more
-// than that window, also in the buffers of the kernel. Messages take turns. Pure.
+// page of a response, travels in parts. The other end confirms each part, and at most kWindowBytes
+// are unconfirmed. So however large a message is, a heartbeat or a record waits behind little more
+// than that window, including the kernel's buffers. Messages take turns.
+// Owned by CommandForwarder and ForwardedCommands; pure, core thread.
 #pragma once
 
 #include "replication/protocol.hpp"
@@ -17,9 +18,9 @@
 
 namespace tandemq {
 
-// Stays in parts on the core thread, where a copy of many megabytes would delay heartbeats.
+// A message in parts. The core thread never joins them, as a large copy would delay heartbeats.
 using PartedText = std::deque<std::string>;
-PartedText split_into_parts(std::string_view text);  // At least one part.
+PartedText split_into_parts(std::string_view text);  // Returns at least one part.
 std::string join_parts(const PartedText& parts);
 
 class CommandParts {
@@ -27,18 +28,19 @@ class CommandParts {
   static constexpr std::size_t kWindowBytes = 2 * CommandPart::kBytesMax;
   static constexpr std::size_t kMessageBytesMax = 512U << 20U;
 
-  // `number` names the command. `message` has at least one part.
+  // Queues a message, which has at least one part, for the command with this number.
   void put(std::uint64_t number, PartedText message);
+  // Queues a request for the command's next page.
   void request_next(std::uint64_t number);
-  // Forgets the command on both ends.
+  // Discards the command's parts, and tells the other end to do the same.
   void cancel(std::uint64_t number);
-  // Whether the other end still lacks a part of the message.
+  // Returns whether a part of the command's message has yet to be sent.
   [[nodiscard]] bool has_unsent(std::uint64_t number) const;
 
-  // Returns the message that this part completes. A message above kMessageBytesMax is returned
-  // without parts.
+  // Handles a part from the other end, and returns the message that it completes, if any. A message
+  // above kMessageBytesMax is returned without parts.
   std::optional<PartedText> receive(CommandPart&& part);
-  // The frames to send now.
+  // Removes and returns the frames that may be sent now.
   std::vector<CommandPart> take_frames();
 
  private:
@@ -54,8 +56,8 @@ class CommandParts {
   void forget(std::uint64_t number);
 
   std::deque<Outgoing> outgoing_;
-  std::vector<CommandPart> signals_;     // Frames without bytes, which need no confirmation.
-  std::deque<std::size_t> unconfirmed_;  // The size of each part, the oldest first.
+  std::vector<CommandPart> signals_;     // The frames without data, which need no confirmation.
+  std::deque<std::size_t> unconfirmed_;  // The size of each unconfirmed part, oldest first.
   std::size_t unconfirmed_bytes_ = 0;
   std::map<std::uint64_t, Incoming> incoming_;
 };

@@ -1,6 +1,6 @@
-// FeedReader: runs a FeedSource on a thread, so that the core never waits for the disk. The thread
-// exists only while a standby catches up.
-// Owned by LogSender; read() is for the core thread, `answer` is called by the reader's.
+// FeedReader: runs a FeedSource on a worker thread, so that the core thread does not wait for the
+// disk. The thread exists only while a standby catches up.
+// Owned by LogSender. read() is for the core thread, and `on_response` runs on the worker.
 #pragma once
 
 #include "os/worker_pool.hpp"
@@ -14,6 +14,7 @@ class FeedReader {
  public:
   FeedReader(const Store& store, std::function<void(FeedResponse)> on_response);
 
+  // Starts a read. If no thread can be started, reads and responds on the calling thread.
   void read(FeedRequest request);
 
  private:

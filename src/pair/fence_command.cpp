@@ -11,7 +11,7 @@
 namespace tandemq {
 namespace {
 
-// A machine that is switched off by its power strip takes a while.
+// Switching a machine off through its power strip takes a while.
 constexpr Milliseconds kFenceTimeout = 30s;
 
 }  // namespace
@@ -23,7 +23,7 @@ Result<void> FenceCommand::start() {
   return {};
 }
 
-// If the other node is in sync, this costs the pair its standby or its primary.
+// Fencing a peer that is in sync costs the pair its standby or its primary.
 void FenceCommand::request(bool force, PairReply reply) {
   if (words_.empty()) return reply(failure("failover.fence_command is not set."));
   if (pair_.links().is_in_sync() && !force)

@@ -1,6 +1,6 @@
-// FenceCommand: failover.fence_command, which ends the other node, for example by its power strip.
-// The PairController runs it by the rules, or because an operator has ordered it. That operator's
-// answer waits until the command has ended.
+// FenceCommand: runs failover.fence_command, which shuts the peer down, for example by cutting its
+// power. The PairController starts it, either by its rules or at an operator's request. The
+// operator gets the response when the command has exited.
 // Owned by PairService; core thread.
 #pragma once
 
@@ -22,11 +22,12 @@ class FenceCommand {
   FenceCommand(const NodeParts& node, failover::PairController& controller, PairService& pair)
       : node_(node), controller_(controller), pair_(pair), command_(node.io) {}
 
-  // Reads the setting. The error is for the operator.
+  // Parses the setting. Fails if it is not a valid command line.
   Result<void> start();
-  // By an operator. `force`: although the other node is in sync.
+  // Fences the peer for an operator, and replies with the command's outcome and output. Refuses a
+  // peer that is in sync unless `force` is set.
   void request(bool force, PairReply reply);
-  void run();  // See failover::RunFence.
+  void run();  // Starts the command; see failover::RunFence.
   void cancel() { command_.cancel(); }
 
  private:
@@ -37,7 +38,7 @@ class FenceCommand {
   PairService& pair_;
   std::vector<std::string> words_;
   ExternalCommand command_;
-  PairReply reply_;  // Null: no operator waits.
+  PairReply reply_;  // Null if no operator is waiting.
 };
 
 }  // namespace tandemq

@@ -10,7 +10,7 @@
 namespace tandemq {
 namespace {
 
-// More than the threads with which the socket and the console of the standby can wait.
+// This exceeds the number of threads that the standby's admin socket and console can have waiting.
 constexpr std::size_t kForwardedMax = 128;
 
 Json error_page(const std::string& error) {
@@ -26,7 +26,8 @@ void ForwardedCommands::start(Handler handler) {
 
 void ForwardedCommands::stop() {
   workers_.reset();
-  // The queue of the core thread may still hold these jobs, and outlives what a source uses.
+  // The core thread's queue may still hold these jobs, and it outlives the objects that a source
+  // uses.
   for (const auto& job : busy_) job->source = nullptr;
   jobs_.clear();
 }

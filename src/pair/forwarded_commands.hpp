@@ -1,7 +1,6 @@
-// ForwardedCommands: the primary's end of the transport for forwarded commands. It hands each
-// request of its standby to a handler, on threads of its own, and sends back the pages that the
-// standby asks for. Only the link to the standby leads here, never that of a follower at another
-// site.
+// ForwardedCommands: the primary's end of the transport for forwarded commands. It passes each
+// request from the standby to a handler on a worker thread, and sends back the pages that the
+// standby asks for. Only the standby can forward commands; a follower at another site cannot.
 // Owned by PairService; core thread.
 #pragma once
 
@@ -36,17 +35,18 @@ class ForwardedCommands {
   explicit ForwardedCommands(asio::io_context& core) : core_(core) {}
 
   void start(Handler handler);
-  // Returns when no handler runs any more. The core thread has stopped.
+  // Waits until all handlers have returned. The core thread must have stopped.
   void stop();
 
+  // Accepts commands from this link from now on, and ends those of the previous link.
   void connect(const std::shared_ptr<PeerLink>& link);
-  void disconnect();  // Ends the streams. A command that has begun runs to its end.
-  // Sees each frame from the standby. True: the frame was for this object.
+  void disconnect();  // Ends the streams. A command that has begun runs to completion.
+  // Handles a part of a command from the standby. Returns false for any other frame.
   bool on_frame(Frame& frame);
 
  private:
   struct Job {
-    PageSource source;  // Null: the command has no further pages.
+    PageSource source;  // Null if the command has no further pages.
   };
   using Work = std::function<Json(Job&)>;
 
@@ -62,9 +62,9 @@ class ForwardedCommands {
   Handler handler_;
   std::weak_ptr<PeerLink> link_;
   CommandParts parts_;
-  std::map<std::uint64_t, std::shared_ptr<Job>> jobs_;  // Until the standby cancels them.
-  std::set<std::shared_ptr<Job>> busy_;  // Those that a worker has, also cancelled ones.
-  std::optional<WorkerPool> workers_;    // The last member, because its threads use the others.
+  std::map<std::uint64_t, std::shared_ptr<Job>> jobs_;  // The jobs not yet cancelled, by number.
+  std::set<std::shared_ptr<Job>> busy_;  // The jobs that a worker is running, even cancelled ones.
+  std::optional<WorkerPool> workers_;  // Declared last, because its threads use the other members.
 };
 
 }  // namespace tandemq

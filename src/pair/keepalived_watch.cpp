@@ -25,7 +25,7 @@ constexpr std::uint32_t kPollsPerProbe = 5;
 // Counted in polls, so that a pause of the whole machine does not count.
 constexpr std::uint32_t kUnreadPollsMax = 10;
 
-// Returns one spelling for each address, without prefix and zone.
+// Returns the canonical form of an address, without its prefix length and zone.
 std::string canonical_address(const std::string& text) {
   const auto address = parse_ip_address(text.substr(0, text.find_first_of("/%")));
   return address ? format_ip_address(*address) : text;

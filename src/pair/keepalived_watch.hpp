@@ -1,8 +1,8 @@
-// KeepalivedWatch: finds out on a standby whether a keepalived that runs would bring the virtual
-// IP. The sandbox hides its process, so there are two indirect checks. The role file is written
-// again twice a second, and inotify shows whether it is then read. And keepalived.conf is read
-// whenever keepalived opens new sockets, which it does at each start and reload, and is compared
-// with vip.address and the interfaces.
+// KeepalivedWatch: checks on a standby whether the running keepalived would assign the virtual IP
+// after a takeover. The sandbox hides keepalived's process, so both checks are indirect. First, the
+// role file is rewritten twice a second, and inotify shows whether keepalived reads it. Second,
+// keepalived.conf is compared with vip.address and the interfaces. That file is reread whenever
+// keepalived opens new sockets, which it does at each start and reload.
 // Owned by PairService; core thread.
 #pragma once
 
@@ -30,22 +30,23 @@ struct InterfaceFacts {
 // nothing if there is none, or if the file may mean more than it says (includes, variables).
 std::optional<doctor::KeepalivedFile::Instance> instance_for(const doctor::KeepalivedFile& file,
                                                              const VipConfig& config);
-// Returns why the instance would not add `vip` (as vip.address), as a clause; empty if it would.
+// Returns why the instance would not assign `vip` (a value of vip.address); empty if it would.
 std::string fault_of(const doctor::KeepalivedFile::Instance& instance, const std::string& vip,
                      const std::vector<InterfaceFacts>& interfaces);
 
 class KeepalivedWatch {
  public:
-  // `write_role`: writes the role file again, unchanged.
+  // `write_role` rewrites the role file with its current content.
   KeepalivedWatch(VipConfig config, std::function<Result<void>()> write_role);
 
-  // After an error, poll() works without noticing a keepalived that hangs.
+  // Sets up inotify. If that fails, poll() still works, but does not notice a hung keepalived.
   Result<void> start();
-  // Checks ten times a second; call it more often. A primary sees its address, and has no fault.
-  // Returns whether router_id() has changed.
+  // Runs the checks if 100 ms have passed, so call it more often. A primary sees the virtual IP
+  // directly, and never has a fault. Returns whether router_id() has changed.
   bool poll(bool leads, Instant now);
 
-  [[nodiscard]] const std::string& fault() const { return fault_; }  // A clause; empty: none.
+  // Returns why keepalived would not assign the virtual IP, as a clause; empty if it would.
+  [[nodiscard]] const std::string& fault() const { return fault_; }
   [[nodiscard]] Instant fault_since() const { return fault_since_; }
   [[nodiscard]] std::string router_id() const { return instance_ ? instance_->router_id : ""; }
 
@@ -61,8 +62,9 @@ class KeepalivedWatch {
   Descriptor inotify_;
   Instant polled_at_;
   std::uint32_t polls_ = 0;
-  std::uint32_t unread_polls_ = 0;      // Since the first probe that keepalived has not read.
-  std::optional<std::string> sockets_;  // See vrrp_sockets(). Empty before the first poll.
+  // The polls since the first rewrite that keepalived has not read.
+  std::uint32_t unread_polls_ = 0;
+  std::optional<std::string> sockets_;  // The last vrrp_sockets(); none before the first poll.
   std::optional<doctor::KeepalivedFile::Instance> instance_;
   std::string write_error_;
   std::string fault_;

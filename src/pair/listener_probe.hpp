@@ -1,6 +1,6 @@
-// ListenerProbe: whether a node that follows could serve clients. Another process may take one of
-// its ports at any time, and the node has to notice that before it takes over. So it tries to open
-// its listeners every second, and logs when the result changes.
+// ListenerProbe: checks whether a node that is not the primary could serve clients. Another process
+// may take one of its ports at any time, and the node must notice that before it takes over. So it
+// tries to open its listeners every second, and logs when the result changes.
 // Owned by PairService; core thread.
 #pragma once
 
@@ -16,18 +16,18 @@ namespace tandemq {
 class ListenerProbe {
  public:
   struct Callbacks {
-    // Why the listeners cannot be opened. Empty: they can be.
+    // Returns why the listeners cannot be opened; empty if they can.
     std::function<std::string()> try_listeners;
     std::function<void(const failover::LogLine&)> changed;
   };
 
   explicit ListenerProbe(Callbacks callbacks) : callbacks_(std::move(callbacks)) {}
 
-  // Tries if a second has passed. Not for a node that leads.
+  // Probes if a second has passed since the last probe. Must not be called on a primary.
   void poll(Instant now);
-  // Tries at once, for a decision that must not rest on a result that is a second old.
+  // Probes at once, for a decision that needs a current result.
   void probe_now(Instant now);
-  // What try_listeners() returned last.
+  // Returns the last result of try_listeners().
   [[nodiscard]] const std::string& blocker() const { return blocker_; }
 
  private:

@@ -124,7 +124,7 @@ void LogReceiver::drop_link(const std::string& reason) {
   standby_.disconnected();
   offered_ = false;
   if (const PeerConnector::Link link = std::exchange(link_, nullptr)) {
-    // Each of two standbys asks the other one again and again: that is logged once.
+    // Two standbys dial each other again and again, so the same reason is logged only once.
     if (std::exchange(last_close_reason_, reason) != reason)
       log_->info("replication: the link to {} is closed: {}", peer_, reason);
     link->close();
@@ -170,7 +170,7 @@ bool LogReceiver::mark_outdated() {
   return file_.state().outdated || outdated_unwritten_;
 }
 
-// ---------------------------------------------------------------- carry out
+// ---------------------------------------------------------------- execute
 
 void LogReceiver::drain() {
   for (Record& record : standby_.take_records())
@@ -182,7 +182,7 @@ void LogReceiver::drain() {
     execute(std::move(demand));
   }
   set_timer();
-  // What the disk does not keep up with is not acknowledged, so no more of it comes.
+  // While the disk is behind, acknowledgements are withheld, so that the primary stops sending.
   if (committer_.backlog_bytes() > buffer_sizes(config_.memory).backlog_bytes) return;
   send_frames();
 }
@@ -215,7 +215,7 @@ void LogReceiver::execute(StandbyAction&& demand) {
     if (receiver_) receiver_->finish(*end, store_saver());
   } else if (const auto* offer = std::get_if<TakeOver>(&demand)) {
     offered_ = true;
-    // It ends this object's work.
+    // Posted, because taking over stops this object.
     post([this, reach = offer->reach] {
       controller_.on_offer(reach);
       node_.disk.prove(clock_.now());
@@ -228,7 +228,7 @@ void LogReceiver::execute(StandbyAction&& demand) {
   }
 }
 
-// A node that cannot write down what it must know before it answers does not answer.
+// Drops the link if node.state could not be written, because the response depends on that write.
 void LogReceiver::require(const Result<void>& written) {
   if (written) return;
   log_->error("replication: {}", written.error().text);
@@ -293,11 +293,12 @@ void LogReceiver::execute(const CutTail& cut) {
             });
 }
 
-// What the snapshot replaces is kept whole if the primary lacks any of it. Null: it lacks nothing.
+// Returns a function that saves the whole store before the snapshot replaces it. Returns null if
+// the primary lacks none of its data, or if save_damaged_tail() handles them.
 std::function<Result<void>()> LogReceiver::store_saver() const {
   const Position end = standby_.end();
   if (data_.on_disk == nullptr || standby_.snapshot_fork() >= end.lsn) return nullptr;
-  // A damaged store would fail the check of the copy: see keep_damaged_tail().
+  // A damaged store would fail the verification of the copy; see save_damaged_tail().
   if (data_.store->damage().found()) return nullptr;
   const Lsn fork = standby_.snapshot_fork();
   if (is_incomplete(file_) &&
@@ -314,7 +315,7 @@ Result<void> LogReceiver::save_damaged_tail() {
   const Lsn end = is_incomplete(file_) ? file_.state().needed_end.lsn : standby_.end().lsn;
   if (fork >= end) return {};
   const LogRescue rescue = is_incomplete(file_) ? *data_.rescue : LogRescue(log_of(*data_.store));
-  // A file holds consecutive records, so there is one for each part between unreadable records.
+  // A file holds consecutive records, so each readable run of records gets its own file.
   for (Lsn next = fork + 1; next <= rescue.end().lsn;) {
     const auto [from, last] = readable_part(rescue.log(), next);
     if (from == 0) break;
@@ -335,7 +336,7 @@ Result<void> LogReceiver::save_damaged_tail() {
   return {};
 }
 
-// The old data stay until the new ones are whole, so there has to be room for both.
+// The old data stay until the new ones are complete, so there must be space for both.
 bool LogReceiver::has_room(const SnapshotBegin& snapshot) {
   const std::uint64_t free = free_disk_bytes(config_.data_dir);
   const std::uint64_t wanted = snapshot.bytes + config_.store.low_bytes;
@@ -436,9 +437,9 @@ void LogReceiver::set_timer() {
   timer_.async_wait([this](const asio::error_code& error) {
     if (error || stopped_) return;
     timer_at_ = Instant::never();
-    // If this process stood still, the deadline is over and what the primary has sent is unread. It
-    // may say that this node is outdated. Two rounds of the loop read the first frame, which
-    // restarts the timeout, before tick() hangs up.
+    // If this process was suspended, the deadline has passed while frames from the primary are
+    // still unread. They may say that this node is outdated. Two rounds of the event loop read the
+    // first frame, which restarts the timeout, before tick() hangs up.
     post([this] { post([this] { standby_.tick(clock_.now()); }); });
   });
 }

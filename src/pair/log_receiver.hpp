@@ -1,9 +1,9 @@
-// LogReceiver: what a Standby wants, carried out: its records and table changes to the writer, its
-// frames over the link to the primary, its demands on the disk. It decides nothing.
+// LogReceiver: performs the I/O for a Standby, which makes all the decisions. It passes records and
+// table changes to the Committer, sends frames to the primary, and executes the Standby's actions.
 //
-// A change that cannot be made to a State in memory restarts the node: a tail that is cut off, an
-// snapshot that was taken. The next one recovers from what is on the disk then.
-// Owned by PairLinks; core thread, as long as this node follows.
+// Two changes cannot be applied to a State in memory: truncating a diverged log tail, and
+// installing a snapshot. After either, the node restarts and recovers from the disk.
+// Owned by PairLinks; core thread, until this node becomes the primary.
 #pragma once
 
 #include "base/time.hpp"
@@ -36,44 +36,51 @@ class LogReceiver {
   LogReceiver(const NodeParts& node, failover::PairController& controller, PairService& pair);
   ~LogReceiver();
 
+  // Returns whether this node has no link, and is ready to follow over a new one.
   [[nodiscard]] bool wants_link() const;
-  void attach_link(PeerConnector::Link link, Hello&& hello);  // See PairController::make_hello().
+  // Starts to follow over `link`, by sending `hello`; see PairController::make_hello().
+  void attach_link(PeerConnector::Link link, Hello&& hello);
+  // Closes the link, and opens no new one, while the disk is nearly full.
   void set_disk_low(bool low);
-  // While the disk is late, this node opens no link, and notes only in memory that it is outdated.
+  // Sets whether the disk is slow to respond. While it is, this node opens no link, and records
+  // only in memory that it is outdated.
   void set_disk_late(bool late);
-  // The primary has said on another path that it goes on alone. True: this node has noted that.
+  // Handles the primary's notice, sent on the second path, that it continues alone. Returns whether
+  // this node has recorded that it is outdated.
   bool mark_outdated();
-  // The operator wants this node to lead: the primary is asked. The error says why it cannot be.
+  // Asks the primary to hand over to this node. Fails if this node is not following a primary.
   Result<void> request_switchover();
-  void decline(const std::string& reason);  // Declines the offer of the lead, if its link is open.
-  // The link stays open, and is the caller's: nothing is followed any more.
+  // Declines the primary's offer to hand over, if the link of that offer is still open.
+  void decline(const std::string& reason);
+  // Stops following, and returns the link without closing it; null if there is none.
   [[nodiscard]] PeerConnector::Link release_link();
-  // Before a promotion or the end: the link is closed, all that was received is on the disk, and
-  // the State stands at the Standby's end().
+  // Closes the link, and writes all received records to disk. The State is then at the Standby's
+  // end(). Called before a promotion and at shutdown.
   void stop();
 
   [[nodiscard]] Standby& standby() { return standby_; }
   [[nodiscard]] const Standby& standby() const { return standby_; }
   [[nodiscard]] bool has_link() const { return link_ != nullptr; }
-  // When the primary was noticed last: by what it has sent, or by the end of its connection, which
-  // its kernel reports when the process dies. Zero: never.
+  // Returns the time of the last frame from the primary, or of the end of its connection, which its
+  // kernel reports when the process dies. Returns zero if there was neither.
   [[nodiscard]] Instant last_contact() const {
     return std::max(standby_.last_frame_at(), closed_at_);
   }
-  // See PeerLink::silence(). Only with a link.
+  // Returns PeerLink::silence(). Requires a link.
   [[nodiscard]] Milliseconds silence() const { return link_->silence(); }
-  // Why it does not take what the primary has; empty: it does.
+  // Returns why this node cannot sync with the primary; empty if it can.
   [[nodiscard]] const std::string& sync_error() const { return sync_error_; }
-  // Returns true while this node stays away from its primary because of trouble().
+  // Returns true while this node stays disconnected from its primary because of sync_error().
   [[nodiscard]] bool is_paused() const { return clock_.now() < retry_sync_at_; }
   [[nodiscard]] const std::string& peer() const { return peer_; }
-  // Of the primary that is followed, or was.
+  // Returns the client connections of the current or the last primary.
   [[nodiscard]] const ClientMirror& clients() const { return clients_; }
   struct Snapshot {
     SnapshotBegin begin;
     SnapshotProgress progress;
     Instant began_at;
   };
+  // Returns the full sync that is under way, if any.
   [[nodiscard]] const std::optional<Snapshot>& snapshot() const { return snapshot_; }
 
  private:
@@ -95,7 +102,7 @@ class LogReceiver {
   void send_frames();
   void drop_link(const std::string& reason);
   void set_timer();
-  // To the core thread, as long as this object works.
+  // Runs `work` on the core thread and then drain(), unless stop() has been called.
   void post(std::function<void()> work);
 
   const NodeParts& node_;
@@ -110,20 +117,20 @@ class LogReceiver {
   PeerConnector::Link link_;
   std::string peer_;
   ClientMirror clients_;
-  std::string last_close_reason_;  // Why the last link was closed.
+  std::string last_close_reason_;  // The reason why the last link was closed.
   std::string sync_error_;
-  Instant closed_at_;      // The last link, by the primary.
-  Instant retry_sync_at_;  // The earliest retry of a full sync that had no room or has failed.
+  Instant closed_at_;      // The time when the primary's end of the last link closed.
+  Instant retry_sync_at_;  // The earliest retry of a full sync that lacked space or failed.
   bool sync_failed_ = false;
   bool stopped_ = false;
   bool disk_low_ = false;
   bool disk_late_ = false;
-  bool outdated_unwritten_ = false;  // To node.state, when the disk responds again.
-  bool offered_ = false;             // On this link, that this node leads.
+  bool outdated_unwritten_ = false;  // Whether node.state must be updated once the disk responds.
+  bool offered_ = false;             // Whether the primary has offered a handover on this link.
   std::optional<Snapshot> snapshot_;
   asio::steady_timer timer_;
   Instant timer_at_ = Instant::never();
-  // The last ones: their threads call what stands above.
+  // Declared last, because their threads use the members above.
   std::optional<SnapshotReceiver> receiver_;
   Committer committer_;
 };

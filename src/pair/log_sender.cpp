@@ -13,7 +13,7 @@ namespace {
 // Limits how long a record waits behind shared logins and notes.
 constexpr std::size_t kUnsentBytesMax = 256U << 10U;
 constexpr std::size_t kLoginsPerFrame = 4'096;
-constexpr std::size_t kNoteBytesPerFrame = 64U << 10U;  // Bytes of each kind.
+constexpr std::size_t kNoteBytesPerFrame = 64U << 10U;  // For each kind of note.
 constexpr Milliseconds kNotesInterval = 1s;
 
 }  // namespace

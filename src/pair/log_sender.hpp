@@ -1,6 +1,7 @@
-// LogSender: what the primary's Feed wants, carried out: its frames over the link of the standby,
-// its questions to the reader, its wishes into node.state. It decides nothing. Owned by PairLinks;
-// core thread, as long as this node leads.
+// LogSender: performs the I/O for the primary's Feed, which makes all the decisions. It sends the
+// Feed's frames to the standby, passes its read requests to the FeedReader, and has its quorum
+// changes recorded in node.state.
+// Owned by PairLinks; core thread, while this node is the primary.
 #pragma once
 
 #include "access/login_memory.hpp"
@@ -22,7 +23,7 @@ class PairService;
 
 class LogSender {
  public:
-  // What the broker knows, and the standby gets too.
+  // The broker's data outside the log that are also sent to the standby.
   struct Shared {
     LoginMemory& logins;
     ClientNotes& notes;
@@ -31,15 +32,18 @@ class LogSender {
             Feed& feed, Shared shared_state);
   ~LogSender();
 
-  // The peer has called. It replaces an earlier connection.
+  // Starts to feed the standby that has sent `hello` on this link. Closes any earlier link.
   void attach_link(PeerConnector::Link link, Hello&& hello);
-  // Once a batch of the runner.
+  // Sends everything that is due. Called once for each batch of the Runner.
   void replicate(Instant now);
-  // This node has called the peer while leading. The answer shows whether it may still lead.
+  // Sends `hello` on a link that this primary has dialled, and closes the link after the response,
+  // which shows whether a newer term has superseded this node.
   void query_peer(const PeerConnector::Link& link, Hello&& hello);
 
   [[nodiscard]] bool has_link() const { return link_ != nullptr; }
-  [[nodiscard]] const std::string& peer() const { return peer_; }  // Node id; empty: never seen.
+  // Returns the peer's node.id; empty if it has never been seen.
+  [[nodiscard]] const std::string& peer() const { return peer_; }
+  // Returns the end of the peer's log, as reported in its last handshake.
   [[nodiscard]] Position peer_end() const { return peer_end_; }
 
  private:
@@ -48,7 +52,7 @@ class LogSender {
   void poll_later();
   void report_superseded(const std::string& reason);  // Only the first call has an effect.
   void send(std::vector<Frame>&& frames);
-  // What the standby does not know, as far as the link takes it at once.
+  // Send the logins and the notes that the standby lacks, unless the link has a backlog.
   void share_logins();
   void share_notes(Instant now);
 
@@ -58,17 +62,17 @@ class LogSender {
   Feed& feed_;
   ClientRegistry& clients_;
   LoginMemory& logins_;
-  bool logins_unsent_ = false;  // The standby has got none yet.
+  bool logins_unsent_ = false;  // Whether the first frame of logins has yet to be sent.
   ClientNotes& notes_;
-  Instant notes_at_;  // Sent last.
+  Instant notes_at_;  // The time when notes were last sent.
   std::shared_ptr<spdlog::logger> log_;
-  PeerConnector::Link link_;        // Of the standby.
-  PeerConnector::Link query_link_;  // By which we have called.
+  PeerConnector::Link link_;        // The link to the standby.
+  PeerConnector::Link query_link_;  // The link of query_peer(), until the response.
   std::string peer_;
   Position peer_end_;
-  Switchover::Phase switchover_phase_{};  // When it was looked at last.
+  Switchover::Phase switchover_phase_{};  // The phase at the last replicate().
   bool superseded_reported_ = false;
-  std::string last_error_;  // The last one about node.state.
+  std::string last_error_;  // The last logged error of a quorum change.
   FeedReader reader_;
 };
 

@@ -9,7 +9,7 @@ namespace tandemq {
 namespace {
 
 // Fractions of heartbeat.timeout_ms: the longest interval between two requests to the gateways, and
-// the longest gap between two requests that were answered.
+// the longest gap between two responses.
 constexpr std::uint32_t kPingIntervalDivisor = 8;
 constexpr std::uint32_t kPingGapDivisor = 2;
 
@@ -48,7 +48,8 @@ Result<void> NetworkProbes::open_second_path() {
   return second_path_->start();
 }
 
-// If the primary asks this node to note that it is outdated, the response leaves after the note.
+// If the primary asks this node to record that it is outdated, the response is sent only
+// afterwards.
 void NetworkProbes::on_heartbeat() {
   const bool noted = controller_.must_record_outdated() && pair_.links().receiver().mark_outdated();
   if (noted) second_path_->heartbeat().confirm_outdated();

@@ -1,6 +1,6 @@
-// NetworkProbes: what shows a node, beside the replication link, whether the other node is gone or
-// the network is: the heartbeats of the second path, and the answers of failover.gateway. Each is
-// optional. The PairController judges them.
+// NetworkProbes: collects evidence, apart from the replication link, on whether the peer or the
+// network has failed: the heartbeats on the second path, and the responses of failover.gateway.
+// Both are optional. The PairController evaluates them.
 // Owned by PairService; core thread.
 #pragma once
 
@@ -24,11 +24,12 @@ class NetworkProbes {
                 PairService& pair)
       : node_(node), controller_(controller), pair_(pair) {}
 
-  // `silent_after`: see failover::Settings. The error is for the operator.
+  // Starts the configured probes. `silent_after` is the heartbeat timeout. Fails if a probe cannot
+  // be set up.
   Result<void> start(Milliseconds silent_after);
   void stop();
-  void reload();    // The secrets have changed.
-  void announce();  // See HeartbeatSocket.
+  void reload();    // Applies the current secrets to the second path.
+  void announce();  // Sends a heartbeat at once if its content has changed.
 
   void add_to(failover::PairView& view) const;
   void add_to(FailoverStatus& status) const;
@@ -40,8 +41,8 @@ class NetworkProbes {
   const NodeParts& node_;
   const failover::PairController& controller_;
   PairService& pair_;
-  std::unique_ptr<HeartbeatSocket> second_path_;  // Null: no heartbeat.listen.
-  std::unique_ptr<GatewayProbe> gateways_;        // Null: no failover.gateway.
+  std::unique_ptr<HeartbeatSocket> second_path_;  // Null without heartbeat.listen.
+  std::unique_ptr<GatewayProbe> gateways_;        // Null without failover.gateway.
 };
 
 }  // namespace tandemq

@@ -1,5 +1,5 @@
-// NodeParts: what the node owns and the parts of PairService work with. Node makes it, PairService
-// keeps it. Core thread.
+// NodeParts: references to the objects of the Node that PairService and its components use. The
+// Node builds it, and PairService keeps it. Core thread.
 #pragma once
 
 #include "access/login_memory.hpp"
@@ -34,12 +34,12 @@ struct NodeParts {
   failover::RoleCounts& counts;
   Runner& runner;
   DiskGuard& disk;
-  LoginMemory& logins;  // Until this node leads.
+  LoginMemory& logins;  // The known logins, used until this node becomes the primary.
   std::uint64_t incarnation;
   std::shared_ptr<spdlog::logger> log;
 
   [[nodiscard]] const Config& config() const { return settings.config; }
-  // Whether this node follows another site, or did until it was promoted.
+  // Returns whether this node is a follower of another site, or was one until it was promoted.
   [[nodiscard]] bool is_follower() const { return !config().follower.of.empty(); }
 };
 

@@ -21,7 +21,7 @@ namespace {
 constexpr std::size_t kDigestSize = 8;
 const std::string kSecretKey = "replication.secret_file";
 
-// The nodes need not compare a file that travels in the log, only that both name it.
+// Returns the text to compare for a file: its content, or only its name if the log replicates it.
 std::string content_of(const std::string& path, const Config& config, const FileContents& files) {
   if (path.empty()) return path;
   for (const ItemFile& file : item_files(config))
@@ -29,7 +29,8 @@ std::string content_of(const std::string& path, const Config& config, const File
   return files.read(path).value_or("");
 }
 
-// Of what clients meet on the other node too. Certificates and addresses are each node's own.
+// Returns the listener settings that must match on both nodes, which excludes certificates and
+// addresses.
 std::string text_of(const ListenerConfig& listener, const Config& config,
                     const FileContents& files) {
   const auto content = [&](const std::string& path) { return content_of(path, config, files); };
@@ -95,7 +96,7 @@ Result<NodeSettings> load_settings(const Config& config, const FileContents& fil
   return settings;
 }
 
-// During a change of the secret, the last one is the one that both sides have.
+// While the secret is being rotated, the last one is the one that both nodes have.
 void renew_digests(NodeSettings& settings, const FileContents& files) {
   if (!settings.secrets.empty())
     settings.digests = keyed_digests(settings.config, files, settings.secrets.back());

@@ -1,7 +1,7 @@
-// NodeSettings: the configuration in force, with the users and rules of the files that it names.
-// Read at the start and on reload, by a primary and by a standby; a change of the role keeps them.
-// Settings that both nodes need, and that are not in the log, are compared by digests, which the
-// nodes exchange as Readiness. Owned by main; core thread.
+// NodeSettings: the active configuration, with the users and rules from the files that it names.
+// Each node loads it at startup and on reload, and keeps it across a role change. Settings that
+// must match on both nodes but are not in the log are compared by digests, which the nodes exchange
+// in Readiness frames. Owned by main; core thread.
 #pragma once
 
 #include "access/access.hpp"
@@ -20,20 +20,22 @@ namespace tandemq {
 struct NodeSettings {
   Config config;
   std::shared_ptr<const Access> access;
-  std::vector<BridgeSettings> bridges;  // Of bridge.file. Those in force are in the State.
-  // The secrets of the link to the peer, see read_secrets(). On a follower these are the follower
-  // keys. This and the next members are empty without a peer.
+  // The bridges in bridge.file. The active ones are in the State.
+  std::vector<BridgeSettings> bridges;
+  // The secrets of the link to the peer; see read_secrets(). On a follower these are the follower
+  // keys. This member and the next two are empty on a node without a peer.
   std::vector<std::string> secrets;
-  Readiness::Digests digests;                // Keyed with `secrets`.
+  Readiness::Digests digests;  // The digests of the shared settings, keyed with a secret.
   std::vector<std::string> follower_keys{};  // See load_follower_keys().
 };
 
-// The error names the file and what is wrong with it.
+// Reads the files that `config` names. The error names the file and its problem.
 Result<NodeSettings> load_settings(const Config& config, const FileContents& files = {});
-void renew_digests(NodeSettings& settings, const FileContents& files);  // After a change.
+// Recomputes `digests` after the configuration or one of its files has changed.
+void renew_digests(NodeSettings& settings, const FileContents& files);
 
-// The keys whose values differ. A key that only one of the nodes knows is not compared, and nothing
-// but the secret if that differs: the digests depend on it.
+// Returns the keys whose digests differ, and ignores keys that only one node knows. If the secrets
+// differ, returns only their key, because all other digests depend on the secret.
 std::vector<std::string> differing_settings(const Readiness::Digests& ours,
                                             const Readiness::Digests& theirs);
 

@@ -1,5 +1,6 @@
-// NodeStatus: the state of a node and of its pair at one moment, as values: made once by the core
-// thread, then printed as JSON, as metrics and as health. Plain values; any thread.
+// NodeStatus: the state of a node and of its pair at one moment. The core thread builds it, and any
+// thread may then render it as JSON, metrics or health. Plain values; each string_view refers to a
+// string literal.
 #pragma once
 
 #include "base/ids.hpp"
@@ -17,26 +18,26 @@
 
 namespace tandemq {
 
-// Times are milliseconds before now. Names are those of the code, and live as long as it.
-struct SnapshotStatus {  // A full sync under way.
+// The progress of a full sync.
+struct SnapshotStatus {
   SnapshotBegin begin;
-  std::uint64_t rows = 0;  // Taken.
+  std::uint64_t rows = 0;  // The number of rows received so far.
   Milliseconds elapsed{};
 };
 
 struct PeerStatus {
   std::string address;
-  std::string node;  // Its node.id. Empty: there was no connection yet.
+  std::string node;  // The peer's node.id; empty before the first connection.
   bool connected = false;
   std::string_view role = "unknown";
-  Lsn lsn = 0;  // The end of its log, as far as it is known.
+  Lsn lsn = 0;  // The last known end of the peer's log.
   bool in_sync = false;
-  std::optional<Milliseconds> seen_ago{};  // Of a standby that has had a primary.
-  std::optional<std::string> version{};    // It has said so, and with it its clock.
+  std::optional<Milliseconds> seen_ago{};  // The time since the primary's last frame; standby only.
+  std::optional<std::string> version{};    // The peer's version. If set, clock_offset is valid.
   Milliseconds clock_offset{};
-  std::optional<bool> vip_assigned{};  // The virtual IP.
+  std::optional<bool> vip_assigned{};  // Whether the peer has the virtual IP, if known.
   std::vector<std::string> different_settings;
-  std::string problem;  // Why there is no connection, or no full sync.
+  std::string problem;  // The reason why there is no connection, or no full sync.
 };
 
 struct ReplicationStatus {
@@ -47,39 +48,40 @@ struct ReplicationStatus {
     Milliseconds lag_time{};
   };
   std::string_view mode;
-  std::optional<Leading> leading{};  // None: this node does not lead.
+  std::optional<Leading> leading{};  // Empty unless this node is the primary.
   bool outdated = false;
   std::string_view phase;
   std::uint64_t lag_records = 0;
   std::optional<SnapshotStatus> full_sync{};
-  // Of a damaged node that does not lead: its full sync is "waiting" or "running". Otherwise empty.
+  // The state of a damaged standby's full sync: "waiting" or "running". Otherwise empty.
   std::string resync{};
 };
 
-struct FollowerStatus {  // At another site, as the node that leads sees it.
+struct FollowerStatus {  // A follower at another site, as the primary sees it.
   std::string node;
   std::string address;
   std::string version;
   bool connected = false;
-  bool in_sync = false;              // It may be promoted: it has had all that was committed.
-  bool full_sync = false;            // A full sync is under way.
-  std::uint64_t full_syncs = 0;      // The number that have begun. A resumed one counts once.
-  std::uint64_t full_sync_rows = 0;  // The rows of the latest one that the follower has stored.
+  bool in_sync = false;          // Whether it has caught up with the commits, and may be promoted.
+  bool full_sync = false;        // Whether a full sync is under way.
+  std::uint64_t full_syncs = 0;  // The number of full syncs begun; a resumed one counts once.
+  std::uint64_t full_sync_rows = 0;  // The rows that it has stored in the latest full sync.
   Lsn lsn = 0;
   std::uint64_t lag_records = 0;
   std::uint64_t lag_bytes = 0;
   Milliseconds lag_time{};  // The age of the oldest record that it lacks.
   Milliseconds seen_ago{};
-  std::uint64_t promoted_in_term = 0;  // It leads in this one, beside this node. 0: it does not.
+  // The term in which it is a second primary; 0: it is not one.
+  std::uint64_t promoted_in_term = 0;
 };
 
-struct TickleStatus {  // Of the clients of the node that led before.
-  std::string reason;  // Empty: they are woken.
+struct TickleStatus {  // The tickle ACKs that make the previous primary's clients reconnect.
+  std::string reason;  // The reason why they are disabled; empty if they are enabled.
   std::uint64_t sent = 0;
-  std::optional<std::size_t> clients_known{};  // Of a standby.
+  std::optional<std::size_t> clients_known{};  // The number of the primary's clients; standby only.
 };
 
-struct TakeoverStatus {  // Of this node, the last one.
+struct TakeoverStatus {  // The last takeover by this node.
   std::int64_t at_ms = 0;
   Milliseconds downtime{};  // See failover::RoleEvent.
 };
@@ -87,7 +89,7 @@ struct TakeoverStatus {  // Of this node, the last one.
 struct FailoverStatus {
   std::string_view role;
   std::string_view policy;
-  std::int64_t since_ms = 0;  // The time of day.
+  std::int64_t since_ms = 0;  // The time of the last role change, in ms since the epoch.
   std::string event;
   std::string reason;
   std::optional<TakeoverStatus> last_takeover{};
@@ -98,8 +100,9 @@ struct FailoverStatus {
   std::string waiting_for;  // See failover::wait_reason().
   failover::Verdict verdict{};
   bool has_second_path = false;
-  std::optional<Milliseconds> second_path_age{};  // None: nothing has come on it.
-  std::optional<bool> gateway_reachable{};        // None: there is no failover.gateway.
+  // The age of the last heartbeat, if any has arrived.
+  std::optional<Milliseconds> second_path_age{};
+  std::optional<bool> gateway_reachable{};  // Empty without failover.gateway.
   std::optional<Milliseconds> gateway_age{};
   std::string_view client_network;
 };
@@ -107,7 +110,7 @@ struct FailoverStatus {
 struct WitnessStatus {
   bool available = false;
   bool writable = true;
-  std::optional<Milliseconds> age{};  // None: it has never answered.
+  std::optional<Milliseconds> age{};  // The age of the last response, if there was one.
   std::string problem;
   std::optional<WitnessRecord> record{};
 };
@@ -116,28 +119,28 @@ struct PairStatus {
   PeerStatus peer;
   ReplicationStatus replication;
   FailoverStatus failover;
-  std::string vip_address;                 // Empty: there is none.
-  std::optional<bool> vip_assigned{};      // None: that cannot be seen.
-  std::optional<WitnessStatus> witness{};  // None: there is none.
-  // Other sites of bridges, by the standby, whichever node it is: a sentence each.
+  std::string vip_address;                 // The value of vip.address; empty if it is not set.
+  std::optional<bool> vip_assigned{};      // Whether this node has the virtual IP, if known.
+  std::optional<WitnessStatus> witness{};  // Empty without a witness.
+  // A message for each bridge site that the standby cannot reach. Both nodes report them.
   std::vector<std::string> unreachable_sites{};
-  std::vector<FollowerStatus> followers{};  // Of a node that leads.
-  std::string follower_listen;              // follower.listen; empty: there are none.
-  bool is_follower = false;                 // At another site, or was one until it was promoted.
-  std::string other_primary{};              // The node that leads, too, at another site.
+  std::vector<FollowerStatus> followers{};  // The followers; primary only.
+  std::string follower_listen;              // The value of follower.listen; empty if it is not set.
+  bool is_follower = false;     // Whether this node is a follower, or was one until promoted.
+  std::string other_primary{};  // The node that is also a primary, at another site.
 };
 
 struct NodeStatus {
-  bool leads = false;  // And is not about to stop.
+  bool leads = false;  // Whether this node is the primary, and is not about to stop.
   std::string node;
   std::string cluster;
   std::uint64_t term = 0;
   Lsn lsn = 0;
   std::size_t persistent_sessions = 0;
-  std::string memory_pressure;                 // Of a node that leads.
-  std::optional<PairStatus> pair{};            // None: there is no peer.
-  std::string store_damage{};                  // Empty: none is known.
-  std::optional<Milliseconds> scrubbed_ago{};  // The end of the last complete scrub, if any.
+  std::string memory_pressure;                 // The level of memory pressure; primary only.
+  std::optional<PairStatus> pair{};            // Empty without a peer.
+  std::string store_damage{};                  // The damage found in the store; empty: none.
+  std::optional<Milliseconds> scrubbed_ago{};  // The time since the last complete scrub, if any.
   Milliseconds disk_stalled_for{};             // See DiskGuard::stalled_for().
 };
 

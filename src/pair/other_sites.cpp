@@ -11,7 +11,7 @@ namespace tandemq {
 namespace {
 
 constexpr Milliseconds kSiteDialInterval = 3s;
-constexpr Milliseconds kOtherPrimaryTimeout = 15s;  // Several questions without an answer.
+constexpr Milliseconds kOtherPrimaryTimeout = 15s;  // Several dials without a response.
 
 }  // namespace
 
@@ -70,7 +70,7 @@ void OtherSites::on_followers(std::vector<FollowerStatus> all) {
   }
 }
 
-// Two batches of the runner: the first one seals all changes, so the second one sees the log's end.
+// Needs two batches of the Runner: the first seals all changes, so the second sees the log's end.
 std::string OtherSites::poll_handover(bool is_stopping) {
   if (news_.empty() && !is_handing_over()) return {};
   node_.runner.run([this](Primary&, Instant now) {

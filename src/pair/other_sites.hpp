@@ -1,7 +1,9 @@
-// OtherSites: the followers at other sites, which get the log from this node while it leads; and,
-// if this node is such a follower itself, what it knows of the site that it follows. An operator
-// decides which site leads. After a promotion both may lead: this node asks the other site, logs
-// that it leads, too, and goes on. It hands the lead back when a node that follows it asks.
+// OtherSites: manages the followers at other sites, which get the log from this node while it is
+// the primary. On a node that is a follower itself, it tracks the site that is followed.
+//
+// Only an operator decides which site leads, so after a promotion both sites may have a primary.
+// This node then keeps dialling the other site, logs the conflict, and continues to serve. It hands
+// over again when one of its followers requests that.
 // Owned by PairService; core thread.
 #pragma once
 
@@ -27,34 +29,37 @@ class OtherSites {
  public:
   OtherSites(const NodeParts& node, PairService& pair) : node_(node), pair_(pair) {}
 
-  // Writes down whether this node is a follower. One that has just become a follower does not lead
-  // again because it led before.
+  // Records in node.state whether this node is a follower. A former primary that has just become a
+  // follower starts as a standby. Fails if node.state cannot be written.
   Result<void> start();
 
-  // ---- Followers.
-  // This node leads in that term from now on.
+  // ---- The followers of this node.
+  // Starts to serve followers, because this node has become the primary in `term`.
   void lead(Term term, Feed& feed);
+  // Allows the records up to `lsn` to be sent to the followers.
   void committed(Lsn lsn);
+  // Applies a changed follower.listen, or changed keys.
   void reload();
   void stop() { sender_.reset(); }
   // Advances a handover to a follower. Returns the reason to step down, or an empty string.
-  // `stops`: this run of the node is about to end.
   [[nodiscard]] std::string poll_handover(bool is_stopping);
   [[nodiscard]] bool is_handing_over() const { return handover_ && handover_->is_under_way(); }
 
   // ---- The site that this node follows, or has followed.
-  void on_dialled() { dialled_at_ = node_.clock.now(); }  // It was dialled.
-  // Of a node that leads: whether it is time to ask again.
+  void on_dialled() { dialled_at_ = node_.clock.now(); }
+  // Returns whether a promoted follower should dial the other site again.
   [[nodiscard]] bool is_dial_due() const;
-  // That node answers, so it leads.
+  // Records that `node` at the followed site has responded, so it is a primary too, and logs that
+  // once. Does nothing unless this node is a promoted follower.
   void on_other_primary(const std::string& node);
-  // `drill`: this node is promoted although the other site leads.
+  // Records whether the promotion is a drill, in which the other site keeps its primary.
   void begin_promotion(bool drill) { is_drill_ = drill; }
   [[nodiscard]] bool is_drill() const { return is_drill_; }
-  // What the operator has to do after the promotion.
+  // Returns the instructions for the operator after the promotion.
   [[nodiscard]] std::string_view next_steps() const;
 
-  // `follows_peer`: this node is the standby of a pair, and is connected to its primary.
+  // Fills in the followers and the other site. `follows_peer` says that this node is the standby of
+  // a pair, and is connected to its primary.
   void add_to(PairStatus& status, bool follows_peer) const;
 
  private:
@@ -64,17 +69,18 @@ class OtherSites {
 
   const NodeParts& node_;
   PairService& pair_;
-  const Feed* feed_ = nullptr;  // Null: this node does not lead.
+  const Feed* feed_ = nullptr;  // Null unless this node is the primary.
   std::optional<SiteHandover> handover_;
-  std::vector<std::pair<std::string, HandoverUpdate>> news_;  // By node, until poll_handover().
-  Term term_;                              // In which this node leads. Zero: it does not.
-  Lsn committed_ = 0;                      // The last committed record.
-  std::string listen_;                     // Where feeding_ listens. Empty: no followers.
-  std::unique_ptr<SiteLogSender> sender_;  // Null: this node does not lead, or has no followers.
-  std::vector<FollowerStatus> followers_;  // As feeding_ has reported them.
+  // The handover updates that await poll_handover(), each with the follower's node.id.
+  std::vector<std::pair<std::string, HandoverUpdate>> news_;
+  Term term_;           // The term in which this node is the primary; zero if it is not.
+  Lsn committed_ = 0;   // The last committed record.
+  std::string listen_;  // The address on which sender_ listens; empty: none.
+  std::unique_ptr<SiteLogSender> sender_;  // Null unless this is a primary with follower.listen.
+  std::vector<FollowerStatus> followers_;  // The last report of sender_.
   Instant dialled_at_;
-  Instant other_primary_seen_at_;  // Zero: it has not answered.
-  std::string other_primary_;      // The node that has answered.
+  Instant other_primary_seen_at_;  // The time of the other site's last response; zero: none.
+  std::string other_primary_;      // The node that sent that response.
   bool is_drill_ = false;
 };
 

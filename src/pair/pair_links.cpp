@@ -54,7 +54,7 @@ bool PairLinks::is_in_sync() const {
   return feed_->status(node_.clock.now()).commit == CommitPoint::Phase::paired;
 }
 
-// Data that come from a backup are kept until the operator decides.
+// A node with restored data does not dial, so that it keeps them until the operator decides.
 bool PairLinks::wants_link() const {
   if (!controller_.may_dial()) return false;
   if (leads()) return node_.is_follower() ? sites_.is_dial_due() : !sender_->has_link();
@@ -101,7 +101,7 @@ void PairLinks::dial_now() {
   });
 }
 
-// ---------------------------------------------------------------- what there is to see
+// ---------------------------------------------------------------- status
 
 Position PairLinks::end() const {
   return leads() ? primary_->position() : receiver_->standby().end();

@@ -1,6 +1,6 @@
 // PairLinks: the replication links of this node. A LogReceiver follows the primary until this node
-// leads, then a LogSender feeds the standby. A PeerConnector opens the connections for both. The
-// PairController decides whether this node may connect, and how it answers a call.
+// is promoted, and then a LogSender feeds the standby. A PeerConnector opens the connections for
+// both. The PairController decides whether this node may dial, and whether it accepts a peer.
 // Owned by PairService; core thread.
 #pragma once
 
@@ -29,42 +29,46 @@ class PairLinks {
             PairService& pair)
       : node_(node), controller_(controller), sites_(sites), pair_(pair) {}
 
-  // Follows, and connects when the controller permits it. The error is for the operator.
+  // Starts as a standby, which dials when the controller permits it. Fails if the secrets or the
+  // TLS files cannot be read, or if replication.listen cannot be opened.
   Result<void> start();
+  // Applies the current secrets to future connections.
   void reload();
   void set_disk_low(bool low);
   void set_disk_late(bool late);  // See DiskGuard::is_late().
-  // This node leads: it feeds a standby. Call replicate() with each batch of the runner.
+  // Switches to feeding a standby. From now on, call replicate() for each batch of the Runner.
   void lead(const Primary& primary, Feed& feed, LogSender::Shared shared);
   void replicate(Instant now) { sender_->replicate(now); }
-  // If the peer has closed the link, dials the peer at once: a refused connection shows that its
-  // process is dead.
+  // Dials the peer without delay after it has closed the link, because a refused connection shows
+  // that its process is dead.
   void dial_now();
   void stop();
 
   [[nodiscard]] bool leads() const { return feed_ != nullptr; }
-  [[nodiscard]] bool has_link() const;    // To the standby, or to the primary.
-  [[nodiscard]] bool is_in_sync() const;  // The other node is connected and lacks nothing.
-  [[nodiscard]] Position end() const;     // Of the log of this node.
+  [[nodiscard]] bool has_link() const;    // Returns whether a link to the peer exists.
+  [[nodiscard]] bool is_in_sync() const;  // Returns whether the standby is connected and in sync.
+  [[nodiscard]] Position end() const;     // Returns the end of this node's log.
   [[nodiscard]] ClientRegistry& clients() { return clients_; }
-  // Of a node that follows, or did.
+  // Returns the receiver, which still exists, stopped, after a promotion.
   [[nodiscard]] LogReceiver& receiver() const { return *receiver_; }
-  // Of a node that leads.
+  // Return the Feed, and the node.id of the standby. Only for a primary.
   [[nodiscard]] Feed& feed() const { return *feed_; }
-  [[nodiscard]] const std::string& standby() const { return sender_->peer(); }  // Its node.id.
+  [[nodiscard]] const std::string& standby() const { return sender_->peer(); }
 
   void add_to(failover::PairView& view) const;
   void add_to(PairStatus& status) const;
 
   // ---- Called by the PeerConnector and the LogReceiver.
+  // Returns whether the peer should be dialled now.
   [[nodiscard]] bool wants_link() const;
   // Accepts or refuses a peer that has connected and sent its Hello.
   void on_accepted(PeerConnector::Link link, Hello&& hello);
   // Sends the Hello on a connection that this node has opened.
   void on_dialled(const PeerConnector::Link& link);
-  // Shows the peer's Welcome or Refused to the controller, before the Standby gets it.
+  // Passes the peer's Welcome or Refused to the controller, before the Standby gets it.
   void on_hello_response(const Frame& response);
-  void on_unreachable(bool refused);  // `refused`: no process listens there.
+  // Reports a failed dial to the controller. `refused` says that no process listens there.
+  void on_unreachable(bool refused);
 
  private:
   void add_role_to(PairStatus& status) const;
@@ -74,10 +78,10 @@ class PairLinks {
   OtherSites& sites_;
   PairService& pair_;
   ClientRegistry clients_;
-  const Primary* primary_ = nullptr;  // Null: this node does not lead.
-  Feed* feed_ = nullptr;              // The same.
+  const Primary* primary_ = nullptr;  // Null unless this node is the primary.
+  Feed* feed_ = nullptr;              // Null unless this node is the primary.
   std::unique_ptr<LogReceiver> receiver_;
-  std::unique_ptr<LogSender> sender_;  // Null: this node does not lead.
+  std::unique_ptr<LogSender> sender_;  // Null unless this node is the primary.
   std::unique_ptr<PeerConnector> connector_;
 };
 

@@ -19,7 +19,6 @@ std::string format_position(const Position& end) {
 
 // ---------------------------------------------------------------- promote
 
-// What the operator decides on.
 std::string PairRequests::describe_data() const {
   const Standby& standby = links_.receiver().standby();
   const State& state = *node_.data.state;
@@ -168,7 +167,7 @@ void PairRequests::probe_bridges(PairReply reply) {
                       {"found", found}});
     reply(rows);
   });
-  node_.runner.run([](Primary&, Instant) {});  // So that the question leaves.
+  node_.runner.run([](Primary&, Instant) {});  // An empty batch sends the request.
 }
 
 }  // namespace tandemq

@@ -1,6 +1,6 @@
-// PairRequests: what operators ask of the pair by tandemqctl or the web console. An answer may wait
-// until the request is carried out. The PairController and failover/promotion decide; this class
-// finds the words for the operator.
+// PairRequests: executes the operators' commands for the pair, from tandemqctl or the web console.
+// A reply may be delayed until the operation has finished. The PairController and
+// failover/promotion make the decisions; this class builds the responses and the error messages.
 // Owned by PairService; core thread.
 #pragma once
 
@@ -45,37 +45,44 @@ class PairRequests {
         pair_(pair),
         timer_(node.io) {}
 
-  // Leads in a new term. The error says why not. `force`: acknowledged messages may be missing
-  // here, and a primary may still be there.
+  // Makes this node the primary in a new term, and replies with its status or with the reason for a
+  // refusal. With `force`, it does so even if acknowledged messages may be missing here or another
+  // primary may exist.
   void promote(bool force, PairReply reply);
-  // The standby leads; asked of either node.
+  // Makes the standby the primary. Works on either node.
   void switchover(PairReply reply) { parts_.switchover.request(std::move(reply)); }
+  // Makes this follower the primary in place of the promoted node that it follows.
   void site_handover(PairReply reply) { parts_.switchover.request_site(std::move(reply)); }
-  void demote(PairReply reply);  // A standby in sync leads first, if it can.
-  // failover.fence_command ends the other node. `force`: although it is in sync.
+  // Makes this node a standby, and hands over first if it can. On a node with restored data, gives
+  // up those data in favour of the peer's.
+  void demote(PairReply reply);
+  // Runs failover.fence_command. Refuses a peer that is in sync unless `force` is set.
   void fence(bool force, PairReply reply) { parts_.fence.request(force, std::move(reply)); }
-  // Which sites of bridges the standby reaches: rows of steps. An empty list: there is none.
+  // Replies with a row for each step of the standby's probe of the bridges. The list is empty if
+  // this node is the standby itself.
   void probe_bridges(PairReply reply);
-  // What the witness says; `establish` has its record written where there is none.
+  // Returns the status of the witness. With `establish`, also starts to write the witness's first
+  // record. Fails if no witness is configured, or if this node may not establish it.
   Result<Json> witness(bool establish);
   Result<Json> leave_witness();  // See PairController::leave_witness().
 
-  // This node was to lead, and could not.
+  // Sends this error to the operator who is waiting for a promotion, if there is one.
   void fail_promotion(const Error& error) { finish_promotion(tl::unexpected(error)); }
 
  private:
   struct Promotion {
     PairReply reply;
-    std::string found;  // Before.
-    Instant deadline;   // The operator waits.
+    std::string found;  // The result of describe_data() before the promotion.
+    Instant deadline;   // The time until which the operator waits.
     bool force = false;
     bool begun = false;
   };
 
+  // Returns a description of this node's data and of the peer's, on which the operator decides.
   [[nodiscard]] std::string describe_data() const;
   [[nodiscard]] failover::PromotionView promotion_view() const;
   void poll_promotion();
-  // Nothing: it is not known yet.
+  // Advances the promotion, and returns its result; nothing while it is still under way.
   std::optional<Result<Json>> advance_promotion();
   void finish_promotion(const Result<Json>& result);
 
@@ -84,8 +91,8 @@ class PairRequests {
   PairLinks& links_;
   const Parts parts_;
   PairService& pair_;
-  std::optional<Promotion> promotion_;  // None: no operator waits for one.
-  asio::steady_timer timer_;            // Of promotion_.
+  std::optional<Promotion> promotion_;  // Empty unless an operator is waiting for a promotion.
+  asio::steady_timer timer_;            // The timer for poll_promotion().
 };
 
 }  // namespace tandemq

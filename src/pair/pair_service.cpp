@@ -16,7 +16,7 @@
 namespace tandemq {
 namespace {
 
-constexpr Milliseconds kWaitLogDelay = 5s;  // Two nodes that start find each other sooner.
+constexpr Milliseconds kWaitLogDelay = 5s;  // Two starting nodes connect sooner than this.
 constexpr Milliseconds kClockOffsetRestart = 10s;
 constexpr std::string_view kModes[] = {"async", "received", "written", "flushed"};
 
@@ -121,7 +121,7 @@ void PairService::reload() {
   probes_.reload();
 }
 
-// ---------------------------------------------------------------- look, and do
+// ---------------------------------------------------------------- poll and execute
 
 failover::PairView PairService::current_view() const {
   failover::PairView view;
@@ -157,7 +157,7 @@ void PairService::schedule_poll() {
 void PairService::poll() {
   if (vip_released_) return;
   if (!links_.leads()) listeners_.poll(node_.clock.now());
-  // After a failed write the next look tries again. The refill does not wait for the note.
+  // The next poll retries a failed write. The resync does not wait for it.
   if (node_.data.store->damage().found()) static_cast<void>(failover::record_damage(node_.file));
   links_.set_disk_late(node_.disk.is_late());
   virtual_ip_->watch();
@@ -185,7 +185,7 @@ std::string PairService::waits_for() const {
                                controller_.settings(), node_.clock.now());
 }
 
-// Once, when it has lasted.
+// Logs once why this node is waiting, after the wait has lasted kWaitLogDelay.
 void PairService::log_wait() {
   if (links_.leads() || callbacks_.is_stopping()) return;
   const std::string waits = waits_for();
@@ -302,7 +302,7 @@ void PairService::log(const failover::LogLine& line) {
   node_.log->log(level, "{}", line.text);
 }
 
-// ---------------------------------------------------------------- the ends of roles
+// ---------------------------------------------------------------- role changes
 
 void PairService::restart(const std::string& why, bool aside) {
   if (!controller_.end_run(aside)) return;
@@ -326,8 +326,8 @@ void PairService::follow_primary_clock(Milliseconds ahead) {
                       std::chrono::abs(ahead) / 1s));
 }
 
-// The records that go to the tables may not be committed yet. So the term has to be written first:
-// from then on the log of this node counts.
+// The records that go to the tables may not be committed yet. So the term must be written first,
+// because from then on this node's log is authoritative.
 Result<PairService::LeadPosition> PairService::begin_term() {
   links_.receiver().stop();
   const Result<Term> term = controller_.begin_term();
@@ -375,7 +375,7 @@ void PairService::stop() {
   controller_.write_last_role();
 }
 
-// ---------------------------------------------------------------- what there is to see
+// ---------------------------------------------------------------- status
 
 bool PairService::is_stepping_down() const {
   return controller_.machine().role() == failover::Role::demoting;

@@ -1,7 +1,12 @@
-// PairService: the node's part of a pair. It owns the PairController, which decides, and the parts
-// that carry its actions out: the links to the other node, the virtual IP, the witness, the fence
-// command, a switchover. It shows the controller what they see, and decides nothing.
-// Owned by node, which has one only if there is a peer. Core thread.
+// This directory connects the decisions about a pair to the outside world. The replication and
+// failover code is pure, so that the simulator can run it; the classes here give it sockets,
+// timers, threads and external commands. They report what they observe and execute the resulting
+// actions, but make no failover decisions themselves.
+//
+// PairService: the root of these classes. It owns the PairController, and the components that
+// execute its actions: the links to the peer, the virtual IP, the witness, the fence command and
+// the switchover.
+// Owned by the Node, which has one only if there is a peer; core thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -44,76 +49,80 @@ namespace tandemq {
 class PairService {
  public:
   struct Callbacks {
-    std::function<Result<void>()> lead;          // The error says why it does not.
-    std::function<void()> restart;               // Another run of the node has to follow.
-    std::function<bool()> is_serving;            // The listeners are open.
-    std::function<bool()> is_stopping;           // This run is about to end.
+    std::function<Result<void>()> lead;          // Makes the node the primary, or fails.
+    std::function<void()> restart;               // Ends this run of the node, and starts another.
+    std::function<bool()> is_serving;            // Returns whether the listeners are open.
+    std::function<bool()> is_stopping;           // Returns whether this run is about to end.
     std::function<std::string()> try_listeners;  // See ListenerProbe.
     std::function<Lsn()> archived;               // See Committer.
     std::function<NodeStatus()> status;
-    std::function<ConsoleUpdate()> console;  // See PeerStatusExchange.
+    std::function<ConsoleUpdate()> console;  // See PeerStatusExchange for these four.
     std::function<void(const ConsoleUpdate&)> on_console;
     std::function<DoctorFindings()> findings;
     std::function<void(const DoctorFindings&)> on_findings;
   };
-  // Where a node begins to lead.
+  // The term and the log position at which a node begins as the primary.
   struct LeadPosition {
     Term term;
-    Position end;       // Of its log.
+    Position end;       // The end of its log.
     Lsn tables_at = 0;  // The last record that the tables include.
   };
 
   PairService(NodeParts node, Callbacks callbacks);
 
-  // Follows, and leads when the controller decides it. The error is for the operator.
+  // Starts as a standby, which becomes the primary when the controller decides so. Fails if a
+  // setting is invalid, or if a port or a file cannot be opened.
   Result<void> start();
-  // The configuration was read again.
+  // Applies a reloaded configuration.
   void reload();
   void set_disk_low(bool low) { links_.set_disk_low(low); }
-  void resend_status() { peer_status_.resend(); }  // The other node has to know something now.
+  // Sends this node's status to the peer again, without waiting for the next interval.
+  void resend_status() { peer_status_.resend(); }
 
   // ---- Called by Callbacks::lead, in this order.
-  // Stops following, writes the new term to the disk, then all that was received to the tables.
+  // Stops following, writes the new term to disk, and then writes all received records to the
+  // tables. Fails if the controller cannot begin the term.
   Result<LeadPosition> begin_term();
-  // `shared`: of the broker. Returns Runner::Role::replicate.
+  // Starts to feed the standby and the followers. Returns the function for Runner::Role::replicate.
   std::function<void(Instant)> feed(const Primary& primary, Feed& feed, LogSender::Shared shared);
-  void tickle_clients();  // Of the node that led before.
-  // The site that this node has followed leads still: its bridges are connected there.
+  void tickle_clients();  // Makes the previous primary's idle clients reconnect at once.
+  // Returns true in a drill, during which the other site's primary still runs the bridges.
   [[nodiscard]] bool must_pause_bridges() const { return sites_.is_drill(); }
 
   // ---- The end of this run of the node.
-  void begin_stop();   // The clients are leaving.
-  void release_vip();  // They are gone, or have had time enough.
-  [[nodiscard]] bool has_released_witness() const {
-    return controller_.has_released();
-  }  // The witness.
+  void begin_stop();   // Starts to release the witness, while the clients disconnect.
+  void release_vip();  // Gives up the virtual IP, once the clients have left or timed out.
+  [[nodiscard]] bool has_released_witness() const { return controller_.has_released(); }
   void stop();
 
-  // The two ends of the transport for commands that a standby forwards to its primary.
+  // Return the two ends of the transport for commands that a standby forwards to its primary.
   [[nodiscard]] CommandForwarder& forwarder() { return forwarder_; }
   [[nodiscard]] ForwardedCommands& forwarded() { return forwarded_; }
 
-  [[nodiscard]] PairRequests& requests() { return requests_; }  // Of operators.
-  // Every kLookEvery, and when something may have changed.
+  [[nodiscard]] PairRequests& requests() { return requests_; }
+  // Updates the observations, and lets the controller decide. Runs every
+  // PairController::kPollInterval; also call it when something may have changed.
   void poll();
   [[nodiscard]] PairStatus status() const;
   [[nodiscard]] ClientRegistry& clients() { return links_.clients(); }
-  [[nodiscard]] Position end() const { return links_.end(); }  // Of the log.
-  // Whether this node is about to stop leading: its role is `demoting`.
+  // Returns the end of this node's log.
+  [[nodiscard]] Position end() const { return links_.end(); }
+  // Returns whether this node is about to stop being the primary: its role is `demoting`.
   [[nodiscard]] bool is_stepping_down() const;
 
-  // ---- For its parts.
+  // ---- For the components.
   [[nodiscard]] const Callbacks& callbacks() const { return callbacks_; }
   [[nodiscard]] PeerStatusExchange& peer_status() { return peer_status_; }
   [[nodiscard]] BridgeProbe& bridge_probe() { return bridge_probe_; }
   [[nodiscard]] OtherSites& sites() { return sites_; }
   [[nodiscard]] PairLinks& links() { return links_; }
   [[nodiscard]] PairSwitchover& switchover() { return switchover_; }
-  // Schedules the controller's actions. Call it after each call that may have caused some.
+  // Schedules the controller's actions. Call it after each controller call that may cause some.
   void schedule_actions();
-  // Ends this run of the node, so that the next one takes its new role.
+  // Ends this run of the node, so that the next run starts in its new role. `aside` is passed to
+  // PairController::end_run().
   void restart(const std::string& why, bool aside = false);
-  // Adds an event to the history of roles.
+  // Adds an event to the role history.
   void record_role_event(std::string from, std::string_view event, std::string to, std::string why);
   void log(const failover::LogLine& line);
 
@@ -133,7 +142,7 @@ class PairService {
   [[nodiscard]] Readiness readiness() const;
   void follow_primary_clock(Milliseconds ahead);
 
-  // Those of a switchover are in PairSwitchover.
+  // Execute the controller's actions. PairSwitchover executes those of a switchover.
   void execute(const failover::RoleChanged& action);
   void execute(const failover::BeginTerm& action);
   void execute(const failover::ApplyQuorumChange& action);
@@ -157,17 +166,17 @@ class PairService {
   PairSwitchover switchover_;
   FenceCommand fence_;
   PairRequests requests_;
-  std::unique_ptr<Witness> witness_;  // Null: there is none.
+  std::unique_ptr<Witness> witness_;  // Null without a witness.
   std::optional<failover::VirtualIp> virtual_ip_;
-  std::unique_ptr<failover::Tickler> tickler_;  // Null: idle clients are not woken,
-  std::string tickler_error_;                   // and why.
+  std::unique_ptr<failover::Tickler> tickler_;  // Null if tickle ACKs cannot be sent.
+  std::string tickler_error_;                   // The reason why tickler_ is null.
   Wait wait_;
-  std::optional<KeepalivedWatch> keepalived_;  // Empty: keepalived does not move the address.
+  std::optional<KeepalivedWatch> keepalived_;  // Empty unless keepalived moves the virtual IP.
   failover::DebouncedBlocker blocker_;
-  std::string logged_blocker_;  // The last reason of a blocked verdict in the log.
+  std::string logged_blocker_;  // The last logged reason for a blocked verdict.
   asio::steady_timer poll_timer_;
-  bool actions_scheduled_ = false;  // act_later() has been called.
-  bool vip_released_ = false;       // release_address() has been called.
+  bool actions_scheduled_ = false;  // Whether the task of schedule_actions() is pending.
+  bool vip_released_ = false;
 };
 
 }  // namespace tandemq

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view kPhases[] = {"absent", "probing", "full sync", "catching up",
                                         "streaming"};
-// Of CommitPoint::Phase: how a commit is acknowledged.
+// The way in which commits are acknowledged, indexed by CommitPoint::Phase.
 constexpr std::string_view kAcknowledges[] = {"alone", "while a standby joins", "with its standby"};
 
 }  // namespace

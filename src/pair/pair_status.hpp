@@ -1,5 +1,5 @@
-// pair_status: what `status` says of the pair, from what its parts know: of a node that leads, of
-// one that follows, and of the failover. Pure values; core thread.
+// Builds the parts of a PairStatus from the views of the primary, the standby, the failover machine
+// and the witness. Pure functions, which PairService and PairLinks call on the core thread.
 #pragma once
 
 #include "failover/machine.hpp"
@@ -17,23 +17,25 @@ namespace tandemq {
 struct LeadingView {
   Feed::Status feed;
   Lsn committed = 0;
-  bool connected = false;  // To the standby.
-  Lsn peer_end = 0;        // Where its log ended when it was connected last.
+  bool connected = false;  // Whether the standby is connected.
+  Lsn peer_end = 0;        // The end of the standby's log at its last handshake.
 };
 
 struct ReceiverView {
   StandbyStatus standby;
-  bool connected = false;                  // To the primary.
-  Lsn primary_end = 0;                     // Of its log, as it has said.
-  std::optional<Position> peer_end;        // Of the log of a peer that does not lead.
+  bool connected = false;                  // Whether the primary is connected.
+  Lsn primary_end = 0;                     // The end of the primary's log, as last reported.
+  std::optional<Position> peer_end;        // The end of the log of a peer that is not a primary.
   bool outdated = false;                   // See NodeState.
-  std::optional<SnapshotStatus> snapshot;  // A full sync is under way.
+  std::optional<SnapshotStatus> snapshot;  // The full sync under way, if any.
 };
 
+// Fill in `peer` and `replication`, for a primary and for a standby.
 void add(PairStatus& status, const LeadingView& view);
 void add(PairStatus& status, const ReceiverView& view, Instant now);
 
-// `events`: of the role of this node, the newest last. There is at least one.
+// Returns the role, its last change, and the forecast for a failure of the peer. `events` is the
+// role history, newest last, and must not be empty.
 FailoverStatus failover_status(failover::Role role, const failover::Facts& facts,
                                const failover::Settings& settings,
                                const std::deque<failover::RoleEvent>& events, Instant now);

@@ -6,7 +6,7 @@
 
 namespace tandemq {
 
-// ---------------------------------------------------------------- asked for
+// ---------------------------------------------------------------- requests
 
 void PairSwitchover::request(PairReply reply) {
   if (node_.is_follower())
@@ -84,7 +84,7 @@ void PairSwitchover::execute(const failover::OfferLapsed& action) {
   fail("This node does not lead: " + action.why);
 }
 
-// ---------------------------------------------------------------- how it ends
+// ---------------------------------------------------------------- the outcome
 
 void PairSwitchover::respond(const Result<Json>& result) {
   if (const PairReply reply = std::exchange(reply_, nullptr)) reply(result);

@@ -1,6 +1,6 @@
-// PairSwitchover: the leadership moves by plan, without loss. An operator of either node asks for
-// it, or the PairController does. The operator's answer waits until the other node leads or the
-// attempt has failed.
+// PairSwitchover: performs a planned, lossless handover to the standby. An operator of either node
+// requests it, or the PairController does. The operator gets the reply when the new primary has
+// taken over, or when the attempt has failed.
 // Owned by PairService; core thread.
 #pragma once
 
@@ -22,15 +22,17 @@ class PairSwitchover {
                  PairService& pair)
       : node_(node), controller_(controller), links_(links), pair_(pair) {}
 
-  // ---- The operator wants the standby to lead; asked of either node.
+  // ---- Requests.
+  // Starts a switchover for an operator. Works on either node of a pair, but not on a follower.
   void request(PairReply reply);
-  // The operator wants this follower to lead in the place of the promoted one that it follows.
+  // Asks the promoted node that this follower follows to hand over to it.
   void request_site(PairReply reply);
-  // The operator of the standby has asked this node, which leads.
+  // Starts a switchover that the standby has requested, or sends a refusal. Only for the primary.
   void on_standby_request();
-  // This node leads, and hands over. The error says why it does not. `reach`: see TakeOver.
+  // Starts the handover on the primary. Fails if the controller or the Feed refuses it. See
+  // TakeOver for `reach`.
   Result<void> begin(const std::string& reach = {});
-  // Takes the answer to what begin() has begun.
+  // Registers the receiver of the switchover's outcome, and fails any earlier one.
   void await(PairReply reply);
 
   // ---- Actions of the controller.
@@ -40,19 +42,20 @@ class PairSwitchover {
   void execute(const failover::DeclineOffer& action);
   void execute(const failover::OfferLapsed& action);
 
-  // ---- How it ends.
-  // The primary has offered the lead on `link`, and this node has tried to lead. `seen`: see
-  // PairController::response_to_offer().
+  // ---- The outcome.
+  // Reports to the old primary and to the operator whether this node has taken over after the offer
+  // on `link`, and closes that link. See PairController::response_to_offer() for `seen`.
   void on_lead_attempt(const PeerConnector::Link& link, Term seen, const Result<void>& led);
+  // Sends this error to the waiting operator, if there is one.
   void fail(const std::string& reason);
-  void poll();     // It may have failed, or the connection was lost.
-  void end_run();  // This run of the node ends. The standby may lead by now.
+  void poll();     // Detects a failed handover or a lost link, and reports it.
+  void end_run();  // Reports the outcome of an offered handover, before this run of the node ends.
 
  private:
-  // Like begin(), but refuses without making clients wait if the verdict is against it.
+  // Like begin(), but refuses without pausing the clients if the standby could not serve them.
   Result<void> begin_if_ready();
   void respond(const Result<Json>& result);
-  // The switchover that has succeeded. `first`: the first record of the new primary.
+  // Returns the response for a successful switchover. `first` is the new primary's first record.
   [[nodiscard]] Json success_report(const std::string& from, const std::string& to,
                                     const Position& first) const;
 
@@ -60,7 +63,7 @@ class PairSwitchover {
   failover::PairController& controller_;
   PairLinks& links_;
   PairService& pair_;
-  PairReply reply_;  // Null: no operator waits.
+  PairReply reply_;  // Null if no operator is waiting.
   Instant requested_at_;
 };
 

@@ -16,8 +16,8 @@ namespace {
 constexpr std::size_t kWaitingMax = 8;
 constexpr Milliseconds kDialInterval = 250ms;
 constexpr Milliseconds kDialSoon = 5ms;
-constexpr Milliseconds kDialTimeout = 3s;      // Then the next address.
-constexpr std::uint64_t kPeersPerSecond = 50;  // It dials four times a second.
+constexpr Milliseconds kDialTimeout = 3s;      // The next address is tried after this.
+constexpr std::uint64_t kPeersPerSecond = 50;  // The peer dials four times a second.
 constexpr std::uint64_t kUnlistedPerSecond = 2;
 constexpr Milliseconds kWarningInterval = 60s;
 constexpr std::size_t kWarningsMax = 100;
@@ -101,8 +101,8 @@ void PeerConnector::stop() {
   if (const Link link = std::exchange(dialled_, nullptr)) link->close();
 }
 
-// A TLS handshake costs a millisecond of the core thread. Another address than the peer's may be
-// one more of the peer, so it is not refused, but only a few of its connections are taken.
+// Applies the rate limits, because a TLS handshake costs the core thread a millisecond. An unknown
+// address may also belong to the peer, so it is not refused, but gets a lower limit.
 bool PeerConnector::admit(const asio::ip::tcp::socket& socket) {
   asio::error_code error;
   const auto caller = socket.remote_endpoint(error);
@@ -229,7 +229,8 @@ bool PeerConnector::forget(const Link& link) {
   return true;
 }
 
-// What is the same as before is news only after a minute. The port of a caller is never the same.
+// Logs the same message at most once a minute. The comparison ignores the port of `caller`, which
+// differs each time.
 void PeerConnector::warn_throttled(const std::string& message, const std::string& caller) {
   const Instant now = clock_.now();
   std::string key = message;

@@ -1,7 +1,7 @@
-// PeerConnector: connects this node and its peer. It listens on replication.listen, dials
-// replication.peer on request, and hands over links whose peer is authenticated. Of a follower at
-// another site the peer is the pair: it dials follower.of and does not listen. Other connections
-// are refused, and logged once a minute.
+// PeerConnector: connects this node to its peer. It listens on replication.listen, dials
+// replication.peer when PairLinks wants a link, and hands over the links whose peer is
+// authenticated. A follower at another site dials follower.of instead, and does not listen. Other
+// connections are refused, and logged once a minute.
 // Owned by PairLinks; core thread.
 #pragma once
 
@@ -27,7 +27,7 @@ namespace tandemq {
 
 class PairLinks;
 
-// The identity that this node presents on a new connection, with the secret at `index`.
+// Returns the identity that this node presents on a new connection, with the secret at `index`.
 Channel::Identity make_identity(const Config& config, const std::vector<std::string>& secrets,
                                 std::size_t index, Entropy& entropy);
 
@@ -39,13 +39,15 @@ class PeerConnector {
                 std::shared_ptr<spdlog::logger> log, PairLinks& links);
   ~PeerConnector();
 
+  // Starts to listen and to dial. Fails if the secrets or the TLS files cannot be read, or if
+  // replication.listen cannot be opened.
   Result<void> start();
   void stop();
-  // See NodeSettings::secrets. For the connections that come from now on.
+  // Sets the secrets for future connections; see NodeSettings::secrets.
   void set_secrets(std::vector<std::string> secrets);
-  // The link has just been lost: the peer is dialled now and not a little later.
+  // Dials at once, and briefly retries at short intervals. Called when the link has just been lost.
   void dial_now();
-  // Why the last dial came to nothing; empty: it did not.
+  // Returns why the last dial failed; empty if it succeeded.
   [[nodiscard]] const std::string& problem() const { return problem_; }
 
  private:
@@ -57,7 +59,7 @@ class PeerConnector {
   void dial();
   void on_dial_failed(const std::string& reason);
   void on_connected(asio::ip::tcp::socket socket);
-  bool forget(const Link& link);  // False: it did not wait.
+  bool forget(const Link& link);  // Stops tracking a pending link; false if it was not pending.
   void warn_throttled(const std::string& message, const std::string& caller = {});
 
   asio::io_context& io_;
@@ -66,25 +68,25 @@ class PeerConnector {
   std::shared_ptr<spdlog::logger> log_;
   PairLinks& links_;
   std::vector<std::string> secrets_;
-  std::size_t secret_index_ = 0;  // The peer may not have the new one yet.
+  std::size_t secret_index_ = 0;  // The secret to dial with; the peer may not have the new one yet.
   std::shared_ptr<asio::ssl::context> tls_;
   Entropy entropy_;
   PeerListener listener_;
   std::list<PeerListener> fallbacks_;
   PeerDialler dialler_;
-  RateBudget peer_budget_;              // Connections from the peer's addresses,
-  RateBudget unlisted_budget_;          // and from others.
-  std::vector<std::string> addresses_;  // Dialled in turn.
+  RateBudget peer_budget_;              // The rate limit for connections from the peer's addresses.
+  RateBudget unlisted_budget_;          // The rate limit for all other addresses.
+  std::vector<std::string> addresses_;  // The peer's addresses, which are dialled in turn.
   std::size_t next_address_ = 0;
-  std::string failures_;  // Of the addresses before that one.
+  std::string failures_;  // The errors of the addresses tried so far in this round.
   bool all_refused_ = false;
   asio::steady_timer timer_;
-  std::vector<Link> waiting_;  // Connections that are not authenticated yet; the oldest first.
-  Link dialled_;               // The peer has not answered yet.
+  std::vector<Link> waiting_;  // The accepted connections without a Hello, oldest first.
+  Link dialled_;               // The outgoing connection, until its handshake is complete.
   std::string problem_;
   bool dialling_ = false;
   Milliseconds dial_after_ = 250ms;
-  std::map<std::string, Instant> warned_at_;  // Sentences, and when.
+  std::map<std::string, Instant> warned_at_;  // The time of each recent warning, by message.
 };
 
 }  // namespace tandemq

@@ -16,14 +16,14 @@ namespace tandemq {
 namespace {
 
 constexpr Milliseconds kPeerStatusInterval = 10s;
-constexpr Milliseconds kVipMoveTime = 12s;  // Longer than kAboutEvery.
+constexpr Milliseconds kVipMoveTime = 12s;  // Longer than kPeerStatusInterval.
 constexpr Milliseconds kClockOffsetCleared = kClockOffsetWarning / 2;
 
 }  // namespace
 
 void PeerStatusExchange::resend() {
   due_at_ = Instant{};
-  vip_on_both_since_ = Instant::never();  // What it has said may be old.
+  vip_on_both_since_ = Instant::never();  // The peer's last report may be stale.
 }
 
 std::vector<Frame> PeerStatusExchange::frames_to_send(Instant now) {

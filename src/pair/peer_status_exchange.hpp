@@ -1,7 +1,8 @@
-// PeerStatusExchange: what the other node says of itself, for the operator, and when this node says
-// the same of itself. It logs clocks that are apart, a virtual address that both have for longer
-// than a switchover takes, and settings that differ: each once, until it is in order again. It
-// decides nothing. Owned by PairService; core thread.
+// PeerStatusExchange: sends this node's version, clock, settings and readiness to its peer, and
+// keeps those of the peer for `status`. It logs a warning if the clocks or the settings differ, or
+// if both nodes have the virtual IP for longer than a switchover takes. Each warning is logged
+// once, until its cause is gone.
+// Owned by PairService; core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -15,24 +16,24 @@
 
 namespace tandemq {
 
-// The clock of the primary decides what expires.
+// The clock offset that causes a warning. The primary's clock decides when data expire.
 inline constexpr Milliseconds kClockOffsetWarning = 1s;
 
-// An entry of Readiness::settings with the text of vip.address.
+// The key of the entry in Readiness::settings that holds the text of vip.address.
 inline constexpr const char* kVipEntry = "virtual addresses";
 
 class PeerStatusExchange {
  public:
   struct Callbacks {
-    std::function<std::optional<bool>()> has_vip;  // Nothing: not known.
-    std::function<Readiness()> readiness;          // Of this node.
-    // Adds the failover rules of this node, and reads those of the peer.
+    std::function<std::optional<bool>()> has_vip;  // Returns nothing if that is not known.
+    std::function<Readiness()> readiness;          // Returns this node's readiness.
+    // Add this node's failover rules to a frame, and receive those of the peer.
     std::function<void(Readiness&)> add_rules;
     std::function<void(const Readiness&)> on_rules;
-    // So much the time of the peer's log is ahead of ours, give or take the way.
+    // Receives the peer's log time minus this node's, without correcting for network latency.
     std::function<void(Milliseconds ahead)> on_clock_offset;
     std::function<void(const std::string&)> warn;
-    // Of the web console: what the other node has to know, and what it says.
+    // Supply this node's data for the web console, and receive those of the peer.
     std::function<ConsoleUpdate()> console;
     std::function<void(const ConsoleUpdate&)> on_console;
     std::function<DoctorFindings()> findings;
@@ -41,25 +42,25 @@ class PeerStatusExchange {
 
   explicit PeerStatusExchange(Callbacks callbacks) : callbacks_(std::move(callbacks)) {}
 
-  // On a new link, or because it has changed: all is said again.
+  // Makes the status due at once. Called for a new link, and when the status has changed.
   void resend();
   void execute(const failover::ReportRules&) { resend(); }
   // Returns the frames to send now: every 10 s, and when the virtual IP has come or gone.
   std::vector<Frame> frames_to_send(Instant now);
-  // False: the frame is about something else.
+  // Handles a status frame from the peer `node`. Returns false for any other frame.
   bool on_frame(const Frame& frame, const std::string& node, Instant now);
 
-  // The last one, of whatever link; nothing: it has said nothing yet.
+  // Returns the last NodeInfo from the peer, on any link; nothing before the first one.
   [[nodiscard]] const std::optional<NodeInfo>& last() const { return last_; }
-  // Whether it has the virtual address; nothing: not known.
+  // Returns whether the peer has the virtual IP; nothing if that is not known.
   [[nodiscard]] std::optional<bool> peer_has_vip() const;
-  // So much is its clock ahead of ours.
+  // Returns the peer's wall clock minus this node's.
   [[nodiscard]] Milliseconds clock_offset() const { return clock_offset_; }
   // Returns the last blocker that the peer has sent; see failover::blocker_of().
   [[nodiscard]] const std::string& blocker() const { return readiness_.blocker; }
-  // The keys of settings that are not alike on both nodes.
+  // Returns the keys of the settings that differ between the nodes.
   [[nodiscard]] std::vector<std::string> differences() const;
-  // Whether the peer has reported a virtual address that is not in this vip.address.
+  // Returns whether the peer has reported a virtual IP that is not in this vip.address.
   [[nodiscard]] bool has_other_vip(const std::string& vip_address) const;
 
  private:
@@ -71,13 +72,13 @@ class PeerStatusExchange {
   Instant due_at_;
   std::optional<bool> sent_has_vip_;
   std::optional<NodeInfo> last_;
-  std::string node_;  // Its name.
+  std::string node_;  // The peer's node.id.
   Milliseconds clock_offset_{};
   Readiness readiness_;
   std::string logged_differences_;
   bool clock_offset_logged_ = false;
   Instant vip_on_both_since_ = Instant::never();
-  bool vip_on_both_logged_ = false;  // It has been logged.
+  bool vip_on_both_logged_ = false;
 };
 
 }  // namespace tandemq

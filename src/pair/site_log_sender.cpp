@@ -12,9 +12,9 @@ namespace tandemq {
 namespace {
 
 constexpr Milliseconds kSiteTick = 20ms;
-constexpr Milliseconds kSiteHandshakeTimeout = 10s;  // Over a long line.
+constexpr Milliseconds kSiteHandshakeTimeout = 10s;  // Allows for a slow WAN link.
 constexpr std::size_t kSiteWaitingMax = 8;
-constexpr std::uint64_t kSiteAcceptsPerSecond = 5;  // Each costs a handshake of TLS.
+constexpr std::uint64_t kSiteAcceptsPerSecond = 5;  // Each costs a TLS handshake.
 constexpr std::size_t kRemotesMax = 4;
 constexpr Milliseconds kSiteListenRetry = 5s;
 constexpr Milliseconds kSiteWarningInterval = 60s;
@@ -68,7 +68,7 @@ void SiteLogSender::send(SiteHandover::Output::Message message) {
 
 // ---------------------------------------------------------------- new connections
 
-// If the port is in use, the node leads nevertheless, and tries again.
+// If the port is in use, the node remains the primary, and retries.
 void SiteLogSender::open() {
   const Instant now = clock_.now();
   if (open_ || now < open_again_at_) return;

@@ -1,7 +1,7 @@
 // SiteLogSender: the links to followers at other sites. It listens on follower.listen while this
-// node leads, and carries out what the SiteFeed of each follower wants. It has a thread of its own.
-// The core thread passes it one number, the last committed position, and never waits for it. Owned
-// by PairService. The methods are for the core thread, the callbacks run on its own thread.
+// node is the primary, and performs the I/O for the SiteFeed of each follower. It has its own
+// thread: the core thread only passes it the last committed position, and never waits for it.
+// Owned by OtherSites. The methods are for the core thread; the callbacks run on its own thread.
 #pragma once
 
 #include "base/rate_budget.hpp"
@@ -27,20 +27,24 @@ namespace tandemq {
 class SiteLogSender {
  public:
   struct Callbacks {
-    // Keep the log from `from` on: `allowance` bytes more than replication.log_keep_bytes.
+    // Asks to retain the log from `from` on, up to `allowance` bytes beyond
+    // replication.log_keep_bytes.
     std::function<void(Lsn from, std::uint64_t allowance)> keep_log;
-    std::function<void(std::vector<FollowerStatus>)> changed;  // Five times a second.
+    std::function<void(std::vector<FollowerStatus>)> changed;  // Called five times a second.
     std::function<void(const std::string& node, const HandoverUpdate&)> handover;
   };
 
-  // `secrets`: NodeSettings::follower_keys.
+  // Starts the thread. `secrets` are NodeSettings::follower_keys.
   SiteLogSender(const Store& store, const Clock& clock, const Config& config,
                 std::vector<std::string> secrets, SiteFeed::Lead lead,
                 std::shared_ptr<spdlog::logger> log, Callbacks callbacks);
   ~SiteLogSender();
 
+  // Allows the records up to `lsn` to be sent.
   void committed(Lsn lsn) { committed_.store(lsn, std::memory_order_relaxed); }
+  // Sets the keys for future connections.
   void reload(std::vector<std::string> secrets);
+  // Sends a frame of a handover to the follower that the message names.
   void send(SiteHandover::Output::Message message);
 
  private:
@@ -51,10 +55,10 @@ class SiteLogSender {
 
     std::string node;
     SiteFeed feed;
-    Link link;  // Null: not connected.
+    Link link;  // Null while the follower is disconnected.
     std::string address;
     std::string version;
-    Instant status_due_at;         // The next About is due.
+    Instant status_due_at;         // The time when the next NodeInfo is due.
     std::uint64_t full_syncs = 0;  // See FollowerStatus.
     std::uint64_t full_sync_rows = 0;
   };
@@ -82,19 +86,19 @@ class SiteLogSender {
   const Callbacks callbacks_;
   std::atomic<Lsn> committed_{0};
 
-  // Of its own thread.
+  // The members below are used only by its own thread.
   WorkerThread worker_;
   Entropy entropy_;
   std::shared_ptr<asio::ssl::context> tls_;
   PeerListener listener_;
   asio::steady_timer timer_;
   RateBudget accept_budget_;
-  std::vector<Link> waiting_;  // Connections without a Hello; the oldest first.
+  std::vector<Link> waiting_;  // The connections without a Hello, oldest first.
   std::vector<std::unique_ptr<Remote>> remotes_;
   bool open_ = false;
   std::string open_error_;  // The last error of open().
   Instant open_again_at_;
-  Instant refused_at_;  // The last refusal that was logged.
+  Instant refused_at_;  // The time of the last logged refusal.
   Instant reported_at_;
 };
 

@@ -1,7 +1,7 @@
-// SnapshotReceiver: a thread that puts the snapshot of a full sync into a new store beside the old
-// one, data.dir/store.snapshot, and proves that a State comes out of it. It touches nothing else:
-// putting it in the place of the old one is for the next start (core/data). Owned by
-// pair/log_receiver; the methods are for the core thread, the callbacks run on its thread.
+// SnapshotReceiver: writes the snapshot of a full sync into a new store beside the old one,
+// data.dir/store.image, and verifies that a State can be recovered from it. It leaves the old store
+// alone; the next start replaces that (core/data).
+// Owned by LogReceiver. The methods are for the core thread; the callbacks run on its own thread.
 #pragma once
 
 #include "config/buffer_sizes.hpp"
@@ -20,16 +20,19 @@ class SnapshotReceiver {
  public:
   struct Callbacks {
     std::function<void(const SnapshotProgress&)> written;
-    std::function<void(const Position&)> installed;  // It is whole, verified and on the disk.
+    // Called when the snapshot is complete, verified and on disk.
+    std::function<void(const Position&)> installed;
     std::function<void(const std::string& error)> failed;
   };
 
   SnapshotReceiver(std::string directory, const BufferSizes& buffers, Callbacks callbacks);
 
-  // One that goes on with what is there says so; any other begins with an empty directory.
+  // Continues the partial snapshot if `begin` resumes it, and otherwise empties the directory. Does
+  // nothing once a snapshot is complete.
   void begin(const SnapshotBegin& begin);
   void write(SnapshotRows rows);
-  // `keep`, if there is one, has to succeed before the snapshot is called installed.
+  // Completes and verifies the snapshot, and then calls `save_old`, unless it is null. Reports
+  // `installed` if all of that succeeds, and `failed` otherwise.
   void finish(const SnapshotEnd& end, std::function<Result<void>()> save_old);
 
  private:
@@ -41,11 +44,11 @@ class SnapshotReceiver {
   const BufferSizes buffers_;
   Callbacks callbacks_;
 
-  // The thread's.
+  // The members below are used only by its own thread.
   std::unique_ptr<RocksStore> store_;
   std::optional<SnapshotTarget> target_;
   Position at_;
-  bool complete_ = false;  // What is in the directory stays as it is.
+  bool complete_ = false;  // Whether the directory holds a complete snapshot, which must be kept.
 
   WorkerThread worker_;
 };

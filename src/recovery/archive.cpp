@@ -74,7 +74,7 @@ Result<void> Archive::locate() {
   return placed;
 }
 
-// The last whole record; nothing if there is none. A segment without one is set aside.
+// Returns the last complete record, if any. A segment without one is set aside.
 Result<std::optional<Position>> Archive::find_end(std::vector<Segment>& segments, SegmentEnd& end) {
   std::optional<Position> last;
   while (!segments.empty()) {
@@ -91,7 +91,7 @@ Result<std::optional<Position>> Archive::find_end(std::vector<Segment>& segments
   return last;
 }
 
-// A torn tail stays where it is: the next segment begins where it does.
+// Leaves a torn tail in place. The next segment then begins with the torn record.
 Result<void> Archive::resume_after(const Position& last, const Segment& newest,
                                    const SegmentEnd& end) {
   begin_at(last.lsn + 1);
@@ -116,11 +116,11 @@ Result<void> Archive::begin_timeline(const std::vector<Segment>& segments, const
   return {};
 }
 
-// The last record that both the archive and the store's log have, or know to be the same; the one
-// before the store's first if there is none.
+// Returns the last record that is known to be the same in the archive and in the store's log. If
+// there is none, returns the record before the store's first.
 Result<Lsn> Archive::last_common(const std::vector<Segment>& segments) const {
   const Lsn before = store_.first_lsn() - 1;
-  std::vector<std::uint64_t> chains;  // Of the store's log, from `before` on.
+  std::vector<std::uint64_t> chains;  // The chains of the store's log, from `before` on.
   chains.push_back(chain_at(before).value_or(0));
   const auto read = store_.read(before + 1, [&](Lsn, ByteView bytes) {
     const auto record = open_record(bytes);
@@ -165,7 +165,7 @@ void Archive::begin_at(Lsn lsn) {
   synced_ = lsn - 1;
 }
 
-// A segment without one whole record.
+// Moves a segment without a complete record into a subdirectory.
 Result<void> Archive::set_aside(const Segment& segment) {
   const std::string aside =
       fmt::format("{}/damaged-{}", directory_, to_instant(std::chrono::system_clock::now()).ms);
@@ -202,7 +202,7 @@ Result<bool> Archive::copy_step() {
   return next_ <= last;
 }
 
-// What has been copied goes to the file; one that is full is forced to the disk and closed.
+// Appends the copied records to the segment. Syncs and closes the segment if it is full.
 Result<void> Archive::flush() {
   if (frames_.empty()) return {};
   Result<void> done = file_.is_open() ? Result<void>() : open_segment();

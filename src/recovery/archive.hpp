@@ -1,11 +1,11 @@
 // Archive: a copy of the whole log in a directory of segments (recovery/segment.hpp), for
-// point-in-time restore. It copies missing records from the store, so it never delays a commit. If
-// the directory cannot be written, the error is logged and the copy is retried. Meanwhile the log
-// keeps the missing records (synced_lsn()). Deleting old segments is left to the operator.
+// point-in-time recovery. It copies missing records from the store, so it never delays a commit. If
+// the directory cannot be written, the error is logged and the copy is retried. Meanwhile the store
+// retains the missing records (see synced_lsn()). Deleting old segments is left to the operator.
 //
-// If the log does not continue the newest timeline, a new one begins (recovery/timeline.hpp).
-// No archived record is ever replaced or deleted.
-// Owned by core/archiver, its thread; synced_lsn() and error() are for any thread.
+// If the log does not continue the newest timeline, a new one begins (recovery/timeline.hpp). No
+// archived record is ever replaced or deleted.
+// Owned by core/archiver, and used on its thread; synced_lsn() and error() are for any thread.
 #pragma once
 
 #include "os/files.hpp"
@@ -28,19 +28,20 @@ class Archive {
   static constexpr std::uint64_t kStepBytes = 4ULL << 20;
 
   struct Callbacks {
-    std::function<void(const std::string&)> log_info;   // A sentence for the log.
-    std::function<void(const std::string&)> log_error;  // Once, until it is over.
+    std::function<void(const std::string&)> log_info;
+    std::function<void(const std::string&)> log_error;  // Called once for a series of failures.
   };
 
-  // `end` is where the store's log ends now.
+  // `end` is the current end of the store's log.
   Archive(std::string directory, const Store& store, const Position& end, Callbacks callbacks,
           std::uint64_t segment_bytes = kSegmentBytes);
 
-  // Copies the next records from the store's log, about kStepBytes, and forces them to the disk.
-  // True: there is more to copy at once. After trouble it is false, and a later call tries again.
+  // Copies about kStepBytes of records from the store's log, and syncs them to disk. Returns
+  // whether more records are waiting. After an error it returns false, and the next call retries.
   bool advance();
 
-  // The log may be trimmed up to this record. 0 until the archive has found its own end.
+  // Returns the last archived record, up to which the log may be trimmed. Returns 0 until the
+  // archive has found its own end.
   [[nodiscard]] Lsn synced_lsn() const { return synced_.load(); }
   // Returns why the last advance() failed; empty if it did not.
   [[nodiscard]] std::string error() const;
@@ -62,7 +63,7 @@ class Archive {
 
   const std::string directory_;
   const Store& store_;
-  const Position start_;  // Where the log ended when this was built.
+  const Position start_;  // The end of the log at construction.
   Callbacks callbacks_;
   const std::uint64_t segment_bytes_;
 
@@ -71,9 +72,9 @@ class Archive {
   std::string error_;
   std::uint32_t timeline_ = 1;
   Lsn next_ = 0;        // The next record to copy.
-  std::string frames_;  // Copied and not written.
+  std::string frames_;  // The records that are copied but not yet written.
   Lsn frames_first_ = 0;
-  GrowingFile file_;  // Closed: the next record begins a segment.
+  GrowingFile file_;  // The current segment. If it is closed, the next record begins a new one.
   std::atomic<Lsn> synced_{0};
 };
 

@@ -73,7 +73,7 @@ Result<Backup> create_backup(const RocksStore& store, const std::string& directo
   if (auto made = make_empty_directory(directory); !made) return tl::unexpected(made.error());
   auto backup = fill(store, directory, node, now, progress);
   if (!backup) {
-    std::error_code ignored;  // What cannot be removed has no backup.json.
+    std::error_code ignored;  // A leftover copy without backup.json is not a backup.
     fs::remove_all(directory + "/store", ignored);
     fs::remove(directory + "/backup.json", ignored);
   }

@@ -24,22 +24,23 @@ inline constexpr std::uint32_t kBackupFormat = 1;
 
 struct Backup {
   Instant created_at;
-  std::string node;     // Its id.
-  std::string version;  // Of the program.
+  std::string node;     // The node.id of the node that made the backup.
+  std::string version;  // The version of tandemq on that node.
   Position position;
   std::uint64_t sessions = 0;
   std::uint64_t messages = 0;
-  std::uint64_t digest = 0;  // Of the State.
+  std::uint64_t digest = 0;  // The State::digest() of the data.
 };
 
-// `directory` must not exist or be empty. The error leaves nothing in it.
+// Copies and verifies the store, and writes backup.json. `directory` must be empty or absent. On an
+// error, nothing is left in it.
 Result<Backup> create_backup(const RocksStore& store, const std::string& directory,
                              const std::string& node, Instant now,
                              const std::function<void(const std::string&)>& progress);
 
 // Parses the text of backup.json. The error names `path`.
 Result<Backup> parse_backup(const std::string& text, const std::string& path);
-// What backup.json says.
+// Reads the backup.json in `directory`. Fails if it is missing, invalid or of another format.
 Result<Backup> read_backup(const std::string& directory);
 
 }  // namespace tandemq

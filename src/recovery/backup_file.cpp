@@ -21,7 +21,7 @@ namespace {
 constexpr std::string_view kManifestName = "backup.json";
 constexpr std::string_view kSumsName = "SHA256SUMS";
 constexpr std::string_view kStorePrefix = "store/";
-constexpr std::uint64_t kHeldBytesMax = 512U << 20U;  // Of all that the reader keeps in memory.
+constexpr std::uint64_t kHeldBytesMax = 512U << 20U;  // The most that the reader keeps in memory.
 constexpr std::size_t kReadBytes = 1U << 20U;
 
 Result<void> check_entry_name(const TarEntry& entry) {
@@ -63,7 +63,7 @@ class BackupReader {
     return failure(std::ferror(input_) != 0 ? std::strerror(errno) : "the file ends too early");
   }
 
-  // Returns nothing for a file of the store.
+  // Returns the entry's content, or an empty string for a file of the store.
   Result<std::string> read_content(const TarEntry& entry) {
     const bool is_store = entry.name.starts_with(kStorePrefix);
     const bool unpacks = is_store && !store_directory_.empty();

@@ -27,7 +27,7 @@ struct SavedFile {
   TarEntry entry;
   std::string content;
 };
-// By the name in the tar file, so a directory precedes its entries.
+// The files, indexed by their name in the tar file, so that a directory precedes its entries.
 using SavedFiles = std::map<std::string, SavedFile>;
 
 struct BackupContents {
@@ -37,10 +37,10 @@ struct BackupContents {
 
 // Returns whether the name is backup.json or a plain name in store/.
 bool is_data_name(std::string_view name);
-// Returns whether the name is kSavedConfig or below it, without dots that lead elsewhere.
+// Returns whether the name is kSavedConfig or below it, and has no "." or ".." component.
 bool is_config_name(std::string_view name);
 
-// The SHA-256 of one file after the other.
+// Computes the SHA-256 of a series of files.
 class FileDigest {
  public:
   FileDigest();
@@ -68,7 +68,7 @@ class BackupWriter {
 
   std::FILE* const output_;
   TarEntry entry_;
-  std::uint64_t left_ = 0;  // Bytes of entry_.
+  std::uint64_t left_ = 0;  // The bytes of entry_ that have yet to be written.
   FileDigest digest_;
   std::string sums_;
 };

@@ -12,7 +12,7 @@
 namespace tandemq {
 namespace {
 
-// Holds the time in milliseconds, and after a space the error.
+// The file holds the time in milliseconds, a space, and the error.
 constexpr const char* kBackupStatusFile = "/backup.status";
 
 }  // namespace

@@ -1,6 +1,6 @@
-// BackupStatus: the result of the scheduled backups of a node, in data.dir/backup.status.
-// tandemqctl writes the file, even while the broker is down, and the broker reports a failed or
-// missed night from it. Without the file no backup is scheduled. Blocks the calling thread.
+// BackupStatus: the result of a node's scheduled backups, in data.dir/backup.status. tandemqctl
+// writes the file, even while the broker is down, and the broker reads it to report a failed or
+// missed backup. Without the file, no backup is scheduled. The functions block the calling thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -12,13 +12,13 @@
 namespace tandemq {
 
 struct BackupStatus {
-  Instant at;         // The wall time of the last attempt, or of the restore of the schedule.
-  std::string error;  // Empty: the last attempt has succeeded.
+  Instant at;         // The wall-clock time of the last attempt, or of the schedule's restore.
+  std::string error;  // The error of the last attempt; empty if it succeeded.
 };
 
-// Returns nothing if no backup is scheduled.
+// Reads the file, and returns nothing if no backup is scheduled. Fails if the file is damaged.
 Result<std::optional<BackupStatus>> read_backup_status(const std::string& data_dir);
-// Replaces the file, or removes it for an empty status. Root does so as the owner of data.dir.
+// Replaces the file, or removes it if `status` is empty. Root acts as the owner of data.dir.
 Result<void> write_backup_status(const std::string& data_dir,
                                  const std::optional<BackupStatus>& status);
 

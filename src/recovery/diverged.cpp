@@ -20,7 +20,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kWriteBytes = 1U << 20U;
-constexpr std::size_t kFrameBytes = 4;  // The size of a record, before it.
+constexpr std::size_t kFrameBytes = 4;  // The length prefix of a record.
 constexpr std::string_view kDivergedPrefix = "diverged-";
 constexpr std::string_view kDataPrefix = "data-";
 constexpr std::string_view kUnfinished = ".part";
@@ -33,7 +33,7 @@ bool is_data(std::string_view name) {
   return name.starts_with(kDataPrefix);
 }
 
-// The two numbers in the name. Empty if the name has another form.
+// Returns the term and the LSN in the name; nothing if the name has another form.
 std::optional<std::pair<std::uint64_t, Lsn>> parse_name(std::string_view name) {
   const std::string_view prefix = is_data(name) ? kDataPrefix : kDivergedPrefix;
   if (!name.starts_with(prefix)) return std::nullopt;
@@ -120,7 +120,7 @@ Result<void> save_diverged_store(const RocksStore& store, const Position& end,
   if (const auto kept = read_backup(path); kept && kept->position == end) return {};
   if (auto made = make_private_directory(directory); !made) return made;
   std::error_code error;
-  std::filesystem::remove_all(path, error);  // The process ended before it was whole.
+  std::filesystem::remove_all(path, error);  // Removes the leftovers of an interrupted attempt.
   if (error) return failure("{} cannot be removed: {}", path, error.message());
   const auto kept = create_backup(store, path, node, now, [](const std::string&) {});
   if (!kept) return tl::unexpected(kept.error());
@@ -194,7 +194,7 @@ Result<void> DivergedReader::open_data() {
   if (!store) return tl::unexpected(store.error());
   State state;
   RecoverOptions how;
-  how.message_cache_bytes = 0;  // Those of retained messages stay in memory.
+  how.message_cache_bytes = 0;  // The bodies of retained messages still stay in memory.
   const Recovery recovery = recover(**store, state, how);
   if (const std::string bad = report_of(recovery); !bad.empty())
     return failure("{} is damaged: {}", path_, bad);

@@ -5,7 +5,7 @@
 //     TERM   the counter of the term of its last record
 //     LSN    its first record
 //   data.dir/diverged/data-TERM-LSN       everything, before a full sync: a backup
-//     both of its last record             (recovery/backup.hpp)
+//     those of its last record             (recovery/backup.hpp)
 //
 // A file gets its final name once it is complete. Any thread; one thread per DivergedReader.
 #pragma once
@@ -24,50 +24,53 @@
 
 namespace tandemq {
 
-// The records of the log from `from` on, in a new file of the directory, which is made if it is not
-// there: its path. The log ends at `end`.
+// Writes the log from `from` up to its end, `end`, to a new file, and returns the file's path.
+// Creates the directory if necessary.
 Result<std::string> export_diverged(const Store& store, Lsn from, const Position& end,
                                     const std::string& directory);
-// The same for a log that is read as by Store::read().
+// Does the same for a log that is read by a function like Store::read().
 using LogReadFunction = std::function<Result<void>(Lsn, const std::function<bool(Lsn, ByteView)>&)>;
 Result<std::string> export_diverged(const LogReadFunction& read_log, Lsn from, const Position& end,
                                     const std::string& directory);
 
-// The whole store, whose log ends at `end`, in the directory. Takes little room at first: it shares
-// files. Any thread; the store's owner goes on working.
+// Saves the whole store, whose log ends at `end`, as a backup in the directory. The backup shares
+// files with the store, so it needs little space at first. Does nothing if that backup exists. The
+// store's owner may keep working meanwhile.
 Result<void> save_diverged_store(const RocksStore& store, const Position& end,
                                  const std::string& directory, const std::string& node,
                                  Instant now);
 
 struct DivergedTail {
-  bool is_full_copy = false;  // Everything, and not the end of a log alone.
-  std::string name;           // Of the file, without the directory.
+  bool is_full_copy = false;  // Whether this is a whole store, and not only a log tail.
+  std::string name;           // The file name without the directory.
   std::uint64_t term = 0;
   Lsn first = 0;
   Lsn last = 0;
   std::uint64_t records = 0;
   std::uint64_t messages = 0;
-  std::uint64_t bytes = 0;  // Of the file.
-  Instant first_at;         // When its first and its last record were sealed.
+  std::uint64_t bytes = 0;  // The size on disk.
+  Instant first_at;         // The times when the first and the last record were sealed.
   Instant last_at;
-  std::string damage;  // A sentence; then the counts are about what stands before it.
+  std::string damage;  // The read error, if any. The counts then cover only the part before it.
 };
 
-// By term, then by their first record; none if there is no directory. Reads every file.
+// Reads every tail in the directory, and returns them sorted by term and first record. Returns an
+// empty list if the directory does not exist.
 Result<std::vector<DivergedTail>> list_diverged(const std::string& directory);
-// Fails if `name` is not a valid name for a tail, or if no such tail exists.
+// Returns the path of a tail. Fails if `name` is not a valid name, or if no such tail exists.
 Result<std::string> diverged_path(const std::string& directory, const std::string& name);
 Result<void> delete_diverged(const std::string& directory, const std::string& name);
 
-// Reads a tail record by record, so that none is too large for the memory. Of whole data it gives
-// the retained messages, a record each; sessions come back with `backup restore`.
+// Reads a tail one record at a time, so that its size does not matter. For a whole store it returns
+// only the retained messages, one per record; `backup restore` recovers the sessions.
 class DivergedReader {
  public:
   Result<void> open(const std::string& path);
-  // Nothing: that was all. The error: the file is damaged; what follows cannot be read.
+  // Returns the next record, or nothing at the end. Fails if the file is damaged, and then the rest
+  // cannot be read.
   Result<std::optional<OpenedRecord>> next();
 
-  [[nodiscard]] std::uint64_t bytes() const { return bytes_; }  // Of the file.
+  [[nodiscard]] std::uint64_t bytes() const { return bytes_; }  // Returns the file's size.
 
  private:
   Result<void> open_data();
@@ -76,10 +79,10 @@ class DivergedReader {
   std::string path_;
   std::ifstream file_;
   std::uint64_t bytes_ = 0;
-  std::uint64_t left_ = 0;  // Of them.
+  std::uint64_t left_ = 0;  // The bytes that have yet to be read.
   Lsn first_ = 0;
   std::optional<Position> previous_;
-  std::deque<OpenedRecord> retained_;  // Of whole data.
+  std::deque<OpenedRecord> retained_;  // The unread retained messages of a whole store.
 };
 
 }  // namespace tandemq

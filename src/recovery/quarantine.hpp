@@ -1,5 +1,5 @@
-// Quarantine: damaged data that the start has set aside, in a file: a line of JSON each, with where
-// it stood, what is wrong, and its bytes in base64.
+// Quarantine: saves the damaged data that recovery has set aside. The file has a line of JSON for
+// each item, with its location, its error, and its bytes in base64. Blocks the calling thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -10,7 +10,7 @@
 
 namespace tandemq {
 
-// Writes `path`, which must not exist, and forces it to the disk.
+// Writes `path`, which must not exist, and syncs it to disk.
 Result<void> write_quarantine(const std::string& path, const std::vector<Damage>& damage);
 
 }  // namespace tandemq

@@ -12,10 +12,10 @@ namespace tandemq {
 namespace {
 
 constexpr std::uint64_t kProgressEvery = 100'000;  // Rows or records.
-constexpr std::uint64_t kEvictEvery = 16;          // Records between two looks at the memory.
+constexpr std::uint64_t kEvictEvery = 16;  // The records between two checks of the cache size.
 constexpr std::size_t kReportedMax = 10;
 
-// A key as the operator may find it in the quarantine file: text if it is that, else digits.
+// Returns a key for the operator: quoted if it is printable, and in hexadecimal otherwise.
 std::string format_key(ByteView key) {
   const bool text = std::all_of(key.begin(), key.end(), [](char c) { return c > ' ' && c < 127; });
   return text ? quote(key) : encode_hex(key);
@@ -51,8 +51,8 @@ class Recoverer {
       return true;
     });
     if (!read) add({"table meta", read.error().text, {}, read.error().cause});
-    // Without the position of the tables the log is replayed from its beginning, and what the
-    // tables say already does not fit a second time.
+    // Without the position of the tables, the log is replayed from its beginning. Changes that the
+    // tables already include then fail validation.
     if (!result_.damage.empty()) result_.position.lsn = store_.first_lsn() - 1;
   }
 
@@ -113,7 +113,7 @@ class Recoverer {
     state_.keep_bodies_within(options_.message_cache_bytes);
   }
 
-  // The log must continue from the tables. Only a store that was written whole has no log yet.
+  // The log must continue from the tables. Only a store from write_full_state() has no log yet.
   void check_log_joins(Lsn from) {
     const Lsn first = store_.first_lsn();
     const Lsn last = store_.last_lsn();
@@ -131,7 +131,7 @@ class Recoverer {
     auto record = open_record(bytes, result_.position);
     if (!record) {
       add({where, record.error().text, std::string(bytes), record.error().cause});
-      record = open_record(bytes);  // Behind a hole: by itself it may be sound.
+      record = open_record(bytes);  // After a gap, the record itself may be intact.
       if (!record) return;
     }
     for (const Mutation& mutation : record->mutations) apply(where, mutation);

@@ -1,7 +1,12 @@
-// Recover: builds a State from a Store. It loads the tables, replays the log after `tables_at`, and
-// runs State::check(). Unreadable or inconsistent data are set aside as Damage, and the rest is
-// loaded. The caller decides whether the node may serve then. Recovery writes nothing.
-// Pure over the Store; the thread that is going to own the State.
+// This directory gets data back: after a restart, after damage, and from a backup or the log
+// archive. Verification, backup and restore all run the same recover() as a starting node, so data
+// that pass the check are known to load. Data that are replaced or damaged are moved aside instead
+// of deleted, so that an operator can still inspect them.
+//
+// recover() builds a State from a Store. It loads the tables, replays the log after `tables_at`,
+// and runs State::check(). Unreadable or inconsistent data are set aside as Damage, and the rest is
+// loaded. The caller decides whether the node may serve then. Recovery writes nothing, and runs on
+// the thread that is going to own the State.
 #pragma once
 
 #include "base/result.hpp"
@@ -15,21 +20,21 @@
 
 namespace tandemq {
 
-// A part that could not be taken.
+// A row, record or table that could not be loaded.
 struct Damage {
-  std::string where;  // "session row 00000005", "record 17"
-  std::string what;   // "checksum does not match"
-  std::string bytes;  // As far as they could be read.
+  std::string where;  // The location: "session row 00000005", "record 17".
+  std::string what;   // The error: "checksum does not match".
+  std::string bytes;  // The raw data, as far as they could be read.
   Error::Cause cause = Error::Cause::other;
 };
 
 struct Recovery {
-  Position position;  // Where the log ends.
+  Position position;  // The end of the log.
   Lsn tables_at = 0;
   std::uint64_t rows = 0;
-  std::uint64_t records = 0;  // Replayed.
+  std::uint64_t records = 0;  // The number of records replayed.
   std::vector<Damage> damage;
-  std::vector<std::string> broken;  // State::check(); never because of damage.
+  std::vector<std::string> broken;  // The violations from State::check(). Damage never causes one.
 };
 
 struct RecoverOptions {
@@ -49,7 +54,7 @@ Result<void> check_repairable(const Recovery& recovery);
 // has a gap and its files are no longer trusted.
 void write_full_state(Store& new_store, State& state, const Position& at);
 
-// Sentences for the operator: the first few, and how many there are.
+// Returns the first few findings for the operator, one per line; empty if there are none.
 std::string report_of(const Recovery& recovery);
 
 }  // namespace tandemq

@@ -1,4 +1,5 @@
-// Reports: what the commands about the store and its backups answer, as JSON. Pure functions.
+// Builds the JSON responses of the commands for the store and its backups. Pure functions; any
+// thread.
 #pragma once
 
 #include "base/json.hpp"

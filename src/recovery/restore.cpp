@@ -22,8 +22,9 @@ namespace fs = std::filesystem;
 
 constexpr std::uint64_t kProgressBytes = 256ULL << 20;
 constexpr std::uint64_t kProgressRecords = 100'000;
-constexpr std::size_t kAppendBytes = 1U << 20U;  // Of records, as one write.
-// Beside the files of RocksDB, so that it comes and goes with them. No checkpoint copies it.
+constexpr std::size_t kAppendBytes = 1U << 20U;  // The size of one batch of records.
+// The name of the marker file. It is among RocksDB's files, so that it moves with them, but no
+// checkpoint copies it.
 constexpr const char* kMark = "restored";
 
 bool exists(const std::string& path) {
@@ -31,7 +32,7 @@ bool exists(const std::string& path) {
   return fs::exists(path, ignored);
 }
 
-// Whether a process has the store open: RocksDB holds a lock on this file.
+// Returns whether a process has the store open, in which case RocksDB holds a lock on LOCK.
 bool is_in_use(const std::string& store) {
   const auto file = Descriptor::open(store + "/LOCK", O_RDWR);
   struct flock lock = {};
@@ -105,7 +106,7 @@ class Restorer {
 
   Result<void> copy() {
     std::error_code error;
-    fs::remove_all(staging_, error);  // Of a restore that was interrupted.
+    fs::remove_all(staging_, error);  // Removes the leftovers of an interrupted restore.
     if (error) return failure("{} cannot be removed: {}", staging_, error.message());
     if (auto made = make_private_directory(staging_); !made) return made;
     if (request_.unpack) {
@@ -126,7 +127,7 @@ class Restorer {
         });
   }
 
-  // Appends what was archived behind the backup.
+  // Appends the archived records that follow the backup.
   Result<void> roll_forward() {
     RocksOptions options;
     options.directory = staging_;
@@ -204,7 +205,8 @@ class Restorer {
     return {};
   }
 
-  // store.new takes the place of store when there is none, here or at the next start of a node.
+  // Moves the new store into place. After a crash, the next start renames store.new if store is
+  // missing.
   Result<void> install() {
     Result<void> done = write_file(fmt::format("{}/{}", staging_, kMark), "");
     if (done) done = sync_directory(staging_);
@@ -225,7 +227,7 @@ class Restorer {
     if (done) done = sync_directory(data_dir_);
     if (!done) {
       const std::string rest = undo_moves();
-      fs::remove(aside, error);  // Only if it is empty.
+      fs::remove(aside, error);  // Succeeds only if the directory is empty.
       return failure("the restored store cannot be put in place: {}{}", done.error().text, rest);
     }
     fs::remove(bases + ".old", error);

@@ -18,7 +18,7 @@ namespace {
 constexpr std::string_view kMagic = "TQLOG";
 constexpr std::string_view kPrefix = "log-";
 constexpr std::string_view kSuffix = ".tqlog";
-constexpr std::size_t kDigits = 20;  // Of the greatest lsn.
+constexpr std::size_t kDigits = 20;  // The digits of the largest LSN.
 
 // Returns nothing if the file does not have the name of a segment.
 std::optional<Segment> segment_at(const std::filesystem::path& path) {

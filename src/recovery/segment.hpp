@@ -1,5 +1,5 @@
-// Segment: a file of the archive, a part of the log. Its name has its first record and, from the
-// second timeline on (recovery/timeline.hpp), that number: log-00000000000000000017.tqlog,
+// Segment: a WAL segment in the archive. Its name has the number of its first record and, from the
+// second timeline on (recovery/timeline.hpp), the timeline: log-00000000000000000017.tqlog,
 // log-00000000000000000017-2.tqlog
 //
 //   5 bytes "TQLOG" | u8 format | u64 first lsn | frame | frame | ...
@@ -30,21 +30,23 @@ struct Segment {
 };
 
 std::string segment_path(const std::string& directory, Lsn first, std::uint32_t timeline = 1);
-// Sorted by timeline, then by first record. Other files in the directory are ignored.
+// Returns the segments, sorted by timeline and first record. Ignores other files.
 Result<std::vector<Segment>> list_segments(const std::string& directory);
 
 std::string segment_header(Lsn first);
 // Returns the first lsn. Fails if `header`, the start of the file at `path`, is not a segment
 // header or has another format.
 Result<Lsn> read_segment_header(const std::string& path, ByteView header);
+// Appends a record to `out`, preceded by its size.
 void put_frame(std::string& out, ByteView record);
 
 struct SegmentEnd {
-  std::uint64_t valid_bytes = 0;  // Up to the end of the last whole record; 0: no whole header.
-  bool clean = true;              // Nothing stands behind it.
+  // The offset after the last complete record; 0: no complete header.
+  std::uint64_t valid_bytes = 0;
+  bool clean = true;  // False if reading stopped at a damaged or incomplete record.
 };
-// Calls `visit` with each whole record, in order, until it returns false, and says where the last
-// one ended that was visited. The error: it cannot be read, or is of another format.
+// Calls `visit` with each complete record, in order, until it returns false. Returns the end of the
+// last record for which it returned true. Fails if the file is unreadable or has another format.
 Result<SegmentEnd> read_segment(const Segment& segment,
                                 const std::function<bool(const OpenedRecord&, ByteView)>& visit);
 

@@ -35,7 +35,7 @@ Result<bool> passes_through(const std::vector<Segment>& segments, const Position
     return false;
   };
   if (later != segments.begin() && read_segment(*(later - 1), compare) && passes) return *passes;
-  // Neither record was found. This call shows the end of the timeline from damage or a gap.
+  // Neither record was found. This call distinguishes the end of the timeline from damage or a gap.
   return read_history(segments, position, [](const OpenedRecord&, ByteView) { return false; });
 }
 
@@ -69,9 +69,9 @@ class HistoryFinder {
   // How far a timeline leads towards the requested moment.
   struct Candidate {
     ArchivedHistory history;
-    std::optional<Instant> at;  // Of history.last. Nothing: no record can be reached.
-    bool continues = false;     // A record after the requested moment follows.
-    std::string error;          // Why the records after history.last are unknown.
+    std::optional<Instant> at;  // The time of history.last; empty if no record is reachable.
+    bool continues = false;     // Whether a record follows after the requested moment.
+    std::string error;          // The reason why the records after history.last are unknown.
   };
 
   // Returns nothing if the timeline has no record between the backup and the requested moment.

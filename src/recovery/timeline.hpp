@@ -18,22 +18,23 @@ namespace tandemq {
 
 struct HistoryRequest {
   Position backup;
-  Instant backup_at;  // When the last record of the backup was sealed.
-  // Chooses the timeline with the latest record up to this time. Nothing: the end of the newest
-  // timeline. Only timelines that continue the backup count.
+  Instant backup_at;  // The time when the backup's last record was sealed.
+  // The target time, which selects the timeline with the latest record up to it. If empty, the
+  // target is the end of the newest timeline. Only timelines that continue the backup count.
   std::optional<Instant> until;
-  std::uint32_t timeline = 0;  // Considers only this timeline and its ancestors. 0: all.
+  std::uint32_t timeline = 0;  // The only timeline to consider, with its ancestors; 0: all.
 };
 
 struct ArchivedHistory {
   std::uint32_t timeline = 0;
-  std::vector<Segment> segments;         // For read_history(), with those of its ancestors.
-  Position last;                         // The last record to restore.
-  std::vector<std::uint32_t> unrelated;  // Timelines that do not continue the backup.
+  std::vector<Segment> segments;  // The segments for read_history(), including the ancestors'.
+  Position last;                  // The last record to restore.
+  std::vector<std::uint32_t> unrelated;  // The timelines that do not continue the backup.
 };
 
-// Fails unless the archive proves that `last` was the last record at that time. The error says
-// what is missing, and which moment can be restored instead.
+// Returns the history that leads from the backup to the target. Fails unless the archive proves
+// that `last` was the last record at that time. The error says what is missing, and which time can
+// be restored instead.
 Result<ArchivedHistory> find_history(const std::string& directory, const HistoryRequest& request);
 
 }  // namespace tandemq

@@ -11,7 +11,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::uint64_t kVerifiedEvery = 100'000;  // Records.
-// A second broker's memory is not to be had where one runs already: bodies leave it.
+// Limits the cached message bodies, because a running broker may already use most of the memory.
 constexpr std::uint64_t kBodiesMax = 64ULL << 20;
 
 class Verifier {
@@ -50,7 +50,7 @@ class Verifier {
     if (!read) result_.damage.push_back({"the log", read.error().text, {}});
   }
 
-  // Those behind tables_at are checked by recover() too, which says what of them could be kept.
+  // Records after tables_at are left to recover(), which reports which parts of them are usable.
   void check_record(Lsn lsn, ByteView bytes) {
     auto record = before_ ? open_record(bytes, *before_) : open_record(bytes);
     if (!record) {
@@ -87,7 +87,8 @@ class Verifier {
 
   const Store& store_;
   const std::function<void(const std::string&)>& progress_;
-  std::optional<Position> before_;  // Of the record before; nothing at first, and behind damage.
+  // The previous record's position; empty at first and after damage.
+  std::optional<Position> before_;
   Verification result_;
 };
 
@@ -104,7 +105,7 @@ Result<Verification> verify_directory(const std::string& directory,
   options.directory = directory;
   options.create_if_missing = false;
   options.may_rebuild = false;
-  std::set<std::string> skipped;  // Each is met several times.
+  std::set<std::string> skipped;  // A set, because each is reported several times.
   options.skipped = [&skipped](const std::string& message) { skipped.insert(message); };
   const auto store = RocksStore::open(options);
   if (!store) return tl::unexpected(store.error());

@@ -14,35 +14,35 @@
 namespace tandemq {
 
 struct Verification {
-  Position position;  // Where the log ends.
+  Position position;  // The end of the log.
   Lsn tables_at = 0;
   Lsn first_lsn = 0;
-  Instant last_at = Instant::never();  // When the last record was sealed; never if there is none.
+  Instant last_at = Instant::never();  // The time of the last record; never if there is none.
   std::array<std::uint64_t, kTableCount> rows{};
-  std::uint64_t records = 0;   // Of the log.
-  std::uint64_t replayed = 0;  // Of them, those that the tables do not hold.
+  std::uint64_t records = 0;   // The number of records in the log.
+  std::uint64_t replayed = 0;  // The number of records that the tables do not include.
   std::uint64_t sessions = 0;
   std::uint64_t messages = 0;
-  std::uint64_t digest = 0;  // State::digest().
+  std::uint64_t digest = 0;  // The result of State::digest().
   std::vector<Damage> damage;
-  std::vector<std::string> broken;  // Invariants.
+  std::vector<std::string> broken;  // The violated invariants.
 
   [[nodiscard]] bool valid() const { return damage.empty() && broken.empty(); }
 };
 
-// Of a store that is open.
+// Verifies a store that is already open.
 Verification verify_store(const Store& store,
                           const std::function<void(const std::string&)>& progress);
 
-// Opens the store in `directory`, which no process may use; what cannot be read is in the damage.
-// The error: it cannot be opened at all, or is damaged as a whole.
+// Opens and verifies the store in `directory`, which no process may be using. Unreadable parts are
+// listed as damage. Fails if the store cannot be opened at all.
 Result<Verification> verify_directory(const std::string& directory,
                                       const std::function<void(const std::string&)>& progress);
 
-// The first few findings, as sentences.
+// Returns the first few findings, one per line.
 std::string report_of(const Verification& verification);
 
-// Where the tables stand; 0 if that cannot be read, or they are empty.
+// Returns the last record that the tables include; 0 if they are empty or unreadable.
 Lsn tables_at_of(const Store& store);
 
 }  // namespace tandemq

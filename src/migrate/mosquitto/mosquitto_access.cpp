@@ -29,7 +29,8 @@ constexpr std::array<std::string_view, 2> kOtherPlugins = {"mosquitto_persist_sq
 constexpr std::string_view kPasswordSuffix = ".passwd";
 constexpr std::string_view kRuleSuffix = ".acl";
 
-// Mosquitto leaves out lines that it does not understand; here they are an error.
+// Returns the valid lines of a password file, and adds the other users to `left_out`. Mosquitto
+// skips invalid lines, but here they would be an error.
 std::string valid_passwords(const std::string& text, std::vector<std::string>& left_out) {
   std::set<std::string> users;
   std::set<std::string> duplicates;
@@ -49,7 +50,8 @@ std::string valid_passwords(const std::string& text, std::vector<std::string>& l
   return good;
 }
 
-// Where a client id has to be the user name, the client id proves nothing here.
+// Replaces %c with %u. Mosquitto can force the client id to be the user name, but here the client
+// id proves nothing.
 std::string with_user_names(std::string text) {
   for (std::size_t at = text.find("%c"); at != std::string::npos; at = text.find("%c", at))
     text.replace(at, 2, "%u");
@@ -86,7 +88,8 @@ class AccessTranslator {
   }
 
  private:
-  // listener_allow_anonymous wins. Without any listener every user of this machine may connect.
+  // listener_allow_anonymous takes precedence. Without a configured listener, all local clients may
+  // connect.
   [[nodiscard]] bool allows_anonymous() const {
     for (const char* option : {"listener_allow_anonymous", "allow_anonymous"})
       if (listener_.own.find(option) != nullptr) return listener_.own.is_true(option);
@@ -118,7 +121,7 @@ class AccessTranslator {
     }
   }
 
-  // A file that cannot be read lets no client in.
+  // Returns whether the file could be read. If not, the listener is left out.
   bool is_readable(const Result<std::string>& text, const MosquittoValue& value) {
     if (text) return true;
     access_.error = "a file with access rules cannot be read. " + text.error().text;
@@ -207,7 +210,7 @@ class AccessTranslator {
   const MosquittoListener& listener_;
   MosquittoFiles& files_;
   MosquittoAccess access_;
-  std::vector<const MosquittoValue*> passwords_;  // Files, as the next two.
+  std::vector<const MosquittoValue*> passwords_;  // This and the next two are paths of files.
   std::vector<const MosquittoValue*> rules_;
   std::vector<const MosquittoValue*> dynamics_;
   std::vector<const MosquittoPlugin*> unknown_;

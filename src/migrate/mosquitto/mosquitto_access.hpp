@@ -1,5 +1,6 @@
 // Translates the files and plugins of a Mosquitto listener into a password file and an ACL file. If
-// a setting is not understood, access is denied. Pure, except for reads through MosquittoTarget.
+// a setting is not understood, access is denied. Pure, except for reads through MosquittoTarget;
+// used within translate_mosquitto_conf(), on its thread.
 #pragma once
 
 #include "migrate/mosquitto/mosquitto_settings.hpp"
@@ -10,18 +11,19 @@
 
 namespace tandemq {
 
-// The files that a translation names. Each is read once, and copied once.
+// Reads Mosquitto's files, and collects the new files and the notes of one translation.
 class MosquittoFiles {
  public:
   MosquittoFiles(const MosquittoTarget& target, MosquittoConf& conf)
       : target_(target), conf_(conf) {}
 
-  // The path here of a file of Mosquitto. The error says why it cannot be read.
+  // Adds a copy of a Mosquitto file, and returns the copy's path. Returns `path` itself if the
+  // target has no place for new files. Fails if the file cannot be read.
   Result<std::string> copy(const std::string& path, std::string_view suffix, bool is_secret);
-  // The path of a new file.
+  // Adds a new file with this text, and returns its path. An identical call returns the same path.
   std::string add(std::string text, std::string_view suffix, const std::string& from,
                   bool is_secret);
-  // Empty without MosquittoTarget::read.
+  // Returns the file's content, or an empty string if MosquittoTarget::read is null.
   Result<std::string> read(const std::string& path);
   void note(MosquittoNote::Kind kind, std::string text) {
     conf_.notes.push_back({kind, std::move(text)});
@@ -30,14 +32,14 @@ class MosquittoFiles {
  private:
   const MosquittoTarget& target_;
   MosquittoConf& conf_;
-  std::map<std::string, std::string> paths_;  // New path by old path and suffix.
+  std::map<std::string, std::string> paths_;  // The new paths, by origin, suffix and content.
 };
 
 struct MosquittoAccess {
   bool anonymous = false;
-  std::string password_file;  // Empty: none.
-  std::string acl_file;       // Empty: every client may publish and subscribe to everything.
-  std::string error;          // Why the listener cannot be served here; empty: it can.
+  std::string password_file;  // The path of the password file; empty: none.
+  std::string acl_file;       // The path of the ACL file; empty: all access is allowed.
+  std::string error;          // The reason why the listener must be left out; empty: none.
 };
 
 MosquittoAccess translate_access(const MosquittoSettings& settings,

@@ -33,7 +33,7 @@ struct TopicLine {
 };
 
 TopicLine parse_topic_line(const MosquittoValue& given) {
-  // The filter may begin with '#', and holds blanks if it stands in quotation marks.
+  // The filter may begin with '#', and may contain spaces if it is quoted.
   const std::string_view text = given.value;
   const std::size_t marks = text.starts_with('"') ? 1 : 0;
   const std::size_t end =
@@ -66,7 +66,7 @@ std::string host_and_port(const std::string& address) {
   return fmt::format("[{}]{}", address.substr(0, colon), address.substr(colon));
 }
 
-// A name as bridge.file takes it.
+// Replaces the characters that bridge.file does not allow in a name.
 std::string sanitize_name(std::string name) {
   for (char& one : name)
     if (!is_alphanumeric_or("_-.", std::string_view(&one, 1))) one = '_';
@@ -133,7 +133,7 @@ class BridgeTranslator {
     text_ += fmt::format("{} = {}\n", key, text);
   }
 
-  // Adds the number of `option`, if it is set, as the nearest value that `key` takes.
+  // Adds the number of `option`, if it is set, as the nearest value that `key` allows.
   void add_number(std::string_view option, const std::string& key, std::uint64_t min,
                   std::uint64_t max) {
     if (own_.find(option) == nullptr) return;
@@ -235,7 +235,7 @@ class BridgeTranslator {
     add_number("keepalive_interval", "keep_alive_s", 5, UINT16_MAX);
   }
 
-  // The session at the other site.
+  // Configures a clean session at the other site.
   void add_clean_session() {
     add("clean_session", "true");
     const auto sends_qos2 = [](const TopicLine& one) {
@@ -261,7 +261,7 @@ class BridgeTranslator {
     if (is_v5()) add_number(kExpiry, "session_expiry_s", 60, UINT32_MAX);
   }
 
-  // The messages that wait here while the link is down.
+  // Configures which messages are queued here while the link is down.
   void add_queue() {
     if (!sends()) return;
     const char* const clean =
@@ -305,7 +305,7 @@ class BridgeTranslator {
   }
 
   void add_topics() {
-    // Mosquitto takes the name of a topic from the lines with a prefix first.
+    // Mosquitto maps a topic by the lines with a prefix first.
     std::ranges::stable_sort(topics_, {}, [](const TopicLine& one) { return !one.has_prefix(); });
     for (const TopicLine& line : topics_) {
       std::string text = fmt::format("{} {} {}", topic_word(line.filter), line.direction, line.qos);
@@ -329,7 +329,7 @@ class BridgeTranslator {
   MosquittoFiles& files_;
   const std::string name_;
   std::vector<TopicLine> topics_;
-  std::vector<std::string> differences_;  // They are reported only if the bridge is not left out.
+  std::vector<std::string> differences_;  // The notes to report if the bridge is not left out.
   std::string text_;
 };
 

@@ -1,5 +1,5 @@
-// The `connection` blocks of a mosquitto.conf as a file for bridge.file. Pure, but for what
-// MosquittoTarget reads.
+// Translates the `connection` blocks of a mosquitto.conf into a file for bridge.file. Pure, except
+// for reads through MosquittoTarget; used within translate_mosquitto_conf(), on its thread.
 #pragma once
 
 #include "migrate/mosquitto/mosquitto_access.hpp"
@@ -11,12 +11,13 @@
 namespace tandemq {
 
 struct MosquittoBridges {
-  std::string text;  // Empty: there are none that can come over.
-  // What waits for them is in these sessions of the database; the names of the bridges.
+  std::string text;  // The content of the file; empty if no bridge could be translated.
+  // The name of each bridge, by the client id of its local session in Mosquitto's database.
   std::map<std::string, std::string, std::less<>> sessions;
 };
 
-// `host`: the name of the machine, which Mosquitto puts into client ids.
+// Translates all bridges, and adds a note for each one that is left out. `host` is the machine's
+// name, which Mosquitto puts into client ids.
 MosquittoBridges translate_bridges(const MosquittoSettings& settings, const std::string& host,
                                    MosquittoFiles& files);
 

@@ -27,12 +27,12 @@ namespace {
 using Kind = MosquittoNote::Kind;
 using Value = MosquittoOption::Value;
 
-// Of a PUBLISH, beside its payload: fixed header, topic, packet id and a few properties.
+// The size of a PUBLISH without its payload: fixed header, topic, packet id and a few properties.
 constexpr std::uint64_t kPublishHeaderSize = 5 + 65'537 + 2 + 456;
 constexpr std::uint64_t kNoPacketLimit = 268'435'456;
 constexpr std::string_view kSqlitePlugin = "mosquitto_persist_sqlite.so";
 
-// "2m" and the like, in seconds.
+// Parses a Mosquitto duration such as "2m" (months), and returns seconds.
 std::optional<std::uint64_t> duration_of(std::string_view text) {
   constexpr std::uint64_t kDay = 86'400;
   static constexpr std::pair<char, std::uint64_t> kUnits[] = {
@@ -61,7 +61,7 @@ class ConfTranslator {
     translate_persistence();
     translate_connections();
     note_plugins();
-    // The closest to Mosquitto, which acknowledges what a full queue does not take.
+    // This is closest to Mosquitto, which acknowledges a message that a full queue drops.
     if (target_.current.limits.queue_full != QueueFull::drop_oldest)
       settings_["limits.queue_full"] = "drop_oldest";
     if (given_.log_level > 0) settings_["log.level"] = kMosquittoLogLevels[given_.log_level];
@@ -109,7 +109,7 @@ class ConfTranslator {
       note(Kind::left_out,
            fmt::format("No listener could be imported. Without one tandemqd listens on {}.",
                        kDefaultListener));
-      settings_["auth.anonymous"] = "false";  // Also on that one.
+      settings_["auth.anonymous"] = "false";  // This covers the default listener too.
       return;
     }
     assign_access(served);
@@ -120,8 +120,9 @@ class ConfTranslator {
         if (seen.insert(url).second) add_listener(url, listener);
   }
 
-  // One value for all listeners stands in the setting of the node, which 'tandemqctl passwd' and
-  // later listeners use. The others become parameters. `present` is what the node has now.
+  // Sets a value that all listeners share as a node-wide setting, which 'tandemqctl passwd' and
+  // later listeners use. Differing values become listener parameters. `current` is the node's
+  // present value.
   void assign_value(std::vector<TranslatedListener>& served, const std::string& key,
                     const std::string& current, const std::string MosquittoAccess::*value) {
     const std::string& first = served.front().access.*value;
@@ -132,8 +133,8 @@ class ConfTranslator {
     for (TranslatedListener& one : served) one.parameters.emplace_back(key, one.access.*value);
   }
 
-  // Anonymous clients are allowed on the listeners that Mosquitto allows them on, and on no other
-  // that this node has.
+  // Allows anonymous clients on the listeners where Mosquitto allows them, and on no other listener
+  // of this node.
   void assign_access(std::vector<TranslatedListener>& served) {
     assign_value(served, "auth.password_file", target_.current.auth.password_file,
                  &MosquittoAccess::password_file);
@@ -157,7 +158,7 @@ class ConfTranslator {
     return names;
   }
 
-  // Clients that this node lets in today, and not with the new settings.
+  // Reports the clients that can connect now, but will not with the new settings.
   void note_lost_users() {
     const AuthConfig& current = target_.current.auth;
     const auto file = settings_.find("auth.password_file");
@@ -209,7 +210,7 @@ class ConfTranslator {
          expiry->place + "its value is not a number with one of s, h, d, w, m, y; it is left out.");
   }
 
-  // Both what a client may have unanswered and what is sent to it at once.
+  // Sets the in-flight window in both directions.
   void translate_inflight() {
     const MosquittoValue* given = global_.find("max_inflight_messages");
     if (given == nullptr) return;
@@ -308,7 +309,7 @@ class ConfTranslator {
     }
   }
 
-  // What several listeners have in common is said once.
+  // Removes duplicate notes, which several listeners may have caused.
   void drop_repeated_notes() {
     std::set<std::string> seen;
     std::erase_if(conf_.notes,

@@ -1,7 +1,11 @@
-// Translates a mosquitto.conf (Mosquitto 2.0 and 2.1) into configuration lines and the new files
-// that they name. An option that has no equivalent or a different meaning gets a note. A client
-// that Mosquitto refuses is refused here too: if a rule cannot be expressed, access is denied.
-// Pure: files are read through MosquittoTarget.
+// This directory migrates a Mosquitto installation: its configuration becomes settings and files,
+// and its database becomes importable lines. The translators only return text, and tandemqctl
+// writes it, so a dry run uses the same code. A client that Mosquitto refuses is refused here too:
+// if a rule cannot be expressed, access is denied.
+//
+// This file translates a mosquitto.conf (2.0 and 2.1) into configuration lines and the new files
+// that they name. An option that has no equivalent or a different meaning gets a note. Pure, except
+// for reads through MosquittoTarget; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -17,58 +21,59 @@
 namespace tandemq {
 
 struct MosquittoText {
-  std::string name;  // For messages.
+  std::string name;  // The file's name, for messages.
   std::string text;
-  std::string
-      directory;  // The include_dir it was found in, as it is written; empty: the main file.
+  // The include_dir that holds the file, as written there; empty for the main file.
+  std::string directory;
 };
 
-// Where the translation goes.
+// The node for which the configuration is translated.
 struct MosquittoTarget {
-  // Reads a file that the configuration names; of a directory (capath) all certificates.
+  // Reads a file that the configuration names. For a directory (capath), returns all certificates.
   std::function<Result<std::string>(const std::string& path)> read = nullptr;
-  // Beginning of the paths of new files, such as /etc/tandemq/conf.d/60-mosquitto. Empty: there are
-  // none, and the files of Mosquitto are used where they are.
+  // The prefix of the paths of new files, such as /etc/tandemq/conf.d/60-mosquitto. If it is empty,
+  // Mosquitto's files are used in place instead of being copied.
   std::string files{};
-  std::string host{};  // The name of the machine, which is in the client ids of bridges.
-  Config current{};    // The settings that the node has without the translation.
+  std::string host{};  // The machine's name, which is part of the client ids of bridges.
+  Config current{};    // The node's settings before the translation.
 };
 
 struct MosquittoNote {
   enum class Kind : std::uint8_t {
-    differs,     // Something is different for clients.
-    left_out,    // The operator has something to do if it is needed.
-    not_needed,  // Nothing is missing here.
-    plugin,      // Names a plugin, and its replacement if there is one.
+    differs,     // Clients will see different behaviour.
+    left_out,    // The option was not translated, so the operator may have to act.
+    not_needed,  // The option has no purpose here.
+    plugin,      // The note names a plugin, and its replacement if there is one.
   };
   Kind kind{};
-  std::string text;  // "FILE:LINE: OPTION: what is different and what to do."
+  std::string text;  // The message: "FILE:LINE: OPTION: the difference and the remedy."
 };
 
 struct MosquittoCopy {
   std::string path;
   std::string text;
-  std::string from;        // Its origin, for the report.
-  bool is_secret = false;  // Only the broker may read it.
+  std::string from;        // The file's origin, for the report.
+  bool is_secret = false;  // Whether only the broker may read the file.
 };
 
 struct MosquittoConf {
-  std::vector<std::string> lines;  // "key = value", accepted by config/load.
+  std::vector<std::string> lines;  // The settings, each as "key = value".
   std::vector<MosquittoNote> notes;
   std::vector<MosquittoCopy> files;
-  std::string database;  // Where Mosquitto keeps its sessions; empty: nowhere.
-  // Sessions of the database in which messages wait for a bridge, and its name.
+  std::string database;  // The path of Mosquitto's database; empty: none.
+  // The name of each bridge, by the client id of its local session in the database.
   std::map<std::string, std::string, std::less<>> bridge_sessions{};
 };
 
-// What the main file asks to include: all files in these directories that end in .conf, by name.
+// Returns the include_dir values of the main file. Mosquitto reads their *.conf files by name.
 std::vector<std::string> included_directories(std::string_view main_text);
 
-// The main file first, then those of each directory in their order.
+// Translates a configuration. `texts` holds the main file first, and then the files of each
+// included directory in order. Problems are returned as notes.
 MosquittoConf translate_mosquitto_conf(const std::vector<MosquittoText>& texts,
                                        const MosquittoTarget& target = {});
 
-// A one-page checklist of the settings that were translated, that differ, and that were left out.
+// Returns a checklist of the settings that were translated, that differ, and that were left out.
 std::string report_of(const MosquittoConf& conf);
 
 }  // namespace tandemq

@@ -42,7 +42,7 @@ constexpr Option advised(std::string_view name, std::string_view advice,
                          Kind kind = Kind::not_needed, Scope scope = Scope::global) {
   return {name, scope, Value::word, {}, 0, advice, kind};
 }
-// An option that a translator reads by its name.
+// Returns the row of an option that a translator looks up by name.
 constexpr Option custom(std::string_view name, Scope scope, Value value = Value::text) {
   return {name, scope, value, {}, 0, {}};
 }

@@ -8,9 +8,9 @@ namespace tandemq {
 namespace {
 
 constexpr std::uint8_t kMessageIdSize = 8;
-constexpr std::uint64_t kReleaseEvery = 10'000;  // Chunks.
+constexpr std::uint64_t kReleaseEvery = 10'000;  // A number of chunks.
 
-// Takes the chunks that hold no data, and passes the reader on.
+// Handles the chunks that hold no broker data, and passes all others to MosquittoLines.
 struct ChunkReader {
   void add(const MosquittoConfiguration& chunk) { configuration = chunk; }
   void add(const MosquittoDamage&) {

@@ -1,5 +1,5 @@
-// A mosquitto.db, the store of Mosquitto 1.6 to 2.1, formats 5 and 6, as lines that can be
-// imported. Pure: takes the contents of the file.
+// Converts a mosquitto.db, the database of Mosquitto 1.6 to 2.1 (formats 5 and 6), into importable
+// lines. A pure function of the file's content; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -10,7 +10,8 @@
 
 namespace tandemq {
 
-// Returns sentences: what was left out, and what such a file never holds.
+// Passes the lines to `sinks`. Returns notes for the operator on the data that were left out, or
+// that such a file never holds. Fails if the file is not a mosquitto.db of a supported format.
 Result<std::vector<std::string>> read_mosquitto_db(ByteView database,
                                                    const MosquittoDbOptions& options,
                                                    const MosquittoSinks& sinks);

@@ -27,7 +27,7 @@ std::uint64_t reversed(std::uint64_t value) {
   return out;
 }
 
-// What speaks against each byte order.
+// The number of values that are implausible in each byte order.
 struct ByteOrderDoubts {
   std::uint64_t little = 0;
   std::uint64_t big = 0;
@@ -38,7 +38,7 @@ struct ByteOrderDoubts {
   }
 };
 
-// A look at the begin of each chunk.
+// Guesses the byte order from the first fields of each chunk.
 bool is_big_endian(ByteView chunks) {
   constexpr std::uint64_t kTimeMax = 1ULL << 40U;  // In seconds.
   std::uint64_t last_id = 0;                       // Read as big-endian.

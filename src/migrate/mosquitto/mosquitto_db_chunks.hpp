@@ -4,10 +4,9 @@
 //   file     15 magic | u32 checksum, unused | u32 format | chunk ...
 //   chunk    u32 kind | u32 length | fields
 //   1 configuration  n64 last message id | u8 saved at a stop | u8 size of a message id | padding
-//   2 message        n64 id | n64 expires at | u32 payload size | u16 packet id | u16 publisher
-//   size
-//                    | u16 user size | u16 topic size | u16 port | u8 qos | u8 retain
-//                    | publisher | user | topic | payload | properties or nothing
+//   2 message        n64 id | n64 expires at | u32 payload size | u16 packet id
+//                    | u16 publisher size | u16 user size | u16 topic size | u16 port | u8 qos
+//                    | u8 retain | publisher | user | topic | payload | properties or nothing
 //   3 delivery       n64 message | u16 packet id | u16 client size | u8 qos | u8 state
 //                    | u8 retain << 4 and dup | u8 direction | client | properties or nothing
 //   4 retained       n64 message
@@ -17,8 +16,9 @@
 //                    | format 6: u16 port | u16 user size | u32 padding
 //                    | client | format 6: user
 //
-// u is big-endian, n is in the byte order of the machine that wrote it. That order makes no message
-// id greater than the last one, and no time absurd. Times are in seconds since the epoch. Pure.
+// u is big-endian, n is in the byte order of the machine that wrote it. The reader picks the order
+// in which the message ids and times are plausible. Times are in seconds since the epoch. A local
+// variable of read_mosquitto_db(); pure, one thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -32,7 +32,7 @@ namespace tandemq {
 
 struct MosquittoMessage {
   std::uint64_t id = 0;
-  std::int64_t expires_at_s = 0;  // 0: never.
+  std::int64_t expires_at_s = 0;  // The expiry time; 0: never.
   std::uint8_t qos = 0;
   bool retain = false;
   ByteView publisher;
@@ -41,7 +41,7 @@ struct MosquittoMessage {
   ByteView properties;
 };
 
-// The states of a delivery; those that lie between two of them are as good as the later one.
+// Mosquitto's states of a delivery. A "to send" state is treated like the one that follows it.
 enum class MosquittoPhase : std::uint8_t {
   to_send_qos0 = 1,
   to_send_qos1 = 2,
@@ -62,7 +62,7 @@ struct MosquittoDelivery {
   std::uint8_t qos = 0;
   MosquittoPhase phase{};
   bool retain = false;
-  bool incoming = false;  // From the client to the broker.
+  bool incoming = false;  // Whether the message goes from the client to the broker.
   ByteView client;
   ByteView properties;
 };
@@ -80,7 +80,7 @@ struct MosquittoSubscription {
 };
 
 struct MosquittoClient {
-  std::int64_t expires_at_s = 0;  // 0: it was connected, or its session never expires.
+  std::int64_t expires_at_s = 0;  // The expiry time; 0 if connected, or if it never expires.
   std::uint32_t expiry_s = 0;
   ByteView client;
   ByteView user;
@@ -88,10 +88,10 @@ struct MosquittoClient {
 
 struct MosquittoConfiguration {
   std::uint8_t message_id_size = 0;
-  bool is_clean_shutdown = false;  // False: Mosquitto went on after it had saved the file.
+  bool is_clean_shutdown = false;  // False if Mosquitto kept running after it saved the file.
 };
 
-struct MosquittoDamage {};  // The fields do not fit into the length.
+struct MosquittoDamage {};  // A chunk whose fields exceed its length.
 
 struct MosquittoUnknownChunk {
   std::uint32_t kind = 0;
@@ -101,13 +101,14 @@ using MosquittoChunk =
     std::variant<MosquittoConfiguration, MosquittoMessage, MosquittoDelivery, MosquittoRetained,
                  MosquittoSubscription, MosquittoClient, MosquittoDamage, MosquittoUnknownChunk>;
 
-// Walks over the chunks of a database; what it returns points into its bytes.
+// Iterates over the chunks of a database. The chunks point into the database's bytes.
 class MosquittoChunksView {
  public:
+  // Checks the header. Fails if the file is not a mosquitto.db of format 5 or 6.
   static Result<MosquittoChunksView> open(ByteView database);
 
-  std::optional<MosquittoChunk> next();  // Nothing at the end.
-  // At the end: bytes that are less than a chunk. 0 in a database that is whole.
+  std::optional<MosquittoChunk> next();  // Returns nothing at the end.
+  // Returns the size in bytes of an incomplete last chunk, once next() has reached the end; else 0.
   [[nodiscard]] std::size_t torn_size() const { return torn_size_; }
 
  private:

@@ -44,7 +44,7 @@ SubscriptionIds identifiers_of(const mqtt::Properties& properties) {
   return identifiers;
 }
 
-// Nothing if the state does not fit the QoS.
+// Returns nothing if the state is invalid for the QoS.
 std::optional<DeliveryPhase> phase_of(const MosquittoDelivery& delivery) {
   using enum MosquittoPhase;
   const auto only = [&](std::uint8_t qos, DeliveryPhase phase) {
@@ -69,14 +69,15 @@ std::optional<DeliveryPhase> phase_of(const MosquittoDelivery& delivery) {
   }
 }
 
-// `local.HOST.CONNECTION`, unless local_clientid names it otherwise.
+// Returns whether the client id has Mosquitto's default form for a bridge: local.HOST.CONNECTION.
 bool is_bridge(std::string_view client) {
   constexpr std::string_view kPrefix = "local.";
   return client.starts_with(kPrefix) && client.find('.', kPrefix.size()) != std::string_view::npos;
 }
 
-// From 2.1 on an id is a time: 10 bits name the node, 31 are seconds, 23 fractions of 128 ns. A
-// file that 2.1 took over from 2.0 also has ids that count from 1.
+// Returns the time in a message id. Since 2.1 an id has 10 bits for the node, 31 for seconds, and
+// 23 for units of 128 ns. A file upgraded from 2.0 also has ids that count from 1, and have no
+// time.
 Instant time_of(std::uint64_t id) {
   constexpr std::uint64_t kFirstTime = 1ULL << 40U;
   constexpr std::int64_t kEpochSeconds = 1'637'168'273;
@@ -116,7 +117,7 @@ MosquittoLines::Client* MosquittoLines::find(ByteView client) {
 
 void MosquittoLines::add(const MosquittoMessage& chunk) {
   const Instant expires_at = instant_of(chunk.expires_at_s);
-  if (expires_at <= options_.now) return;  // Deliveries of it are counted.
+  if (expires_at <= options_.now) return;  // Its deliveries are counted as skipped.
   if (chunk.qos > 2 || !is_importable_topic(chunk.topic))
     return notes_.skip("Message", "its topic or QoS is not valid", chunk.topic);
   messages_.try_emplace(chunk.id, chunk);
@@ -157,9 +158,9 @@ void MosquittoLines::add(const MosquittoClient& chunk) {
   } else if (!expires_at.is_never()) {
     line.suspended_at = std::max(expires_at - Seconds(chunk.expiry_s), Instant{0});
   }
-  line.opened_at = options_.written_at;  // See Importer: this is how a second import is noticed.
-  // Mosquitto 2.0.11 writes for a client without a user name the one of the client before, every
-  // other time with bytes from behind its end.
+  line.opened_at = options_.written_at;  // Lets the Importer detect a second import.
+  // For a client without a user name, Mosquitto 2.0.11 writes that of the previous client, and
+  // every other time appends bytes from beyond its end.
   if (is_importable_text(chunk.user)) {
     line.user = chunk.user;
   } else {
@@ -192,7 +193,7 @@ void MosquittoLines::add(const MosquittoDelivery& chunk) {
   const bool fresh_id = chunk.packet_id != 0 && !client->packet_ids.contains(chunk.packet_id);
   if (*phase == DeliveryPhase::released && !fresh_id)
     return notes_.skip("Delivery", "its packet id is not valid", chunk.client);
-  // Better twice than never.
+  // A duplicate is better than a loss.
   if (*phase == DeliveryPhase::sent && !fresh_id) phase = DeliveryPhase::queued;
 
   QueuedLine line;
@@ -212,7 +213,7 @@ void MosquittoLines::add(const MosquittoDelivery& chunk) {
   client->inflight.push_back(std::move(line));
 }
 
-// What has had no PUBREC is sent again by the client and so is not lost here.
+// A message without a PUBREC can be skipped, because the client sends it again.
 void MosquittoLines::add_incoming(Client& client, const MosquittoDelivery& chunk) {
   using enum MosquittoPhase;
   const bool accepted = chunk.phase == wait_for_pubrel || chunk.phase == to_send_pubrec ||
@@ -232,12 +233,12 @@ void MosquittoLines::add(const MosquittoRetained& chunk) {
   const auto message = messages_.find(chunk.message);
   if (message == messages_.end())
     return notes_.skip("Retained message", kMessageGone, std::to_string(chunk.message));
-  if (message->second.payload.empty()) return;  // Stands for none.
+  if (message->second.payload.empty()) return;  // An empty payload means no retained message.
   retained_.insert_or_assign(std::string(message->second.topic), chunk.message);
 }
 
-// Our broker gives a QoS 2 message to its receivers before the PUBREC, Mosquitto after the PUBREL:
-// so what Mosquitto has still to do is done here [MQTT-4.3.3-8].
+// Routes a pending QoS 2 message. tandemq does that before the PUBREC, but Mosquitto only after the
+// PUBREL, so the step that Mosquitto still owes is done here [MQTT-4.3.3-8].
 void MosquittoLines::route(const PendingPublish& pending) {
   const auto found = messages_.find(pending.message);
   if (found == messages_.end())
@@ -254,8 +255,8 @@ void MosquittoLines::route(const PendingPublish& pending) {
   }
 }
 
-// One delivery for all subscriptions that match, as broker/messages/route does it; of a shared
-// group the first member gets it.
+// Queues one delivery for all matching subscriptions, like broker/messages/route. In a shared
+// group, the first member gets the message.
 void MosquittoLines::offer(Client& client, const MosquittoMessage& message, bool own,
                            std::set<std::string>& groups) {
   QueuedLine line;
@@ -275,7 +276,7 @@ void MosquittoLines::offer(Client& client, const MosquittoMessage& message, bool
   if (matched && line.qos != mqtt::QoS::at_most_once) client.waiting.push_back(std::move(line));
 }
 
-// Messages that something refers to get ids that rise in the order of their publication.
+// Gives the referenced messages new ids that increase in the order of publication.
 void MosquittoLines::number_messages() {
   referenced_.reserve(messages_.size());
   for (const auto& [id, message] : messages_) referenced_.push_back(id);
@@ -299,7 +300,7 @@ MessageId MosquittoLines::new_id(std::uint64_t id) const {
   return static_cast<MessageId>(index_of(id) + 1);
 }
 
-// Before the first line that names it.
+// Writes the message's line, unless it has been written already.
 void MosquittoLines::write_message(const Sink& sink, std::uint64_t id, Written& written) {
   written.resize(referenced_.size());
   if (written[index_of(id)]) return;
@@ -329,8 +330,8 @@ void MosquittoLines::write_client(const Sink& sink, Client& client, Written& wri
   }
 }
 
-// The client has to hear that its session is new, because it may have had shared subscriptions,
-// which a mosquitto.db does not hold.
+// Returns false for an empty session. Its client must be told that the session is new, because it
+// may have had shared subscriptions, which a mosquitto.db does not hold.
 bool MosquittoLines::is_worth_keeping(const Client& client) {
   const bool has_any = !client.subscriptions.empty() || !client.inflight.empty() ||
                        !client.waiting.empty() || !client.session.incoming.empty();
@@ -339,7 +340,7 @@ bool MosquittoLines::is_worth_keeping(const Client& client) {
   return has_any;
 }
 
-// Packet ids stay: the other site may know those of QoS 2.
+// Keeps the packet ids, because the other site may know those of QoS 2.
 void MosquittoLines::rename(Client& client, const std::string& name) {
   client.session.client = name;
   client.session.expiry_s = kNeverExpires;
@@ -390,7 +391,7 @@ std::vector<std::string> MosquittoLines::finish(const MosquittoSinks& sinks) {
   Written written_for_bridges;
   const HeaderLine header{kLineFormat, "mosquitto.db", options_.written_at};
   sinks.broker(header);
-  // They come first: the importer keeps a limited part of the messages for lines that follow later.
+  // Retained messages come first, because the importer caches only a limited amount of messages.
   for (const auto& [topic, id] : retained_) {
     write_message(sinks.broker, id, written);
     sinks.broker(RetainedLine{new_id(id)});
@@ -409,7 +410,8 @@ std::vector<std::string> MosquittoLines::finish(const MosquittoSinks& sinks) {
       write_client(sinks.broker, client, written);
     }
   }
-  for (auto& [name, will] : wills_) {  // Of clients without a session in the lines.
+  // The remaining wills belong to clients without a session line.
+  for (auto& [name, will] : wills_) {
     if (will.at.is_never()) will.at = options_.now + Seconds(will.will.delay_s);
     sinks.broker(std::move(will));
   }

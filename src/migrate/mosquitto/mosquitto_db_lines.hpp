@@ -1,6 +1,7 @@
 // MosquittoLines: converts the contents of a mosquitto.db or mosquitto.sqlite3 into importable
 // lines. For any input, the lines are valid and have no dangling references. Skipped items are
-// counted in a note. The input bytes must stay valid until finish(). Pure; one thread.
+// counted in a note. The input bytes must stay valid until finish().
+// Owned by the reader of the database; pure, one thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -24,25 +25,26 @@ namespace tandemq {
 bool is_importable_client(std::string_view client_id);
 
 struct MosquittoDbOptions {
-  Instant now;                   // Decides what has expired.
-  Instant written_at;            // No message was published later; 2.0 keeps no other time of it.
-  std::size_t queue_max = 1000;  // max_queued_messages of Mosquitto.
-  // Sessions of its bridges that come over, and the names of the bridges here.
+  Instant now;         // The current time, which decides what has expired.
+  Instant written_at;  // The file's time: the latest publication time, and the only one for 2.0.
+  std::size_t queue_max = 1000;  // Mosquitto's max_queued_messages.
+  // The name of each migrated bridge, by the client id of its local session.
   std::map<std::string, std::string, std::less<>> bridges{};
 };
 
-// Get the lines in the order that migrate/line.hpp asks for.
+// The receivers of the lines, which arrive in the order that migrate/line.hpp requires.
 struct MosquittoSinks {
   std::function<void(Line&&)> broker;
-  std::function<void(Line&&)> bridges;  // Sessions of Mosquitto's own bridges.
+  std::function<void(Line&&)> bridges;  // Receives the sessions of bridges that are not migrated.
   // Called periodically, so that input already read can be evicted from memory. Optional.
   std::function<void()> release = nullptr;
 };
 
-// Equal findings are counted and become one sentence with the first example.
+// Counts equal findings, and reports each as one message with its first example.
 class MosquittoNotes {
  public:
   void add(const std::string& what, std::string_view example);
+  // Records that an item of the kind `what` was left out.
   void skip(std::string_view what, std::string_view reason, std::string_view example);
   [[nodiscard]] std::vector<std::string> messages() const;
 
@@ -58,7 +60,8 @@ class MosquittoLines {
  public:
   explicit MosquittoLines(const MosquittoDbOptions& options) : options_(options) {}
 
-  // Messages before what names them, clients before their subscriptions and deliveries.
+  // Add the items of the database. A message must precede the items that refer to it, and a client
+  // must precede its subscriptions and deliveries.
   void add(const MosquittoMessage& chunk);
   void add(const MosquittoDelivery& chunk);
   void add(const MosquittoRetained& chunk);
@@ -73,17 +76,18 @@ class MosquittoLines {
 
  private:
   using Sink = std::function<void(Line&&)>;
-  using Written = std::vector<bool>;  // Messages, by their place in wanted_.
+  using Written = std::vector<bool>;  // A flag for each message, by its index in referenced_.
 
   struct Client {
     SessionLine session;
-    std::map<std::string, SubscriptionLine, std::less<>> subscriptions;  // By filter.
-    // Both name their messages by the ids of the file, and no client: there may be millions.
+    std::map<std::string, SubscriptionLine, std::less<>> subscriptions;  // Indexed by filter.
+    // The deliveries, with the file's message ids. They omit the client id, as there may be
+    // millions.
     std::vector<QueuedLine> inflight;
     std::vector<QueuedLine> waiting;
-    std::set<std::uint16_t> packet_ids;  // Those in flight.
+    std::set<std::uint16_t> packet_ids;  // The packet ids in flight.
   };
-  // A QoS 2 message that the broker has accepted and, until its PUBREL, not delivered.
+  // A QoS 2 message that Mosquitto has accepted, but will not deliver until its PUBREL arrives.
   struct PendingPublish {
     std::uint64_t message = 0;
     std::string client;
@@ -95,26 +99,26 @@ class MosquittoLines {
   static void offer(Client& client, const MosquittoMessage& message, bool own,
                     std::set<std::string>& groups);
   void number_messages();
-  [[nodiscard]] std::size_t index_of(std::uint64_t id) const;  // In wanted_.
+  [[nodiscard]] std::size_t index_of(std::uint64_t id) const;  // Returns the index in referenced_.
   [[nodiscard]] MessageId new_id(std::uint64_t id) const;
   MessageRef message_of(const MosquittoMessage& chunk);
   void write_message(const Sink& sink, std::uint64_t id, Written& written);
   void write_client(const Sink& sink, Client& client, Written& written);
   bool is_worth_keeping(const Client& client);
   static void rename(Client& client, const std::string& name);
-  void inspect(const Client& client);  // For the report.
+  void inspect(const Client& client);  // Notes a nearly full queue, and unmatched messages.
   [[nodiscard]] std::vector<std::string> report() const;
 
   MosquittoDbOptions options_;
-  std::map<std::uint64_t, MosquittoMessage> messages_;          // By the id of the file.
-  std::map<std::string, Client, std::less<>> clients_;          // By client id.
-  std::map<std::string, std::uint64_t, std::less<>> retained_;  // By topic.
-  std::map<std::string, WillLine, std::less<>> wills_;          // By client id.
+  std::map<std::uint64_t, MosquittoMessage> messages_;          // Indexed by the id in the file.
+  std::map<std::string, Client, std::less<>> clients_;          // Indexed by client id.
+  std::map<std::string, std::uint64_t, std::less<>> retained_;  // Message ids, indexed by topic.
+  std::map<std::string, WillLine, std::less<>> wills_;          // Indexed by client id.
   std::vector<PendingPublish> pending_;
-  std::vector<std::uint64_t>
-      referenced_;  // Ids of the messages that something refers to, in order.
+  // The sorted ids of the messages that a line refers to.
+  std::vector<std::uint64_t> referenced_;
   MosquittoNotes notes_;
-  std::vector<std::string> full_;  // Nearly full queues, as the report names them.
+  std::vector<std::string> full_;  // The descriptions of nearly full queues, for the report.
 };
 
 }  // namespace tandemq

@@ -24,8 +24,8 @@ struct DynamicRule {
 struct DynamicRole {
   std::vector<DynamicRule> send;       // From the client to the broker.
   std::vector<DynamicRule> receive;    // From the broker to the client.
-  std::vector<DynamicRule> subscribe;  // Also subscribeLiteral: the same topics can be read.
-  bool wildcards = true;               // Filters with wildcards may be subscribed to.
+  std::vector<DynamicRule> subscribe;  // Includes subscribeLiteral, which grants the same topics.
+  bool wildcards = true;               // Whether subscriptions may have wildcards.
 };
 
 bool flag_of(const Json& json, const char* key, bool otherwise) {
@@ -33,7 +33,7 @@ bool flag_of(const Json& json, const char* key, bool otherwise) {
   return found != json.end() && found->is_boolean() ? found->get<bool>() : otherwise;
 }
 
-// Empty if it is missing or no text.
+// Returns an empty string if the key is missing or its value is not a string.
 std::string string_in(const Json& json, const char* key) {
   const auto found = json.find(key);
   return found != json.end() && found->is_string() ? found->get<std::string>() : std::string();
@@ -59,7 +59,7 @@ bool names_client(std::string_view topic) {
   return topic.find("%c") != std::string_view::npos || topic.find("%u") != std::string_view::npos;
 }
 
-// Whether a topic can match both filters. A pattern that names the client may match any.
+// Returns whether a topic can match both filters. A pattern that names the client may match any.
 bool can_overlap(std::string_view one, std::string_view other) {
   LevelsView first(one);
   LevelsView second(other);
@@ -121,7 +121,7 @@ class DynamicSecurity {
     }
   }
 
-  // Rights of all clients without a rule of their own.
+  // Returns the rights of clients without a rule of their own.
   [[nodiscard]] DynamicRole default_role() const {
     DynamicRole role;
     if (sends_) role.send.push_back({"#", true});
@@ -129,7 +129,7 @@ class DynamicSecurity {
     return role;
   }
 
-  // Does forbidding the topic take something away that another rule or the default allows?
+  // Returns whether denying the topic revokes something that another rule or the default allows.
   [[nodiscard]] bool matters(const std::string& topic, bool by_default,
                              std::vector<DynamicRule> DynamicRole::*rules) const {
     return by_default || std::any_of(roles_.begin(), roles_.end(), [&](const auto& role) {
@@ -189,7 +189,7 @@ class DynamicSecurity {
       write_rule("subscribe", rule.topic, shared);
       subscribes = true;
     }
-    // Without any subscribe rule all that can be read could be subscribed to.
+    // Without any subscribe rule, every readable topic could be subscribed to.
     if (reads && !subscribes) line("  topic subscribe $none");
     write_denials(role, name, shared);
   }
@@ -210,7 +210,7 @@ class DynamicSecurity {
     return names;
   }
 
-  // The name of a role or a group is one word here.
+  // Returns a unique name without spaces for a role or a group, as the ACL file requires.
   std::string word_of(const std::string& name) {
     std::string& word = words_[name];
     if (!word.empty()) return word;

@@ -41,7 +41,7 @@ class ListenerTranslator {
   [[nodiscard]] bool is_unix() const { return listener_.port == "0" && !listener_.host.empty(); }
   [[nodiscard]] bool is_websocket() const { return value("protocol") == "websockets"; }
 
-  // What protects it there must not be gone here.
+  // Fails if the listener is unsupported, or would lose a protection that it has in Mosquitto.
   Result<void> check() {
     for (const MosquittoScope* scope : {&settings_.global, &own_})
       if (auto known = scope->check_known(); !known) return known;
@@ -65,7 +65,7 @@ class ListenerTranslator {
     return has("enable_proxy_protocol") && value("enable_proxy_protocol") != "0";
   }
 
-  // The proxy ends TLS, and its header describes the certificate of the client.
+  // The proxy terminates TLS, and its header describes the client's certificate.
   Result<void> add_proxy_tls() {
     if (listener_.has_users_from_proxy()) {
       add("proxy_user", "cn");
@@ -128,7 +128,8 @@ class ListenerTranslator {
     return {};
   }
 
-  // Those of cafile and capath. Mosquitto knows clients by them, and completes its own chain.
+  // Returns the certificates in cafile and capath. Mosquitto uses them both to verify clients and
+  // to complete its own chain.
   Result<std::string> authorities() {
     std::string text;
     for (const char* option : {"cafile", "capath"}) {
@@ -238,7 +239,7 @@ class ListenerTranslator {
     add("origin", origins.empty() ? kNoPage : origins);
   }
 
-  // "3, 4, 5" are the levels of the protocol.
+  // Mosquitto lists protocol levels, such as "3, 4, 5".
   Result<void> add_versions() {
     const std::string line = value("accept_protocol_versions");
     const std::string levels = line.substr(0, line.find('#'));

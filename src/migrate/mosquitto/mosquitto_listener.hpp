@@ -1,5 +1,6 @@
-// A listener of Mosquitto as URLs of ours, with its certificates, limits, users and rules. Pure,
-// but for what MosquittoFiles reads.
+// Translates a Mosquitto listener into listener URLs, with its certificates, limits, users and
+// rules. Pure, except for reads through MosquittoFiles; used within translate_mosquitto_conf(), on
+// its thread.
 #pragma once
 
 #include "migrate/mosquitto/mosquitto_access.hpp"
@@ -12,12 +13,12 @@
 namespace tandemq {
 
 struct TranslatedListener {
-  std::vector<std::string> urls;  // One an address, without the parameters.
-  std::vector<std::pair<std::string, std::string>> parameters;  // Not yet encoded.
-  MosquittoAccess access;                                       // Not yet among the parameters.
+  std::vector<std::string> urls;  // One URL for each address, without the parameters.
+  std::vector<std::pair<std::string, std::string>> parameters;  // The names and unencoded values.
+  MosquittoAccess access;  // The access settings, which are not yet in `parameters`.
 };
 
-// The error says why it is left out, and what to do.
+// Translates one listener. The error says why it must be left out, and what the operator can do.
 Result<TranslatedListener> translate_listener(const MosquittoSettings& settings,
                                               const MosquittoListener& listener,
                                               MosquittoFiles& files);

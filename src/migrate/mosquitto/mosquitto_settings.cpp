@@ -28,7 +28,8 @@ std::string_view value_read(const MosquittoOption& option, std::string_view rest
   return word == "1" ? "true" : word == "0" ? "false" : word;
 }
 
-// Those of the first lines that make Mosquitto open its listener on port 1883.
+// The options that make Mosquitto open its default listener on port 1883, if they precede the first
+// `listener` line.
 constexpr std::string_view kOpensDefault =
     "port bind_address bind_interface socket_domain protocol mount_point max_connections max_qos "
     "cafile capath certfile keyfile crlfile ciphers ciphers_tls1.3 dhparamfile psk_hint "
@@ -52,7 +53,7 @@ class SettingsReader {
           return value != nullptr && value->value != none && value->value != "false";
         });
     if (!opens_first && first.plugins.empty()) listeners_.erase(listeners_.begin());
-    // Its options that do not open it are lost in Mosquitto, too.
+    // Mosquitto also ignores the options of a default listener that is not opened.
     if (listeners_.empty())
       for (const char* host : {"127.0.0.1", "::1"}) listeners_.emplace_back().host = host;
     settings_.listeners = std::move(listeners_);
@@ -74,7 +75,7 @@ class SettingsReader {
     }
   }
 
-  // Only the main file includes.
+  // Reads the files of an include_dir, which takes effect only in the main file.
   void include(const MosquittoText& from, std::string_view directory, const std::string& place) {
     bool found = false;
     for (const MosquittoText& included : texts_) {
@@ -85,7 +86,7 @@ class SettingsReader {
     if (!found) note(Kind::left_out, place + "no file was read from it.");
   }
 
-  // Also the names that an option had before.
+  // Maps the former name of an option to its current one.
   static std::string_view current_name(std::string_view name) {
     if (name == "maximum_qos") return "max_qos";
     return name == "retained_persistence" ? "persistence" : name;
@@ -116,7 +117,8 @@ class SettingsReader {
     scope.options.insert_or_assign(std::string(name), MosquittoValue{std::string(value), place});
   }
 
-  // The option counts for the bridge or listener above it, or for all listeners if there is none.
+  // Attributes the option to the preceding bridge or listener, or to all listeners if there is
+  // none.
   void read_unknown(std::string_view name, const std::string& place) {
     note(Kind::left_out,
          place + "Mosquitto 2.0 and 2.1 have no such option, so its effect is not known.");
@@ -148,7 +150,7 @@ class SettingsReader {
                                         MosquittoValue{std::string(value), place});
   }
 
-  // True: the line is about a plugin.
+  // Returns false if the line is not about a plugin.
   bool read_plugin(std::string_view name, std::string_view value, const std::string& place) {
     if (name.starts_with("plugin_opt_") || name.starts_with("auth_opt_")) {
       const std::string option(name.substr(name.find("opt_") + 4));
@@ -197,9 +199,9 @@ class SettingsReader {
       .global = {}, .listeners = {}, .bridges = {}, .plugins = {}, .is_local_only = true};
   std::vector<MosquittoListener> listeners_{1};  // The first is the default one.
   std::map<std::string, std::shared_ptr<MosquittoPlugin>, std::less<>> loaded_;
-  std::shared_ptr<MosquittoPlugin> plugin_;  // That plugin_opt_ lines are about.
+  std::shared_ptr<MosquittoPlugin> plugin_;  // The plugin to which plugin_opt_ lines apply.
   bool per_listener_ = false;
-  bool in_bridge_ = false;  // No `listener` line has followed the last option of a bridge.
+  bool in_bridge_ = false;  // Whether no `listener` line has followed the last bridge option.
 };
 
 }  // namespace

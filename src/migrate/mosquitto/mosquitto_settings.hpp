@@ -1,5 +1,5 @@
-// The parsed lines of a mosquitto.conf (2.0 and 2.1), grouped by broker, listener and plugin.
-// mosquitto_conf translates them. Pure.
+// The parsed lines of a mosquitto.conf (2.0 and 2.1), grouped by broker, listener, bridge and
+// plugin. mosquitto_conf translates them. Plain values; any thread.
 #pragma once
 
 #include "migrate/mosquitto/mosquitto_conf.hpp"
@@ -15,26 +15,27 @@ namespace tandemq {
 
 struct MosquittoValue {
   std::string value;
-  std::string place;  // "mosquitto.conf:12: max_qos: "
+  std::string place;  // The prefix for messages: "mosquitto.conf:12: max_qos: ".
 };
-using MosquittoValues = std::map<std::string, MosquittoValue, std::less<>>;  // By option.
+using MosquittoValues = std::map<std::string, MosquittoValue, std::less<>>;  // Indexed by option.
 
 struct MosquittoPlugin {
-  std::string file;  // Without its directory: "mosquitto_dynamic_security.so".
+  std::string file;  // The file name without its directory: "mosquitto_dynamic_security.so".
   std::string place;
-  MosquittoValues options;  // plugin_opt_NAME as NAME.
+  MosquittoValues options;  // The value of each plugin_opt_NAME, indexed by NAME.
 };
 
-// The options of the broker, of a listener or of a bridge. Logins and rights can be in the first
-// two.
+// The options of the broker, of a listener or of a bridge. Only the first two have security
+// options.
 struct MosquittoScope {
   MosquittoValues options;
   std::vector<std::shared_ptr<MosquittoPlugin>> plugins;
-  std::vector<MosquittoValue> origins;  // The lines with websockets_origin.
-  std::string unknown;                  // The last option that is not known; empty: none.
+  std::vector<MosquittoValue> origins;  // The values of all websockets_origin lines.
+  std::string unknown;                  // The name of the last unknown option; empty: none.
 
-  [[nodiscard]] const MosquittoValue* find(std::string_view option) const;  // Null: not set.
-  [[nodiscard]] std::string value(std::string_view option) const;           // Empty: not set.
+  // Returns null if not set.
+  [[nodiscard]] const MosquittoValue* find(std::string_view option) const;
+  [[nodiscard]] std::string value(std::string_view option) const;  // Returns "" if not set.
   [[nodiscard]] bool is_true(std::string_view option) const;
   // Fails if the scope has an unknown option, because that may restrict access or turn on TLS.
   [[nodiscard]] Result<void> check_known() const;
@@ -46,11 +47,12 @@ struct MosquittoListener {
   std::string place;
   MosquittoScope own;
 
-  // Whether each client needs a certificate that a proxy has verified, and is named after it.
+  // Returns whether each client needs a certificate that a proxy has verified, and gets its user
+  // name from it.
   [[nodiscard]] bool has_users_from_proxy() const;
 };
 
-struct MosquittoBridge {  // A `connection`.
+struct MosquittoBridge {  // A `connection` block.
   std::string name;
   std::string place;
   MosquittoScope own;
@@ -59,18 +61,18 @@ struct MosquittoBridge {  // A `connection`.
 
 struct MosquittoSettings {
   MosquittoScope global;
-  std::vector<MosquittoListener> listeners;  // Those that Mosquitto opens.
+  std::vector<MosquittoListener> listeners;  // The listeners that Mosquitto opens.
   std::vector<MosquittoBridge> bridges;
-  std::vector<std::shared_ptr<MosquittoPlugin>> plugins;  // All that are loaded, used or not.
-  bool is_local_only = false;  // No line asks for a listener: only this machine may connect.
-  bool is_2_1 = false;         // It has options that 2.0 does not know.
-  std::size_t log_level = 0;   // Index in kMosquittoLogLevels; 0: not set.
+  std::vector<std::shared_ptr<MosquittoPlugin>> plugins;  // All loaded plugins, used or not.
+  bool is_local_only = false;  // Whether no listener is configured, so only local clients connect.
+  bool is_2_1 = false;         // Whether an option is used that is new in 2.1.
+  std::size_t log_level = 0;   // The index in kMosquittoLogLevels; 0: not set.
 };
 
-// From the least to the most that is written.
+// The values of log.level, from the least to the most verbose.
 inline constexpr std::string_view kMosquittoLogLevels[] = {"", "error", "warn", "info", "debug"};
 
-// Adds a note for each option that has no equivalent.
+// Parses the files, and adds a note for each option that has no equivalent.
 MosquittoSettings read_mosquitto_settings(const std::vector<MosquittoText>& texts,
                                           std::vector<MosquittoNote>& notes);
 

@@ -58,7 +58,7 @@ std::string encoded(const mqtt::Properties& properties) {
   return bytes;
 }
 
-// The rows of one query; what a column returns is valid until the next row.
+// The rows of one query. The bytes of a column are valid until the next row.
 class Rows {
  public:
   Rows(sqlite3* database, const char* query) : database_(database) {
@@ -104,7 +104,7 @@ class SqliteReader {
       : database_(database), lines_(options) {}
 
   Result<std::vector<std::string>> read(bool is_clean_shutdown, const MosquittoSinks& sinks) {
-    // All queries see the same moment, also of a database in use.
+    // A transaction gives all queries one snapshot, even if the database is in use.
     Result<void> done = run("BEGIN");
     if (done) done = read_messages();
     if (done) done = read_clients();
@@ -220,14 +220,14 @@ class SqliteReader {
     return rows.end();
   }
 
-  // Version 1.0 of the schema has none.
+  // Version 1.0 of the schema has no table of wills.
   bool has_wills() {
     return Rows(database_, "SELECT 1 FROM sqlite_master WHERE type = 'table' AND name = 'wills'")
         .next();
   }
 
-  // Of a client that was connected there is a will only after a crash. An orderly stop publishes
-  // those that wait for their delay, too, but leaves them here.
+  // A connected client leaves a will only after a crash. A clean shutdown also publishes the
+  // delayed wills, but leaves them in the table, so they are skipped.
   Result<void> read_wills(bool is_clean_shutdown) {
     Rows rows(database_,
               "SELECT client_id, username, will_delay_interval, will_delay_time, topic, payload, "
@@ -261,7 +261,7 @@ class SqliteReader {
 
   sqlite3* database_;
   MosquittoLines lines_;
-  std::deque<std::string> kept_;  // What messages refer to.
+  std::deque<std::string> kept_;  // The bytes that the messages point to.
 };
 
 }  // namespace
@@ -269,7 +269,7 @@ class SqliteReader {
 Result<std::vector<std::string>> read_mosquitto_sqlite(const std::string& path,
                                                        const MosquittoDbOptions& options,
                                                        const MosquittoSinks& sinks) {
-  // An orderly stop leaves one file.
+  // A clean shutdown leaves no -wal file.
   std::error_code none;
   const auto wal_size = std::filesystem::file_size(path + "-wal", none);
   const bool is_clean_shutdown = none || wal_size == 0;
@@ -277,7 +277,7 @@ Result<std::vector<std::string>> read_mosquitto_sqlite(const std::string& path,
   const int result = sqlite3_open_v2(path.c_str(), &opened, SQLITE_OPEN_READONLY, nullptr);
   const std::unique_ptr<sqlite3, decltype(&sqlite3_close)> database(opened, &sqlite3_close);
   if (result != SQLITE_OK) return failure("SQLite cannot open it: {}.", sqlite3_errstr(result));
-  // The schema comes with the file. A view in place of a table could run a query without an end.
+  // The schema comes from the file, and a view in place of a table could run an endless query.
   for (const int feature : {SQLITE_DBCONFIG_ENABLE_VIEW, SQLITE_DBCONFIG_TRUSTED_SCHEMA})
     sqlite3_db_config(opened, feature, 0, nullptr);
   auto report = SqliteReader(opened, options).read(is_clean_shutdown, sinks);

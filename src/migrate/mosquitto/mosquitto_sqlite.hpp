@@ -11,7 +11,8 @@
 
 namespace tandemq {
 
-// Returns sentences: what was left out or may have changed.
+// Passes the lines to `sinks`. Returns notes for the operator on the data that were left out or may
+// have changed. Fails if SQLite cannot open or query the file.
 Result<std::vector<std::string>> read_mosquitto_sqlite(const std::string& path,
                                                        const MosquittoDbOptions& options,
                                                        const MosquittoSinks& sinks);
