@@ -135,7 +135,7 @@ void note_nodes(Problems& problems, const std::string& node, const PairStatus& p
 void expire_http_problems(Problems& problems, Instant now) {
   for (const ProblemKind kind : {ProblemKind::http_flood, ProblemKind::console_login})
     for (const Problem& one : problems.open(kind))
-      if (one.last + rule_of(kind).over_after <= now) problems.end(kind, one.subject);
+      if (one.last + rule_of(kind).resolved_after <= now) problems.end(kind, one.subject);
 }
 
 void ProblemLog::poll(BrokerContext& context, const CommitTimings& timings, Instant now) {
