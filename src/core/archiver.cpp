@@ -6,7 +6,7 @@ namespace tandemq {
 namespace {
 
 constexpr Seconds kInterval = 1s;
-constexpr int kLastSteps = 32;  // At the end; the rest is copied after the next start.
+constexpr int kLastSteps = 32;  // Steps in stop(). The rest is copied after the next start.
 
 }  // namespace
 

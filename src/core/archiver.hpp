@@ -1,6 +1,6 @@
-// Archiver: a thread that keeps the archive of the log up to date. It follows the log at a distance
-// of about a second, so that it costs a commit nothing.
-// Owned by node; stop() is for its thread, archived() and error() for any.
+// Archiver: a thread that copies the write-ahead log to the archive. It runs about a second behind,
+// so it never slows a commit. Owned by Node. The core thread calls stop(); any thread may call
+// archived() and error().
 #pragma once
 
 #include "os/worker_thread.hpp"
@@ -15,12 +15,13 @@ class Archiver {
   // See Archive. The callbacks run on the archiver's thread.
   Archiver(std::string directory, const Store& store, const Position& end,
            Archive::Callbacks callbacks);
-  ~Archiver();  // As stop().
+  ~Archiver();  // Calls stop().
 
   // Archives the remaining records, unless that takes long, and ends the thread.
   void stop();
-  // The log must keep all records after this one.
+  // Returns the last record that is synced to the archive. The log must keep all later ones.
   [[nodiscard]] Lsn archived() const { return archive_.synced_lsn(); }
+  // Returns why archiving fails, or an empty string.
   [[nodiscard]] std::string error() const { return archive_.error(); }
 
  private:

@@ -1,6 +1,5 @@
-// BodyReader: a thread that reads messages back from the store, so that the core never waits for
-// the disk.
-// Owned by Runner; read() may be called by any thread, `answer` is called by the reader's.
+// BodyReader: a thread that reads message bodies back from the store, so that the core thread never
+// waits for the disk. Owned by Runner. Any thread may call read().
 #pragma once
 
 #include "core/primary.hpp"
@@ -15,6 +14,7 @@ class BodyReader {
  public:
   BodyReader(const Store& store, std::function<void(BodiesRead)> on_read);
 
+  // Queues the request. The reader's thread passes the result to `on_read`.
   void read(BodyRequest request);
 
  private:

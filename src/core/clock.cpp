@@ -17,7 +17,7 @@ Nanoseconds read_clock(clockid_t clock) {
   return Seconds(time.tv_sec) + Nanoseconds(time.tv_nsec);
 }
 
-// By the wall clock as it is set now.
+// Returns the time of the boot according to the current wall clock.
 Nanoseconds boot_time() {
   const Nanoseconds wall = read_clock(CLOCK_REALTIME);
   return wall - read_clock(CLOCK_BOOTTIME);
@@ -25,7 +25,7 @@ Nanoseconds boot_time() {
 
 }  // namespace
 
-// In nanoseconds, so that the milliseconds of two processes on one machine begin together.
+// The boot time is in nanoseconds, so that two processes on one machine agree on each millisecond.
 Clock::Clock(Milliseconds ahead) : boot_time_(boot_time()), first_ahead_(ahead) {}
 
 Instant Clock::now() const {

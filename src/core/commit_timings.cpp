@@ -8,7 +8,7 @@
 namespace tandemq {
 namespace {
 
-// From the fastest commits to those on which no client waits.
+// Bucket bounds, from the fastest commit to one that outlasts most clients' timeouts.
 constexpr std::uint64_t kDurations_us[] = {
     50,     100,    250,     500,     1'000,   2'500,     5'000,     10'000,
     25'000, 50'000, 100'000, 250'000, 500'000, 1'000'000, 2'500'000, 10'000'000};

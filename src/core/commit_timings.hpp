@@ -1,8 +1,6 @@
-// CommitTimings: how long commits and forced writes take, and how many records share one; for the
-// metrics. CommitTimer: from the moment in which outputs begin to wait for a record to the one in
-// which the last of them leaves.
-// CommitTimings: owned by the runner, observed by core and writer thread, read by any. CommitTimer:
-// the core thread's.
+// CommitTimings: histograms of commit and fsync times for the metrics, and the running disk
+// operations for DiskGuard. Owned by Runner; the core and writer threads update it, and any thread
+// may read it. CommitTimer measures how long outputs wait for their commit; core thread.
 #pragma once
 
 #include "base/histogram.hpp"
@@ -20,22 +18,23 @@ struct CommitTimings {
   CommitTimings();
   Histogram commit_ns;
   Histogram fsync_ns;
-  Histogram group_records;    // That one fsync forced to the disk.
+  Histogram group_records;    // Records per fsync.
   Histogram long_step_ns;     // CPU time of the long steps of the core thread.
   DiskOperation log_write;    // The running write or sync of the log.
   DiskOperation log_sync;     // The running periodic sync of the log.
   DiskOperation table_write;  // The running write of the tables.
 };
 
+// Returns the nanoseconds elapsed since `began`.
 std::uint64_t ns_since(std::chrono::steady_clock::time_point began);
 
 class CommitTimer {
  public:
   explicit CommitTimer(Histogram& commit_ns) : commit_ns_(commit_ns) {}
 
-  // Outputs wait for the record at `lsn` from now on; lsns never fall.
+  // Starts timing the outputs that wait for the record at `lsn`. `lsn` must never decrease.
   void held(Lsn lsn);
-  // Nothing waits any more for what stands before `first_held`.
+  // Records the waiting times of all records before `first_held`.
   void released(Lsn first_held);
   [[nodiscard]] std::size_t pending() const { return held_.size(); }
 

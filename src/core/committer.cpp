@@ -96,7 +96,7 @@ void Committer::run_syncer() {
   }
 }
 
-// Either thread.
+// Called by the writer thread and the sync thread.
 void Committer::sync(DiskOperation& operation) {
   std::unique_lock lock(mutex_);
   sync_at_.reset();
@@ -145,7 +145,7 @@ void Committer::drain() {
     const DiskOperation::Scope watched(timings_.log_write);
     store_.append(pending_);
   }
-  backlog_bytes_ -= bytes;  // Before the report, which makes the core look at it.
+  backlog_bytes_ -= bytes;  // Before the progress report, which makes the core check it.
   const bool flushes = flushes_;
   if (!pending_.empty()) note_written(flushes);
   pending_.clear();
@@ -165,7 +165,8 @@ void Committer::note_written(bool sync_follows) {
   if (syncer_is_idle_) syncer_wake_.notify_one();
 }
 
-// Keeps log_keep_bytes of what the tables hold already; records are taken to be of one size.
+// Deletes old log, but keeps log_keep_bytes of records that the tables already contain. Assumes
+// that all records have the same size.
 void Committer::trim() {
   const std::uint64_t bytes = store_.log_bytes();
   const Lsn first = store_.first_lsn();
@@ -181,7 +182,7 @@ void Committer::trim() {
   if (callbacks_.archived) before = std::min(before, callbacks_.archived());
   // A standby that is further behind than that gets a snapshot.
   if (callbacks_.followed) {
-    const Lsn followed = callbacks_.followed();  // First: its credit was sent before it.
+    const Lsn followed = callbacks_.followed();  // Read first: the allowance is stored before it.
     const std::uint64_t more = callbacks_.allowance ? callbacks_.allowance() : 0;
     const std::uint64_t most = log_bytes_followed_max_ + std::min(more, UINT64_MAX / 2);
     before = std::min(before, std::max(followed, keeping(most)));

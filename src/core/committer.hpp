@@ -1,9 +1,8 @@
-// Committer: the only thread that writes the log. It writes all pending records in order, syncs
-// once for all of them (group commit), and reports the committed position. The core then releases
-// the outputs that waited. A sync that nothing waits for is left to a second thread, so that it
-// holds up no write. The tables have their own thread too.
-// Owned by Runner or LogReceiver. The core thread calls the methods. The callbacks run on these
-// threads.
+// Committer: the only thread that writes the write-ahead log. It writes all pending records in
+// order, syncs once for all of them (group commit), and reports its progress, after which the core
+// releases the waiting outputs. A sync that nothing waits for runs on a second thread, so that it
+// delays no write. The tables have a third. Owned by Runner or LogReceiver. The core thread calls
+// the methods; the callbacks run on the Committer's threads.
 #pragma once
 
 #include "base/mailbox.hpp"
@@ -34,35 +33,39 @@ struct Config;
 class Committer {
  public:
   struct Callbacks {
-    // Every record up to these is with the operating system, and on the disk.
+    // Reports the last record that is written to the kernel, and the last that is synced.
     std::function<void(Lsn written, Lsn flushed)> progress;
-    std::function<void()> tables_written;  // The changes are in the store; the tables' thread.
-    // The log must keep this record and all later ones. Optional.
+    // Reports a finished write_tables(), on the tables' thread.
+    std::function<void()> tables_written;
+    // Returns the first record that the log must keep for the archive. Optional.
     std::function<Lsn()> archived = nullptr;
-    // The same for a standby, as far as replication.log_keep_bytes and its allowance (see Feed)
-    // allow.
+    // Returns the first record that a standby still needs. It is kept as far as
+    // replication.log_keep_bytes plus `allowance` permit.
     std::function<Lsn()> followed = nullptr;
-    std::function<std::uint64_t()> allowance = nullptr;  // Never older than what `followed` said.
-    CommitTimings* timings = nullptr;                    // Null: not reported.
+    // Returns extra bytes of log to keep (see Feed). Called after `followed`.
+    std::function<std::uint64_t()> allowance = nullptr;
+    CommitTimings* timings = nullptr;  // Null if no metrics are wanted.
   };
 
   Committer(Store& store, const Config& config, Callbacks callbacks);
-  ~Committer();  // As stop().
+  ~Committer();  // Calls stop().
   Committer(const Committer&) = delete;
   Committer& operator=(const Committer&) = delete;
 
-  // `flush`: see set_flush().
+  // Queues the record for writing, and applies `flush` like set_flush().
   void append(Record&& record, bool flush);
-  // The log is committed up to where the tables stand with them.
+  // Queues changes of the tables. The log must be committed up to their position.
   void write_tables(TableChanges&& changes) { tables_.write(std::move(changes)); }
-  // Whether something waits for the disk, so that each batch is synced at once. If not, a batch is
-  // synced within 100 ms with a peer, within a second with store.sync = commit, or as that says.
+  // Sets whether each batch is synced at once, because something waits for the disk. Otherwise a
+  // batch is synced within 100 ms with a peer, within a second with store.sync = commit, or at the
+  // interval in store.sync.
   void set_flush(bool each_batch);
+  // Asks the store to free disk space, in the background.
   void reclaim() { tables_.reclaim(); }
   // Writes and syncs the pending records, and ends the threads.
   void stop();
 
-  // Bytes submitted but not yet written. Above a limit, the core stops taking events.
+  // Returns the bytes queued but not yet written. Above a limit, Runner stops reading from clients.
   [[nodiscard]] std::uint64_t backlog_bytes() const { return backlog_bytes_.load(); }
 
  private:
@@ -78,7 +81,7 @@ class Committer {
   void sync(DiskOperation& operation);
 
   Store& store_;
-  const std::optional<Milliseconds> sync_interval_;  // Unset: never.
+  const std::optional<Milliseconds> sync_interval_;  // Unset if there is no periodic sync.
   const std::uint64_t log_keep_bytes_;
   const std::uint64_t log_bytes_followed_max_;
   Callbacks callbacks_;
@@ -87,7 +90,7 @@ class Committer {
   std::atomic<std::uint64_t> backlog_bytes_{0};
   std::atomic<bool> flushes_{false};
 
-  // The writer thread's.
+  // Only the writer thread uses these.
   std::vector<Work> drained_;  // Kept for its capacity.
   std::vector<Record> pending_;
   bool stopping_ = false;
@@ -96,12 +99,12 @@ class Committer {
   Lsn appended_;
   Lsn flushed_;
   std::size_t unsynced_ = 0;  // Records that were written since the last sync began.
-  std::optional<std::chrono::steady_clock::time_point> sync_at_;  // Their deadline.
-  bool syncer_is_idle_ = false;                                   // It waits without a deadline.
+  std::optional<std::chrono::steady_clock::time_point> sync_at_;  // When to sync them.
+  bool syncer_is_idle_ = false;  // The sync thread waits without a deadline.
   bool syncer_stops_ = false;
   std::condition_variable syncer_wake_;
 
-  // Not a loop of Asio: a thread that only waits for work wakes up faster without one.
+  // A plain semaphore wakes the writer faster than an Asio event loop would.
   Semaphore wake_;
   Mailbox<Work> work_;
   TableWriter tables_;

@@ -8,7 +8,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::uint32_t kLinesMax = 100;  // A second.
+constexpr std::uint32_t kLinesMax = 100;  // Per second.
 constexpr Milliseconds kWarningInterval = 1s;
 
 std::string_view address_of(const Connection& connection) {

@@ -1,6 +1,5 @@
-// ConnectionLog: log lines about clients that connect and disconnect, with the reason. During a
-// storm of connections only the first of each second are written and the others are counted.
-// Owned by node; core thread.
+// ConnectionLog: logs clients that connect and disconnect. During a connection storm it writes only
+// the first 100 lines of each second, and counts the rest. Owned by Node; core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -19,6 +18,7 @@ class ConnectionLog {
   explicit ConnectionLog(std::shared_ptr<spdlog::logger> log) : log_(std::move(log)) {}
 
   void connected(const Connection& connection, Instant now);
+  // Logs the event's reason as a warning, at most once a second.
   void warn(const AuditEvent& event, Instant now);
   void closed(const Connection& connection, const std::string& reason, Instant now);
 
@@ -26,11 +26,11 @@ class ConnectionLog {
   [[nodiscard]] bool may_write(Instant now);
 
   std::shared_ptr<spdlog::logger> log_;
-  Instant second_;                         // When the running second began.
-  std::uint32_t count_ = 0;                // Lines in the running second.
+  Instant second_;                         // The start of the current second.
+  std::uint32_t count_ = 0;                // Lines in the current second.
   std::uint32_t suppressed_ = 0;           // Lines left out since the last one written.
-  Instant warned_at_;                      // When warn() has written last.
-  std::uint32_t suppressed_warnings_ = 0;  // What it has left out since.
+  Instant warned_at_;                      // The time of the last warning.
+  std::uint32_t suppressed_warnings_ = 0;  // Warnings omitted since then.
 };
 
 }  // namespace tandemq

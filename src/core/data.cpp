@@ -30,9 +30,9 @@ constexpr const char* kAdvice =
     "The undamaged rest can be served: start once with tandemqd --repair, or set "
     "store.on_damage = quarantine. The damaged part is kept in data.dir/quarantine.";
 
-// In data.dir, until the refill: the damaged store, and damage.jsonl.
+// Holds the damaged store and damage.jsonl until a full sync has replaced the data.
 constexpr const char* kDamaged = "/store.damaged";
-// The same after the refill. Each automatic repair replaces that of the one before.
+// Holds them afterwards. Each automatic repair overwrites the previous one's.
 constexpr const char* kRefilled = "/quarantine/refilled";
 // A repair holds all messages in memory. Larger tables are repaired only if the operator asks.
 constexpr std::uint64_t kAutoRepairBytesMax = 256U << 20U;
@@ -98,7 +98,7 @@ class Opener {
     recovery.damage.insert(recovery.damage.begin(), skipped_.begin(), skipped_.end());
     data.position = recovery.position;
     data.tables_at = recovery.tables_at;
-    // A fault of the program would be on both nodes, so neither may replace its store.
+    // A bug would affect both nodes, so neither may replace its store.
     if (!recovery.broken.empty() && recovery.damage.empty())
       return failure("the data are inconsistent, although all checksums match:\n" +
                      report_of(recovery));
@@ -127,7 +127,7 @@ class Opener {
     return fmt::format("{}/{}", config_.data_dir, name);
   }
 
-  // Only whole files of the log are deleted: a small log needs small ones.
+  // Only whole WAL segments are deleted, so a small log needs small segments.
   [[nodiscard]] RocksOptions options_of(const std::string& name) const {
     RocksOptions options;
     options.directory = directory(name);
@@ -142,7 +142,7 @@ class Opener {
     data.store = std::move(store);
   }
 
-  // The damaged store goes to the quarantine as it is; a new one takes its place.
+  // Moves the damaged store to quarantine unchanged, and writes a new one from the recovered State.
   Result<void> set_aside(Data& data, const Recovery& recovery) {
     const std::string aside = aside_for(config_);
     const std::string fresh_directory = directory("store.new");
@@ -197,7 +197,8 @@ class Opener {
   std::vector<Damage> skipped_;
 };
 
-// The process ended between the two renames of set_aside(): the new store is whole.
+// Completes set_aside() if the process died between its two renames. The new store is complete
+// then.
 void finish_set_aside(const std::string& data_dir) {
   std::error_code error;
   const std::string store = data_dir + "/store";
@@ -205,8 +206,8 @@ void finish_set_aside(const std::string& data_dir) {
   fs::rename(data_dir + "/store.new", store, error);
 }
 
-// The snapshot takes the place of the store, which is kept until this node is in sync. Whatever of
-// it was done before the process ended is not done again.
+// Replaces the store with a received snapshot. The old store is kept until this node is in sync.
+// Steps that were completed before a crash are skipped.
 Result<void> put_snapshot_in_place(const std::string& data_dir, NodeState& node) {
   if (node.sync == NodeState::Sync::none || node.sync == NodeState::Sync::installed) return {};
   const std::string store = data_dir + "/store";
@@ -234,7 +235,7 @@ bool belongs_to(const NodeState& state, const Config& config) {
   return state.cluster == config.cluster_id && state.node == config.node_id;
 }
 
-// Whether nothing is lost when all of it is deleted.
+// Returns true if the data can be deleted without losing anything.
 bool is_unused(const Config& config, const NodeState& state, spdlog::logger& log,
                const std::function<void(const std::string&)>& progress) {
   const bool was_alone = state.role == NodeState::Role::solo || state.term_seen == Term{};
@@ -243,7 +244,8 @@ bool is_unused(const Config& config, const NodeState& state, spdlog::logger& log
   return data && data->state->session_count() == 0 && data->state->message_count() == 0;
 }
 
-// The log goes too: its terms bear the name of the other node.
+// Takes over another node's unused data.dir. The log is deleted too, because its terms name that
+// node.
 Result<NodeState> adopt_unused(const Config& config, const NodeState& old, spdlog::logger& log) {
   log.warn(
       "data.dir = {} belonged to node.id = {} of cluster.id = {} and is empty: now {} of {} uses "
@@ -260,7 +262,7 @@ Result<NodeState> adopt_unused(const Config& config, const NodeState& old, spdlo
   return fresh;
 }
 
-// Comes before any repair, after which the store would look sound.
+// Must precede any repair, after which the store would look intact.
 Result<NodeState> note_incomplete(const Config& config, NodeState node, spdlog::logger& log) {
   log.error(
       "the data of this node are incomplete: it does not lead, and gets a full sync from the other "
@@ -286,7 +288,7 @@ Result<NodeState> open_node_state(const Config& config, spdlog::logger& log,
     NodeState fresh;
     fresh.cluster = config.cluster_id;
     fresh.node = config.node_id;
-    // A store that has no node.state was served by a broker alone: it has all there is.
+    // A store without node.state comes from a single broker, so it is complete.
     std::error_code error;
     if (fs::exists(config.data_dir + "/store", error)) fresh.role = NodeState::Role::solo;
     return fresh;
@@ -304,7 +306,7 @@ Result<NodeState> open_node_state(const Config& config, spdlog::logger& log,
   return state;
 }
 
-// A node makes its store before it sees a term.
+// A node creates its store before it sees a term.
 bool has_lost_store(const Config& config, const NodeState& node) {
   const std::string store = config.data_dir + "/store";
   std::error_code error;
@@ -353,7 +355,8 @@ Result<Data> replace_damaged(const Config& config, bool tolerant, spdlog::logger
   return data;
 }
 
-// The damaged store of a node that was refilled holds nothing that the other node lacks.
+// Moves a damaged store to quarantine once it is no longer needed. After a full sync it holds
+// nothing that the other node lacks.
 Result<void> retire_damaged(const std::string& data_dir, const NodeState& node) {
   if (node.damage == NodeState::Damage::incomplete || !is_present(data_dir + kDamaged)) return {};
   const bool is_refilled = node.damage == NodeState::Damage::refilled;

@@ -1,5 +1,5 @@
-// Data: the contents of data.dir: the store, the State recovered from it, and node.state. Owned by
-// main until Node takes it over.
+// Data: the contents of data.dir: the store, the State recovered from it, and node.state. main()
+// opens it and moves it into Node; core thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -20,38 +20,38 @@ namespace tandemq {
 
 struct Data {
   std::unique_ptr<Store> store;
-  RocksStore* on_disk = nullptr;  // The same store.
-  std::unique_ptr<State> state;   // Refers to nothing of the store.
-  Position position;              // Where the log ends.
+  RocksStore* on_disk = nullptr;  // `store` as its concrete type.
+  std::unique_ptr<State> state;   // Holds no reference to the store.
+  Position position;              // The end of the log.
   Lsn tables_at = 0;
   NodeState node;
-  ClientNotes notes{};        // Until this node leads: of the primary.
-  bool restored = false;      // From a backup, and the operator has not decided yet.
-  std::string bridge_file{};  // Its text when this node last applied it, or passed it over.
-  std::string missing{};      // A summary of the damage that a repair has left out. Empty: none.
+  ClientNotes notes{};    // On a standby, its copy of the primary's notes.
+  bool restored = false;  // The data come from a backup, and await 'promote --force' or 'demote'.
+  std::string bridge_file{};  // The text of bridge.file when this node last applied or skipped it.
+  std::string missing{};      // A summary of the data that a repair has dropped, or empty.
   // The log of the damaged store. Null unless node.damage is `incomplete`. May refer to `store`.
   std::unique_ptr<const LogRescue> rescue{};
 };
 
-// Moves the damaged store to a directory of data.dir/quarantine that only an operator deletes, or
-// links the store in use there. Returns the directory.
+// Preserves the damaged store in a new directory of data.dir/quarantine, which only an operator
+// deletes. A store that is still in use is hard-linked there. Returns the directory.
 Result<std::string> quarantine_damaged_store(const Data& data, const std::string& data_dir);
 
-// Sets Data::bridge_file, also on the disk.
+// Sets Data::bridge_file, and saves it in `directory` if it has changed.
 Result<void> save_bridge_file(Data& data, const std::string& directory, const std::string& text);
 
-// Removes the mark of a restored backup, when the operator has decided or this node leads.
+// Clears Data::restored and its marker file. Call it once the operator has decided, or this node
+// has become the primary.
 Result<void> end_restore(Data& data, const std::string& directory);
 
-// An empty node.id becomes the name that data.dir belongs to, or that of the host.
+// Fills in an empty node.id from node.state, or else from the host name.
 void set_default_node_id(Config& config);
 
-// Opens data.dir and recovers. The data of another node.id or cluster.id are refused, unless they
-// hold no session and no message: a broker may have run before it was configured. For a single
-// node damage is an error, which says what to do, unless `repair` or store.on_damage wants it set
-// aside. A node with a peer always sets it aside, after it has noted in node.state that its data
-// are incomplete. If a full sync has been taken, it replaces the store first. A slow recovery
-// reports to `progress`.
+// Opens data.dir, installs a completed full sync if there is one, and recovers the State. Data of
+// another node.id or cluster.id are refused unless they hold no session or message, because a
+// broker may have run before it was configured. On a single node, damage is an error with advice,
+// unless `repair` or store.on_damage asks to quarantine it. A node with a peer always quarantines
+// it, after marking its data as incomplete in node.state. A slow recovery reports to `progress`.
 Result<Data> open_data(const Config& config, bool repair, spdlog::logger& log,
                        const std::function<void(const std::string&)>& progress);
 

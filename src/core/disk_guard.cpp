@@ -17,9 +17,9 @@ namespace tandemq {
 namespace {
 
 constexpr Milliseconds kDiskPoll = 100ms;
-// In 200 ms a fast disk takes some 200 MB: well below the distance between low and floor.
+// In 200 ms a fast disk writes about 200 MB, well below low_bytes minus min_free_bytes.
 constexpr std::uint64_t kPollsPerCheck = 2;
-constexpr std::uint64_t kPollsPerSync = 50;      // Of the probe. More would wear out a memory card.
+constexpr std::uint64_t kPollsPerSync = 50;      // More syncs would wear out an SD card.
 constexpr std::uint64_t kChecksPerReclaim = 10;  // Every two seconds.
 constexpr Milliseconds kDiskLate = 500ms;
 constexpr Milliseconds kStallMin = 1s;

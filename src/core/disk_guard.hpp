@@ -1,14 +1,13 @@
-// DiskGuard: watches the disk of data.dir, from a thread of its own, so that the core thread never
-// waits for the result.
+// DiskGuard: watches the disk of data.dir from its own thread, so that the core thread never waits
+// for the result. Owned by Node; the methods and callbacks run on the core thread.
 //
-// Free space: RocksDB ends the process when the disk is full. Below store.low_bytes, nothing new is
-// accepted. Essential records still grow the log, so a reserve file can be released as a last
-// resort.
+// Free space: RocksDB ends the process when the disk is full, so new messages are refused below
+// store.low_bytes. Essential records still grow the log, so a reserve file can be released as a
+// last resort.
 //
-// Stalls: the guard measures how long the running write of the log or of the tables has lasted. It
-// also writes to data.dir/probe, so that it notices a stall when no client writes. Time in which
-// the process did not run is not counted.
-// Owned by node; core thread.
+// Stalls: the guard measures how long the current write to the log or the tables has taken. It also
+// writes to data.dir/probe, to notice a stall while no client writes. Time in which the process did
+// not run is not counted.
 #pragma once
 
 #include "base/result.hpp"
@@ -29,10 +28,10 @@ namespace tandemq {
 
 struct Config;
 
-// Free for this process on the disk that holds `directory`, bytes; 0 if unknown.
+// Returns the bytes available to this process on the disk of `directory`, or 0 on an error.
 std::uint64_t free_disk_bytes(const std::string& directory);
 
-// The error says that there is not enough room to start.
+// Fails if less than store.min_free_bytes is free.
 Result<void> check_disk_floor(const Config& config);
 
 class DiskGuard {
@@ -49,20 +48,21 @@ class DiskGuard {
             Callbacks callbacks);
   ~DiskGuard();  // Waits for the queued jobs.
 
-  // Checks the free space before it returns.
+  // Checks the free space once, synchronously, and starts the thread.
   void start();
   // Runs `job` on the guard's thread, after the earlier ones. Only after start().
   void run(Job job);
-  // Writes and syncs the probe, repeatedly if it fails. Then proved_at() becomes `now`.
+  // Writes and syncs the probe file in the background, retrying on failure. On success, proved_at()
+  // becomes `now`.
   void prove(Instant now);
 
   [[nodiscard]] bool is_low() const { return low_; }
-  [[nodiscard]] std::uint64_t free_bytes() const { return free_bytes_; }  // At the last check.
-  // The disk has taken a write that began at this time or later. Zero: no proof so far.
+  [[nodiscard]] std::uint64_t free_bytes() const { return free_bytes_; }  // As of the last check.
+  // Returns the argument of the last prove() that succeeded, or zero.
   [[nodiscard]] Instant proved_at() const { return proved_at_; }
-  // An operation has lasted for half a second. The core thread must not begin another one.
+  // Returns true if an operation has taken 500 ms. The core thread must not touch the disk then.
   [[nodiscard]] bool is_late() const;
-  // An operation has lasted for replication.timeout_ms, and for a second at least.
+  // Returns true if an operation has taken replication.timeout_ms, and at least a second.
   [[nodiscard]] bool is_stalled() const { return stalled_for() > 0ms; }
   // Returns how long that operation has lasted, or 0 if the disk is not stalled.
   [[nodiscard]] Milliseconds stalled_for() const;
@@ -79,7 +79,7 @@ class DiskGuard {
   void check(bool syncs);
   void set_free_bytes(std::uint64_t bytes);
   [[nodiscard]] Milliseconds waited() const;
-  // The guard's thread.
+  // The guard's thread calls these two.
   [[nodiscard]] std::uint64_t check_space() const;
   [[nodiscard]] bool write_probe(bool syncs);
 

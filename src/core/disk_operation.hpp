@@ -29,7 +29,8 @@ class DiskOperation {
   }
 
  private:
-  std::atomic<std::uint64_t> edges_{0};  // Beginnings and ends.
+  // Counts starts and ends, so it is odd during an operation.
+  std::atomic<std::uint64_t> edges_{0};
 };
 
 }  // namespace tandemq

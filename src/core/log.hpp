@@ -1,4 +1,4 @@
-// The logger of a node, which all its parts share.
+// Includes spdlog's logger. All parts of a node share one; any thread.
 #pragma once
 
 #include <spdlog/logger.h>

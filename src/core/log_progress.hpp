@@ -1,6 +1,6 @@
-// LogProgress: how far the log is written and synced, on its way from the Committer to the core
-// thread. In a pair this node nearly always writes a record before the standby's answer arrives.
-// That answer wakes the core thread anyway, so the write need not. Owned by Runner.
+// LogProgress: carries the written and synced log positions from the Committer to the core thread,
+// and avoids needless wakeups. In a pair, the local write nearly always finishes before the
+// standby's acknowledgement arrives, which wakes the core thread anyway. Owned by Runner.
 #pragma once
 
 #include "journal/term.hpp"
@@ -12,16 +12,18 @@
 
 namespace tandemq {
 
-// Each side stores before it loads. So either report() sees the new wish, or take() the progress.
+// Each side stores before it loads, so either report() sees the new `awaited`, or take() sees the
+// progress.
 class LogProgress {
  public:
-  // One thread at a time. True: the core thread has to be woken.
+  // Publishes the positions. Returns true if the core thread must be woken. One thread at a time.
   [[nodiscard]] bool report(Lsn written, Lsn flushed) {
     const bool has_synced = flushed_.exchange(flushed) != flushed;
     const Lsn before = written_.exchange(written);
     return has_synced || before < awaited_;
   }
-  // Core thread. Returns written and flushed. Writes wake the thread until `awaited` is written.
+  // Returns the written and synced positions, and requests wakeups until `awaited` is written. Core
+  // thread.
   std::pair<Lsn, Lsn> take(Lsn awaited) {
     awaited_ = awaited;
     const Lsn written = written_;

@@ -8,8 +8,8 @@
 namespace tandemq {
 namespace {
 
-// Long enough for messages to subscribers that are there to come and go, short enough for a
-// recovery that has little to replay.
+// Long enough for online subscribers to acknowledge most messages, and short enough to keep
+// recovery quick.
 constexpr Milliseconds kRoundTime = 1s;
 // Each busy session costs a row in each round, so thousands of them get half as many rounds. Beyond
 // that range a round of two seconds would hold up the core for too long.
@@ -19,15 +19,14 @@ constexpr std::size_t kManySessionsMax = 8'192;
 // A round writes the last block of each queue again, so more sessions need larger rounds.
 constexpr std::size_t kGrowthMin = 2'048;
 constexpr std::size_t kGrowthPerSession = 32;
-// A round that holds up the core for a few milliseconds at most begins when this much stays:
-// subscriptions, wills and blocks of retained ids, which have a row each, retained messages, or
-// messages that wait in queues.
+// A round begins at these amounts of long-lived data, so that it blocks the core for only a few
+// milliseconds. Single rows are subscriptions, wills and blocks of retained ids.
 constexpr std::size_t kSingleRowsMax = 4'096;
 constexpr std::uint64_t kSingleBytesMax = 4'000'000;
 constexpr std::size_t kRetainedMax = 32'768;
 constexpr std::size_t kWaitingMax = 16'384;
 constexpr std::uint64_t kWaitingBytesMax = 4'000'000;
-// What only passes through gets a round of its own when it would make a later one too long.
+// Short-lived data start a round only when they would make a later one too long.
 constexpr std::size_t kBlocksMax = 16'384;
 constexpr std::uint64_t kBytesMax = 64'000'000;
 // Rounds follow each other at once while this many rows of messages wait to be rewritten.

@@ -1,8 +1,7 @@
-// Materialiser: copies live data from the State to the tables. It does so with a delay, so a
-// message that is acknowledged quickly is never written there. A round collects the changes between
-// two batches, waits until their position is settled, and passes them to the store. Rounds do not
-// overlap.
-// It writes nothing itself. Owned by the role object; core thread.
+// Materialiser: decides when changes of the State are copied to the tables (a checkpoint). It lags
+// behind the log, so a message that is acknowledged quickly never reaches the tables. A round
+// collects the changes between two batches, waits until their position is committed, and hands them
+// out for writing. Rounds do not overlap. Does no I/O. Owned by Primary or Standby; core thread.
 #pragma once
 
 #include "session/state.hpp"
@@ -15,23 +14,24 @@ class Materialiser {
  public:
   Materialiser(State& state, Lsn tables_at) : state_(state), collected_at_(tables_at) {}
 
-  // Sets the bound for messages that have no row, and therefore cannot leave memory.
+  // Sets the limit for messages that are not in the tables yet, and so cannot leave memory.
   void set_unwritten_max(std::uint64_t bytes) { unwritten_bytes_max_ = bytes; }
 
-  // Whether a round should begin, the log standing at `last`.
+  // Returns true if a round should begin. `last` is the end of the log.
   [[nodiscard]] bool due(Lsn last, Instant now) const;
+  // Returns when the next round is due by time alone, or never.
   [[nodiscard]] Instant next_due(Lsn last) const;
-  // All of the State must be in records up to `at`.
+  // Begins a round. The log up to `at` must contain every change of the State.
   void collect(const Position& at, Instant now);
-  // The round, once the log is committed up to its position.
+  // Moves out the round's changes if `committed` has reached their position.
   std::optional<TableChanges> take(Lsn committed);
-  // What was taken is in the tables.
+  // Ends the round, once its changes are in the tables.
   void written();
 
   [[nodiscard]] bool under_way() const { return under_way_; }
-  // Whether the store is still writing a round while the next one has grown as large as it may be.
+  // Returns true if a round is still being written while the next has reached its maximum size.
   [[nodiscard]] bool is_behind() const;
-  // The same, but only for the bound of set_unwritten_max().
+  // Like is_behind(), but only for the limit of set_unwritten_max().
   [[nodiscard]] bool is_out_of_memory() const;
 
  private:
@@ -39,7 +39,7 @@ class Materialiser {
 
   State& state_;
   Lsn collected_at_;
-  Instant next_round_;        // Not before, unless there is much to write.
+  Instant next_round_;        // The earliest next round, unless there is much to write.
   std::uint64_t queued_ = 0;  // Messages in all queues at the last round.
   std::uint64_t unwritten_bytes_max_ = UINT64_MAX;
   std::optional<TableChanges> changes_;

@@ -10,7 +10,7 @@
 #include <fmt/core.h>
 #include <unistd.h>
 
-// Of jemalloc, where the process has it.
+// Null unless the process uses jemalloc.
 extern "C" int mallctl(const char* name, void* old, std::size_t* old_size, void* value,
                        std::size_t value_size) __attribute__((weak));
 
@@ -19,7 +19,7 @@ namespace {
 
 constexpr const char* kCgroups = "/sys/fs/cgroup";
 
-// 0: "max", or no number.
+// Returns the number in the file, or 0 for "max" or an error.
 std::uint64_t bytes_in(const std::string& path) {
   return leading_number<std::uint64_t>(read_file(path).value_or("")).value_or(0);
 }

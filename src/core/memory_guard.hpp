@@ -1,5 +1,5 @@
-// MemoryGuard: measures the memory of the process, and keeps its limit. The rules for clients are
-// in broker/memory_pressure. Owned by node; core thread.
+// MemoryGuard: measures the memory of the process, and holds its limit. The effects on clients are
+// in broker/memory_pressure. Owned by Node; core thread.
 #pragma once
 
 #include "config/config.hpp"
@@ -9,12 +9,12 @@
 
 namespace tandemq {
 
-// What the cgroup of this process allows, or what the machine has, if that is less; 0: not known.
+// Returns the lesser of the cgroup's limit and the machine's RAM, in bytes, or 0 if unknown.
 std::uint64_t memory_available();
 // Returns a copy in which a memory.max_bytes of 0 is replaced by memory_available().
 Config with_memory_limit(Config config);
-// The least `memory.max` on the way from a cgroup to the root of `directory`, where cgroups of
-// version 2 are mounted; 0: there is none. `membership` is the text of /proc/self/cgroup.
+// Returns the smallest `memory.max` of a cgroup and its ancestors, or 0 if none is set. `directory`
+// is the cgroup v2 mount point, and `membership` the text of /proc/self/cgroup.
 std::uint64_t cgroup_memory_max(const std::string& directory, const std::string& membership);
 
 class MemoryGuard {

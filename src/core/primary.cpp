@@ -9,11 +9,11 @@ namespace tandemq {
 namespace {
 
 constexpr Milliseconds kDeferTime = 10ms;
-constexpr std::size_t kDeferBytesMax =
-    65'536;  // A draft of this size is worth a record of its own.
-constexpr std::size_t kDeferOutputsMax = 1'000;  // So is one with this many outputs.
+// Pending changes of this size are sealed at once.
+constexpr std::size_t kDeferBytesMax = 65'536;
+constexpr std::size_t kDeferOutputsMax = 1'000;  // So are those with this many outputs.
 
-// The next batch will want about as much room as this one had.
+// Moves the outputs out, and reserves the same capacity for the next batch.
 Outputs take_all(Outputs& outputs) {
   Outputs taken = std::exchange(outputs, {});
   outputs.list.reserve(taken.list.size());
@@ -45,7 +45,7 @@ Primary::Primary(State& state, const Config& config, std::shared_ptr<const Acces
   ENSURE(last.term < term, "a term has one primary, once");
   materialiser_.set_unwritten_max(buffers().unwritten_bytes);
   effects_.next_lsn = position_.lsn + 1;
-  gate_.release(position_.lsn, ready_);  // What stands behind it was committed before.
+  gate_.release(position_.lsn, ready_);  // Earlier records are committed already.
   effects_.released = gate_.released();
 }
 
@@ -84,7 +84,7 @@ std::optional<Record> Primary::seal(Instant now, bool at_once) {
   Outputs& free = effects_.at(CommitLevel::memory);
   if (!free.empty()) ready_.push_back(take_all(free));
   if (frozen_) {
-    effects_.record = {};  // Of clients that disconnect now; this State ends with the role.
+    effects_.record = {};  // Drops the changes of closing clients; this State ends with the role.
     hold_outputs();
     return std::nullopt;
   }
@@ -115,7 +115,7 @@ std::optional<Record> Primary::seal(Instant now, bool at_once) {
   return record;
 }
 
-// Without a record of its own a held output waits for those before it.
+// If the batch has no record, its outputs wait for the previous one.
 void Primary::hold_outputs() {
   effects_.gathered_count = 0;
   for (std::size_t i = 0; i < kCommitLevels; ++i) {
@@ -136,7 +136,7 @@ void Primary::committed(const Committed& committed) {
   effects_.released = gate_.released();
 }
 
-// What waits at the node's level is nothing of its own.
+// Outputs at the node's own level need no special request.
 Awaited Primary::awaited() const {
   const auto awaited = [this](CommitLevel level) {
     return level == broker_.context().policy.level ? UINT64_MAX : gate_.awaited(level);

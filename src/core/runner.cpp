@@ -14,14 +14,14 @@
 namespace tandemq {
 namespace {
 
-// No event is refused here: hubs stop reading by what is under way, logins wait in the core, and
-// administration is one thread that waits for answers.
-constexpr std::size_t kOutputsMax = 16'384;  // Of a batch, about 2 MB.
-// Of its record. With the largest packet on top it still fits into a frame to the standby.
+// The event queue needs no limit: hubs stop reading while too many of their events are pending,
+// logins wait in the core, and admin threads wait for their responses.
+constexpr std::size_t kOutputsMax = 16'384;  // Per batch; about 2 MB.
+// Ends a batch. With the largest packet added, its record still fits into a replication frame.
 constexpr std::size_t kRecordBytes = 16U << 20U;
 constexpr Milliseconds kPauseMin = 1ms;  // See Runner::pause_.
 
-// The first record that an output waits for; UINT64_MAX: none does.
+// Returns the first record that an output waits for, or UINT64_MAX.
 Lsn first_held(const Gate& gate) {
   Lsn first = UINT64_MAX;
   for (std::size_t level = 0; level < kCommitLevels; ++level)
@@ -129,7 +129,8 @@ void Runner::loop() {
   }
 }
 
-// Clients wait while the leadership moves to the standby, and all else once that was offered.
+// Client events wait during a switchover. Everything waits once the standby has been asked to take
+// over.
 bool Runner::has_work() const {
   if (!role_ || retired_) return closures_.has_any() || batches_.has_any();
   const Switchover& switchover = role_->feed.switchover();
@@ -202,7 +203,7 @@ void Runner::step_events(Instant now) {
       ++unreported_events_[batch.sink];
       has_unreported_events_ = true;
     }
-    // A fan-out multiplies: its outputs leave, and are bounded by the outboxes, as they come.
+    // A fan-out multiplies outputs, so flush them early to the outboxes, which are bounded.
     const Effects& effects = role_->primary.effects();
     if (effects.output_count() >= kOutputsMax || effects.record.size() >= kRecordBytes)
       finish_batch(clock_.now());
@@ -222,7 +223,7 @@ void Runner::run_closures(Instant now) {
 
 void Runner::step(Event& event, Instant now) {
   if (const auto* closed = std::get_if<Closed>(&event)) {
-    // A connection without a byte is a load balancer that looks whether the port is open.
+    // A connection that sent nothing is a load balancer's port check.
     const Connection* connection = find_connection(closed->connection);
     if (connection != nullptr && connection->phase != ConnectionPhase::opened &&
         !is_hidden(*connection))
@@ -242,7 +243,7 @@ void Runner::log_accepted(Instant now) {
   }
 }
 
-// A problem says once a minute what each of these lines would say again.
+// An open problem summarises these lines once a minute.
 bool Runner::is_hidden(const Connection& connection) const {
   const BrokerContext& context = std::as_const(role_->primary.broker()).context();
   return context.telemetry.notes.problems.hides_connections(connection.client_id);
@@ -270,7 +271,7 @@ void Runner::finish_batch(Instant now) {
     feed.append(*record, now);
     committer_->append(std::move(*record), feed.quorum().needs_flush());
   }
-  feed.send_comparison();  // What is to be sealed is, so that the State stands where the log does.
+  feed.send_comparison();  // Everything is sealed here, so the State matches the log.
   if (feed.next_due() <= now) feed.tick(now);
   role_->replicate(now);
   commit();
@@ -291,11 +292,11 @@ void Runner::commit() {
     feed.await(role_->primary.awaited());
   }
   committer_->set_flush(feed.quorum().needs_flush());
-  allowance_ = feed.log_allowance();  // Before what it belongs to.
+  allowance_ = feed.log_allowance();  // First, because Committer reads it second.
   followed_ = feed.needed_from();
 }
 
-// A disk that is slower than the clients slows them down, and so may a standby.
+// Withholding this report is the backpressure of a slow disk or a lagging standby.
 void Runner::report_processed_events() {
   const std::uint64_t backlog_max = role_->primary.buffers().backlog_bytes;
   if (committer_->backlog_bytes() > backlog_max || role_->feed.is_lagging()) return;
@@ -338,15 +339,15 @@ void Runner::execute(Outputs&& outputs) {
 }
 
 void Runner::set_timer(Instant now) {
-  // A timer that is set too early costs a tick that finds nothing; one for each change of the next
-  // deadline would cost a system call a batch. One that this batch has overtaken is set again.
+  // An early timer costs only an idle tick, whereas rearming for each new deadline would cost a
+  // system call per batch. A timer that this batch has overtaken is rearmed.
   const Instant tick_at = tick_is_due_ ? Instant::never() : role_->primary.next_due();
   const Instant due = std::min(tick_at, role_->feed.next_due());
   if (due.is_never() || (due >= timer_at_ && (timer_at_ > now || due <= now))) return;
   timer_at_ = due;
   timer_.expires_after(std::max(0ms, due - now));
   timer_.async_wait([this](const asio::error_code& error) {
-    if (error) return;  // It was set again.
+    if (error) return;  // It was rearmed.
     timer_at_ = Instant::never();
     const Instant at = clock_.now();
     tick_is_due_ = role_->primary.next_due() <= at;

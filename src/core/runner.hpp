@@ -1,12 +1,14 @@
-// Runner: the core thread's loop while this node leads. It drains events in batches and passes them
-// to the Primary. It forwards records and table changes to the committer and the feed, read
-// requests to the body reader, and outputs to the sinks that own the connections. It decides
-// nothing about MQTT. Only this thread calls the Primary, and there is none before lead().
+// src/core joins the pure broker to threads and disks. One core thread owns all state, so no lock
+// protects it, and other threads do the slow I/O. Primary and Standby, the two roles, do no I/O
+// themselves, so the simulator can run them too.
 //
-// It works in time slices. Between two of them, all other handlers of the io_context come first:
-// heartbeats, the link to the peer, the witness. So a backlog of any size does not make this node
-// silent, while a step that never ends does.
-// Owned by node; the core's io_context. Any thread may call put_events() and post().
+// Runner: the core thread's loop. After lead(), it passes batches of events to the Primary, records
+// and table changes to the Committer and the Feed, and outputs to the sinks that own the
+// connections. It decides nothing about MQTT.
+//
+// It works in time slices, between which the io_context's other handlers run: heartbeats, the link
+// to the peer, the witness. So no backlog makes this node look dead, but a step that hangs does.
+// Owned by Node; core thread, unless a method says otherwise.
 #pragma once
 
 #include "base/mailbox.hpp"
@@ -44,54 +46,54 @@ class Runner {
     std::function<void(std::size_t)> events_taken;  // Reports how many events were processed.
   };
 
-  // The role, once its TermStart is on the disk. All of it outlives the Runner's work.
+  // The parts of a primary whose TermStart is on the disk. They must stay valid until finish().
   struct Role {
     Primary& primary;
     Feed& feed;
     Store& store;
-    std::function<Lsn()> archived;           // See Committer.
-    std::function<void(Instant)> replicate;  // Carries out what the feed wants; once a batch.
-    std::function<void(LoginToCheck&&)> check_login;  // Answered by put_login_result().
+    std::function<Lsn()> archived;                    // See Committer.
+    std::function<void(Instant)> replicate;           // Sends the feed's frames, once per batch.
+    std::function<void(LoginToCheck&&)> check_login;  // Must lead to put_login_result().
   };
 
   Runner(asio::io_context& io, const Clock& clock, ConnectionLog& log);
   // Runs the io_context and the time slices, until the io_context is stopped.
   void loop();
-  // From now on this node serves; core thread, once.
+  // Starts serving as the primary. Call it once.
   void lead(const Config& config, Role role);
   [[nodiscard]] bool leads() const { return role_.has_value(); }
   [[nodiscard]] Feed& feed() { return role_->feed; }  // Only while this node leads.
 
-  // Core thread. The number that the sink's connection ids must carry.
+  // Registers a sink, and returns the number that its connection ids must carry.
   std::uint8_t add_sink(Sink sink);
-  // Begins with the events at once, unless the core is busy; takes the content.
+  // Processes the events at once, or queues them if the core is busy. Empties `events`.
   void run_events(std::uint8_t sink, std::vector<Event>& events);
-  void run(const Closure& closure);  // A batch of its own, at once.
-  // The disk is nearly full: see Store.
+  void run(const Closure& closure);  // Runs the closure now, as a batch of its own.
+  // Asks the store to free disk space, in the background.
   void reclaim() {
     if (committer_) committer_->reclaim();
   }
-  // The role is over, but loop() goes on. From now on nothing is sealed or sent, and posted work
-  // is turned away as by a node that does not lead.
+  // Ends the role while loop() continues. Nothing more is sealed or sent, and posted work is
+  // rejected as on a standby.
   void retire() { retired_ = true; }
   [[nodiscard]] bool is_retired() const { return retired_; }
-  // Everything that was sealed is on the disk when it returns; nothing may come after it.
+  // Seals the last record, and returns when the log is on the disk. No batch may follow.
   void finish();
 
-  // Any thread: with the next batch.
-  void put_events(std::uint8_t sink, std::vector<Event>& events);  // Takes the content.
+  // Queue work for the next batch. Any thread.
+  void put_events(std::uint8_t sink, std::vector<Event>& events);  // Empties `events`.
   void put_login_result(PasswordChecked result);
-  // `otherwise` is called in its place by a node that does not lead.
+  // Queues `closure`. If this node is not the primary, `otherwise` runs instead. Any thread.
   void post(Closure closure, std::function<void()> otherwise = nullptr);
-  // Keeps the log from `from` on for followers, with `allowance` extra bytes: see SiteLogSender.
+  // Keeps the log from `from` on for followers, within `allowance` extra bytes; see SiteLogSender.
   void keep_log(Lsn from, std::uint64_t allowance) {
-    site_allowance_ = allowance;  // Before what it belongs to.
+    site_allowance_ = allowance;  // First, because Committer reads it second.
     site_followed_ = from;
   }
-  // When it has stopped, nothing that was posted and has not run will run any more.
+  // Returns the core's event loop. Once it has stopped, no posted work runs.
   [[nodiscard]] const asio::io_context& io() const { return io_; }
 
-  // When the first client was let in; never: none was.
+  // Returns when the first client was accepted, or never.
   [[nodiscard]] Instant first_client_at() const { return first_client_at_; }
   [[nodiscard]] const Clock& clock() const { return clock_; }
   [[nodiscard]] CommitTimings& timings() { return timings_; }
@@ -99,7 +101,7 @@ class Runner {
  private:
   struct Batch {
     std::uint8_t sink = 0;
-    bool counted = true;  // False: these were not among the sink's events under way.
+    bool counted = true;  // False if the sink expects no events_taken() for them.
     std::vector<Event> events;
   };
   struct Posted {
@@ -114,7 +116,7 @@ class Runner {
     explicit Backlog(asio::io_context& io);
     [[nodiscard]] bool has_drained() const { return next < drained.size(); }
     [[nodiscard]] bool has_any() const { return has_mail || has_drained(); }
-    void drain();  // Only after all that were drained before have been processed.
+    void drain();  // Call it only when has_drained() is false.
 
     Mailbox<Value> mailbox;
     bool has_mail = false;  // The mailbox has woken the core thread since the last drain().
@@ -129,9 +131,9 @@ class Runner {
   void step_events(Instant now);
   void run_closures(Instant now);
   void step(Event& event, Instant now);
-  void log_accepted(Instant now);  // Clients that were let in since.
-  [[nodiscard]] bool is_hidden(const Connection& connection) const;        // From the log.
-  [[nodiscard]] const Connection* find_connection(ConnectionId id) const;  // Null: it is gone.
+  void log_accepted(Instant now);  // Logs the newly accepted clients.
+  [[nodiscard]] bool is_hidden(const Connection& connection) const;  // True if it is not logged.
+  [[nodiscard]] const Connection* find_connection(ConnectionId id) const;  // Null if it is closed.
   void finish_batch(Instant now);
   void commit();
   void report_processed_events();
@@ -146,7 +148,7 @@ class Runner {
   LogProgress progress_;
   std::atomic<Lsn> followed_{UINT64_MAX};  // The feed needs the log from here on.
   std::atomic<std::uint64_t> allowance_{0};
-  std::atomic<Lsn> site_followed_{UINT64_MAX};  // The same of followers at other sites.
+  std::atomic<Lsn> site_followed_{UINT64_MAX};  // The same for followers at other sites.
   std::atomic<std::uint64_t> site_allowance_{0};
   Backlog<Batch> batches_;
   std::size_t next_event_ = 0;  // Index in the next batch.

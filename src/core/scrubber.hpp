@@ -50,15 +50,14 @@ class Scrubber {
   spdlog::logger& log_;
   const std::string data_dir_;
   const std::uint64_t bytes_per_day_;
-  // A node without a peer withdraws its damage report after a clean pass. In a pair only a refill
-  // ends it.
+  // A single node withdraws its damage report after a clean pass. In a pair only a full sync does.
   const bool clears_damage_;
 
-  Instant began_at_;  // Of the last pass, or of this object.
+  Instant began_at_;  // The start of the last pass, or the time of construction.
   std::optional<Instant> completed_at_;
 
-  std::uint64_t unpaced_bytes_ = 0;  // Of the thread of the pass.
-  Time next_read_at_;                // The same.
+  std::uint64_t unpaced_bytes_ = 0;  // Only the pass's thread uses these two.
+  Time next_read_at_;
 
   std::mutex mutex_;  // Guards `stopping_`.
   std::condition_variable stop_;

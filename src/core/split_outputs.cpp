@@ -7,7 +7,7 @@ namespace tandemq {
 
 void split_outputs(Outputs&& outputs, std::vector<Outputs>& by_sink) {
   constexpr std::uint32_t kNone = UINT32_MAX;
-  // Receivers of one message stand together, so remembering the last body is enough.
+  // The receivers of one message are adjacent, so it is enough to remember the last body.
   std::vector<std::uint32_t> last_body(by_sink.size(), kNone);
   for (Output& output : outputs.list) {
     const std::size_t sink = connection_sink(output.connection);

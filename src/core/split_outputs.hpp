@@ -1,5 +1,5 @@
-// split_outputs: the outputs of a batch, sorted by the sink that carries them out. Each sink gets a
-// reference of its own to a body, one for all its receivers. Pure; core thread.
+// split_outputs: divides the outputs of a batch among the sinks that own their connections. Each
+// sink gets one reference to a message body, which all its receivers share. Pure; core thread.
 #pragma once
 
 #include "broker/output.hpp"
@@ -8,10 +8,10 @@
 
 namespace tandemq {
 
-// Appends to `by_sink`, whose index is the sink of the connection; grows it as needed.
+// Appends each output to the element of `by_sink` for its sink. Grows `by_sink` as needed.
 void split_outputs(Outputs&& outputs, std::vector<Outputs>& by_sink);
 
-// True if one sink has all of them, so that they can go there as they are.
+// Returns true if all outputs belong to one sink, so that no split is needed.
 bool have_one_sink(const Outputs& outputs);
 
 }  // namespace tandemq

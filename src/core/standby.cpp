@@ -10,7 +10,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::uint32_t kAckPauseDivisor = 8;  // It lasts replication.timeout_ms divided by this.
+// A pause lasts replication.timeout_ms divided by this.
+constexpr std::uint32_t kAckPauseDivisor = 8;
 
 }  // namespace
 
@@ -49,7 +50,7 @@ void Standby::disconnected() {
 }
 
 void Standby::on_frame(Frame&& frame, Instant now) {
-  if (phase_ == Phase::absent) return;  // What was on its way when we hung up.
+  if (phase_ == Phase::absent) return;  // Ignore frames that were in transit at the hang-up.
   last_frame_at_ = now_ = now;
   if (auto* records = std::get_if<Records>(&frame)) {
     on(std::move(*records));
@@ -95,10 +96,10 @@ void Standby::on(Welcome&& welcome) {
         true);
   if (welcome.term < term_seen_)
     return hang_up("the primary's term is outdated: this node knows a newer one", true);
-  // Each time: it may not have been possible to write it down at the last one.
+  // Persist it every time, because the last attempt may have failed.
   term_seen_ = welcome.term;
   actions_.emplace_back(PersistTerm{welcome.term});
-  in_sync_ = false;  // It may have gone on alone; it says so when it needs this node again.
+  in_sync_ = false;  // The primary may have continued alone. A later Ping says otherwise.
   switch (welcome.method) {
     case Welcome::Method::stream:
       if (welcome.lsn != replay_.end().lsn + 1)
@@ -128,7 +129,7 @@ void Standby::on(const Refused& refused) {
     actions_.emplace_back(HangUp{"no primary can refill the damaged store", false, true});
     return;
   }
-  // Two standbys that greet each other are no news.
+  // It is normal for two standbys to refuse each other.
   hang_up("refused: " + refused.text, refused.why == Refused::Why::feature_level);
 }
 
@@ -189,7 +190,7 @@ void Standby::decline(const std::string& reason) {
   frames_.emplace_back(HandOver{HandOver::Kind::declined, replay_.end(), reason});
 }
 
-// What is here cannot be trusted to be what the log says: a full sync is needed.
+// The local data do not match the log, so a full sync is needed.
 void Standby::report_mismatch(const std::string& reason) {
   wants_snapshot_ = true;
   in_sync_ = false;
@@ -243,7 +244,7 @@ std::vector<Record> Standby::take_records() {
 }
 
 std::optional<TableChanges> Standby::take_tables() {
-  // The State stands at the end of the log; a round of it waits until that is settled.
+  // The State is at the end of the log, so a round must wait until that is committed.
   if (!wants_snapshot_ && materialiser_.due(replay_.end().lsn, now_))
     materialiser_.collect(replay_.end(), now_);
   auto changes = materialiser_.take(replay_.settled());
@@ -263,8 +264,8 @@ std::optional<TableChanges> Standby::finish_tables() {
 }
 
 std::vector<Frame> Standby::take_frames() {
-  // While the tables are behind, the primary gets no acknowledgement and slows its clients down.
-  // It must not give this node up, so a later ping or record ends the silence in any case.
+  // While the tables are behind, withhold acknowledgements so that the primary slows its clients.
+  // The pause is limited, because the primary must not time this node out.
   if (ack_pending_ && materialiser_.is_out_of_memory()) {
     acks_paused_until_ = std::min(acks_paused_until_, now_ + timeout_ / kAckPauseDivisor);
     if (now_ < acks_paused_until_) return std::exchange(frames_, {});

@@ -1,8 +1,7 @@
-// Standby: the role of the node that follows. It keeps the same log as the primary and a warm
-// State, so promotion scans and loads nothing. Its tables lag like the primary's and never pass the
-// settled position. It sends Hello and follows the log. It asks the shell (pair/log_receiver) to
-// truncate a tail, receive a snapshot or persist a term.
-// Never serves a client, never leads. Pure; core thread.
+// Standby: the role of the node that replicates the primary. It keeps the same log and a current
+// State, so a promotion loads nothing. Its tables lag like the primary's, and never pass the
+// committed position. It does no I/O: it returns frames, records and actions for its owner to
+// execute. Owned by LogReceiver; core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -20,29 +19,30 @@ namespace tandemq {
 
 struct Config;
 
-// ---- What the shell has to do, in order.
-struct PersistTerm {  // Before anything is answered: node.state.
+// ---- Actions that the owner must execute, in order.
+struct PersistTerm {  // Write the term to node.state before sending any frame.
   Term term;
 };
-struct PersistOutdated {};  // The primary goes on alone: node.state.
-struct PersistInSync {};    // Everything that was ever committed is here.
-struct CutTail {            // Export what follows, cut it off, recover, start again.
+struct PersistOutdated {};  // Note in node.state that the primary continues alone.
+struct PersistInSync {};    // Note that this node has every committed record.
+struct CutTail {            // Export the records after `lsn`, truncate them, and restart.
   Lsn lsn = 0;
 };
 struct StartSnapshot {
   SnapshotBegin begin;
 };
-// The primary seals nothing more, all of it is here: lead, or decline().
+// The primary has stopped sealing, and this node has its whole log. Take over, or call decline().
 struct TakeOver {
-  std::string reach;  // Empty: an operator wants it. See PairController::hand_over().
+  std::string reach;  // Empty if an operator asked for it. See PairController.
 };
-struct SwitchoverRefused {  // The primary goes on, although it was asked.
+struct SwitchoverRefused {  // The primary has refused ask_to_lead().
   std::string reason;
 };
+// Close the link to the primary.
 struct HangUp {
   std::string reason;
-  bool alarm = false;     // This belongs in the log.
-  bool restarts = false;  // The node starts again with the data on its disk.
+  bool alarm = false;     // True if the reason should be logged as an error.
+  bool restarts = false;  // True if the node must restart from the data on its disk.
 };
 using StandbyAction =
     std::variant<PersistTerm, PersistOutdated, PersistInSync, CutTail, StartSnapshot, SnapshotRows,
@@ -52,32 +52,35 @@ class Standby {
  public:
   enum class Phase : std::uint8_t { absent, greeting, following, snapshot };
 
-  // The State is what the store holds at `end`, its tables at `tables_at`.
+  // `state` must match the log at `end`. The tables are current to `tables_at`.
   Standby(State& state, const Config& config, const Position& end, Lsn tables_at, Term term_seen);
 
   // ---- The link to the primary.
-  // `hello` identifies this node. The fields that describe the log are filled in here,
-  // unless it wants a snapshot: then they describe the log of a damaged store.
+  // Starts the handshake, and returns `hello` with this node's term and log position. If `hello`
+  // asks for a snapshot, it keeps its own position, which describes a damaged store.
   [[nodiscard]] Hello connected(Hello hello, Instant now);
   void disconnected();
   void on_frame(Frame&& frame, Instant now);
-  // Restarts the timeout. Call it for every frame, also for one that is not passed to take().
+  // Restarts the timeout. Call it for every frame, even one that is not passed to on_frame().
   void note_traffic(Instant now) { last_frame_at_ = now; }
-  // Like the frame of that name, but received on another path. Frames still in transit on this link
-  // are older and are ignored.
+  // Handles an Outdated notice that came by another path. Hangs up, because frames still in transit
+  // on this link are older.
   void outdated();
   void tick(Instant now);
   [[nodiscard]] Instant next_due() const;
 
   // ---- Planned switchover.
-  void ask_to_lead();  // Only of a primary that is followed.
+  void ask_to_lead();  // Asks the primary for a switchover. Only in Phase::following.
+  // Rejects a TakeOver action, and tells the primary why.
   void decline(const std::string& reason);
 
   // ---- The store.
+  // Records how far the local log is written and synced.
   void on_log_progress(Lsn written, Lsn flushed);
   void tables_written();
-  // The store is damaged: at the next Ping of a primary this node leaves and asks for a full sync.
+  // Makes this node hang up at the next Ping, and then ask for a full sync.
   void store_damaged() { damaged_ = true; }
+  // Tells the primary how many rows of the snapshot have been stored.
   void snapshot_taken(std::uint64_t rows);
 
   [[nodiscard]] std::vector<Record> take_records();
@@ -94,22 +97,23 @@ class Standby {
   [[nodiscard]] const Position& end() const { return replay_.end(); }
   [[nodiscard]] const State& state() const { return state_; }
   [[nodiscard]] const Position& primary_end() const { return primary_end_; }
-  // What is behind it is not in the primary's log, of the last Welcome to a snapshot.
+  // Returns the last record that this log shares with the primary's, as of the last full sync.
   [[nodiscard]] Lsn snapshot_fork() const { return snapshot_fork_; }
   [[nodiscard]] Term term_seen() const { return term_seen_; }
-  [[nodiscard]] Instant last_frame_at() const {
-    return last_frame_at_;
-  }  // The primary; zero: never.
-  // The primary has said so, and may have gone on since if the link is lost.
+  // Returns when the primary last sent a frame or the link came up, or zero.
+  [[nodiscard]] Instant last_frame_at() const { return last_frame_at_; }
+  // Returns true if the primary last reported this node in sync. After a lost link that may be
+  // stale.
   [[nodiscard]] bool in_sync() const { return in_sync_; }
-  // The local data do not match the log, so this node must not lead.
+  // Returns true if the local data do not match the log, so that this node must not take over.
   [[nodiscard]] bool differs() const { return wants_snapshot_; }
-  // Without a primary it always does: it replaces a damaged peer only with records on its disk.
+  // Returns true if each batch must be synced. That is always so without a primary, because only
+  // synced records may replace those of a damaged peer.
   [[nodiscard]] bool wants_flush() const {
     return replay_.wants_flush() || phase_ == Phase::greeting || phase_ == Phase::absent;
   }
-  // Before a promotion, when the writer has finished: what is left to write to the tables, if
-  // anything. Then tables_written().
+  // Returns the last table changes before a promotion, if any. Call it after the writer has
+  // stopped; write the changes, then call tables_written().
   [[nodiscard]] std::optional<TableChanges> finish_tables();
   [[nodiscard]] Lsn tables_at() const { return tables_at_; }
 
@@ -127,7 +131,7 @@ class Standby {
   State& state_;
   const BufferSizes buffers_;
   const Milliseconds timeout_;
-  const bool acks_on_receipt_;  // The primary waits for less than a write.
+  const bool acks_on_receipt_;  // The replication mode does not wait for the write.
   StandbyReplay replay_;
   Materialiser materialiser_;
   Lsn tables_at_;
@@ -138,11 +142,11 @@ class Standby {
   Instant last_frame_at_;
   Instant now_;
   Instant acks_paused_until_ = Instant::never();  // See take_frames().
-  std::uint64_t ping_ = 0;                        // The last one of this link.
+  std::uint64_t ping_ = 0;                        // The number of the last Ping on this link.
   bool in_sync_ = false;
-  bool wants_snapshot_ = false;  // What it has is not what the log says.
+  bool wants_snapshot_ = false;  // The local data are unusable.
   bool damaged_ = false;
-  bool ack_pending_ = false;  // Something has come since the last Durable.
+  bool ack_pending_ = false;  // There is progress to report to the primary.
   std::vector<Frame> frames_;
   std::vector<StandbyAction> actions_;
 };

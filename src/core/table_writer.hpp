@@ -1,5 +1,5 @@
-// TableWriter: the thread that writes the tables of the store, so that no commit waits for them.
-// Owned by the Committer; stop() is for its owner's thread, the rest for any.
+// TableWriter: the thread that writes the store's tables, so that no commit waits for them. Owned
+// by Committer. Only the owner's thread calls stop(); any thread may call the rest.
 #pragma once
 
 #include "core/disk_operation.hpp"
@@ -13,12 +13,12 @@ namespace tandemq {
 
 class TableWriter {
  public:
-  // `written` is called in the thread of the tables after each round.
+  // `written` is called on the writer's thread after each write().
   TableWriter(Store& store, DiskOperation& operation, std::function<void()> written);
   ~TableWriter() { stop(); }
 
   void write(TableChanges&& changes);
-  void reclaim();                    // The disk is nearly full: see Store.
+  void reclaim();                    // Asks the store to free disk space.
   void stop() { worker_.finish(); }  // Writes the queued changes, and ends the thread.
 
  private:

@@ -1,5 +1,5 @@
-// TimeSlice: the time for which one kind of work may keep the core thread, before heartbeats, the
-// peer and the witness are served again. Cheap enough to be asked after each event. Any thread.
+// TimeSlice: limits how long one kind of work keeps the core thread before heartbeats, the peer and
+// the witness are served again. It is cheap enough to check after each event. Any thread.
 #pragma once
 
 #include "base/time.hpp"

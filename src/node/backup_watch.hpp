@@ -12,7 +12,7 @@ namespace tandemq {
 
 class BackupWatch {
  public:
-  // Takes the result of the last read, and starts the next one.
+  // Collects the result of the last read, and starts the next one. Never blocks.
   void poll(DiskGuard& disk, const std::string& data_dir, Instant wall_time);
   // Returns the detail of the problem no_backup; empty if there is none.
   [[nodiscard]] const std::string& problem() const { return problem_; }

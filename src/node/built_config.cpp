@@ -53,7 +53,7 @@ LocalConfigRef read_local_config(Config config) {
   for (auto& [name, content] : item_settings(local.config))
     local.copies.push_back({name, {}, content, hash_of(content)});
   Config all = local.config;
-  all.listeners = tls_listeners(local.config);  // With that of admin.http.
+  all.listeners = tls_listeners(local.config);  // Includes admin.http.
   all.listeners.insert(all.listeners.end(), local.config.listeners.begin(),
                        local.config.listeners.end());
   std::map<std::string, Result<ItemContent>> read = {{"", nullptr}};
@@ -113,7 +113,7 @@ Result<ConfigProposal> propose_config(ConfigRequest request, const LocalConfigRe
   }
   auto built = build_config(local, history.with(proposal.change), last);
   if (!built) return tl::unexpected(std::move(built.error()));
-  // Settings that are valid one by one, here and in the log, may contradict each other.
+  // Local and shared settings may be valid separately and still conflict.
   std::vector<Finding> findings = check_config(built->settings.config);
   std::erase_if(findings,
                 [](const Finding& one) { return one.severity != Finding::Severity::error; });

@@ -1,6 +1,7 @@
-// built_config: makes the settings, users, rules and TLS contexts of a node from its own files and
-// a version of the shared configuration. With 100,000 users, or a certificate from a CA, this takes
-// longer than a heartbeat may be late. Plain values and functions; any thread.
+// built_config: builds a node's settings, users, access rules and TLS contexts from its own files
+// and a version of the shared configuration. With 100,000 users or a CA-issued certificate this
+// takes long enough to delay a heartbeat, so keep it off the core thread. Plain values and
+// functions.
 #pragma once
 
 #include "base/result.hpp"
@@ -22,32 +23,33 @@ namespace tandemq {
 // This node's own configuration, as it was read at the start or at a reload.
 struct LocalConfig {
   Config config;
-  std::vector<LocalCopy> copies;  // One for each item; not reviewed.
+  std::vector<LocalCopy> copies;  // One per item, not yet compared with the history.
   // Every readable file that `config` names, so that a new version does not apply other edits.
   FileContents files;
 };
 using LocalConfigRef = std::shared_ptr<const LocalConfig>;
+// Reads the files that `config` names. An unreadable file is noted in its LocalCopy.
 LocalConfigRef read_local_config(Config config);
 
 struct BuiltConfig {
   NodeSettings settings;
   Certificates certificates;
   LocalConfigRef local;                       // Null before the first build.
-  std::map<std::string, std::string> hashes;  // Of the items in force, by name.
+  std::map<std::string, std::string> hashes;  // The hashes of the active items, by name.
   std::uint64_t stamp = 0;                    // See stamp_of().
 };
 
-// Builds the newest version. An item that the history lacks comes from `local`. `last` gives the
-// keys of TLS tickets, and everything that has not changed. The error names the file or setting.
+// Builds the newest version. Items that the history lacks come from `local`. TLS ticket keys and
+// all unchanged parts are reused from `last`. The error names the file or setting.
 Result<BuiltConfig> build_config(const LocalConfigRef& local, const ConfigHistory& history,
                                  const BuiltConfig& last);
 
 // A version that has been checked by building it, and is not in the log yet.
 struct ConfigProposal {
-  std::vector<ItemEdit> edits;  // Those that change something. Empty: there is no new version.
+  std::vector<ItemEdit> edits;  // The effective edits; empty if there is no new version.
   ConfigChange change;
   BuiltConfig built;
-  std::uint64_t based_on = 0;  // The stamp of the version before.
+  std::uint64_t based_on = 0;  // The stamp of the previous version.
   std::uint64_t version = 0;
   std::vector<std::string> setting_lines;  // The changes, for the operator.
   std::vector<std::string> file_lines;
@@ -59,7 +61,8 @@ struct ConfigRequest {
   std::string author;
   Instant at;
 };
-// Any error refuses the whole request.
+// Applies the edits to a copy of the history, and builds and checks the result. Any error rejects
+// the whole request.
 Result<ConfigProposal> propose_config(ConfigRequest request, const LocalConfigRef& local,
                                       const ConfigHistory& history, const BuiltConfig& last);
 

@@ -24,7 +24,7 @@ constexpr Milliseconds kVersionPoll = 100ms;
 constexpr Milliseconds kRebuildAfter = 5s;
 constexpr Milliseconds kFlushTimeout = 20s;  // Longer than the usual replication.timeout_ms.
 constexpr const char* kRoleChanged = "The role of this node is changing. Try again in a moment.";
-// Beside admin.socket. While it exists, tandemq-pull.path runs `tandemqctl config pull`.
+// A file next to admin.socket. While it exists, tandemq-pull.path runs `tandemqctl config pull`.
 constexpr const char* kPullRequest = "/config-outdated";
 
 void append_lines(ConfigService::Lines& lines, const ConfigService::Lines& more) {
@@ -272,7 +272,7 @@ Result<ConfigService::Outcome> ConfigService::commit(const View& view, ConfigPro
   const bool records = view.leads && !proposal.edits.empty();
   Outcome outcome{{}, proposal.version};
   if (records) {
-    // One block a record, so that messages go on in between.
+    // One block per record, so that messages can flow in between.
     for (const ConfigPut& block : proposal.change.blocks)
       if (auto put = record_block(block); !put) return tl::unexpected(std::move(put.error()));
   } else if (!proposal.edits.empty()) {
@@ -287,7 +287,7 @@ Result<ConfigService::Outcome> ConfigService::commit(const View& view, ConfigPro
   });
 }
 
-// Only the core thread may use the node's streams: they end before this worker does.
+// Only the core thread may use the node's streams, because they are destroyed before this worker.
 Result<void> ConfigService::record_block(const ConfigPut& block) {
   const Reply<void> reply;
   const auto refuse = [reply] { reply(failure(kRoleChanged)); };
@@ -316,8 +316,9 @@ Result<ConfigService::Outcome> ConfigService::send_to_primary(const View& view,
                  rows->back().value("version", std::uint64_t{0})};
 }
 
-// `recorded`: its version enters the log in the same step. The answer then waits for the disks of
-// both nodes in every replication mode, because a revocation must survive a failover.
+// Swaps in `built`. If `recorded` is set, its version enters the log in the same step, and the call
+// waits for both nodes' disks in every replication mode, because a revocation must survive a
+// failover.
 Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
                                                     const ConfigProposal* recorded) {
   // The old configuration returns through the reply, so that this thread frees it.

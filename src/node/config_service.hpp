@@ -1,11 +1,11 @@
-// ConfigService: keeps the configuration in force equal to the newest version in the log, and turns
+// ConfigService: keeps the active configuration equal to the newest version in the log, and turns
 // reloads and commands into new versions (docs/CONFIGURATION.md).
 //
 // A worker thread does one job at a time: it reads files, builds the new objects, and frees the old
-// ones. It asks the core thread for each step that touches the log, and waits. The core thread
-// records a version and swaps the objects in one step, so each message is checked against exactly
-// one version. A standby sends its edits to the primary, and builds the versions that it receives.
-// Owned by node; the public methods are for the core thread.
+// ones. It waits for the core thread at each step that touches the log. The core thread records a
+// version and swaps the objects in one step, so each message is checked against exactly one
+// version. A standby sends its edits to the primary, and builds the versions that it receives.
+// Owned by Node; the core thread calls the public methods.
 #pragma once
 
 #include "base/json.hpp"
@@ -33,14 +33,14 @@ class ConfigService {
   template <class Value>
   using Done = std::function<void(Result<Value>)>;  // Called by the core thread.
 
-  // Begins an error unless its outcome is unknown.
+  // The prefix of every error whose outcome is known.
   static constexpr std::string_view kUnchanged = "Nothing was changed. ";
 
   struct Parts {
     Node& node;
-    asio::io_context& io;  // The core's.
+    asio::io_context& io;  // The core thread's event loop.
     Runner& runner;
-    const ConfigEntries& entries;  // Of the State.
+    const ConfigEntries& entries;  // The configuration in the State.
     Configuration& configuration;
     std::shared_ptr<spdlog::logger> log;
   };
@@ -48,24 +48,26 @@ class ConfigService {
   explicit ConfigService(Parts parts);
   ~ConfigService();  // Stop the io_context first.
 
+  // Starts checking for outdated files, and polling for new versions.
   void start();
-  // Brings the configuration up to date before this node leads, and blocks if that needs a build.
-  // Returns the mutations for the first record: edits from the start, or the first version.
+  // Updates the configuration before this node becomes the primary, and blocks if that needs a
+  // build. Returns the mutations for the first record: edits found at startup, or the first
+  // version.
   Result<std::vector<ConfigPut>> prepare_lead();
-  void note_lead();  // That record is on the disk.
+  void note_lead();  // Call it when that record is on the disk.
 
-  // Applies this node's edits. If anything is wrong, nothing changes. `force`: despite a conflict.
+  // Applies the edits in this node's files, or nothing on an error. `force` overrides conflicts.
   void reload(bool force, Done<Lines> done);
   // Runs one of the commands in config_service_commands.cpp.
   void run(std::string command, Json arguments, Done<Rows> done);
 
-  // Why the newest version cannot be built here, so that this node cannot lead; empty if it can.
+  // Returns why this node cannot build the newest version and so cannot take over, or "".
   [[nodiscard]] const std::string& blocker() const { return blocker_; }
-  // The obstacle, or else why the last reload was refused; empty if all is well.
+  // Returns blocker(), or else why the last reload was refused, or "".
   [[nodiscard]] const std::string& problem() const;
 
  private:
-  // What a job works on.
+  // A snapshot of the core thread's state, for one job.
   struct View {
     BuiltConfig in_force;
     ConfigHistory history;
@@ -101,10 +103,10 @@ class ConfigService {
   Configuration& configuration_;
   std::string blocker_;
   bool is_following_ = false;         // A job for the newest version is queued or runs.
-  Instant retry_at_;                  // After an obstacle.
+  Instant retry_at_;                  // When to retry a failed build.
   std::vector<ItemEdit> lead_edits_;  // Between prepare_lead() and note_lead().
   asio::steady_timer timer_;
-  WorkerThread worker_;  // The last one: it uses the members above.
+  WorkerThread worker_;  // Declared last, because it uses the members above.
 };
 
 }  // namespace tandemq

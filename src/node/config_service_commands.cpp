@@ -179,7 +179,7 @@ Result<ConfigRows> ConfigService::list_outdated(const View& view, const Json& ar
   if (!reviewed) return tl::unexpected(reviewed.error());
   const auto offered =
       configuration_.offer(*reviewed, view.history, arguments.value("discard", false));
-  // The offer is on the disk before the file can be.
+  // Record the offer on the disk before the file can be written.
   if (auto saved = configuration_.save(); !saved) return tl::unexpected(std::move(saved.error()));
   ConfigRows rows;
   for (const LocalCopy& copy : offered) {

@@ -1,5 +1,6 @@
-// Configuration: the configuration in force, and the bases of this node's copies, which it saves in
-// data.dir/config.bases. It outlives a Node, so a change of role applies no edit. Owned by main.
+// Configuration: the active configuration, and the version on which each of this node's files is
+// based (saved in data.dir/config.bases). It outlives a Node, so a change of role applies no edit.
+// Owned by main(); the sections below name the threads.
 #pragma once
 
 #include "config/load.hpp"
@@ -20,8 +21,8 @@ class Configuration {
  public:
   explicit Configuration(Reread load) : reread(std::move(load)) {}
 
-  // Builds the version that the log has, so a broken copy of a shared file does not stop the node.
-  // Without a version the node's own files are in force. Call it once, before any other method.
+  // Builds the version in the log, so that a broken local copy of a shared file cannot stop the
+  // node. Without a version, it uses the node's own files. Call it once, before any other method.
   Result<void> open(const Config& config, const ConfigEntries& entries, spdlog::logger& log);
 
   // ---- Any thread. See LocalCopies.
@@ -36,12 +37,13 @@ class Configuration {
 
   // ---- Core thread.
   struct Refusal {
-    std::string reason;            // Empty: the last reload has succeeded.
+    std::string reason;            // Empty if the last reload succeeded.
     bool is_about_copies = false;  // A conflict or an unreadable copy, which `config pull` may end.
   };
   BuiltConfig in_force;
   Refusal refusal;
-  bool has_start_edits = false;  // They are applied once this node leads, or is in sync.
+  // Edits found at startup wait until this node is primary or in sync.
+  bool has_start_edits = false;
 
  private:
   std::mutex mutex_;  // Guards copies_.
@@ -50,7 +52,7 @@ class Configuration {
   std::string saved_;
 };
 
-// Explains a copy that differs from the version in force and is not applied; empty for any other.
+// Returns a note for the operator if the copy is outdated, and "" otherwise.
 std::string outdated_note(const LocalCopy& reviewed, const ConfigHistory& history);
 
 }  // namespace tandemq

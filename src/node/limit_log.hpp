@@ -1,6 +1,5 @@
-// LimitLog: a line in the log when a limit is reached, with the count and the last client; for each
-// limit once in ten seconds at the most.
-// Owned by ProblemLog; core thread.
+// LimitLog: logs a warning when a limit is reached, with the count and the last client, at most
+// once in ten seconds per limit. Owned by ProblemLog; core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -17,6 +16,7 @@ class LimitLog {
  public:
   explicit LimitLog(std::function<void(const std::string&)> warn) : warn_(std::move(warn)) {}
 
+  // Logs the hits that are new since the last warning.
   void poll(const LimitHits& hits, Instant now);
 
  private:

@@ -1,5 +1,5 @@
-// The format of the log: time in UTC, severity, text. Client ids, topics and user names come from
-// clients, so control characters are written as \xNN: a text cannot begin a line of its own.
+// log_format: the format of log lines: UTC time, severity, text. Control characters are written as
+// \xNN, so that a client id, topic or user name cannot forge a line. Used by main().
 #pragma once
 
 #include <memory>
@@ -8,8 +8,8 @@
 
 namespace tandemq {
 
-// `for_journal`: each line begins with its priority, "<4>", which systemd takes off and stores, so
-// that `journalctl -p warning` finds it.
+// Returns the formatter. With `for_journal`, each line begins with a priority such as "<4>", which
+// systemd strips and stores for `journalctl -p`.
 std::unique_ptr<spdlog::formatter> make_log_format(bool for_journal = false);
 
 }  // namespace tandemq

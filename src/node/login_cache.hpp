@@ -1,6 +1,6 @@
-// login_cache: keeps the digests of verified logins (access/login_memory.hpp) across restarts and
-// crashes of the process. A reader of the file can guess passwords quickly, so the file is only
-// ever on a tmpfs, and only a private file of this user is trusted. Called by node; core thread.
+// login_cache: keeps the digests of verified logins across restarts and crashes of the process. The
+// digests allow fast password guessing, so the file is only ever on a tmpfs, and is trusted only if
+// it is private to this user. Called by Node; core thread.
 #pragma once
 
 #include "access/login_memory.hpp"
@@ -11,9 +11,9 @@
 
 namespace tandemq {
 
-// Restores `logins` from the file of this data.dir, and saves each further login before its client
-// gets a response. The first login creates the file. A failure is logged once and costs only
-// hashes.
+// Restores `logins` from this data.dir's cache file, and saves each later login before its client
+// gets a response. The first login creates the file. A failure is logged once; passwords are then
+// hashed again after a restart.
 void persist_logins(LoginMemory& logins, const Config& config, std::shared_ptr<spdlog::logger> log);
 
 }  // namespace tandemq

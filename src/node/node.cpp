@@ -18,16 +18,16 @@
 namespace tandemq {
 namespace {
 
-constexpr Milliseconds kShutdownTimeout = 5s;       // For the clients to take their last packets.
-constexpr Milliseconds kAddressHoldMax = 300ms;     // Of that, at the most.
-constexpr Milliseconds kWitnessReleaseMax = 300ms;  // The same.
+constexpr Milliseconds kShutdownTimeout = 5s;       // For clients to read their last packets.
+constexpr Milliseconds kAddressHoldMax = 300ms;     // How long stop() keeps the virtual IP.
+constexpr Milliseconds kWitnessReleaseMax = 300ms;  // How long it waits for the witness.
 constexpr Milliseconds kShutdownPollInterval = 20ms;
 constexpr Milliseconds kProbePoll = 2ms;
 constexpr auto kPeriodicCheckInterval = 500ms;
 constexpr Milliseconds kClockStepMin = 1s;
 constexpr Milliseconds kFirstClientTimeout = 30s;  // Earlier clients have reconnected by then.
 
-// Null: the log is not archived.
+// Returns null if the log is not archived.
 std::unique_ptr<Archiver> make_archiver(const std::string& directory, const Data& data,
                                         const std::shared_ptr<spdlog::logger>& log) {
   if (directory.empty()) return nullptr;
@@ -37,7 +37,7 @@ std::unique_ptr<Archiver> make_archiver(const std::string& directory, const Data
                          [log](const std::string& text) { log->error("{}", text); }});
 }
 
-// `secret_file`: the nodes of a pair have the same; empty: there is no peer.
+// `secret_file` holds the pair's shared secret, and is empty without a peer.
 LoginMemory make_login_memory(const std::string& secret_file) {
   std::string salt;
   for (Entropy entropy; salt.size() < LoginMemory::kSaltSize;) {
@@ -93,7 +93,7 @@ Node::Node(Configuration& configuration, AdminSocket& admin_socket, Data data,
 }
 
 Node::~Node() {
-  io_.stop();  // Commands that wait for a node that did not start give up.
+  io_.stop();  // Fails the commands that wait for a node that never started.
   admin_.reset();
   server_.reset();
 }
@@ -174,7 +174,7 @@ void Node::on_disk_low(bool low) {
     log_->info("the disk of {} has enough space again", config_.data_dir);
   }
   if (pair_) pair_->set_disk_low(low);
-  // It is a problem at once: a moment later there may be room again.
+  // Record the problem now, because there may be space again by the next check.
   runner_.post([this, low](Primary& primary, Instant now) {
     primary.broker().set_disk_low(low);
     if (low) note_disk(primary.broker().context().telemetry.notes.problems, config_, now);
@@ -284,7 +284,8 @@ void Node::take_sample(BrokerContext& context, std::uint64_t resident_bytes, Ins
   context.telemetry.notes.samples.record(std::move(stats), now);
 }
 
-// If no client comes, the gap ends with the listeners being open.
+// Records when the downtime ended: at the first client or, if none comes, when the listeners
+// opened.
 void Node::note_served(const BrokerContext& context, Instant now) {
   if (!runner_.first_client_at().is_never()) return history_.served(runner_.first_client_at());
   if (now - context.telemetry.started_at > kFirstClientTimeout)
@@ -349,7 +350,7 @@ std::vector<std::string> Node::apply_new_config(Primary* primary) {
 }
 
 void Node::stop() {
-  if (!stop_at_.is_never()) return;  // It is on its way.
+  if (!stop_at_.is_never()) return;  // Already stopping.
   stop_at_ = clock_.now() + kShutdownTimeout;
   server_->close();
   if (pair_) pair_->begin_stop();
@@ -364,7 +365,7 @@ void Node::wait_for_clients() {
   if (pair_ && (ends || at >= stop_at_ + (kAddressHoldMax - kShutdownTimeout)))
     pair_->release_vip();
   if (!runner_.leads()) return io_.stop();
-  // Again and again, for clients that were being accepted meanwhile.
+  // Repeated, to catch clients that were still being accepted.
   runner_.run([](Primary& primary, Instant now) {
     primary.broker().disconnect_clients(now, primary.effects());
   });

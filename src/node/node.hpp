@@ -1,8 +1,11 @@
-// Node: owns all parts of a running broker. It builds each part before the parts that refer to it,
-// and destroys it after them. The core runs in the thread that calls run(). A promotion keeps the
-// node and its State. Any other change of its role or its data ends the run, and main() builds a
-// new node. Requests of operators reach the core through AdminService.
-// Owned by main; the core thread, but for runner().
+// src/node assembles a running broker from the other directories, and holds the services that need
+// several of them: configuration changes, problem reports and systemd. It is the top layer, so the
+// parts reach each other through callbacks that are wired up here.
+//
+// Node: owns all those parts, and constructs each before its users. The thread that calls run() is
+// the core thread. A promotion keeps the Node and its State. Any other change of role or data ends
+// run(), and main() builds a new Node, so no part has to undo its state. Owned by main(); core
+// thread.
 #pragma once
 
 #include "admin/admin_service.hpp"
@@ -47,24 +50,27 @@ class Node {
        failover::RoleCounts& counts, std::shared_ptr<spdlog::logger> log);
   ~Node();
 
-  // Leads if it is alone, otherwise follows. The error is for the operator.
+  // Starts as the primary if there is no peer, and otherwise as a standby. The error is for the
+  // operator.
   Result<void> start();
-  // Works until stop(), or SIGTERM or SIGINT; SIGHUP reloads. True: the node must be built again.
+  // Runs until stop(), SIGTERM or SIGINT; SIGHUP reloads. Returns true if main() must build a new
+  // Node.
   bool run();
-  // Says goodbye to the clients and ends run() when they are gone, or after a few seconds.
+  // Disconnects the clients, and ends run() when they are gone or after 5 s.
   void stop();
 
   // ---- For the ConfigService.
   // Applies a changed Configuration::in_force to all parts, and returns lines for the operator.
   // `primary` is null if this node does not lead.
   std::vector<std::string> apply_new_config(Primary* primary);
-  [[nodiscard]] PairService* pair() const { return pair_.get(); }  // Null: no peer. Any thread.
+  // Null without a peer. Any thread.
+  [[nodiscard]] PairService* pair() const { return pair_.get(); }
   [[nodiscard]] AdminStreams& streams() { return admin_->streams(); }
   // Returns true during a switchover, when the log must not grow. Only for a primary.
   [[nodiscard]] bool switches_over() const { return feed_->switchover().is_under_way(); }
 
  private:
-  // Gets a line for each change. The error says why nothing has changed.
+  // Receives a line for each change, or the error.
   using Reloaded = ConfigService::Done<std::vector<std::string>>;
 
   // node_roles.cpp
@@ -80,12 +86,14 @@ class Node {
   [[nodiscard]] CoreStats stats() const;
 
   // node_bridges.cpp
-  std::vector<std::string> apply_bridge_file(Instant now);  // If it has changed; a line a change.
+  // Applies bridge.file if it has changed, and returns a line per change.
+  std::vector<std::string> apply_bridge_file(Instant now);
   void note_bridge_file_seen();
-  void skip_bridge_file();                         // If this node has followed a primary.
-  [[nodiscard]] bool bridge_file_differs() const;  // From the bridges in force.
-  void start_bridges();                            // Those in force, and stops others.
-  void reload_bridges(std::vector<std::string> lines, Reloaded reloaded);  // Ends a reload.
+  void skip_bridge_file();  // Marks the file as seen, if this node has followed a primary.
+  [[nodiscard]] bool bridge_file_differs() const;  // Compares it with the active bridges.
+  void start_bridges();  // Starts the active bridges, and stops all others.
+  // The last step of a reload.
+  void reload_bridges(std::vector<std::string> lines, Reloaded reloaded);
 
   void watch_clock();
   Result<void> write_state(const NodeState& state);
@@ -107,9 +115,9 @@ class Node {
   void wait_for_disk();
 
   NodeSettings& settings_;
-  const Config& config_;  // Of them.
+  const Config& config_;  // Refers into settings_.
   std::shared_ptr<spdlog::logger> log_;
-  asio::io_context io_{kOneThread};  // The core's.
+  asio::io_context io_{kOneThread};  // The core thread's event loop.
   Clock clock_;
   Data data_;
   NodeFile file_;
@@ -117,13 +125,13 @@ class Node {
   failover::RoleCounts& role_counts_;
   Certificates& certificates_;
   const std::uint64_t incarnation_;
-  std::unique_ptr<Primary> primary_;  // Null: this node follows.
+  std::unique_ptr<Primary> primary_;  // Null on a standby.
   std::unique_ptr<Feed> feed_;
   ConnectionLog connection_log_;
-  std::unique_ptr<Archiver> archiver_;  // Null: the log is not archived.
+  std::unique_ptr<Archiver> archiver_;  // Null without an archive.
   Runner runner_;
-  LoginMemory known_logins_;           // Until this node leads.
-  std::unique_ptr<PairService> pair_;  // Null: there is no peer.
+  LoginMemory known_logins_;           // Moves to the broker at promotion.
+  std::unique_ptr<PairService> pair_;  // Null without a peer.
   std::optional<MqttServer> server_;
   std::optional<AdminService> admin_;
   DiskGuard disk_guard_;
@@ -134,11 +142,11 @@ class Node {
   asio::signal_set signals_;
   asio::steady_timer check_timer_{io_};  // See run_periodic_checks().
   asio::steady_timer stop_timer_;
-  Instant stop_at_ = Instant::never();  // When the clients are waited for no more.
-  // What follows run(). A signal ends the process, even if a restart is requested too.
+  Instant stop_at_ = Instant::never();  // The deadline for clients to disconnect.
+  // The action after run(). A signal ends the process, even if a restart is requested too.
   enum class AfterRun : std::uint8_t { exit, restart, exit_by_signal };
   AfterRun after_run_ = AfterRun::exit;
-  ConfigService config_service_;  // The last one: its thread uses what stands above.
+  ConfigService config_service_;  // Declared last, because its thread uses the members above.
 };
 
 }  // namespace tandemq

@@ -1,7 +1,6 @@
-// Node: how bridge.file gets into the log. The file is applied at a start and on a reload, if it
-// has changed since this node last saw it. A node that follows a primary passes its file over. So
-// an old file brings no old settings back: neither at a takeover, nor when a new password causes a
-// reload.
+// Node: how bridge.file gets into the log. The file is applied at startup and on a reload, but only
+// if it has changed since this node last saw it. A standby marks its file as seen without applying
+// it. So an old file cannot restore old settings, either at a failover or on an unrelated reload.
 #include "base/shell_word.hpp"
 #include "net/bridge_session.hpp"
 #include "node/node.hpp"

@@ -1,4 +1,5 @@
-// The roles of a node: it leads at once without a peer, otherwise when its pair decides it.
+// Node: its roles. It is the primary at once without a peer, and otherwise when the pair decides
+// so.
 #include "base/shell_word.hpp"
 #include "base/text.hpp"
 #include "config/sync_policy.hpp"
@@ -15,7 +16,7 @@ namespace {
 
 constexpr std::string_view kStarted = "started";
 
-// Empty: the nodes have the same settings.
+// Returns "" if the nodes have the same settings.
 std::string differences_line(const NodeStatus& status) {
   std::string keys = status.pair ? join(status.pair->peer.different_settings) : "";
   if (keys.empty()) return keys;
@@ -99,7 +100,7 @@ void Node::note_begin() {
   history_.add(std::move(begun));
 }
 
-// Null: the log is not archived.
+// Returns null if the log is not archived.
 std::function<Lsn()> Node::archived() const {
   if (!archiver_) return nullptr;
   return [archiver = archiver_.get()] { return archiver->archived(); };
@@ -165,7 +166,8 @@ void Node::set_up_broker(BrokerContext& context) {
   primary_->broker().set_disk_low(disk_guard_.is_low());
   context.logins.known = std::move(known_logins_);
   context.telemetry.notes = std::move(data_.notes);
-  context.logins.clock_ahead = clock_.ahead();  // Clients with tokens come at once.
+  // Token logins may precede the first periodic check.
+  context.logins.clock_ahead = clock_.ahead();
   context.logins.hashes.checks_max = server_->password_checks_max();
   context.logins.remote.checks_max = HttpLogins::kAtOnce;
   context.telemetry.sys.traffic = [this] { return server_->traffic(); };
@@ -198,7 +200,7 @@ NodeStatus Node::status() const {
   if (pair_) end = pair_->end();
   if (leads) end = primary_->position();
   NodeStatus status;
-  // One that is about to end commits nothing any more.
+  // A node that is stopping commits nothing more.
   status.leads = leads && stop_at_.is_never() && !(pair_ && pair_->is_stepping_down());
   status.node = config_.node_id;
   status.cluster = config_.cluster_id;

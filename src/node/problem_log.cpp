@@ -12,13 +12,14 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kProblemLinesMax = 20;  // Lines of one look; a switch may take all away.
+// Per poll. One failed switch can affect every client.
+constexpr std::size_t kProblemLinesMax = 20;
 constexpr Milliseconds kCommitCheckInterval = 10s;
 constexpr Milliseconds kSlowCommit = 100ms;  // On average.
-constexpr std::uint64_t kCommitsMin = 5;     // Of an average.
+constexpr std::uint64_t kCommitsMin = 5;     // Fewer give no useful average.
 constexpr Milliseconds kFollowerBehind = 60s;
 constexpr Seconds kRenewalWindow = Days(14);
-constexpr std::int64_t kRenewalDivisor = 4;  // The last quarter of a certificate that is short.
+constexpr std::int64_t kRenewalDivisor = 4;  // Short-lived certificates: the last quarter.
 
 void note_standby(Problems& problems, const PeerStatus& peer, Instant now) {
   if (peer.connected) return;
@@ -147,7 +148,7 @@ void ProblemLog::poll(BrokerContext& context, const CommitTimings& timings, Inst
   report(context.telemetry.notes.problems.poll(now));
 }
 
-// Once a term: when all nodes are back, or soon after the wills of the others were published.
+// Logs once per term: when all edge nodes are back, or soon after the wills of the missing ones.
 void ProblemLog::log_sparkplug(const BrokerContext& context, Instant now) {
   constexpr Seconds kCatchUpTime = 5s;
   const SparkplugView& view = context.sparkplug;

@@ -1,6 +1,5 @@
-// ProblemLog: looks for problems about every half a second, and writes a line in the log when one
-// begins and one when it is over; also when a limit is reached and when a queue fills up.
-// Owned by node; core thread.
+// ProblemLog: checks for problems twice a second, and logs each one when it begins and when it is
+// resolved. It also logs reached limits and filling queues. Owned by Node; core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -26,8 +25,9 @@ class ProblemLog {
   ProblemLog(Write warn, Write inform)
       : warn_(std::move(warn)), inform_(std::move(inform)), limits_(warn_) {}
 
+  // Runs the checks, and logs the changes. Only for a primary.
   void poll(BrokerContext& context, const CommitTimings& timings, Instant now);
-  // Polled in either role.
+  // Returns the backup check, which Node polls in either role.
   BackupWatch& backups() { return backups_; }
   [[nodiscard]] const BackupWatch& backups() const { return backups_; }
 
@@ -48,31 +48,33 @@ class ProblemLog {
     std::uint64_t fsync_ns = 0;
   };
   Sums before_;
-  Instant commits_at_;          // Looked at last.
+  Instant commits_at_;          // The last check of commit times.
   Instant summarised_term_at_;  // Telemetry::started_at when log_sparkplug() wrote its line.
 };
 
-// The next functions are called about every half a second.
-// The disk of data.dir is nearly full.
+// Node calls the following functions twice a second.
+//
+// Records that the disk of data.dir is nearly full.
 void note_disk(Problems& problems, const Config& config, Instant now);
-// `damage` is the sentence of the store's DamageReport; an empty one ends the problem.
+// Records the store's damage report as a problem. An empty `damage` ends the problem.
 void note_damage(Problems& problems, const Config& config, const std::string& damage, Instant now);
-// What a node waits for that does not lead; see failover::wait_reason().
+// Records why a standby has no primary, if the text `waits` includes a remedy.
 void note_waiting(Problems& problems, const std::string& node, const std::string& waits,
                   Instant now);
-// A problem of a node that lasts while `detail` is not empty.
+// Records a problem of `node`, or ends it if `detail` is empty.
 void note_condition(Problems& problems, ProblemKind kind, const std::string& node,
                     const std::string& detail, Instant now);
-// Whether a certificate has expired, or should have been renewed by now.
+// Records the certificates that have expired or are due for renewal.
 void note_certificates(Problems& problems, const std::vector<CertificateStats>& certificates,
                        Instant now);
-// Whether bridge.file differs from the bridges in force.
+// Records or ends the problem that bridge.file differs from the active bridges.
 void note_bridge_file(Problems& problems, const Config& config, bool differs, Instant now);
-// Whether clients reach `node`, the other node could take over, and the followers are there.
+// Records an unreachable `node`, a standby that cannot take over, absent or lagging followers, and
+// a second primary site.
 void note_nodes(Problems& problems, const std::string& node, const PairStatus& pair, Instant now);
-// Ends the problems of admin.http on a node that does not lead, where look() is not called.
+// Ends stale admin.http problems on a standby, where poll() is not called.
 void expire_http_problems(Problems& problems, Instant now);
-// "old-laptop: Its queue is full: ... Connect it again, ..."
+// Formats a problem for the log: "SUBJECT: FINDING REMEDY".
 std::string line_of(const Problem& problem);
 
 }  // namespace tandemq

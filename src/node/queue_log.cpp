@@ -11,7 +11,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kNamedMax = 10;  // For one look: a thousand sessions may be away together.
+constexpr std::size_t kNamedMax = 10;  // Per call. A thousand clients may go offline together.
 
 }  // namespace
 

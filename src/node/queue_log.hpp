@@ -1,5 +1,5 @@
-// queue_log: a line in the log for each session whose queue has become 50, 80 or 95 % full.
-// Core thread.
+// queue_log: logs a warning for each session whose queue reaches 50, 80 or 95 % of its limit.
+// Called by ProblemLog; core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -10,7 +10,7 @@
 
 namespace tandemq {
 
-// To be called about every half a second.
+// Logs up to 10 such sessions, and counts the rest. Call it about twice a second.
 void log_queues(BrokerContext& context, Instant now,
                 const std::function<void(const std::string&)>& warn);
 

@@ -10,7 +10,7 @@
 namespace tandemq {
 namespace {
 
-// Between two roles of the node, while its data are read.
+// The watchdog's timeout while the node reloads its data for a new role.
 constexpr Microseconds kRestartMax = 5min;
 
 // A failure means that systemd does not listen, which does not matter to the broker.
@@ -52,7 +52,7 @@ void Supervisor::stopping() {
 void Supervisor::feed_watchdog() {
   if (limit_.count() == 0) return;
   notify("WATCHDOG=1");
-  timer_.expires_after(limit_ / 3);  // One may come late, and one more.
+  timer_.expires_after(limit_ / 3);  // Tolerates two late notifications.
   timer_.async_wait([this](const asio::error_code& error) {
     if (!error) feed_watchdog();
   });

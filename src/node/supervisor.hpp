@@ -1,6 +1,5 @@
-// Supervisor: reports to systemd the state of the service, and that its core thread is running, as
-// often as WatchdogSec of the unit asks. Says nothing when it was not systemd that started us.
-// Owned by node; core thread.
+// Supervisor: reports the service's state to systemd, and feeds its watchdog from the core thread.
+// It does nothing unless systemd started the process. Owned by Node; core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -16,20 +15,20 @@ class Supervisor {
  public:
   explicit Supervisor(asio::io_context& io);
 
-  // Before there is a loop: the start goes on, and needs more time.
+  // Reports progress during startup, and extends systemd's start timeout to 60 s from now.
   static void report_progress(const std::string& status);
+  // Reports readiness with a status line, and starts feeding the watchdog.
   void ready(const std::string& status);
-  void reloading();  // Until ready() is called again.
-  // The node ends and the process goes on with the next one, whose ready() follows. The core thread
-  // does not answer the watchdog until then.
+  void reloading();  // Reports a reload, which the next ready() ends.
+  // Extends the watchdog to 5 minutes while main() builds the next Node, whose ready() resets it.
   void restarting();
-  void stopping();  // The process ends: systemd kills one that does not.
+  void stopping();  // Reports that the process is about to exit.
 
  private:
   void feed_watchdog();
 
   asio::steady_timer timer_;
-  Microseconds limit_{};  // Of the watchdog; zero: there is none.
+  Microseconds limit_{};  // The watchdog's timeout, or zero without one.
 };
 
 }  // namespace tandemq
