@@ -1,8 +1,10 @@
-// AdminService: how operators and monitoring reach a node: the admin socket of tandemqctl, the HTTP
+// src/admin is how operators and monitoring reach a node: the admin socket of tandemqctl, the HTTP
 // server with the web console, and the audit trail. One table (commands/) describes each command
 // for the servers (http/), tandemqctl and the console, so they cannot disagree. Requests run on
-// threads of their own, so a slow caller never delays a message: their handlers (handlers/) ask the
-// core thread short questions. Owned by Node; core thread.
+// their own threads, and their handlers (handlers/) make only short calls to the core thread, so a
+// slow caller never delays a message. monitoring/ formats metrics, health and audit lines.
+//
+// AdminService: owns and connects these parts. Owned by Node; core thread.
 #pragma once
 
 #include "admin/console_service.hpp"
@@ -28,20 +30,20 @@ class AdminService {
   AdminService(const AdminService&) = delete;
   AdminService& operator=(const AdminService&) = delete;
 
-  // The audit trail and the port of the HTTP server. The error is for the operator.
+  // Opens the audit trail and the HTTP port. The error is for the operator.
   Result<void> open();
-  // From now on requests are answered, as soon as the core thread runs.
+  // Starts the servers. Commands are answered once the core thread runs.
   Result<void> start();
-  void stop_accepting();  // Further commands wait for the next node of this process.
+  void stop_accepting();  // Leaves new commands waiting for the next Node of this process.
   [[nodiscard]] AuditLog& audit() { return audit_log_; }
   [[nodiscard]] ConsoleService& console() { return console_; }
   [[nodiscard]] AdminStreams& streams() { return *streams_; }
-  void set_certificate();  // It has been read again.
+  void set_certificate();  // Passes a reloaded certificate to the HTTP server.
 
  private:
   Result<void> open_http();
   void start_http(const CommandHandlers& handlers, const CallReport& report);
-  // Counts a problem of an address at admin.http. Any thread.
+  // Records a problem that `network` has caused on admin.http. Any thread.
   void report_problem(ProblemKind kind, const std::string& network, std::uint64_t count);
   std::string metrics(NodeStats stats);  // Any thread.
 
@@ -52,8 +54,8 @@ class AdminService {
   ConsoleService console_;
   std::unique_ptr<AdminStreams> streams_;
   std::optional<AdminContext> context_;        // Empty before start().
-  std::unique_ptr<AdminServer> admin_server_;  // Null: no admin.socket.
-  std::unique_ptr<HttpServer> http_server_;    // Null: no admin.http.
+  std::unique_ptr<AdminServer> admin_server_;  // Null without admin.socket.
+  std::unique_ptr<HttpServer> http_server_;    // Null without admin.http.
 };
 
 }  // namespace tandemq

@@ -104,7 +104,7 @@ Result<void> ConsoleService::open(std::uint16_t port) {
   return {};
 }
 
-// "SECRET ENDED_MS"
+// Writes "SECRET ENDED_MS".
 Result<void> ConsoleService::write_file(std::int64_t ended_ms) const {
   return replace_file(config_.data_dir + kConsoleFile,
                       fmt::format("{} {}\n", own_secret_, ended_ms));
@@ -190,7 +190,7 @@ void ConsoleService::on_peer_news(const ConsoleUpdate& news) {
     news_fresh_until_ = std::chrono::steady_clock::now() + kPeerNewsLifetime;
   for (const std::uint64_t code : news.used)
     logins_->use(code, (now + ConsoleLogins::kCodeLifetime).ms);
-  // A clock that is ahead must not end sessions of the future. What is not written is in force.
+  // A peer's fast clock must not end future sessions. They end even if the write fails.
   const auto ended_ms = static_cast<std::int64_t>(news.ended_ms);
   static_cast<void>(end_sessions(Instant{std::min(ended_ms, now.ms)}));
 }
@@ -206,7 +206,8 @@ Result<Json> ConsoleService::store_findings(const Json& arguments) {
   return Json{{"node", config_.node_id}};
 }
 
-// Where a browser finds the console: at the virtual address, which is always that of the primary.
+// Returns the console's base URL. For a wildcard address it uses the virtual IP, which follows the
+// primary.
 std::string ConsoleService::origin() const {
   const auto address = parse_admin_address(config_.admin_http);
   if (!address) return {};

@@ -1,8 +1,8 @@
-// ConsoleService: lets people into the web console. `tandemqctl console` gets a code from it, the
-// HTTP server asks it about codes and tokens. What they are signed with comes from the secret of
-// the pair, or of a node without a peer from the file `console` in data.dir, which also says when
-// all sessions were ended last. Owned by AdminService; the core thread, but for the callbacks
-// that it makes.
+// ConsoleService: controls access to the web console. It issues login codes for `tandemqctl
+// console`, and checks codes and tokens for the HTTP server. The signing key derives from the
+// pair's secret or, on a single node, from the file data.dir/console, which also records when all
+// sessions were last ended. It also holds the doctor's findings. Owned by AdminService; core
+// thread.
 #pragma once
 
 #include "access/console_logins.hpp"
@@ -28,20 +28,24 @@ namespace tandemq {
 
 class ConsoleService {
  public:
-  // The settings outlive it. `changed`: the other node has to get the news().
+  // `config` must outlive this object. `changed` is called when the peer needs an update.
   ConsoleService(asio::io_context& io, const Clock& clock, const Config& config,
                  std::function<void()> changed, std::function<bool()> is_peer_connected);
 
-  // `port`: where the HTTP server listens. The error is for the operator.
+  // Loads the signing keys. `port` is the HTTP server's. The error is for the operator.
   Result<void> open(std::uint16_t port);
-  [[nodiscard]] ConsoleCallbacks callbacks();   // They ask the core thread.
-  Result<Json> execute(const Json& arguments);  // `tandemqctl console`
+  // Returns callbacks for HTTP threads, which wait for the core thread.
+  [[nodiscard]] ConsoleCallbacks callbacks();
+  // Runs `tandemqctl console`: returns a login link, or ends all sessions.
+  Result<Json> execute(const Json& arguments);
+  // Returns the used codes and the time of the last logout, for the peer.
   [[nodiscard]] ConsoleUpdate news() const;
-  void on_peer_news(const ConsoleUpdate& news);  // Of the other node.
+  void on_peer_news(const ConsoleUpdate& news);  // Merges the peer's news().
   [[nodiscard]] DoctorFindings own_findings() const { return {findings_.own_report()}; }
   void on_peer_findings(const DoctorFindings& theirs);
+  // Returns the rows of `tandemqctl findings`.
   [[nodiscard]] std::vector<Json> findings() const;
-  Result<Json> store_findings(const Json& arguments);  // Of the doctor on this machine.
+  Result<Json> store_findings(const Json& arguments);  // Runs `findings store`.
 
  private:
   Result<void> end_sessions(Instant until);
@@ -58,7 +62,7 @@ class ConsoleService {
   const std::chrono::steady_clock::time_point started_at_ = std::chrono::steady_clock::now();
   std::chrono::steady_clock::time_point news_fresh_until_{};
   Entropy entropy_;
-  std::string own_secret_;  // Of the file; a pair has one already.
+  std::string own_secret_;  // The secret in data.dir/console; unused in a pair.
   std::optional<ConsoleLogins> logins_;
   std::uint16_t port_ = 0;
   Findings findings_;

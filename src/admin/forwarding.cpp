@@ -60,7 +60,7 @@ void name_caller(const Json& head, AdminCall& call) {
     call.peer = SocketPeer{head.value("uid", std::uint32_t{0}), head.value("pid", 0)};
 }
 
-// The standby has checked the rights of the caller. This does not rely on its version of the table.
+// The standby has checked the caller's rights, but its command table may differ, so check again.
 Result<const Command*> find_forwarded(const AdminCall& call) {
   const Command* const command = find_command(call.command);
   if (command == nullptr || !is_for_primary(*command))

@@ -1,4 +1,4 @@
-// AdminCall: a command of an operator and its result, for the audit trail. Plain values.
+// AdminCall: an operator's command and its result, for the audit trail. Plain values; any thread.
 #pragma once
 
 #include "base/json.hpp"
@@ -10,7 +10,7 @@
 
 namespace tandemq {
 
-// The process at the other end of the unix socket when it connected, by word of the kernel.
+// The process that connected to the unix socket, as the kernel reports it.
 struct SocketPeer {
   std::uint32_t uid = 0;
   std::int32_t pid = 0;
@@ -18,17 +18,18 @@ struct SocketPeer {
 
 struct AdminCall {
   Instant at;
-  std::optional<SocketPeer> peer{};  // None: the kernel did not say, or it came by the console.
-  std::string user{};                // Of a session of the web console,
-  std::string console{};             // and from where: "192.0.2.7:50123".
+  std::optional<SocketPeer> peer{};  // Unset for the console, or if it is unknown.
+  std::string user{};                // The user of a console session.
+  std::string console{};             // The address of a console session: "192.0.2.7:50123".
   std::string command{};             // The command's name, or the path if it is unknown.
-  Json arguments = Json::object();   // Without what may be a secret, see arguments_for_audit().
-  std::string error{};               // A sentence; empty: it was done, or its stream has begun.
+  Json arguments = Json::object();   // Redacted by arguments_for_audit().
+  std::string error{};               // Empty if the command succeeded or its stream began.
   std::uint64_t count = 0;     // Refused logins since the last reported one; 0 for other calls.
-  std::string forwarded_by{};  // The standby on which the caller is; empty: this node.
+  std::string forwarded_by{};  // The standby that forwarded the call, or empty.
 };
 
-// Contents of messages are not for an audit trail: of a text "payload" only its size stays.
+// Returns a copy in which payloads and other bulk data are replaced by their size, as in
+// "payload_size".
 Json arguments_for_audit(const Json& arguments);
 
 }  // namespace tandemq

@@ -1,6 +1,7 @@
-// Command: what can be asked of a running broker or done with its data, in one table that the
-// server, tandemqctl, its help and its manual page share: names, arguments, and how a person wants
-// to see the answer. Pure values, any thread. The entries are in *_commands.cpp.
+// src/admin/commands describes every tandemqctl command as data: its name, arguments, help text and
+// output columns. The servers, tandemqctl, its help, its manual page and the web console all read
+// this one table, so they cannot disagree. The entries are in *_commands.cpp. Constants and pure
+// functions; any thread.
 #pragma once
 
 #include "base/json.hpp"
@@ -16,8 +17,8 @@ namespace tandemq {
 
 struct CommandArgument {
   enum class Kind : std::uint8_t {
-    word,    // By its place: CLIENT
-    words,   // All that is left, at least one if required: FILTER...
+    word,    // Positional: CLIENT
+    words,   // All remaining words, at least one if required: FILTER...
     option,  // --name=VALUE
     flag,    // --name
   };
@@ -25,39 +26,39 @@ struct CommandArgument {
     text,
     number,
     boolean,
-    path,  // A text; tandemqctl makes it absolute, for the broker stands in another directory.
+    path,  // Text that tandemqctl makes absolute, because the broker runs in another directory.
   };
 
-  std::string_view name;  // The key in the request; with '-' for '_' on a command line.
+  std::string_view name;  // The JSON key. The command line has '-' for '_'.
   Kind kind = Kind::word;
   Type type = Type::text;
   bool required = false;
-  std::uint32_t max = 0;                      // Of a number; 0 is the least.
-  std::span<const std::string_view> allowed;  // Of a text; empty: any.
+  std::uint32_t max = 0;                      // The maximum of a number. The minimum is 0.
+  std::span<const std::string_view> allowed;  // The allowed texts, or empty for any.
   std::string_view description;
-  bool local = false;  // For tandemqctl alone; a request does not have it.
+  bool local = false;  // True if tandemqctl handles it and never sends it.
 
   [[nodiscard]] bool is_positional() const { return kind == Kind::word || kind == Kind::words; }
 };
 
-// How a value of the answer is shown to a person.
+// A value of the response, and how to display it.
 struct CommandColumn {
   enum class Show : std::uint8_t {
-    text,      // Also numbers and true or false, as they are.
+    text,      // Unformatted; also for numbers and booleans.
     count,     // 1,234,567
     bytes,     // 1.2 MB
     time,      // Milliseconds since the epoch, as UTC.
-    age,       // The same, as how long ago: 3 h 12 min.
+    age,       // A time, as the duration since then: 3 h 12 min.
     duration,  // Milliseconds, as 3 h 12 min.
-    seconds,   // Seconds, as 3 h 12 min; 4294967295 is "never" ending.
-    payload,   // The text of a payload, or that it is binary.
+    seconds,   // Seconds, as 3 h 12 min; 4294967295 is "never".
+    payload,   // The payload as text, or in base64.
   };
 
   // Not string_view, because g++ 12 cannot construct one in a constexpr initializer_list.
-  const char* key = "";  // "drops.expired" is expired in drops.
+  const char* key = "";  // The JSON key. "drops.expired" names a nested one.
   const char* title = "";
   Show show = Show::text;
-  std::uint8_t minor = 0;  // A terminal that is too narrow leaves it out, the highest number first.
+  std::uint8_t minor = 0;  // If not 0, a narrow terminal omits the column, highest first.
 };
 
 struct Command {
@@ -77,21 +78,21 @@ struct Command {
   };
   enum class Response : std::uint8_t {
     record,  // One object.
-    rows,    // Any number of objects, a line each.
-    live,    // The same, each when it happens; there may be no end.
+    rows,    // Any number of objects, one per line.
+    live,    // Like rows, but sent as events happen; may never end.
   };
   enum class Effect : std::uint8_t {
-    reads,  // Changes nothing, shows no payloads and no settings: viewers of the console may.
-    reads_sensitive,  // Changes nothing, and may show them.
+    reads,            // Read-only, without payloads or settings. Allowed for console viewers.
+    reads_sensitive,  // Read-only, but may show payloads or settings.
     changes,          // Changes something.
-    grants_access,    // Gives access to others: only over admin.socket.
+    grants_access,    // Can grant access, so it is allowed only on admin.socket.
   };
   enum class Place : std::uint8_t {
     primary,   // The primary responds. A standby forwards the command to it.
     node,      // Each node responds itself: the command is about its role, files or process.
-    offline,   // tandemqctl does it itself, on a data.dir that no broker uses.
+    offline,   // tandemqctl runs it on the data.dir of a stopped broker.
     either,    // Offline if data_dir is given, otherwise like `node`.
-    assisted,  // tandemqctl does it, and sends other commands to a running broker.
+    assisted,  // tandemqctl runs it, and may send other commands to the broker.
   };
 
   std::string_view name;  // "clients list"
@@ -108,14 +109,14 @@ struct Command {
 // Returns all commands in the order of the table, but with the internal ones last.
 std::span<const Command> commands();
 std::span<const Command> public_commands();          // Returns the commands that are not internal.
-const Command* find_command(std::string_view name);  // Null: there is no such command.
+const Command* find_command(std::string_view name);  // Returns null for an unknown name.
 // Returns null if the command has no such argument.
 const CommandArgument* find_argument(const Command& command, std::string_view name);
-bool is_for_broker(const Command& command);  // tandemqctl does the others.
-// Whether a standby forwards the command to its primary. The others are about one node.
+bool is_for_broker(const Command& command);  // Returns false if tandemqctl runs the command itself.
+// Returns true if a standby forwards the command to its primary.
 bool is_for_primary(const Command& command);
 
-// Whether these arguments, an object, are what the command takes. The error says what is wrong.
+// Checks the names, types and ranges of `arguments`, a JSON object. The error is for the operator.
 Result<void> check_arguments(const Command& command, const Json& arguments);
 
 std::string usage_of(const Command& command);  // "clients list [--limit=NUMBER]"

@@ -1,6 +1,5 @@
-// command_handlers: what a server calls to carry out the commands of the table, and to report them.
-// The servers know no command by name. Plain values; called on the threads of the servers, several
-// at a time.
+// command_handlers: the functions with which a server executes and reports commands, so that it
+// needs to know none by name. They are called concurrently on the servers' threads.
 #pragma once
 
 #include "admin/commands/admin_call.hpp"
@@ -16,35 +15,35 @@
 
 namespace tandemq {
 
-// The arguments are those that check_arguments() has let through.
+// Executes a command whose arguments have passed check_arguments(), and returns its record.
 using RecordHandler = std::function<Result<Json>(const Json& arguments)>;
 
-// Appends the next rows; waits for them, but not longer than kRowsWait. False: these were the
-// last. A row {"error": ...} says that the stream ended before its time. It is destroyed when the
-// stream ends, from either side.
+// Appends the next rows, waiting at most kRowsWait for new events. Returns false after the last
+// row. A row {"error": ...} means that the stream failed. The source is destroyed when either side
+// ends the stream.
 using RowSource = std::function<bool(std::vector<Json>& rows)>;
 using RowsHandler = std::function<Result<RowSource>(const Json& arguments)>;
 inline constexpr Milliseconds kRowsWait = 200ms;
 
-// Takes the place of the handlers for commands that need the primary, while this node is a standby.
+// On a standby, replaces the handlers of the commands that need the primary.
 struct CommandForwarding {
   template <class Value>
   using Forward = std::function<Result<Value>(std::string_view command, const Json& arguments,
                                               const AdminCall& caller)>;
 
-  std::function<bool()> applies;  // Null: this node has no peer.
+  std::function<bool()> applies;  // Returns true while commands are forwarded. Null without a peer.
   Forward<Json> record;
   Forward<RowSource> rows;
 };
 
-// One for each command of the table that a broker answers.
+// A handler for each command that a broker executes, by name.
 struct CommandHandlers {
   std::map<std::string, RecordHandler, std::less<>> records;
   std::map<std::string, RowsHandler, std::less<>> rows;
   CommandForwarding forwarding{};
 };
 
-// Gets every call when it is done, on the thread that has done it.
+// Receives each finished call, on the thread that executed it.
 using CallReport = std::function<void(AdminCall&&)>;
 
 }  // namespace tandemq

@@ -16,11 +16,11 @@ using Show = CommandColumn::Show;
 constexpr std::uint64_t kNeverSeconds = 0xFFFFFFFF;
 constexpr std::string_view kNoValue = "-";
 constexpr std::size_t kGap = 2;                // Between columns.
-constexpr std::size_t kWrappedMin = 24;        // Characters of a column that is wrapped,
-constexpr std::size_t kWrappedPreferred = 40;  // and what minor columns must leave to it.
+constexpr std::size_t kWrappedMin = 24;        // The minimum width of a wrapped column.
+constexpr std::size_t kWrappedPreferred = 40;  // Minor columns give way to this width.
 constexpr std::size_t kShortNameMax = 24;  // A name up to this size stays in the line of its row.
 
-// The value behind "a.b", or null.
+// Returns the value at a path such as "a.b", or null.
 const Json* find_value(const Json& record, std::string_view key) {
   const Json* value = &record;
   while (true) {
@@ -142,7 +142,7 @@ void RowTable::choose_columns(std::vector<Cells>& lines) {
     if (!narrow(lines)) return;
 }
 
-// Makes the widest column as wide as its next narrower cell. False: none has a long name.
+// Shrinks the widest column to its next narrower cell. Returns false if no column has a long name.
 bool RowTable::narrow(const std::vector<Cells>& lines) {
   const auto widest = std::max_element(widths_.begin(), widths_.end() - 1);
   if (widths_.size() == 1 || *widest <= kShortNameMax) return false;

@@ -1,6 +1,5 @@
-// table: answers as a person reads them: a record as lines of title and value, rows as a table,
-// sizes and times in words. Text that came from clients is made harmless for a terminal. Pure: what
-// time it is comes in.
+// table: formats responses for people: a record as lines of title and value, and rows as a table.
+// Text from clients is escaped for the terminal. Used by tandemqctl. Pure; any thread.
 #pragma once
 
 #include "admin/commands/command.hpp"
@@ -18,19 +17,21 @@
 
 namespace tandemq {
 
+// Formats the column's value in `record`, or returns "-" if there is none.
 std::string show_value(const Json& record, const CommandColumn& column, Instant now);
+// Formats a line of title and value for each column that `record` has.
 std::string show_record(std::span<const CommandColumn> columns, const Json& record, Instant now,
                         const Screen& screen = {});
 
-// Columns as wide as the widest value so far; the last one is as long as it is. On a terminal that
-// is too narrow for the first rows minor columns are left out, and the last one is wrapped. If that
-// is not enough, a row goes on in the next line after a long name: no name is cut.
+// Formats rows as they arrive. Each column is as wide as its widest value so far. If the first rows
+// do not fit the terminal, minor columns are omitted and the last one is wrapped. If that is not
+// enough, a row continues on the next line after a long name. Names are never truncated.
 class RowTable {
  public:
   explicit RowTable(std::span<const CommandColumn> columns, const Screen& screen = {})
       : columns_(columns.begin(), columns.end()), screen_(screen) {}
 
-  // The lines of these rows, with the titles before the first.
+  // Returns the formatted rows. The first call adds the heading.
   std::string add(const std::vector<Json>& rows, Instant now);
 
  private:
@@ -43,7 +44,7 @@ class RowTable {
   [[nodiscard]] std::string line(const Cells& cells) const;
   [[nodiscard]] std::string coloured(std::size_t column, const std::string& cell) const;
 
-  std::vector<CommandColumn> columns_;  // Those that are shown.
+  std::vector<CommandColumn> columns_;  // The columns that are shown.
   Screen screen_;
   std::vector<std::size_t> widths_;  // Empty before the first rows.
 };

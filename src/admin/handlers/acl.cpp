@@ -1,4 +1,4 @@
-// What the access rules in force say about a client.
+// The handler of `acl test`, which evaluates the active access rules for a client.
 #include "access/access.hpp"
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
@@ -19,11 +19,11 @@ struct AclQuery {
   std::string client_id;
   std::string user;
   std::vector<std::string> roles;
-  bool uses_client_login = false;  // User and roles are those of the client, if it is connected.
-  std::string listener;            // Empty: that of the client, if it is connected.
+  bool uses_client_login = false;  // Use the user and roles of the client's session.
+  std::string listener;            // Empty for the client's current listener.
 };
 
-// By its URL without parameters, or by its port alone.
+// Finds a listener by its port, or by its URL without parameters.
 const ListenerConfig* find_listener(const Config& config, std::string_view name) {
   for (const ListenerConfig& one : config.listeners)
     if (name == std::string_view(one.url).substr(0, one.url.find('?')) ||

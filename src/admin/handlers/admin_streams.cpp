@@ -8,7 +8,7 @@
 namespace tandemq {
 namespace {
 
-// QoS 1 and 2 messages on the way to a stream: what it does not take waits in the session.
+// Limits the QoS 1 and 2 messages in flight to a stream. The rest wait in the session.
 constexpr std::uint32_t kReceiveMaximum = 1'000;
 
 mqtt::Connect connect_packet(const std::string& client_id) {

@@ -1,6 +1,6 @@
-// AdminStreams: the sink of administration: clients inside this process that subscribe on behalf of
-// tandemqctl, receipts that say when a change is durable, and the traces that run.
-// Owned by AdminService; core thread, but for the constructor, which runs before the core does.
+// AdminStreams: the Runner's sink for admin commands. It hosts the in-process clients of
+// `tandemqctl subscribe`, the running traces, and callbacks that wait for a commit. Owned by
+// AdminService; core thread. Construct it before the core's loop runs.
 #pragma once
 
 #include "admin/handlers/stream_buffer.hpp"
@@ -24,21 +24,21 @@ class AdminStreams {
  public:
   explicit AdminStreams(Runner& runner);
 
-  // To be called within a closure of Runner::post(). `done` is called when all that has been
-  // recorded so far is committed: the receipt is an output like any other and waits at the gate.
-  // Without a `level`, that of the node applies.
+  // Calls `done` when everything recorded so far is committed at `level`, by default the node's.
+  // The callback waits at the Gate like any output. Call this inside a closure of Runner::post().
   void when_committed(Primary& primary, std::function<void()> done,
                       std::optional<CommitLevel> level = std::nullopt);
 
-  // A client of its own, whose messages go into the buffer; the filters are valid.
+  // Connects an in-process client whose messages go to `buffer`. The filters must be valid.
   ConnectionId subscribe(Primary& primary, Instant now, const std::vector<std::string>& filters,
                          mqtt::QoS qos, std::shared_ptr<StreamBuffer> buffer);
   void end_subscription(Primary& primary, Instant now, ConnectionId id);
 
+  // Starts a trace whose events go to `buffer`, and returns its id for end_trace().
   std::uint64_t start_trace(Primary& primary, Trace::Subject subject, const std::string& value,
                             std::shared_ptr<StreamBuffer> buffer);
   void end_trace(Primary& primary, std::uint64_t watch);
-  // Ends those of the subject and value, or all; how many.
+  // Ends the traces that match `subject` and `value`, where given, and returns their number.
   std::size_t end_traces(Primary& primary, std::optional<Trace::Subject> subject,
                          const std::optional<std::string>& value);
 
@@ -58,7 +58,7 @@ class AdminStreams {
 
   Runner& runner_;
   ConnectionSlots slots_;
-  std::uint64_t last_client_ = 0;  // Number in the client id.
+  std::uint64_t last_client_ = 0;  // The number in the last generated client id.
   std::map<ConnectionId, std::shared_ptr<StreamBuffer>> subscribers_;
   std::map<ConnectionId, std::function<void()>> receipts_;
   std::vector<RunningTrace> traces_;

@@ -1,6 +1,6 @@
-// ask: how another thread has the core thread call a function, and waits for the result. All forms
-// fail after a timeout, or when the core stops. So a question must hold no reference to the
-// caller's locals: it may run after the caller has given up. It returns a value or a Result of one.
+// ask: runs a function (a "question") on the core thread, and waits on another thread for its value
+// or Result. Every form fails after a timeout or when the core stops. The question may still run
+// after that, so it must not refer to the caller's locals.
 #pragma once
 
 #include "admin/handlers/context.hpp"

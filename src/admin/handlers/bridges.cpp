@@ -1,4 +1,4 @@
-// `bridge ...`: the links to other sites.
+// Handlers for `bridge ...`, the links to other sites.
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "base/excerpt.hpp"
@@ -26,7 +26,7 @@ namespace tandemq {
 namespace {
 
 constexpr Seconds kBridgeSampleTime = 1s;
-constexpr Seconds kStandbyTestTimeout = 60s;  // It may have to wait for several names.
+constexpr Seconds kStandbyTestTimeout = 60s;  // The standby may wait for several DNS lookups.
 
 Instant steady_now() {
   return to_instant(std::chrono::steady_clock::now());
@@ -86,7 +86,7 @@ Result<BridgeSettings> find_bridge(const AdminContext& admin, const std::string&
   return failure("This broker has no bridge '{}'.{}", name, names.empty() ? "" : names + ".");
 }
 
-// Starts the trial of the standby, whose steps arrive later. Without a peer there are none.
+// Starts the standby's test, and returns its future steps. Without a peer there are none.
 std::future<Result<Json>> test_from_standby(const AdminContext& admin) {
   const Reply<Json> reply;
   if (admin.pair == nullptr) {
@@ -97,7 +97,7 @@ std::future<Result<Json>> test_from_standby(const AdminContext& admin) {
   return reply.future();
 }
 
-// The trial of this node, then that of the standby.
+// Streams this node's test, then the standby's.
 class BridgeTest {
  public:
   BridgeTest(const AdminContext& admin, BridgeSettings settings, std::string node,
@@ -108,7 +108,7 @@ class BridgeTest {
         trial_(io_, std::move(settings), BridgeTester::Depth::all, steady_now,
                std::move(test_topic)) {}
 
-  // False: that was all.
+  // Works as a RowSource.
   bool next(std::vector<Json>& rows) {
     if (!trial_.done()) {
       io_.restart();
@@ -156,7 +156,7 @@ class BridgeTest {
   const std::chrono::steady_clock::time_point until_ =
       std::chrono::steady_clock::now() + kStandbyTestTimeout;
   std::future<Result<Json>> standby_;
-  std::string failed_;  // The first step that has; empty: none.
+  std::string failed_;  // The error of the first failed step, or empty.
   asio::io_context io_{1};
   BridgeTester trial_;
 };
@@ -274,7 +274,8 @@ Result<Json> retry_bridge(const AdminContext& admin, const Json& arguments) {
   return json;
 }
 
-// Its session there, under the same client id. The link has ended.
+// Deletes the bridge's session at the other site, and describes the outcome. The link must be
+// closed.
 std::string end_remote_session(BridgeSettings settings) {
   const std::string id = settings.client_id;
   const std::uint32_t expiry_s = settings.session_expiry_s;

@@ -17,7 +17,7 @@ bool is_at(std::string_view address, const ClientFilter& filter) {
   return parsed && filter.network->contains(*parsed);
 }
 
-// Empty: it is not remembered.
+// Returns "" if the address is no longer known.
 std::string last_address(const BrokerContext& context, const std::string& client_id) {
   std::string address;
   for (HistoryRow& row : context.telemetry.notes.connections.of(client_id))

@@ -1,5 +1,5 @@
-// ClientFilter: which rows `clients list` and `queue list` show, and in which order. Plain values;
-// any thread.
+// client_filter: selects and sorts the rows of `clients list` and `queue list`. Plain values.
+// accepts() reads the broker's state, so it runs on the core thread.
 #pragma once
 
 #include "base/ip_address.hpp"
@@ -17,23 +17,23 @@
 namespace tandemq {
 
 struct ClientFilter {
-  std::string user;                  // Empty: any; so are the next two.
-  std::string address;               // Without a port; "192.0.2." is the beginning of many.
-  std::string topic;                 // That one of its subscriptions matches.
-  std::optional<IpNetwork> network;  // Of `address`, if that is one or a network.
+  std::string user;                  // An empty user, address or topic matches every client.
+  std::string address;               // An address without a port, or a prefix such as "192.0.2.".
+  std::string topic;                 // A topic that one of the client's subscriptions must match.
+  std::optional<IpNetwork> network;  // `address` parsed, if it is an IP address or a network.
   Milliseconds idle{};
   bool without_will = false;
 
-  // Of the arguments of the command. The error names a wrong value.
+  // Parses the command's arguments. The error names the invalid value.
   static Result<ClientFilter> from(const Json& arguments);
   [[nodiscard]] bool accepts(const BrokerContext& context, const ClientReport& client,
                              Instant now) const;
-  // A client that is away has its last address, and is idle since it left.
+  // Judges an offline client by its last address, and counts it as idle since it disconnected.
   [[nodiscard]] bool accepts(const BrokerContext& context, const SessionReport& session,
                              Instant now) const;
 };
 
-// Keeps the rows with the largest numbers of a column; the largest is first.
+// Keeps the rows with the largest values in one column, largest first.
 class TopRows {
  public:
   TopRows(std::string column, std::size_t rows_max)

@@ -1,5 +1,5 @@
-// meant_client: which client an operator may have meant by a name that is not a client id. Each
-// function asks the core for a bounded number of pages. Thread of the admin server.
+// client_search: finds the clients that an operator may have meant by a name that is not a client
+// id. Each function reads a bounded number of pages from the core thread. Any other thread.
 #pragma once
 
 #include <string>
@@ -9,9 +9,9 @@ namespace tandemq {
 
 class Runner;
 
-// A client with nearly the same id. Empty: none.
+// Returns a known client id that nearly equals `client_id`, or "".
 std::string similar_client(Runner& runner, const std::string& client_id);
-// The clients that are connected from this IP address.
+// Returns the ids of the clients connected from this IP address.
 std::vector<std::string> clients_at(Runner& runner, const std::string& address);
 
 }  // namespace tandemq

@@ -123,7 +123,7 @@ Result<Json> purge(const AdminContext& admin, const Json& arguments) {
   const std::string client_id = text_of(arguments, "client");
   std::size_t purged = 0;
   std::size_t page = kOperatePage;
-  // What comes meanwhile is not waited for.
+  // Stop at the initial count, so that new messages cannot keep the loop going.
   const auto report = ask(admin.runner, [client_id](Primary& primary, Instant) {
     return inspect_session(primary.broker().context(), client_id);
   });

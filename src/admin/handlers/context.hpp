@@ -29,7 +29,7 @@
 
 namespace tandemq {
 
-// The methods of Node itself, which stands above this layer and so cannot be included.
+// Methods of Node, which is in a higher layer and cannot be included.
 struct NodeMethods {
   template <class Value>
   using Done = std::function<void(Result<Value>)>;

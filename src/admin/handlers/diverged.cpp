@@ -1,5 +1,5 @@
-// `diverged`: the tails that were cut off this node's log. They are files, so only a replay asks
-// the core.
+// Handlers for `diverged`: the tails that were cut off this node's log. They are files, so only a
+// replay needs the core thread.
 #include "recovery/diverged.hpp"
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/diverged_rows.hpp"
@@ -17,9 +17,9 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kPageBytes = 1U << 20U;           // Of payload in one page.
-constexpr std::uint64_t kMessagesBetweenRows = 10'000;  // Of a replay that goes on.
-constexpr std::size_t kReasonsMax = 20;                 // That are shown separately.
+constexpr std::size_t kPageBytes = 1U << 20U;           // Payload bytes per page.
+constexpr std::uint64_t kMessagesBetweenRows = 10'000;  // Between two progress rows.
+constexpr std::size_t kReasonsMax = 20;                 // Further reasons are counted together.
 
 std::string directory_of(const AdminContext& admin) {
   return admin.data_dir + "/diverged";
@@ -87,10 +87,10 @@ Result<RowSource> show(const AdminContext& admin, const Json& arguments) {
 
 struct ReplayTotals {
   std::uint64_t published = 0;
-  std::uint64_t no_subscriber = 0;  // Of them.
+  std::uint64_t no_subscriber = 0;  // Included in `published`.
   std::uint64_t skipped = 0;
-  std::map<std::string, std::uint64_t> reasons;  // Of those skipped, or not delivered to all.
-  MessageId first = MessageId::none;  // What has an id from this one on came after the start.
+  std::map<std::string, std::uint64_t> reasons;  // Why messages were skipped or partly dropped.
+  MessageId first = MessageId::none;             // The first message id after the replay began.
 
   void count(std::string reason) {
     if (reasons.size() >= kReasonsMax && !reasons.contains(reason)) reason = "other reasons";
@@ -98,7 +98,7 @@ struct ReplayTotals {
   }
 };
 
-// A message, or the topic whose message was retained no longer.
+// A message, or a topic whose retained message was deleted.
 using ReplayStep = std::variant<MessageRef, std::string>;
 
 void publish_again(Step& step, const Message& original, ReplayTotals& totals) {
@@ -119,8 +119,8 @@ void publish_again(Step& step, const Message& original, ReplayTotals& totals) {
     totals.count("published, but the queue of a receiver is full");
 }
 
-// What the replay itself has retained, and the tail cleared again, does not stay; anything else
-// is of this primary's own history.
+// Deletes a retained message only if it is newer than the start of the replay. Older ones belong to
+// this primary's own history.
 void clear_again(Step& step, const std::string& topic, const ReplayTotals& totals) {
   const MessageRef retained = step.state.find_retained(topic);
   if (retained && retained->id >= totals.first) step.apply(RetainedCleared{topic});
@@ -138,14 +138,14 @@ ReplayTotals replay_page(Step& step, const std::vector<ReplayStep>& page, Replay
   return totals;
 }
 
-// A page is published and committed before the next one is read. It ends with its last reader: the
-// last row that was seen says how far it has come.
+// Publishes and commits each page before it reads the next. The replay stops when the caller
+// disconnects; the last row shows how far it got.
 class Replay {
  public:
   Replay(const AdminContext& admin, std::shared_ptr<DivergedReader> reader)
       : admin_(admin), reader_(std::move(reader)) {}
 
-  // As a RowSource.
+  // Works as a RowSource.
   bool operator()(std::vector<Json>& rows) {
     const auto page = std::make_shared<std::vector<ReplayStep>>();
     const auto more = read_page(*page);
@@ -164,7 +164,7 @@ class Replay {
   }
 
  private:
-  // False: that was the last one.
+  // Returns false after the last page.
   Result<bool> read_page(std::vector<ReplayStep>& page) {
     for (std::size_t bytes = 0; page.size() < kOperatePage && bytes < kPageBytes;) {
       auto record = reader_->next();
@@ -195,10 +195,10 @@ class Replay {
   const AdminContext& admin_;
   std::shared_ptr<DivergedReader> reader_;
   ReplayTotals totals_;
-  std::uint64_t shown_ = 0;  // Messages, by the last row.
+  std::uint64_t shown_ = 0;  // The message count in the last row.
 };
 
-// Refused where this node does not lead, before anything is read.
+// Fails on a standby, before it reads anything.
 Result<RowSource> replay(const AdminContext& admin, const Json& arguments) {
   const auto leads = ask(admin.runner, [](Primary&, Instant) { return true; });
   if (!leads) return tl::unexpected(leads.error());

@@ -154,7 +154,7 @@ Json describe(const SiteNamed&) {
   return row_of_type("site named");
 }
 
-// None: it is about no session.
+// Returns SessionId::none if the mutation concerns no session.
 SessionId session_of(const Mutation& mutation) {
   return std::visit(
       [](const auto& m) {

@@ -1,7 +1,6 @@
-// DivergedRows: what a tail of a log holds, as rows for a person, one a mutation. Sessions that
-// were opened in the tail have the name of their client, others their number: what the tables say
-// about a number now may be about another session.
-// Owned by a `diverged show`; its thread.
+// DivergedRows: describes a diverged tail of the log, one row per mutation. Sessions that were
+// opened in the tail show their client id. Others show only their number, which may since have been
+// reused. Owned by one `diverged show` request; its thread.
 #pragma once
 
 #include "base/json.hpp"
@@ -23,7 +22,7 @@ class DivergedRows {
   [[nodiscard]] std::string client_of(SessionId session) const;
 
   bool messages_only_;
-  std::map<SessionId, std::string> clients_;  // By the sessions that are open, as far as is known.
+  std::map<SessionId, std::string> clients_;  // The client ids of sessions opened in the tail.
 };
 
 }  // namespace tandemq

@@ -1,5 +1,5 @@
-// `explain`: the core is asked for where the client stands and, page by page, for its events; the
-// log is read and decoded here, on the thread of the admin server.
+// The handler of `explain`. The core thread supplies the client's state and, page by page, its
+// events. The log is read and decoded on the request's thread.
 #include "diagnostics/explain.hpp"
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/client_search.hpp"
@@ -27,22 +27,22 @@ namespace {
 
 constexpr std::uint64_t kDefaultRows = 20;
 constexpr std::uint64_t kRowsMax = 10'000;
-constexpr std::size_t kEventPage = 4'000;          // Events looked at in one go.
-constexpr std::size_t kRecordPage = 500;           // Records read in one go.
-constexpr std::uint64_t kRecordsRead = 200'000;    // The last ones of the log,
-constexpr std::uint64_t kBytesRead = 256'000'000;  // as far as they are about this large.
+constexpr std::size_t kEventPage = 4'000;          // Events scanned per call to the core.
+constexpr std::size_t kRecordPage = 500;           // Records per read.
+constexpr std::uint64_t kRecordsRead = 200'000;    // Only this many of the newest records
+constexpr std::uint64_t kBytesRead = 256'000'000;  // are read, up to about this size.
 
 struct ExplainQuery {
   std::string client_id;
-  std::string topic;  // Empty: about all.
+  std::string topic;  // Empty for all topics.
   Instant since;
   std::size_t rows_max = 0;
 };
 
-// What was searched, so that an empty answer is not misread.
+// The range that was searched, so that an empty result is not misread.
 struct SearchRange {
-  Instant events_since = Instant::never();  // The oldest event; never: there is none.
-  Lsn first_record = 0;                     // 0: no record was read.
+  Instant events_since = Instant::never();  // The oldest event, or never.
+  Lsn first_record = 0;                     // 0 if no record was read.
   Instant records_since;
 };
 
@@ -51,7 +51,7 @@ Result<ExplainQuery> parse_query(const Json& arguments) {
   query.client_id = arguments.value("client", std::string());
   query.topic = arguments.value("topic", std::string());
   const std::uint64_t limit = arguments.value("limit", kDefaultRows);
-  // The sentences need rows, even if none is shown.
+  // The notes need rows, even if none is shown.
   query.rows_max = static_cast<std::size_t>(limit == 0 ? kDefaultRows : std::min(limit, kRowsMax));
   if (!query.topic.empty() && !is_valid_name(query.topic))
     return failure("'{}' is not a topic name.", query.topic);
@@ -66,7 +66,7 @@ Result<ExplainQuery> parse_query(const Json& arguments) {
   return query;
 }
 
-// The client's events, newest first.
+// Returns the client's events, newest first.
 Result<std::vector<HistoryRow>> read_events(Runner& runner, const ExplainQuery& query,
                                             HistoryCursor cursor, SearchRange& range) {
   struct Page {
@@ -94,7 +94,7 @@ Result<std::vector<HistoryRow>> read_events(Runner& runner, const ExplainQuery& 
   return rows;
 }
 
-// When the first record from `lsn` on was sealed; nothing if there is none.
+// Returns the time of the first record at or after `lsn`, if there is one.
 std::optional<Instant> sealed_at(const Store& store, Lsn lsn) {
   std::optional<Instant> at;
   const auto read = store.read(lsn, [&](Lsn, ByteView bytes) {
@@ -104,7 +104,7 @@ std::optional<Instant> sealed_at(const Store& store, Lsn lsn) {
   return read ? at : std::nullopt;
 }
 
-// The first record that was sealed at `since` or later: the times in the log rise.
+// Finds the first record sealed at or after `since`. Times in the log never decrease.
 Lsn first_since(const Store& store, Lsn first, Lsn last, Instant since) {
   while (first < last) {
     const Lsn middle = first + (last - first) / 2;
@@ -125,13 +125,13 @@ std::vector<std::string> read_records(const Store& store, Lsn from) {
     records.emplace_back(bytes);
     return records.size() < kRecordPage;
   });
-  static_cast<void>(read);  // What cannot be read is not there.
+  static_cast<void>(read);  // Unreadable records are treated as absent.
   return records;
 }
 
 void add_record(const std::string& bytes, LogTrail& trail, SearchRange& range) {
   const auto record = open_record(bytes);
-  if (!record) return;  // Damaged: `store verify` says so.
+  if (!record) return;  // `store verify` reports damaged records.
   if (range.first_record == 0) {
     range.first_record = record->position.lsn;
     range.records_since = record->at;
@@ -162,7 +162,7 @@ LogTrail read_log(const Store& store, const ExplainQuery& query, SessionId sessi
   return trail;
 }
 
-// Of messages that are known by their number alone.
+// Fills in the topics of rows that have only a message id.
 Result<void> find_topics(const AdminContext& admin, std::vector<HistoryRow>& rows) {
   std::map<MessageId, std::string> topics;
   for (const HistoryRow& row : rows)
@@ -229,10 +229,10 @@ Result<FoundFilters> subscriptions_for(Runner& runner, const ExplainQuery& query
 
 struct TopicEvent {
   HistoryRow row;
-  std::string client;  // Empty: its session is gone.
+  std::string client;  // Empty if the session has ended.
 };
 
-// Oldest first.
+// Returns the recent events of a topic, oldest first.
 Result<std::vector<TopicEvent>> topic_events(Runner& runner, const std::string& topic,
                                              std::size_t rows_max) {
   std::vector<TopicEvent> events;
@@ -244,7 +244,7 @@ Result<std::vector<TopicEvent>> topic_events(Runner& runner, const std::string& 
       std::vector<TopicEvent> found;
       for (History::TopicRow& one : context.telemetry.history.page_topic(next, topic, kEventPage)) {
         const Session* session = context.state.session(one.session);
-        // The number of a session is used again for another client.
+        // The session number may have been reused for another client.
         const bool same = session != nullptr && session->opened_at <= one.row.at;
         found.push_back({std::move(one.row), same ? excerpt(session->client_id) : std::string()});
       }
@@ -405,7 +405,7 @@ Result<std::vector<std::string>> topic_notes(Runner& runner, const ExplainQuery&
   return notes;
 }
 
-// Of a client with few subscriptions: topics whose last message came before it subscribed.
+// For a client with few subscriptions, notes topics last published before it subscribed.
 Result<std::vector<std::string>> missed_topics(Runner& runner, const ExplainQuery& query,
                                                const ClientSnapshot& snapshot,
                                                const std::vector<HistoryRow>& rows) {

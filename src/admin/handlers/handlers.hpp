@@ -1,10 +1,10 @@
-// handlers: what each command of the table does on this node. A handler is a function of the
-// AdminContext and the arguments, which have been checked against the command's entry. It runs on a
-// thread of a server, asks the core thread with a function of ask.hpp, and returns a record or a
-// source of rows. A list asks page by page, so the core is never held up.
+// src/admin/handlers implements the commands of the table. A handler receives the AdminContext and
+// arguments that have been checked against the command's entry. It runs on a server's thread, calls
+// the core thread through ask.hpp, and returns a record or a source of rows. Lists are fetched page
+// by page, so they never block the core for long.
 //
-// To add a command, write its entry in admin/commands/*_commands.cpp and its handler in the file of
-// its subject here, and add the handler to the table at the end of that file. show_client() in
+// To add a command, write its entry in admin/commands/*_commands.cpp and its handler in the
+// matching file here, and register the handler at the end of that file. show_client() in
 // clients.cpp is a short example.
 #pragma once
 
@@ -65,8 +65,7 @@ void add_transfer_handlers(HandlerTable& table);
 void add_acl_handlers(HandlerTable& table);
 void add_config_handlers(HandlerTable& table);
 
-// ---- For several handlers. Any thread but the core's; an error means that the core did not
-// answer.
+// ---- Shared helpers, for any thread but the core's. They fail if the core does not respond.
 
 // The time that monitoring waits for the core thread. A load balancer gives up before an operator.
 inline constexpr Milliseconds kMonitoringTimeout = 1s;
@@ -75,11 +74,11 @@ inline constexpr Milliseconds kMonitoringTimeout = 1s;
 Result<Json> node_status(const AdminContext& admin);
 // Returns the health of this node, which is not live if the core thread does not answer.
 HealthReport node_health(const AdminContext& admin);
-// Returns a copy of the settings in force.
+// Returns a copy of the current settings.
 Result<Config> current_config(const AdminContext& admin);
 // Returns the bridges that run on this node, with their queues. A standby has none.
 Result<std::vector<BridgeReport>> bridge_reports(const AdminContext& admin);
-// Reads the messages of these deliveries that are only on the disk.
+// Loads the messages of those deliveries whose bodies are only on the disk.
 void load_missing_messages(const AdminContext& admin, std::vector<DeliveryReport>& deliveries);
 
 // Returns a source that yields these rows as its only page.

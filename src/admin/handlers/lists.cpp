@@ -68,8 +68,8 @@ struct AcceptAll {
   }
 };
 
-// The rows of a list: each call asks the core for the next page. `list` is called there with the
-// BrokerContext and the cursor, and moves it. `keeps` chooses items, outside the core thread.
+// Returns a source that fetches one page per call. `list` runs on the core thread, and advances the
+// cursor. `keeps` filters the items on the caller's thread.
 template <class Cursor, class List, class Keeps = AcceptAll>
 RowSource pages(Runner& runner, std::uint64_t limit, List list, Keeps keeps = {}) {
   return [&runner, left = limit, cursor = Cursor{}, list, keeps](std::vector<Json>& rows) mutable {
@@ -114,7 +114,7 @@ Result<RowSource> list_sessions(const AdminContext& admin, const Json& arguments
       });
 }
 
-// --sort takes the heading of a column, or its key.
+// Maps a column heading to its JSON key. --sort accepts both.
 std::string key_of_heading(const std::string& word) {
   constexpr std::pair<std::string_view, const char*> kKeys[] = {{"published", "received"},
                                                                 {"delivered", "sent"},
@@ -126,7 +126,7 @@ std::string key_of_heading(const std::string& word) {
   return word;
 }
 
-// All rows at once, the largest first, where an order is wished; otherwise as they come.
+// Returns the top rows, largest first, if sorting is requested, and otherwise `source` itself.
 RowSource in_order(RowSource source, const Json& arguments, const std::string& default_column) {
   constexpr std::uint64_t kDefaultTopCount = 20;
   constexpr std::uint64_t kTopMax = 10'000;
@@ -166,7 +166,7 @@ Result<RowSource> list_clients(const AdminContext& admin, const Json& arguments)
                   arguments, "");
 }
 
-// The clients for which messages wait.
+// Lists the clients with queued messages.
 Result<RowSource> list_queues(const AdminContext& admin, const Json& arguments) {
   const auto filter = ClientFilter::from(arguments);
   if (!filter) return tl::unexpected(filter.error());
@@ -254,7 +254,7 @@ std::vector<std::string> counted_topics(const Telemetry& telemetry) {
   return topics;
 }
 
-// Clients, connected or not, then topics.
+// Lists matching clients, online or not, and then matching topics.
 Result<RowSource> find_names(const AdminContext& admin, const Json& arguments) {
   const std::string text = text_of(arguments, "text");
   // Topics without a retained message that clients have published to, as far as they are counted.
@@ -318,7 +318,7 @@ Result<RowSource> peek(const AdminContext& admin, const Json& arguments) {
   });
 }
 
-// What has been dropped, and with --follow what is dropped from now on.
+// Lists past drops and, with --follow, new ones.
 Result<RowSource> list_drops(const AdminContext& admin, const Json& arguments) {
   struct Seen {
     std::vector<Drop> drops;

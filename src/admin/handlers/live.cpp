@@ -11,10 +11,10 @@
 namespace tandemq {
 namespace {
 
-// A subscription or a trace, as long as its stream runs.
+// Keeps a subscription or a trace alive while its stream runs.
 class LiveStream {
  public:
-  // `end` takes down on the core thread what was set up there.
+  // `end` runs on the core thread, and removes the subscription or trace.
   LiveStream(Runner& runner, std::shared_ptr<StreamBuffer> buffer, Runner::Closure end)
       : runner_(runner), buffer_(std::move(buffer)), end_(std::move(end)) {}
   ~LiveStream() { runner_.post(std::move(end_)); }
@@ -30,13 +30,13 @@ class LiveStream {
   Runner::Closure end_;
 };
 
-// What the client on behalf of tandemqctl owes the broker for what it has taken.
+// The acknowledgements that the in-process client still has to send to the broker.
 struct PendingAcks {
   std::vector<mqtt::Ack> acks;
   bool page_taken = false;
 };
 
-// False: the stream is over.
+// Returns false at the end of the stream.
 bool append_row(const StreamItem& item, std::vector<Json>& rows, PendingAcks& pending) {
   if (const auto* arrived = std::get_if<ArrivedMessage>(&item)) {
     rows.push_back(to_json(*arrived));
@@ -88,7 +88,7 @@ Result<RowSource> subscribe(const AdminContext& admin, const Json& arguments) {
   const auto qos = static_cast<mqtt::QoS>(arguments.value("qos", 0));
   const auto buffer = std::make_shared<StreamBuffer>();
   AdminStreams& streams = admin.streams;
-  // A caller that stops waiting leaves an end mark, which follows the beginning.
+  // Created first, so that the subscription is removed even if the call below times out.
   const auto id = std::make_shared<ConnectionId>();
   auto stream = std::make_shared<LiveStream>(admin.runner, buffer,
                                              [&streams, id](Primary& primary, Instant now) {

@@ -60,7 +60,7 @@ Result<Json> show_health(const AdminContext& admin, const Json&) {
   return to_json(node_health(admin));
 }
 
-// Whole numbers where they are large, so that a long list stays short.
+// Rounds to two decimals, or to an integer from 100 up, to keep the output short.
 Json number_of(float value) {
   constexpr float kHundred = 100;
   if (value >= kHundred) return static_cast<std::uint64_t>(value + 0.5F);
@@ -103,7 +103,7 @@ Result<RowSource> list_events(const AdminContext& admin, const Json& arguments) 
   return single_page(std::move(rows));
 }
 
-// Each second. The web console notices by it that a node has died.
+// Streams the status every second. The web console uses it to notice a dead node.
 Result<RowSource> watch_pair(const AdminContext& admin, const Json&) {
   using Clock = std::chrono::steady_clock;
   return RowSource([&admin, next = Clock::time_point()](std::vector<Json>& rows) mutable {

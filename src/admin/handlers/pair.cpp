@@ -12,7 +12,7 @@
 namespace tandemq {
 namespace {
 
-constexpr Seconds kVerifyTimeout = 25s;  // tandemqctl has 30.
+constexpr Seconds kVerifyTimeout = 25s;  // tandemqctl waits for 30 s.
 constexpr Milliseconds kVerifyPollInterval = 10ms;
 constexpr Milliseconds kFenceReplyTimeout = 35s;     // The fence command may run for 30 s.
 constexpr Milliseconds kHandoverReplyTimeout = 25s;  // Longer than those of SiteHandover.
@@ -29,7 +29,7 @@ Json to_json(const Comparison& seen) {
           {"reason", seen.why()}};
 }
 
-// Each part waits for the standby; the broker goes on meanwhile.
+// Compares the nodes part by part, while the broker keeps running.
 Result<Json> verify(const AdminContext& admin, const Json&) {
   const auto begun = ask(admin.runner, [&admin](Primary&, Instant) {
     return admin.runner.feed().begin_comparison().map_error(

@@ -1,4 +1,4 @@
-// `problems`, `clients top` and `topics list`: what is wrong, and what makes the load.
+// Handlers for `problems`, `clients top` and `topics list`.
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "core/clock.hpp"
@@ -22,7 +22,7 @@ constexpr Milliseconds kTrafficSampleTime = 1s;
 constexpr std::uint64_t kDefaultTopCount = 10;
 constexpr std::uint64_t kProblemsMax = 10'000;
 constexpr std::uint64_t kDefaultBranches = 100;
-constexpr std::uint64_t kBranchesMax = 1'000;  // One look in the core thread.
+constexpr std::uint64_t kBranchesMax = 1'000;  // They are listed in one step of the core thread.
 
 Json to_json(const Problem& problem) {
   Json json{{"kind", rule_of(problem.kind).name},
@@ -74,7 +74,7 @@ void add_hint_of_standby(const AdminContext& admin, std::vector<Json>& rows) {
                      text_at("/peer/node"))}});
 }
 
-// With --follow each problem comes again when it begins or ends.
+// With --follow, a problem is listed again when it begins or ends.
 Result<RowSource> list_problems(const AdminContext& admin, const Json& arguments) {
   const ProblemFilter filter{std::string(Problems::cut(text_of(arguments, "subject"))),
                              std::string(Problems::cut(text_of(arguments, "topic")))};
@@ -127,7 +127,7 @@ Result<std::vector<TrafficReport>> read_client_traffic(Runner& runner) {
   return all;
 }
 
-// Counts topics as long as it exists.
+// Keeps per-topic counting enabled during its lifetime.
 class TopicMeterScope {
  public:
   explicit TopicMeterScope(Runner& runner) : runner_(runner) {
@@ -197,7 +197,7 @@ Result<RowSource> show_top(const AdminContext& admin, const Json& arguments) {
   });
 }
 
-// Two looks, a second apart: what has come between them is the rate.
+// Computes the rates from two samples, taken a second apart.
 Result<RowSource> list_topics(const AdminContext& admin, const Json& arguments) {
   std::string branch = arguments.value("branch", std::string());
   while (branch.ends_with('/')) branch.pop_back();

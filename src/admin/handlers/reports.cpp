@@ -11,9 +11,9 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kPayloadShown = 1'024;  // Bytes of a payload that is only peeked at.
+constexpr std::size_t kPayloadShown = 1'024;  // Payload bytes that `queue peek` shows.
 
-// A time that never comes is left out.
+// Omits the key if the time is never.
 void put_time(Json& object, const char* key, Instant at) {
   if (!at.is_never()) object[key] = at.ms;
 }
@@ -39,7 +39,7 @@ std::string_view name(AckPolicy::By by) {
   return kNames[static_cast<std::size_t>(by)];
 }
 
-// The beginning of a text must not end within a character.
+// Truncates the payload without splitting a UTF-8 character.
 std::string_view beginning_of(std::string_view payload) {
   if (payload.size() <= kPayloadShown) return payload;
   std::size_t size = kPayloadShown;

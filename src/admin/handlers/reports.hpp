@@ -1,5 +1,5 @@
-// reports: what inspect and the streams say, as JSON. The keys are those that the columns of the
-// command table name. Pure; the threads of the admin server.
+// reports: converts diagnostic reports and stream items to JSON, with the keys that the columns of
+// the command table name. Pure; any thread.
 #pragma once
 
 #include "admin/handlers/stream_buffer.hpp"
@@ -18,6 +18,6 @@ Json to_json(const DeliveryReport& report);
 Json to_json(const Drop& drop);
 Json to_json(const ArrivedMessage& arrived);
 Json to_json(const TraceEvent& event);
-Json retained_json(const Message& message);  // Without its payload.
+Json retained_json(const Message& message);  // Omits the payload.
 
 }  // namespace tandemq

@@ -39,7 +39,7 @@ Result<Json> show_store(const AdminContext& admin, const Json& arguments) {
   Json json = to_json(store.info(), tables_at_of(store));
   json["disk_free_bytes"] = free_disk_bytes(admin.data_dir);
   if (admin.archiver != nullptr) json["archived"] = admin.archiver->archived();
-  if (!seen) return json;  // A standby's is of interest too.
+  if (!seen) return json;  // A standby reports only its store.
   json["disk_low"] = seen->disk_low;
   json["memory"] = {{"bodies", seen->bodies}, {"bodies_bytes", seen->bodies_bytes}};
   return json;
@@ -63,7 +63,7 @@ class BackupStream {
   BackupStream(const BackupStream&) = delete;
   BackupStream& operator=(const BackupStream&) = delete;
 
-  // As a RowSource.
+  // Works as a RowSource.
   bool next(std::vector<Json>& rows) {
     if (!is_copied_) return await_copy(rows);
     if (left_ > 0) return send_data(rows);
@@ -126,7 +126,7 @@ class BackupStream {
   bool is_copied_ = false;
   std::string path_;
   std::ifstream file_;
-  std::uint64_t left_ = 0;  // Bytes of file_.
+  std::uint64_t left_ = 0;  // Unsent bytes of file_.
   Semaphore wake_;
   Mailbox<Json> progress_rows_;
   std::thread thread_;

@@ -1,6 +1,6 @@
-// StreamBuffer: what flows from the core to one stream of administration. The core never waits:
-// when the reader is behind, items without an acknowledgement are skipped and counted.
-// Shared by the core thread, which puts, and the stream's thread, which takes.
+// StreamBuffer: the queue from the core thread to one admin stream. The core never waits: if the
+// reader falls behind, QoS 0 messages and trace events are omitted and counted. Shared by the core
+// thread, which puts, and the stream's thread, which takes.
 #pragma once
 
 #include "base/mailbox.hpp"
@@ -26,12 +26,12 @@ struct ArrivedMessage {
   bool retain = false;
 };
 
-// The core wants to know when everything before has been taken (NotifyWhenSent).
+// Asks the reader to report when it has taken all earlier items (NotifyWhenSent).
 struct PageEnd {};
 
-// Nothing follows.
+// The last item of a stream.
 struct StreamEnd {
-  std::string error;  // Empty: as it was wished.
+  std::string error;  // Empty if the stream ended normally.
 };
 
 using StreamItem = std::variant<ArrivedMessage, TraceEvent, PageEnd, StreamEnd>;
@@ -43,12 +43,12 @@ class StreamBuffer {
 
   StreamBuffer();
 
-  void put(StreamItem item);          // For what must not be left out.
-  void put_or_omit(StreamItem item);  // For the rest.
+  void put(StreamItem item);          // Queues the item, regardless of the limits.
+  void put_or_omit(StreamItem item);  // Queues the item, or counts it if the buffer is full.
 
   struct Taken {
     std::vector<StreamItem> items;
-    std::uint64_t omitted = 0;  // Since the last time.
+    std::uint64_t omitted = 0;  // Items omitted since the last take().
   };
   Taken take(Milliseconds timeout);  // Waits until there is an item, or for the timeout.
 

@@ -23,8 +23,8 @@ struct ExportedPage {
   Instant at;
 };
 
-// The lines of an export, page by page, behind a header. A last row says how many deliveries are
-// missing, if any are.
+// Streams a header and then the lines of an export, page by page. If deliveries were omitted, a
+// last row has their number.
 class ExportRows {
  public:
   ExportRows(const AdminContext& admin, ExportScope scope)

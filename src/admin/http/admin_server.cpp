@@ -15,8 +15,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kThreads = 16;             // A stream holds one as long as it runs,
-constexpr int kStreamsMax = 12;                  // so that some are always left for the others.
+constexpr std::size_t kThreads = 16;             // A stream occupies a thread while it runs,
+constexpr int kStreamsMax = 12;                  // so some are reserved for other commands.
 constexpr std::size_t kRequestMax = 64U << 20U;  // Bytes; a payload in base64 is the largest part.
 constexpr Seconds kRequestTimeout = 10s;
 constexpr Seconds kReaderTimeout = Days(365);  // The output may go to a pager.

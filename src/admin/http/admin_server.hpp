@@ -1,6 +1,5 @@
-// AdminServer: the commands of the table as HTTP on a unix socket, see command_calls.hpp. An error
-// is {"error": "a sentence"}. Owned by AdminService. Handlers run on the server's own threads,
-// several at a time.
+// AdminServer: serves the commands as HTTP on a unix socket; see command_dispatcher.hpp. An error
+// is {"error": "message"}. Owned by AdminService. The handlers run concurrently on its own threads.
 #pragma once
 
 #include "admin/commands/command_handlers.hpp"
@@ -22,17 +21,17 @@ class AdminServer {
   AdminServer& operator=(const AdminServer&) = delete;
 
   Result<void> start();  // The error is for the operator.
-  // Further commands wait at the socket for the next server.
+  // Leaves new connections waiting for the next server.
   void stop_accepting();
   // Ends the streams and returns when no handler runs any more.
   void stop();
 
  private:
   AdminSocket& socket_;
-  CommandHandlers handlers_;  // Until start(), as the next one.
+  CommandHandlers handlers_;  // This and report_ are moved away by start().
   CallReport report_;
   std::unique_ptr<CommandDispatcher> calls_;
-  std::unique_ptr<HttpLoop> loop_;  // Null while it does not run.
+  std::unique_ptr<HttpLoop> loop_;  // Null unless the server is running.
 };
 
 }  // namespace tandemq

@@ -1,6 +1,6 @@
-// AdminSocket: the listening socket of tandemqctl. It stays open while a node restarts for another
-// role. A command that comes meanwhile waits for the next AdminServer instead of failing.
-// Owned by main, its thread.
+// AdminSocket: the listening socket for tandemqctl. It stays open while the node restarts in
+// another role, so a command waits for the next AdminServer instead of failing. Owned by main();
+// core thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -15,8 +15,8 @@ class AdminSocket {
  public:
   explicit AdminSocket(const std::string& path);
 
-  // The descriptor, which does not block. The first call creates the file, and replaces a socket on
-  // which no process listens. The error is for the operator.
+  // Returns the non-blocking listening socket. Creates its file if necessary, replacing a stale
+  // one. The error is for the operator.
   Result<int> listen();
 
  private:

@@ -26,10 +26,10 @@ const Command* command_at(const std::string& path) {
   return find_command(name);
 }
 
-// Counts the streams that run.
+// Counts as one running stream during its lifetime.
 class StreamSlot {
  public:
-  // Null: `max` run already.
+  // Returns null if `max` streams are running already.
   static std::shared_ptr<StreamSlot> take(std::atomic<int>& count, int max) {
     if (count.fetch_add(1) < max) return std::make_shared<StreamSlot>(count);
     --count;

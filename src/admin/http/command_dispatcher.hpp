@@ -1,11 +1,9 @@
-// CommandDispatcher: carries out the commands of the table for a server: finds the command of a
-// path, checks its arguments, calls its handler, and reports the call for the audit trail. POST
-// /v1/clients/list has the arguments as a JSON object in the body; the answer is an object, or for
-// rows a line of JSON each, as long as there are more or until the client goes away. 400: wrong
-// arguments, 403: not for this caller, 404: no such command, 409: the command failed, 413: the body
-// is too long, 503: too many streams.
-// It knows no command by name: what they do comes in as handlers.
-// Owned by a server; called on its threads, several at a time.
+// CommandDispatcher: finds the command for a path, checks its arguments, calls its handler, and
+// reports the call for the audit trail. POST /v1/clients/list has the arguments as a JSON object in
+// its body. The response is one object, or one JSON line per row until the rows end or the client
+// disconnects. Errors: 400 invalid arguments, 401 session ended, 403 forbidden, 404 unknown
+// command, 409 command failed, 413 body too long, 503 too many streams. Owned by a server, and
+// called concurrently on its threads.
 #pragma once
 
 #include "admin/commands/admin_call.hpp"
@@ -25,31 +23,33 @@ namespace tandemq {
 
 void respond_json(httplib::Response& response, int status, const Json& body);
 
-// What a caller may do. A null function allows everything.
+// The permissions of a caller. A null function allows everything.
 struct CallerRights {
   std::size_t body_max = 0;                           // Bytes.
-  std::function<Result<void>(const Command&)> check;  // Asked about a command that exists.
-  std::function<bool()>
-      is_still_valid;  // Asked every few seconds while a stream runs: false ends it.
+  std::function<Result<void>(const Command&)> check;  // Fails if the command is forbidden.
+  // Polled every few seconds during a stream, which ends if it returns false.
+  std::function<bool()> is_still_valid;
 };
 
 class CommandDispatcher {
  public:
   struct Settings {
-    int streams_max;                    // At once. The server has more threads than that.
+    int streams_max;  // Concurrent streams. Must be fewer than the server's threads.
     const std::atomic<bool>& stopping;  // Ends the streams.
     RefuseRequest refuse;
   };
 
   CommandDispatcher(CommandHandlers handlers, CallReport report_call, const Settings& settings);
 
-  // Reads the body from the connection, which must be trusted. `call` names the caller.
+  // Reads the body, executes the command, and fills in `response`. The connection must be trusted.
+  // `call` identifies the caller.
   void respond(HttpConnection& connection, httplib::Response& response, AdminCall call,
                const CallerRights& rights);
+  // Passes the call to the audit trail, if there is one.
   void report(AdminCall call) const;
 
  private:
-  // The sentence of an error; empty: there was none.
+  // These three return the error message, or "" on success.
   std::string execute(HttpConnection& connection, AdminCall& call, httplib::Response& response,
                       const CallerRights& rights);
   std::string start_rows(const RowsHandler& handler, const Json& arguments,

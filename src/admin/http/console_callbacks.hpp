@@ -20,12 +20,13 @@ struct ConsoleSession {
 struct ConsoleRefusal {
   enum class Cause : std::uint8_t { denied, paused, no_response };
   Cause cause{};
-  std::string text;  // A sentence.
+  std::string text;  // A message for the user.
 };
 
 struct ConsoleCallbacks {
   using SessionResult = tl::expected<ConsoleSession, ConsoleRefusal>;
-  // `address`: "192.0.2.7:50123".
+  // log_in exchanges a code for a session, and find checks a token. `address` is the client's, such
+  // as "192.0.2.7:50123".
   std::function<SessionResult(const std::string& code, const std::string& address)> log_in;
   std::function<SessionResult(const std::string& token, const std::string& address)> find;
 };

@@ -8,7 +8,7 @@
 
 #include <fmt/core.h>
 
-// Of console_files.S.
+// Defined in console_files.S.
 extern "C" {
 extern const char tandemq_console_index[];
 extern const char tandemq_console_index_end[];

@@ -1,5 +1,5 @@
-// console_files: the files of the web console, which are a part of the program. The Makefile puts
-// src/console/built into it. Constants.
+// console_files: the web console's files, which the build embeds from src/console/built. Constants;
+// any thread.
 #pragma once
 
 #include <string>
@@ -8,13 +8,13 @@
 namespace tandemq {
 
 struct ConsoleFile {
-  std::string_view path;  // In a URL.
+  std::string_view path;  // The path in the URL.
   const char* type;
   std::string_view bytes;
 };
 
-// Null: there is no such file.
+// Returns null for an unknown path.
 const ConsoleFile* find_console_file(std::string_view path);
-std::string etag_of(const ConsoleFile& file);  // An ETag: another one for other bytes.
+std::string etag_of(const ConsoleFile& file);  // Returns a quoted checksum of the content.
 
 }  // namespace tandemq

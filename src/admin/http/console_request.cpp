@@ -12,7 +12,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kOperatorBodyMax = 16U << 20U;  // Bytes, as the next one.
+constexpr std::size_t kOperatorBodyMax = 16U << 20U;
 constexpr std::size_t kViewerBodyMax = 16U << 10U;
 constexpr Seconds kStalledSessionTimeout = 60s;
 constexpr std::string_view kApi = "/v1/";

@@ -1,7 +1,6 @@
-// ConsoleRequest: one request of the web console, from a browser or a script, and its answer: the
-// page and its files, POST /v1/login, GET /v1/commands, and, with a token, the commands of the
-// table (command_calls.hpp). An error is {"error": {"code": ..., "text": "a sentence"}}. Lives as
-// long as the request; one thread.
+// ConsoleRequest: serves one request to the web console: the page and its files, POST /v1/login,
+// GET /v1/commands or, with a token, a command (command_dispatcher.hpp). An error is {"error":
+// {"code": ..., "text": "message"}}. Created by HttpServer for each request; one worker thread.
 #pragma once
 
 #include "admin/http/command_dispatcher.hpp"
@@ -17,9 +16,9 @@
 namespace tandemq {
 
 bool is_for_console(const IncomingRequest& request);
-// As the console says it.
+// Fills in an error response in the console's format.
 void refuse_console(httplib::Response& response, int status, const std::string& message);
-// The commands as GET /v1/commands shows them.
+// Returns the body of GET /v1/commands, which omits internal commands.
 Json commands_json();
 
 class ConsoleRequest {
@@ -28,7 +27,7 @@ class ConsoleRequest {
     const ConsoleCallbacks& callbacks;
     CommandDispatcher& calls;
     ConsoleLimits& limits;
-    bool has_tls;   // The server has, and wants it here.
+    bool has_tls;   // The server has a certificate, so the console requires TLS.
     bool is_local;  // The server listens on loopback.
   };
 

@@ -35,7 +35,8 @@ class HttpConnection {
   // ---- For the event loop. After `waiting`, call again when the socket has awaited_events().
   // Reads the head, and a body of up to kSmallBodyMax bytes.
   Progress read_request();
-  // Gives up reading: the request gets an error, or `closed` if the client has sent nothing.
+  // Stops reading. Marks the request as invalid, or returns `closed` if the client has sent
+  // nothing.
   Progress abandon_request();
   Progress flush();                                                // Sends the buffered response.
   [[nodiscard]] short awaited_events() const { return awaited_; }  // For poll().

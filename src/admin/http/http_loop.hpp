@@ -35,7 +35,7 @@ class HttpLoop {
   struct Settings {
     const char* thread_name;
     int listening;         // A non-blocking socket that outlives the loop.
-    Milliseconds timeout;  // To send a request, and again to take the response.
+    Milliseconds timeout;  // The client's time to send a request, and to read the response.
     std::size_t workers_max;
   };
   struct Callbacks {
@@ -53,7 +53,7 @@ class HttpLoop {
   HttpLoop(const HttpLoop&) = delete;
   HttpLoop& operator=(const HttpLoop&) = delete;
 
-  // False, with errno set: the constructor got no file descriptor.
+  // Returns false, with errno set, if the constructor could not create its eventfd.
   [[nodiscard]] bool is_open() const { return static_cast<bool>(wakeup_); }
   void start(Callbacks callbacks);
 

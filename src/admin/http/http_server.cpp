@@ -72,7 +72,7 @@ bool is_foreign_host_name(const std::string& authority) {
   return !name.empty() && name != "localhost" && !parse_ip_address(name);
 }
 
-// Takes the same time wherever the two differ.
+// Compares in constant time.
 bool is_token(std::string_view shown, std::string_view token) {
   return shown.size() == token.size() &&
          CRYPTO_memcmp(shown.data(), token.data(), token.size()) == 0;
@@ -105,10 +105,10 @@ struct HttpServer::Http {
 
   const Descriptor listening;
   const std::string token;
-  const bool is_local;  // Only this machine reaches it.
+  const bool is_local;  // True if it listens on loopback.
   bool is_started = false;
   Callbacks callbacks;
-  std::unique_ptr<CommandDispatcher> calls;  // Null: there is no console.
+  std::unique_ptr<CommandDispatcher> calls;  // Null if there is no console.
   ConsoleLimits limits;
   HttpLoop loop;  // The last member, because its threads use the others.
 };

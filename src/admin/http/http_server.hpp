@@ -1,10 +1,12 @@
-// HttpServer: what a node answers over HTTP, with or without TLS. For machines: /metrics for
-// Prometheus, /health/live, /health/ready and /health/primary for load balancers and keepalived,
-// /status; one request a connection (http_loop.hpp). If a token is set (RFC 6750), requests
-// without it get 401, except for /health, which load balancers use. For people: the web
-// console (console_visit.hpp), in a queue of its own, so that machines never wait for a browser. It
-// knows nothing of brokers: the answers come in as callbacks. Owned by AdminService. They are
-// called on the server's own threads, several at a time.
+// src/admin/http holds the node's two HTTP servers: AdminServer on the unix socket, and HttpServer
+// on admin.http. Both run on HttpLoop, which reads requests itself within a memory budget, so that
+// an unauthenticated client cannot tie up a thread. They know nothing of the broker: all content
+// comes from callbacks.
+//
+// HttpServer: serves /metrics, /status and /health/{live,ready,primary}, with or without TLS, one
+// request per connection. If a token is set (RFC 6750), all but /health require it. The web console
+// (console_request.hpp) has its own queue, so monitoring never waits for a browser. Owned by
+// AdminService. The callbacks run concurrently on the server's threads.
 #pragma once
 
 #include "admin/commands/command_handlers.hpp"
@@ -22,22 +24,22 @@
 
 namespace tandemq {
 
-// What a load balancer wants to know; without `live` neither of the others.
+// The result of a health check. `ready` and `primary` count only if `live` is set.
 struct HealthReport {
-  bool live = false;     // The process does its work.
-  bool ready = false;    // It serves, or could take over at once.
-  bool primary = false;  // It serves.
+  bool live = false;     // The core thread responds.
+  bool ready = false;    // The node serves clients, or could take over at once.
+  bool primary = false;  // The node serves clients.
   std::string role;      // primary | standby | unknown
-  std::string reason;    // A sentence.
+  std::string reason;    // An explanation for the operator.
 };
 
 Json to_json(const HealthReport& health);
 
 struct HttpConfig {
   std::string address;             // HOST:PORT
-  Milliseconds timeout = 10s;      // For a request, from the connect to its end.
-  std::string token{};             // Empty: none is needed.
-  std::shared_ptr<SSL_CTX> tls{};  // Null: without TLS.
+  Milliseconds timeout = 10s;      // The client's time to send its request.
+  std::string token{};             // Empty if no token is required.
+  std::shared_ptr<SSL_CTX> tls{};  // Null for plain HTTP.
 };
 
 class HttpServer {
@@ -48,31 +50,31 @@ class HttpServer {
     std::function<HealthReport()> health;
     ConsoleCallbacks console{};
     CommandHandlers commands{};
-    CallReport report{};  // Of what the console has done.
+    CallReport report{};  // Receives the console's calls, for the audit trail.
     // Reports connections that were closed to make room, see HttpLoop. May be null.
     std::function<void(const std::string& network, std::uint64_t count)> report_evicted{};
   };
 
   explicit HttpServer(HttpConfig config);
-  ~HttpServer();  // As stop().
+  ~HttpServer();  // Calls stop().
   HttpServer(const HttpServer&) = delete;
   HttpServer& operator=(const HttpServer&) = delete;
 
-  // Takes the address; connections wait for start(). The error says which key to change.
+  // Binds the address. Connections wait until start(). The error names the setting to change.
   Result<void> open();
   void start(Callbacks callbacks);
-  // For connections that come from now on; the server has TLS. Any thread.
+  // Replaces the certificate for new connections. Any thread, after open().
   void set_tls(std::shared_ptr<SSL_CTX> tls);
-  // Returns when no port is called any more.
+  // Closes the server, and returns when no callback is running.
   void stop();
 
-  [[nodiscard]] std::uint16_t port() const;  // Where it listens; 0 before open().
+  [[nodiscard]] std::uint16_t port() const;  // Returns 0 before open().
 
  private:
   struct Http;
 
   HttpConfig config_;
-  std::unique_ptr<Http> http_;  // Null while it is not open.
+  std::unique_ptr<Http> http_;  // Null unless the server is open.
 };
 
 }  // namespace tandemq

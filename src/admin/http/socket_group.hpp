@@ -1,4 +1,4 @@
-// socket_group: which group may use the admin socket besides its owner.
+// socket_group: sets the group that may use the admin socket. Called by AdminService at startup.
 #pragma once
 
 #include "base/result.hpp"
@@ -7,8 +7,8 @@
 
 namespace tandemq {
 
-// Gives the socket to the group. The error says why it stays with the group of the process, and
-// what to do. A default group that this machine does not have is not an error.
+// Changes the socket's group. The error tells the operator what to do. A missing default group is
+// not an error.
 Result<void> set_socket_group(const std::string& socket_path, const std::string& group,
                               bool is_default);
 

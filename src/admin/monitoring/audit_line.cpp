@@ -17,7 +17,7 @@ void put_text(Json& fields, const char* name, const std::string& text) {
   if (!text.empty()) fields[name] = text;
 }
 
-// As it is if that is one word, else in quotes.
+// Returns a single word as it is, and anything else as JSON.
 std::string word_of(const Json& value) {
   if (!value.is_string()) return json_text(value);
   const auto& text = value.get_ref<const std::string&>();
@@ -34,7 +34,7 @@ std::string pairs_of(const Json& fields) {
   return text;
 }
 
-// Whether a client was refused or denied something: worth a notice in the journal.
+// Returns true if a client was refused or denied something. The journal gets that as a notice.
 bool is_refusal(std::string_view event) {
   return event.ends_with("denied") || event.ends_with("refused") || event == "login_throttled";
 }

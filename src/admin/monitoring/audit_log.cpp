@@ -25,7 +25,7 @@ AuditLog::AuditLog(const AuditConfig& config, std::string node_id, Callbacks cal
 
 AuditLog::~AuditLog() {
   if (!worker_.is_started()) return;
-  // Beyond the bound: it is the last one, and says what was lost.
+  // The last line bypasses the limit, so that it can report the losses.
   mailbox_.put({Mark{"audit_stopped", callbacks_.now()}, rejected_.exchange(0)});
   ++waiting_;
   worker_.finish();
@@ -114,8 +114,8 @@ void AuditLog::write_batch() {
   }
   const std::string reason = written < batch_.size() ? std::strerror(errno) : "";
   std::uint64_t lost = 0;        // Lines of this batch.
-  std::uint64_t unreported = 0;  // Of those before it that one of them was to tell of.
-  std::size_t whole = 0;         // Where the last line ends that was written.
+  std::uint64_t unreported = 0;  // Earlier losses that those lines were to report.
+  std::size_t whole = 0;         // The end of the last complete line.
   for (const Line& line : batch_lines_) {
     if (line.end <= written) {
       whole = line.end;
@@ -149,7 +149,7 @@ void AuditLog::write_journal(const Json& fields) {
   lose(1, "the journal rejects it: " + std::string(std::strerror(-error)));
 }
 
-// Said once, and again when it has worked in between.
+// Counts lost lines, and warns once per outage.
 void AuditLog::lose(std::uint64_t count, const std::string& reason) {
   unwritten_ += count;
   lost_ += count;

@@ -1,8 +1,7 @@
-// AuditLog: the audit trail, written line by line in the order in which it was put in: to a file,
-// to stderr or to the journal. The caller never waits for the disk: what a thread of its own has
-// not written yet is bounded, what comes beyond that is lost and counted, and the next line says
-// how many ("lost"). It forces nothing to the disk.
-// Owned by AdminService; put(), reopen() and counts() may be called by any thread.
+// AuditLog: writes the audit trail, in order, to a file, stderr or the journal. Its own thread does
+// the writing, so the caller never waits. When the bounded queue is full, lines are dropped, and
+// the next line reports their number as "lost". It never syncs. Owned by AdminService; any thread
+// may call put(), reopen() and counts().
 #pragma once
 
 #include "admin/monitoring/audit_line.hpp"
@@ -36,14 +35,14 @@ class AuditLog {
   };
 
   AuditLog(const AuditConfig& config, std::string node_id, Callbacks callbacks);
-  ~AuditLog();  // Writes what waits.
+  ~AuditLog();  // Writes the queued lines.
 
-  // The error names the key and the file.
+  // Opens the destination, and starts the thread. The error names the setting and the file.
   Result<void> open();
   [[nodiscard]] bool active() const { return config_.destination != "none"; }
   void put(AuditEvent&& event) { put_entry(std::move(event)); }
   void put(AdminCall&& call) { put_entry(std::move(call)); }
-  // Closes the file and opens it by its name again: it was moved away, as log rotation does.
+  // Reopens the file by its name, for log rotation.
   void reopen();
   [[nodiscard]] Counts counts() const;
 
@@ -58,7 +57,7 @@ class AuditLog {
     std::uint64_t lost_before = 0;
   };
   struct Line {
-    std::size_t end = 0;  // In the batch.
+    std::size_t end = 0;  // The offset of the line's end in batch_.
     std::uint64_t lost = 0;
   };
 
@@ -74,17 +73,17 @@ class AuditLog {
   const std::string node_id_;
   const Callbacks callbacks_;
   std::atomic<std::uint32_t> waiting_{0};
-  std::atomic<std::uint64_t> rejected_{0};  // Since the last one that was let in.
+  std::atomic<std::uint64_t> rejected_{0};  // Lines dropped since the last one was queued.
   std::atomic<std::uint64_t> lines_{0};
   std::atomic<std::uint64_t> lost_{0};
   Mailbox<Waiting> mailbox_;
-  // The thread's own.
+  // Only the writing thread uses these.
   std::vector<Waiting> drained_;
   std::string batch_;
   std::vector<Line> batch_lines_;
   std::uint64_t unwritten_ = 0;  // Lost since the last line that was written.
-  bool torn_ = false;            // The last line in the file has no end.
-  bool failing_ = false;         // That was said.
+  bool torn_ = false;            // The file ends with a partial line.
+  bool failing_ = false;         // The current failure has been logged.
   Descriptor file_;              // Empty unless the trail goes to a file.
   WorkerThread worker_;
 };

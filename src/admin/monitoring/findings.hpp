@@ -1,6 +1,6 @@
-// Findings: what `tandemqctl doctor` has found last on both machines, for the web console. Some of
-// it only root can see, so the doctor hands it over, and the nodes tell each other. Plain values;
-// core thread.
+// Findings: the latest results of `tandemqctl doctor` on both machines, for the web console. Some
+// checks need root, so the doctor submits its results, and the nodes exchange them. Owned by
+// ConsoleService; core thread.
 #pragma once
 
 #include "base/json.hpp"
@@ -14,17 +14,19 @@ namespace tandemq {
 
 class Findings {
  public:
-  // `report`: a JSON list of what `tandemqctl --json doctor` shows. The error is for the doctor.
+  // Stores this node's results. `report` is a JSON list of the rows of `tandemqctl --json doctor`.
+  // Fails if it is malformed or over 256 KB.
   Result<void> store(const std::string& node, const std::string& report, Instant now);
-  // For the other node; empty: this machine has not been checked.
+  // Returns this node's results as JSON for the peer, or "" if there are none.
   [[nodiscard]] std::string own_report() const;
+  // Stores the peer's own_report(). Ignores a malformed one.
   void set_peer_report(const std::string& text);
 
-  // Errors of both machines first, then warnings. A machine without any has one row.
+  // Returns the findings of both machines, errors first. A machine without findings gets one row.
   [[nodiscard]] std::vector<Json> rows(const std::string& node, bool has_peer) const;
 
  private:
-  // Null: not checked. Otherwise {"node", "checked_at", "checks", "findings": [...]}.
+  // Null before the first check, then {"node", "checked_at", "checks", "findings": [...]}.
   Json ours_;
   Json theirs_;
 };

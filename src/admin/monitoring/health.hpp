@@ -1,4 +1,5 @@
-// health: the answer of a node to the health checks of a load balancer. Pure.
+// health: derives the result of a load balancer's health check from a node's status. Pure; any
+// thread.
 #pragma once
 
 #include "admin/http/http_server.hpp"
@@ -7,7 +8,8 @@
 
 namespace tandemq {
 
-// `status` is an error if the core thread does not answer; `stopping`: the node is about to end.
+// Returns the node's health. `status` is an error if the core thread did not respond, and
+// `stopping` is true during a shutdown.
 HealthReport health_of(const Result<NodeStatus>& status, bool stopping);
 
 }  // namespace tandemq

@@ -23,11 +23,10 @@ using Label = ClientMetric::Label;
 constexpr double kNs = 1e-9;  // In seconds.
 constexpr const char* kPrefix = "tandemq_";
 
-// The families in the order in which they are added.
+// Collects metric families in the order in which they are added.
 class MetricsPage {
  public:
-  // A number that comes and goes, and one that only rises. More values of a family that was added
-  // last carry another label.
+  // These add one value. Consecutive calls with the same name and different labels form one family.
   template <class Number>
   void gauge(const char* name, const char* help, Number value, Label label = {}) {
     ClientMetric& metric = add(name, help, MetricType::Gauge, std::move(label));
@@ -42,7 +41,7 @@ class MetricsPage {
     metric.gauge.value = 1;
     metric.label = std::move(labels);
   }
-  // `unit` is what one of the histogram's numbers is in the metric's unit.
+  // `unit` converts the histogram's values to the metric's unit.
   void histogram(const char* name, const char* help, const Histogram& histogram, double unit) {
     const Histogram::Snapshot seen = histogram.snapshot();
     ClientMetric::Histogram& out = add(name, help, MetricType::Histogram, {}).histogram;

@@ -1,5 +1,9 @@
-// metrics: what a node knows of itself as the text that Prometheus reads. docs/METRICS.md says what
-// each of them means. Pure: plain values in, text out; any thread.
+// src/admin/monitoring turns a node's state into output for other systems: metrics, health checks,
+// the audit trail and the doctor's findings. It works on plain copies of that state, so the core
+// thread does none of the slow formatting.
+//
+// metrics: formats the statistics for Prometheus; docs/METRICS.md explains each one. Pure; any
+// thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -23,18 +27,18 @@ struct PeerStats {
   std::optional<std::uint64_t> lag_bytes{};       // Only on a primary.
   std::optional<Milliseconds> lag_time{};         // Only on a primary.
   std::optional<Milliseconds> primary_silence{};  // Only on a standby that has had a primary.
-  std::optional<Milliseconds> second_path_age{};  // None: nothing has come on it.
-  std::optional<bool> witness_up{};               // None: there is no witness.
-  std::optional<bool> witness_writable{};         // The same.
-  std::optional<Milliseconds> witness_age{};      // None: it has never answered.
-  std::optional<bool> gateway_up{};               // None: no policy asks for gateways.
-  bool would_serve = false;                       // If the other node died now.
+  std::optional<Milliseconds> second_path_age{};  // Unset before the first heartbeat on it.
+  std::optional<bool> witness_up{};               // Unset without a witness.
+  std::optional<bool> witness_writable{};         // Unset without a witness.
+  std::optional<Milliseconds> witness_age{};      // Unset before its first response.
+  std::optional<bool> gateway_up{};               // Unset unless the policy uses gateways.
+  bool would_serve = false;                       // True if it would serve if the peer died now.
   std::uint64_t different_settings = 0;
   bool has_second_path = false;
   bool standby_ready = false;  // See failover::Verdict::is_standby_fit().
 };
 
-// Of all followers at other sites the one that lacks most.
+// The number of connected followers, and the largest lag among all followers.
 struct FollowersStats {
   std::uint64_t connected = 0;
   std::uint64_t lag_records = 0;
@@ -42,13 +46,13 @@ struct FollowersStats {
   Milliseconds lag_time{};
 };
 
-// A bridge, and what waits for its other site.
+// A bridge's status, and its queue for the other site.
 struct BridgeReport {
   BridgeStatus status;
   std::uint64_t queued = 0;
   std::uint64_t queued_bytes = 0;
-  std::uint64_t refused_kept = 0;  // By the other site, until an operator decides.
-  std::uint64_t duplicates = 0;    // That it has brought, and this broker had already.
+  std::uint64_t refused_kept = 0;  // Refused messages that are kept for an operator.
+  std::uint64_t duplicates = 0;    // Received messages that this broker already had.
 };
 
 // Values that only the core thread has.
@@ -56,15 +60,15 @@ struct CoreStats {
   bool leads = false;
   std::uint64_t term = 0;
   std::uint64_t lsn = 0;
-  std::uint64_t role_changes = 0;             // Of this process,
-  std::uint64_t failovers = 0;                // and those by which it came to lead.
-  std::optional<PeerStats> peer{};            // None: the node is alone by its settings.
-  std::optional<FollowersStats> followers{};  // Of a node that leads, with follower.listen.
-  std::optional<StatusReport> broker{};       // Of a node that leads.
+  std::uint64_t role_changes = 0;             // Role changes since the process started.
+  std::uint64_t failovers = 0;                // Those of them that made it the primary.
+  std::optional<PeerStats> peer{};            // Unset if no peer is configured.
+  std::optional<FollowersStats> followers{};  // Only on a primary with follower.listen.
+  std::optional<StatusReport> broker{};       // Only on a primary.
   NetStats net{};
   std::uint64_t near_misses = 0;  // See failover::RoleCounts.
   bool store_damaged = false;
-  std::optional<Milliseconds> scrubbed_ago{};  // None: no scrub has completed yet.
+  std::optional<Milliseconds> scrubbed_ago{};  // Unset before the first completed scrub.
   Milliseconds disk_stalled_for{};
 };
 
@@ -77,15 +81,16 @@ struct NodeStats {
   std::uint64_t resident_bytes = 0;
   std::uint64_t disk_free_bytes = 0;
   std::uint64_t disk_low_bytes = 0;
-  std::optional<CoreStats> core{};             // None: the core thread does not answer.
-  std::optional<std::uint64_t> audit_lines{};  // None: there is no audit trail.
+  std::optional<CoreStats> core{};             // Unset if the core thread does not respond.
+  std::optional<std::uint64_t> audit_lines{};  // Unset without an audit trail.
   std::uint64_t audit_lost = 0;
   std::vector<BridgeReport> bridges{};
 };
 
-// Those that the status of the node has.
+// Returns the statistics that NodeStatus contains. The caller fills in the rest.
 CoreStats core_stats(const NodeStatus& status);
 
+// Returns the body of /metrics, in the Prometheus text format.
 std::string metrics_text(const NodeStats& node, const CommitTimings& timings);
 
 }  // namespace tandemq
