@@ -1,5 +1,5 @@
-// ack_rule: the levels of acknowledgements as an operator writes them, and the level of a node.
-// Pure text and settings.
+// Parses and prints acknowledgement levels and the rules of the `ack` setting, and derives a node's
+// default level from its settings. Pure functions; any thread.
 #pragma once
 
 #include "base/commit_level.hpp"
@@ -14,14 +14,16 @@ namespace tandemq {
 
 struct Config;
 
-// memory, local, standby or standby_flushed; those of a node only: async, received.
+// Returns the level's name in settings: memory, local, standby or standby_flushed. The levels async
+// and received exist only as a node's default.
 std::string_view name(CommitLevel level);
-// One of the four that an operator may ask for.
+// Parses memory, local, standby or standby_flushed. The error quotes the text.
 Result<CommitLevel> parse_ack_level(std::string_view text);
 
-// "LEVEL topic FILTER" or "LEVEL user NAME", or either with "immediate" in place of LEVEL. The
-// error says what is wrong with it.
+// Parses "LEVEL topic FILTER" or "LEVEL user NAME", where LEVEL may also be "immediate". The error
+// quotes the text and says which part is wrong.
 Result<AckRule> parse_ack_rule(std::string_view text);
+// Returns the rule in the form that parse_ack_rule() accepts.
 std::string text_of(const AckRule& rule);
 
 constexpr CommitLevel level_of(ReplicationMode mode) {
@@ -37,8 +39,10 @@ constexpr CommitLevel level_of(ReplicationMode mode) {
   }
   return CommitLevel::flushed;
 }
-// Whether a record is committed when it is written: of a node without a peer, by its store.sync.
+// Returns whether records count as committed before they are flushed to disk. That is the case on a
+// single node whose store.sync is not "commit".
 bool commits_without_sync(const Config& config);
+// Returns the level for messages to which no rule and no listener parameter applies.
 CommitLevel node_level(const Config& config);
 
 }  // namespace tandemq

@@ -19,7 +19,7 @@ Result<ListenerConfig> parse_admin_address(std::string_view text) {
   if (text.starts_with(kHttps)) {
     address.scheme = "https";
     address.tls.emplace();
-    address.websocket.emplace();  // Its connections begin with HTTP, too.
+    address.websocket.emplace();  // Like WebSocket connections, these begin with HTTP.
     host_port.remove_prefix(kHttps.size());
     const std::size_t query = std::min(host_port.find('?'), host_port.size());
     if (auto applied = parse_listener_parameters(host_port.substr(query), address); !applied)

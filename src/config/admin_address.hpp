@@ -1,5 +1,5 @@
-// admin_address: where admin.http listens: HOST:PORT, or https://HOST:PORT?cert=FILE&key=FILE with
-// the parameters that listeners have for TLS. Pure text; opens no file.
+// Parses the admin.http setting: HOST:PORT, or https://HOST:PORT?cert=FILE&key=FILE with the TLS
+// parameters of a listener. Pure functions that open no file; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -12,10 +12,10 @@ namespace tandemq {
 
 struct Config;
 
-// As a listener, whose scheme is "http" or "https". The error quotes the text.
+// Parses the address into a listener with the scheme "http" or "https". The error quotes the text.
 Result<ListenerConfig> parse_admin_address(std::string_view text);
 
-// The listeners with TLS, and admin.http if it has TLS.
+// Returns all listeners that use TLS, including admin.http if it does.
 std::vector<ListenerConfig> tls_listeners(const Config& config);
 
 }  // namespace tandemq

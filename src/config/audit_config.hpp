@@ -1,4 +1,4 @@
-// The settings audit.*: where the audit trail goes.
+// The audit.* settings, which say where the audit trail goes. Plain values, owned by a Config.
 #pragma once
 
 #include <string>
@@ -6,7 +6,7 @@
 namespace tandemq {
 
 struct AuditConfig {
-  std::string destination = "none";  // none | stderr | journal | a path that begins with /
+  std::string destination = "none";  // none | stderr | journal | an absolute path
   std::string format = "json";       // json | text
 };
 

@@ -1,4 +1,5 @@
-// The settings auth.*: which clients may connect.
+// The auth.* settings, which say who may connect. Plain values, owned by a Config.
+// options/options_node.cpp describes each one.
 #pragma once
 
 #include "base/time.hpp"
@@ -9,20 +10,20 @@
 namespace tandemq {
 
 struct AuthConfig {
-  // "loopback": clients without credentials only on listeners bound to loopback addresses.
+  // With "loopback", only listeners on a loopback address accept clients without credentials.
   std::string anonymous = "loopback";  // loopback | true | false
   std::string password_file;
   std::string acl_file;
-  bool sessions_by_user = true;  // Only the user that opened a session may continue or end it.
-  std::string jwt_keys;          // A file; empty: tokens are passwords like others.
+  bool sessions_by_user = true;  // Whether only a session's creator may resume or end it.
+  std::string jwt_keys;          // The path of the key file; empty if tokens are not accepted.
   std::string jwt_issuer;
   std::string jwt_audience;
   std::string jwt_user_claim = "sub";
-  std::string jwt_roles_claim;     // Empty: tokens bring no roles.
-  std::uint32_t max_failures = 5;  // Of an address, before it has to wait; 0: it never has.
+  std::string jwt_roles_claim;     // Empty if tokens grant no roles.
+  std::uint32_t max_failures = 5;  // Wrong passwords per address before delays; 0: no delays.
   Seconds max_failure_delay = 60s;
-  std::string http_url;  // Empty: no server is asked.
-  std::string http_ca;   // PEM; empty: the authorities that this machine trusts.
+  std::string http_url;  // Empty if no authentication service is used.
+  std::string http_ca;   // The path of a PEM file; empty for the system's CAs.
   Milliseconds http_timeout = 2s;
 };
 

@@ -10,7 +10,7 @@ BufferSizes buffer_sizes(const MemoryConfig& memory) {
   const std::uint64_t limit =
       memory.max_bytes == 0 ? UINT64_MAX : std::max(memory.max_bytes, kLimitMin);
   BufferSizes sizes;
-  // The other buffers and the program itself take a larger share of a small limit.
+  // Leave room for the other buffers and the program, which need a larger share of a small limit.
   const std::uint64_t spare = limit - std::min(limit, 96 * kMegabyte);
   sizes.bodies_bytes = std::min(memory.message_cache_bytes, std::max(limit / 16, spare / 4));
   sizes.unwritten_bytes = limit / 64;

@@ -1,5 +1,5 @@
-// BufferSizes: the bounds of the broker's buffers and caches. Each one is a share of the memory
-// limit, up to a size beyond which more memory gains nothing. Plain values.
+// BufferSizes holds the limits of the broker's buffers and caches. Each is a share of the memory
+// limit, most of them capped where more memory would gain nothing. Plain values; any thread.
 #pragma once
 
 #include "config/store_config.hpp"
@@ -9,14 +9,14 @@
 namespace tandemq {
 
 struct BufferSizes {
-  std::uint64_t bodies_bytes = 0;      // Messages in memory: memory.message_cache_bytes, or less.
-  std::uint64_t unwritten_bytes = 0;   // Messages without a row, before clients are slowed.
-  std::uint64_t backlog_bytes = 0;     // Records that wait for the log, before clients are slowed.
-  std::uint64_t recent_log_bytes = 0;  // Records that the standby no longer needs from memory.
-  std::uint64_t memtable_bytes = 0;    // Rows in memory, before RocksDB writes them to files.
+  std::uint64_t bodies_bytes = 0;      // The message cache: at most memory.message_cache_bytes.
+  std::uint64_t unwritten_bytes = 0;   // Messages not yet in the tables; more slows clients.
+  std::uint64_t backlog_bytes = 0;     // Records not yet in the WAL; more slows clients.
+  std::uint64_t recent_log_bytes = 0;  // Recent records kept in memory for the standby.
+  std::uint64_t memtable_bytes = 0;    // RocksDB's memtables.
   std::uint64_t cache_bytes = 0;       // RocksDB's block cache.
-  std::uint64_t hashes_bytes = 0;      // Argon2id hashes that run at the same time.
-  // Incomplete packets of one network thread, from clients before and after their login.
+  std::uint64_t hashes_bytes = 0;      // All Argon2id hashes that run at the same time.
+  // Incomplete packets per network thread, from clients before and after their login.
   std::uint64_t connect_input_bytes = 0;
   std::uint64_t input_bytes = 0;
 };

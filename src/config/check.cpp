@@ -20,10 +20,10 @@
 namespace tandemq {
 namespace {
 
-// sockaddr_un::sun_path of Linux has 108 bytes, one for the end.
+// On Linux, sockaddr_un::sun_path has 108 bytes including the terminating zero.
 constexpr std::size_t kUnixPathSizeMax = 107;
-constexpr std::size_t kClusterIdSizeMax = 255;  // Its size is one byte between the nodes.
-// A dead letter has the prefix before its own topic.
+constexpr std::size_t kClusterIdSizeMax = 255;  // The nodes send its length as one byte.
+// The prefix must leave room for the dropped message's own topic.
 constexpr std::size_t kDeadLetterTopicSizeMax = 1'024;
 
 class Checker {
@@ -241,7 +241,7 @@ class Checker {
       error(fmt::format(
           "heartbeat.timeout_ms = '{}': expected at least twice heartbeat.interval_ms, which is {}",
           failover.heartbeat_timeout.count(), replication.heartbeat_interval.count()));
-    // What no policy acts upon may stand as it likes.
+    // The relation between the two timeouts matters only for automatic failover.
     if (failover.policy != FailoverPolicy::manual && !replication.peer.empty() &&
         failover.heartbeat_timeout >= replication.timeout)
       error(fmt::format(

@@ -1,5 +1,5 @@
-// check: the rules that a single row of the option table cannot say, because they are about several
-// options or about the form of a text. Pure; whether files exist is asked in config/files.hpp.
+// Validates the rules that a single row of the option table cannot express: those that involve
+// several settings or the syntax of a text. Pure; any thread. files.hpp checks the files.
 #pragma once
 
 #include "config/finding.hpp"
@@ -10,6 +10,7 @@ namespace tandemq {
 
 struct Config;
 
+// Returns all errors and warnings about the configuration; none if it is fine.
 std::vector<Finding> check_config(const Config& config);
 
 }  // namespace tandemq

@@ -1,5 +1,5 @@
-// command_words: the text of a setting that names a command, such as failover.fence_command, as a
-// program and its arguments. Any thread.
+// Splits a command setting, such as failover.fence_command, into a program and its arguments. Any
+// thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -10,10 +10,11 @@
 
 namespace tandemq {
 
-// Blanks separate the words, and no shell reads them. The error says what is wrong with the text,
-// without its key.
+// Splits the text at spaces and tabs. Fails if it contains shell syntax, or if the first word is
+// not the absolute path of an executable file.
 Result<std::vector<std::string>> parse_command(const std::string& text);
-// Of the setting `key`, which may be empty: no words then. The error begins with the key.
+// Does the same for the setting `key`, and begins the error with the key. Returns no words for an
+// empty text.
 Result<std::vector<std::string>> parse_command(std::string_view key, const std::string& text);
 
 }  // namespace tandemq

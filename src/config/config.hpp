@@ -1,7 +1,11 @@
-// Config: all settings as one tree of plain structs, units in the names. config/options/options.cpp
-// fills it; every other layer reads the struct it is given at construction. No logic here beyond
-// defaults. Each section has a header of its own. Include only that where one section is enough,
-// and declare `struct Config;` in a header that only takes a reference.
+// The config directory turns the configuration file and the command line into a Config: one tree of
+// plain structs that the other layers only read. A single table (options/options.hpp) defines every
+// key, so that parsing, validation, reloading, the sample file and the manual page cannot disagree.
+// Errors are collected as Findings, so that one run reports all of them.
+//
+// The structs hold defaults but no logic. A Config is a plain value, which each owner copies; any
+// thread. Each section has its own header: include only that one where it is enough, and declare
+// `struct Config;` in a header that only takes a reference.
 #pragma once
 
 #include "config/audit_config.hpp"
@@ -23,20 +27,20 @@ namespace tandemq {
 inline constexpr std::size_t kNodeIdSizeMax = 32;
 
 struct Config {
-  std::vector<ListenerConfig> listeners;  // Empty in the file: mqtt://127.0.0.1:1883.
+  std::vector<ListenerConfig> listeners;  // make_config() adds mqtt://127.0.0.1:1883 if empty.
   std::string data_dir = "/var/lib/tandemq";
-  std::string node_id;                 // Empty in the file: see set_default_node_id().
-  std::string cluster_id = "tandemq";  // The same on both nodes, and on no others.
+  std::string node_id;                 // If not set, set_default_node_id() chooses it.
+  std::string cluster_id = "tandemq";  // The same on both nodes, and unique to the pair.
   std::string log_level = "info";      // trace | debug | info | warn | error
   std::string threads_net = "auto";    // See parse_net_threads().
   bool threads_net_always = false;
   std::string admin_socket = "/run/tandemq/admin.sock";
-  std::string admin_http = "127.0.0.1:9883";  // HOST:PORT; empty: none.
-  std::string admin_http_token_file;          // Its first line; empty: no token is needed.
-  std::string admin_group = "tandemq";        // Of the socket; empty: that of the process.
-  std::string bridge_file;                    // Empty: there are no bridges.
+  std::string admin_http = "127.0.0.1:9883";  // Empty if HTTP is disabled.
+  std::string admin_http_token_file;          // Empty if no token is needed.
+  std::string admin_group = "tandemq";        // The socket's group; empty for that of the process.
+  std::string bridge_file;                    // Empty if there are no bridges.
   std::vector<AckRule> acks;
-  std::vector<QueueFullRule> queue_full_rules;  // Before limits.queue_full.
+  std::vector<QueueFullRule> queue_full_rules;  // Overrides of limits.queue_full.
   std::vector<TrustRule> trust_rules;
   AuthConfig auth;
   AuditConfig audit;
@@ -50,7 +54,7 @@ struct Config {
   WitnessConfig witness;
 };
 
-// Whether it has another node, in its pair or at another site: it is more than a broker alone.
+// Returns whether the node belongs to a pair or follows another site, instead of running alone.
 inline bool has_remote_node(const Config& config) {
   return !config.replication.peer.empty() || !config.follower.of.empty();
 }

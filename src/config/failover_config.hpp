@@ -1,4 +1,5 @@
-// The settings failover.*, heartbeat.*, vip.* and witness.*: which node leads.
+// The failover.*, heartbeat.*, vip.* and witness.* settings, which decide which node is the
+// primary. Plain values, owned by a Config. options/options_pair.cpp describes each one.
 #pragma once
 
 #include "base/time.hpp"
@@ -9,30 +10,30 @@
 
 namespace tandemq {
 
-// What a node asks for before it takes over, or goes on alone. See etc/tandemq.conf. `automatic` is
-// gateway if there are gateways, else heartbeat.
+// The condition that a node must meet before it takes over or continues alone. `automatic` means
+// `gateway` if any gateways are set, and `heartbeat` otherwise.
 enum class FailoverPolicy : std::uint8_t { automatic, heartbeat, gateway, fence, manual };
 
 struct FailoverConfig {
   FailoverPolicy policy = FailoverPolicy::automatic;
-  std::vector<std::string> gateways;  // Addresses that answer while this machine has a network.
-  std::string fence_command;          // A program and its arguments.
-  Milliseconds heartbeat_timeout = 500ms;  // A primary that is silent for this long counts as lost.
-  std::string heartbeat_listen;            // host:port of UDP; empty: there is no second path.
-  std::string heartbeat_peer;              // The same of the other node.
-  std::string vip_role_file;               // For keepalived; empty: there is none.
+  std::vector<std::string> gateways;       // IP addresses that are pinged to test the network.
+  std::string fence_command;               // A program and its arguments.
+  Milliseconds heartbeat_timeout = 500ms;  // The silence after which the primary counts as lost.
+  std::string heartbeat_listen;            // The local UDP HOST:PORT; empty without a second path.
+  std::string heartbeat_peer;              // The other node's UDP HOST:PORT.
+  std::string vip_role_file;               // Empty without keepalived.
   std::string vip_claim_file;
-  std::string vip_address;  // With or without its prefix.
-  std::string vip_command;  // Run with "take ADDRESS" or "release ADDRESS".
+  std::string vip_address;  // One or more addresses, each with an optional prefix length.
+  std::string vip_command;  // A command run with "take ADDRESS" or "release ADDRESS".
 };
 
-// The third place, which makes failover safe in every partition.
+// The third party that makes failover safe in any network partition.
 struct WitnessConfig {
-  std::vector<std::string> etcd;  // URLs of one cluster of etcd; empty: there is no witness.
+  std::vector<std::string> etcd;  // The URLs of one etcd cluster; empty without a witness.
   std::string etcd_user;
-  std::string etcd_password_file;  // Its first line.
-  std::string etcd_ca;             // PEM; empty: the authorities that this machine trusts.
-  std::string etcd_cert;           // PEM, both or none.
+  std::string etcd_password_file;  // A file with the password on its first line.
+  std::string etcd_ca;             // The path of a PEM file; empty for the system's CAs.
+  std::string etcd_cert;           // The path of a PEM file; set together with etcd_key.
   std::string etcd_key;
 };
 

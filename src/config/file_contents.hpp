@@ -1,6 +1,6 @@
-// FileContents: the contents of files that a configuration names, by path. The loaders of users,
-// rules and certificates read through it, so that the shared configuration of the replicated log
-// takes the place of this node's copies. A plain value; any thread.
+// FileContents maps paths to contents that override the files on disk. The loaders of users, rules
+// and certificates read through it, so that the replicated configuration can replace this node's
+// copies. A plain value; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -17,7 +17,7 @@ class FileContents {
   void put(const std::string& path, std::shared_ptr<const std::string> content) {
     by_path_.insert_or_assign(path, std::move(content));
   }
-  // A path that was not put is read from the disk, by read_service_file().
+  // Returns the content given to put(), or else the result of read_service_file().
   [[nodiscard]] Result<std::string> read(const std::string& path,
                                          const ServiceUser& user = {}) const;
 

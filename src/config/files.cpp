@@ -20,7 +20,7 @@ namespace tandemq {
 
 std::string node_id_of_host() {
   std::array<char, kNodeIdSizeMax + 1> name{};
-  static_cast<void>(::gethostname(name.data(), kNodeIdSizeMax));  // A longer one is cut.
+  static_cast<void>(::gethostname(name.data(), kNodeIdSizeMax));  // Truncates a longer name.
   std::string id(name.data());
   id.resize(std::min(id.size(), id.find('.')));
   for (char& c : id)

@@ -1,5 +1,5 @@
-// files: reads the configuration file, and asks whether the files that a configuration names can be
-// read.
+// Loads the configuration from disk, and checks the files that it names. These functions block on
+// the disk and keep no state.
 #pragma once
 
 #include "config/finding.hpp"
@@ -12,13 +12,15 @@
 
 namespace tandemq {
 
-// The name of the host up to its first dot, as a node.id.
+// Returns the host name up to its first dot, converted to a valid node.id.
 std::string node_id_of_host();
 
-// The whole way, at start and again on SIGHUP. An empty path: there is no file.
+// Reads the file, applies the command line, and validates the result. An empty path means that
+// there is no file.
 LoadedConfig load_config(const std::string& path, const SettingList& command_line);
 
-// Root opens the files as the owner of data.dir, as the daemon does.
+// Returns findings for named files that are unreadable or invalid, and for secrets that other users
+// can read. Root opens the files as the owner of data.dir, as the daemon does.
 std::vector<Finding> check_files(const Config& config);
 
 }  // namespace tandemq

@@ -1,6 +1,5 @@
-// Finding: one thing that is wrong, or doubtful, in what an operator wrote. Findings are collected,
-// so that one run shows all of them; an error forbids a start, a warning does not.
-// Owner: none, plain values.
+// A Finding is one error or warning about the configuration. Findings are collected so that one run
+// shows all of them. An error prevents startup; a warning does not. Plain values; any thread.
 #pragma once
 
 #include <cstdint>
@@ -13,10 +12,11 @@ struct Finding {
   enum class Severity : std::uint8_t { warning, error };
 
   Severity severity = Severity::error;
-  std::string text;  // A whole sentence: where, what, which value, what is allowed.
+  std::string text;  // The complete message: the place, the problem, and the allowed values.
 };
 
 bool any_error(const std::vector<Finding>& findings);
-std::string report_of(const std::vector<Finding>& findings);  // One line each, "error: ...".
+// Returns one line per finding, which begins with "error: " or "warning: ".
+std::string report_of(const std::vector<Finding>& findings);
 
 }  // namespace tandemq

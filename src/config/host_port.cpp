@@ -8,12 +8,12 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kHostSizeMax = 253;  // Of a name in the DNS.
+constexpr std::size_t kHostSizeMax = 253;  // The longest DNS name.
 constexpr std::string_view kWrongPort = "PORT is not a number from 0 to 65535";
 
 struct HostParts {
   std::string_view host;
-  std::string_view port;  // With its colon; empty: none is written.
+  std::string_view port;  // The port with its colon; empty if there is none.
   bool bracketed = false;
 };
 
@@ -27,7 +27,7 @@ HostParts parts_of(std::string_view text) {
   return {text.substr(0, colon), text.substr(colon), false};
 }
 
-// Empty: there is nothing wrong with the host.
+// Returns the reason why the host is invalid, or an empty text.
 std::string_view host_error(const HostParts& parts) {
   // A zone such as fe80::1%eth0 is written with its percent sign, unlike in RFC 6874.
   const std::string_view punctuation = parts.bracketed ? ":.%-_" : ".-_";
@@ -62,7 +62,7 @@ Result<HostPort> parse_host_port(std::string_view text) {
 }
 
 bool is_loopback(std::string_view host) {
-  // 127.example.org is a name.
+  // Check all characters, because 127.example.org is a host name.
   const bool in_127 =
       host.starts_with("127.") && host.find_first_not_of("0123456789.") == std::string_view::npos;
   return in_127 || host == "localhost" || host == "::1";

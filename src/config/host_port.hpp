@@ -1,5 +1,5 @@
-// host_port: HOST:PORT, the address of a node or a service. Pure text: resolves no name and opens
-// nothing. An IPv6 address stands in brackets, as RFC 3986 section 3.2.2 has it.
+// Parses HOST:PORT addresses, with IPv6 addresses in brackets (RFC 3986 section 3.2.2). Pure
+// functions that resolve no names; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -11,18 +11,18 @@
 namespace tandemq {
 
 struct HostPort {
-  std::string host;  // Name, IPv4 or IPv6 without brackets.
+  std::string host;  // A name, or an IP address without brackets.
   std::uint16_t port = 0;
 };
 
-// "HOST:PORT", as of replication.listen and replication.peer. The error quotes the text.
+// Parses "HOST:PORT". The port is required, and may be 0. The error quotes the text.
 Result<HostPort> parse_host_port(std::string_view text);
 
-// "HOST" or "HOST:PORT"; without a port `address` keeps the one that it has. Returns what is wrong
-// with the text; empty: nothing.
+// Parses "HOST" or "HOST:PORT" into `address`, which keeps its port if the text has none. Returns
+// the error, or an empty text on success.
 std::string_view read_host_port(std::string_view text, HostPort& address);
 
-// Can only this machine reach a listener on this host?
+// Returns whether the host is "localhost", "::1" or an address in 127.0.0.0/8.
 bool is_loopback(std::string_view host);
 
 }  // namespace tandemq

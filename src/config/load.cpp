@@ -16,12 +16,12 @@
 namespace tandemq {
 namespace {
 
-// Without the number of the line.
+// Returns the place without its line number.
 std::string_view source_of(std::string_view place) {
   return place.substr(0, place.rfind(':'));
 }
 
-// A later file also wins over the listener that an earlier one has at the same address.
+// Removes the listener of an earlier file if the newest listener has the same address.
 void drop_replaced(std::vector<ListenerConfig>& listeners, std::vector<std::string_view>& files) {
   for (std::size_t i = 0; i + 1 < listeners.size(); ++i) {
     if (files[i] == files.back() || !have_same_address(listeners[i], listeners.back())) continue;
@@ -33,13 +33,13 @@ void drop_replaced(std::vector<ListenerConfig>& listeners, std::vector<std::stri
 
 void apply(const SettingList& list, LoadedConfig& loaded) {
   loaded.findings.insert(loaded.findings.end(), list.findings.begin(), list.findings.end());
-  std::map<std::string, std::string> places;  // Where each key was set last.
-  std::vector<std::string_view> files;        // Of each listener.
+  std::map<std::string, std::string> places;  // The place where each key was last set.
+  std::vector<std::string_view> files;        // The source file of each listener.
   for (const Setting& setting : list.settings) {
     const ConfigOption* option = find_option(setting.key);
     ENSURE(option != nullptr, "a list of settings holds known keys only");
     const auto [last, is_first] = places.try_emplace(setting.key, setting.place);
-    // A later file wins over an earlier one; twice in one file is a mistake.
+    // A later file overrides an earlier one, but setting a key twice in one file is an error.
     if (!is_first && !is_repeatable(*option) &&
         source_of(last->second) == source_of(setting.place)) {
       loaded.findings.push_back(
@@ -48,7 +48,7 @@ void apply(const SettingList& list, LoadedConfig& loaded) {
       continue;
     }
     last->second = setting.place;
-    // A list of the command line takes the place of the file's, it does not continue it.
+    // A list on the command line replaces the file's list instead of extending it.
     if (is_first) clear_value(loaded.config, *option);
     const auto done = set_value(loaded.config, *option, setting.value);
     if (!done) {
@@ -61,9 +61,9 @@ void apply(const SettingList& list, LoadedConfig& loaded) {
   }
 }
 
-constexpr Milliseconds kFollowerTimeoutMin = 10s;  // A long line may be slow, and lose packets.
+constexpr Milliseconds kFollowerTimeoutMin = 10s;  // A WAN link may be slow and lossy.
 
-// A follower gets the settings of the pair at the other site. These are true at that site only.
+// Resets the settings that a follower gets from the pair, but that make sense only at its site.
 void adjust_for_follower(Config& config) {
   if (config.follower.of.empty()) return;
   config.replication.timeout = std::max(config.replication.timeout, kFollowerTimeoutMin);
@@ -78,7 +78,7 @@ LoadedConfig make_config(const SettingList& file, const SettingList& command_lin
   LoadedConfig loaded;
   apply(file, loaded);
   apply(command_line, loaded);
-  // What is wrong by itself would only be reported twice.
+  // The checks below would only report the same mistakes again.
   if (any_error(loaded.findings)) return loaded;
   if (loaded.config.listeners.empty()) {
     auto listener = parse_listener_url(kDefaultListener);

@@ -1,8 +1,6 @@
-// load: the configuration of a process, from its file and its command line. What the command line
-// says wins over the file, and the file over the defaults.
-// Among included files the later one wins; the values of repeatable keys, such as listener, add up.
-// Collects everything that is wrong instead of stopping at the first. Pure; config/files.hpp reads
-// the file.
+// Builds a Config from parsed settings. The command line overrides the file, which overrides the
+// defaults. A later included file overrides an earlier one, but the values of repeatable keys such
+// as `listener` accumulate. Pure; any thread. files.hpp reads the file.
 #pragma once
 
 #include "config/config.hpp"
@@ -14,10 +12,11 @@
 namespace tandemq {
 
 struct LoadedConfig {
-  Config config;                  // Not to be used if there is an error among the findings.
-  std::vector<Finding> findings;  // Those of the lists, of the values and of check_config().
+  Config config;                  // Invalid if any finding is an error.
+  std::vector<Finding> findings;  // The findings from parsing and from check_config().
 };
 
+// Applies both lists and validates the result. Collects errors instead of stopping at the first.
 LoadedConfig make_config(const SettingList& file, const SettingList& command_line);
 
 }  // namespace tandemq

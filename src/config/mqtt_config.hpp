@@ -1,4 +1,5 @@
-// The settings mqtt.*, but for mqtt.max_qos, which a listener may have too (limits_config.hpp).
+// The mqtt.* settings, except mqtt.max_qos, which is in limits_config.hpp because a listener can
+// override it. Plain values, owned by a Config. options/options_limits.cpp describes each one.
 #pragma once
 
 #include "base/time.hpp"
@@ -9,17 +10,17 @@ namespace tandemq {
 
 struct MqttConfig {
   bool retain_available = true;
-  bool queue_qos0 = false;  // Keep QoS 0 messages for offline persistent sessions.
+  bool queue_qos0 = false;  // Whether QoS 0 messages are queued for offline clients.
   bool allow_empty_client_id = true;
-  bool allow_control_characters = true;         // In topics and filters.
-  std::string refused_publish = "acknowledge";  // Of MQTT 3: acknowledge | close
-  bool check_payload_format = true;  // Refuse a payload that is not the UTF-8 it claims to be.
-  Seconds will_grace = 35s;          // After a takeover or a restart, before wills are published.
+  bool allow_control_characters = true;         // Applies to topic names and filters.
+  std::string refused_publish = "acknowledge";  // For MQTT 3 clients: acknowledge | close
+  bool check_payload_format = true;             // Whether payloads declared as UTF-8 are validated.
+  Seconds will_grace = 35s;                     // The delay of wills after a takeover or restart.
   bool sparkplug_certificates = true;
-  Seconds sys_interval = 10s;        // $SYS; 0: never.
-  std::string dead_letter_topic;     // Prefix; empty: dropped messages are only counted.
-  std::string server_reference;      // Sent to clients on shutdown (0x9C); empty: none.
-  std::string response_information;  // Answer to Request Response Information; empty: none.
+  Seconds sys_interval = 10s;     // The interval between $SYS updates; 0 disables them.
+  std::string dead_letter_topic;  // A topic prefix; if empty, drops are only counted.
+  std::string server_reference;   // The address sent to clients on shutdown (0x9C); may be empty.
+  std::string response_information;  // The text for clients that request it; may be empty.
 };
 
 }  // namespace tandemq

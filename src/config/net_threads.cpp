@@ -8,7 +8,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::uint32_t kNetThreadsMax = 128;
-constexpr std::uint32_t kOtherThreads = 2;  // The core and the writer of the log.
+constexpr std::uint32_t kOtherThreads = 2;  // The core thread and the WAL writer.
 constexpr std::uint32_t kUsefulThreads = 6;
 
 }  // namespace

@@ -1,5 +1,4 @@
-// net_threads: the value of threads.net, which says how many threads serve the connections of
-// clients. Pure.
+// Parses threads.net, the number of threads that serve client connections. Pure; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -9,9 +8,10 @@
 
 namespace tandemq {
 
-// A number from 0 to 128, or "auto": with one or two processors 0, because a message that changes
-// threads costs twice as much CPU there; with more all but two, and 6 at the most, which keep the
-// core thread busy (docs/BENCHMARKS.md).
+// Returns the number of threads for a number from 0 to 128 or for "auto". With one or two
+// processors "auto" gives 0, because handing a message to another thread doubles its CPU cost
+// there. Otherwise it gives the processors minus 2, up to the 6 that saturate the core thread
+// (docs/BENCHMARKS.md).
 Result<std::uint32_t> parse_net_threads(std::string_view text, std::uint32_t processors);
 
 }  // namespace tandemq

@@ -1,5 +1,5 @@
-// queue_full_rule: what becomes of messages for a full queue, as an operator writes it: for all
-// topics (limits.queue_full) and for some of them (queue_full). Pure text and settings.
+// Parses and prints the policies for full queues: limits.queue_full for all topics, and
+// `queue_full` rules for some. Pure functions; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -11,14 +11,14 @@
 
 namespace tandemq {
 
-// In the order of QueueFull.
+// The names of the policies, in the order of QueueFull.
 inline constexpr std::array<std::string_view, 4> kQueueFullNames = {"reject", "drop_oldest",
                                                                     "drop_newest", "block"};
 constexpr std::string_view name(QueueFull policy) {
   return kQueueFullNames[static_cast<std::size_t>(policy)];
 }
 
-// "POLICY topic FILTER"; the error says what is wrong with it.
+// Parses "POLICY topic FILTER". The error quotes the text and says which part is wrong.
 Result<QueueFullRule> parse_queue_full_rule(std::string_view text);
 std::string text_of(const QueueFullRule& rule);
 

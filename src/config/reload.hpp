@@ -1,5 +1,5 @@
-// reload: what differs between the configuration in force and a new one, and what of it a running
-// process can take. Pure; the rows of the option table say what is live.
+// Compares the running configuration with a new one, and merges the settings that can change
+// without a restart. Pure functions; any thread.
 #pragma once
 
 #include "config/config.hpp"
@@ -13,14 +13,16 @@ struct ReloadChange {
   std::string key;
   std::string running;
   std::string wanted;
-  bool live = false;  // False: in force after a restart.
+  bool live = false;  // Whether the change takes effect without a restart.
 };
 
+// Returns one change for each setting whose value differs.
 std::vector<ReloadChange> compare(const Config& running, const Config& wanted);
 
-// `running` with the live options of `wanted`.
+// Returns `running` with the values of `wanted` for all settings that need no restart.
 Config merged(Config running, const Config& wanted);
 
-std::string describe_change(const ReloadChange& change);  // For the log and tandemqctl.
+// Returns a line for the log and tandemqctl, such as "log.level: 'info' to 'debug', in force".
+std::string describe_change(const ReloadChange& change);
 
 }  // namespace tandemq

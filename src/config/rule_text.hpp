@@ -1,5 +1,5 @@
-// rule_text: settings that are written as a rule, "WORD topic FILTER" or "WORD user NAME", taken
-// apart. What the word and the name may be, the setting says itself. Pure text.
+// Splits settings of the form "WORD topic FILTER" or "WORD user NAME". Each setting validates the
+// parts itself. Pure functions; any thread.
 #pragma once
 
 #include <string_view>
@@ -9,11 +9,11 @@ namespace tandemq {
 struct RuleText {
   std::string_view word;
   std::string_view scope;
-  std::string_view name;  // May hold blanks.
+  std::string_view name;  // The rest of the text, which may contain spaces.
 };
 RuleText split_rule(std::string_view text);
 
-// A filter that can match the topic of a message; one of a shared subscription cannot.
+// Returns whether the text is a valid topic filter and not a shared subscription.
 bool is_rule_filter(std::string_view filter);
 
 }  // namespace tandemq

@@ -1,5 +1,5 @@
-// The rules of the settings `ack`, `queue_full` and `auth.trust`, see ack_rule.hpp,
-// queue_full_rule.hpp and trust_rule.hpp.
+// The parsed rules of the settings `ack`, `queue_full` and `auth.trust`; see ack_rule.hpp,
+// queue_full_rule.hpp and trust_rule.hpp. Plain values, owned by a Config.
 #pragma once
 
 #include "base/commit_level.hpp"
@@ -12,15 +12,15 @@
 
 namespace tandemq {
 
-// What the acknowledgements of a user, or of messages to some topics, wait for.
+// The acknowledgement level for one user or one topic filter.
 struct AckRule {
   enum class Scope : std::uint8_t { topic, user };
-  std::optional<CommitLevel> level;  // Unset: "immediate", the commit window does not apply.
+  std::optional<CommitLevel> level;  // Unset for "immediate", which skips the commit window.
   Scope scope{};
-  std::string name;  // A topic filter, or a user.
+  std::string name;  // A topic filter or a user name.
 };
 
-// What becomes of messages to some topics when the queue of a receiver is full.
+// The policy for messages that match a filter when a subscriber's queue is full.
 struct QueueFullRule {
   QueueFull policy{};
   std::string filter;
@@ -30,8 +30,8 @@ struct QueueFullRule {
 struct TrustRule {
   enum class Role : std::uint8_t { bridge, sink };
   Role role{};
-  std::string name;                    // A user, or the network as it was written. Never empty.
-  std::optional<IpNetwork> network{};  // Unset: the rule is about a user.
+  std::string name;                    // A user name, or the network as written; never empty.
+  std::optional<IpNetwork> network{};  // Unset if the rule names a user.
 };
 
 }  // namespace tandemq

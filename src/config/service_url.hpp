@@ -1,5 +1,5 @@
-// service_url: the URLs of services that a node asks: etcd (witness.etcd) and logins
-// (auth.http_url). Plain values; any thread.
+// Parses the URLs of the HTTP services that a node calls: etcd (witness.etcd) and the
+// authentication service (auth.http_url). Pure functions; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -11,12 +11,12 @@ namespace tandemq {
 
 struct EtcdUrl {
   bool tls = false;
-  std::string host;  // IPv6 without brackets.
+  std::string host;  // A name, or an IP address without brackets.
   std::uint16_t port = 0;
-  std::string text;  // As it was written.
+  std::string text;  // The URL as written.
 };
 
-// "http://HOST:PORT" or "https://HOST:PORT"; the error quotes the text.
+// Parses "http://HOST:PORT" or "https://HOST:PORT". The error quotes the text.
 Result<EtcdUrl> parse_etcd_url(const std::string& text);
 
 struct HttpLoginUrl {
@@ -24,7 +24,8 @@ struct HttpLoginUrl {
   std::string path;
 };
 
-// "http://HOST:PORT/PATH" or "https://…"; the port may be missing. The error quotes the text.
+// Parses "http://HOST:PORT/PATH", or the same with https. The port defaults to 80 or 443, and the
+// path to "/". The error quotes the text.
 Result<HttpLoginUrl> parse_http_login_url(const std::string& text);
 
 }  // namespace tandemq

@@ -47,8 +47,8 @@ std::string unknown_key(const std::string& key) {
   return text;
 }
 
-// Without the comment: a '#' at the beginning or behind a blank begins one, any other is part of a
-// value, such as telemetry/#.
+// Returns the line without its comment. A '#' starts a comment only at the start of the line or
+// after whitespace, so that a value such as telemetry/# stays intact.
 std::string_view without_comment(std::string_view line) {
   for (std::size_t i = 0; i < line.size(); ++i)
     if (line[i] == '#' && (i == 0 || line[i - 1] == ' ' || line[i - 1] == '\t'))
@@ -56,8 +56,8 @@ std::string_view without_comment(std::string_view line) {
   return line;
 }
 
-// Boost's reader of files gives no line numbers and stops at the first error, so it is given one
-// line at a time, below the section that the line is in.
+// Boost's file parser reports no line numbers and stops at the first error. This class therefore
+// feeds it one line at a time, together with the current section header.
 class LineParser {
  public:
   LineParser(std::string_view source, const ReadIncluded& read_included, SettingList& list)
@@ -85,7 +85,7 @@ class LineParser {
     list_.append(std::move(*included));
   }
 
-  // For Boost every '#' begins a comment, so it is not shown the value.
+  // Passes only the key to Boost, which would treat any '#' in the value as a comment.
   void parse_pair(const std::string& text) {
     const std::size_t equals = std::min(text.find('='), text.size());
     const std::string value(trim(text.substr(std::min(equals + 1, text.size())), kBlanksAndCr));
@@ -120,7 +120,7 @@ class LineParser {
   std::size_t line_index_ = 0;
 };
 
-// For the short options of Mosquitto, which tandemqd does not have.
+// Returns a hint for a short option of Mosquitto, which tandemqd lacks, or an empty text.
 std::string advice_for_word(std::string_view word) {
   constexpr std::pair<std::string_view, const char*> kLong[] = {
       {"-c", "--config=FILE"},
@@ -147,8 +147,8 @@ void add_option(const po::option& option, const std::vector<CommandSwitch>& swit
     list.settings.push_back({option.string_key, value, std::string(kCommandLine)});
 }
 
-// "--KEY=": the key has no value on purpose. Boost would ask for one, so it is not shown these
-// words; a switch that takes none is left to its complaint.
+// Consumes a leading "--KEY=", whose value is deliberately empty and which Boost would reject. A
+// switch that takes no value is left for Boost to report.
 std::vector<po::option> parse_empty_value(std::vector<std::string>& words,
                                           const std::vector<CommandSwitch>& switches) {
   const auto is_bare = [&](std::string_view name) {
@@ -191,8 +191,7 @@ SettingList parse_command_line(const std::vector<std::string>& words,
                                const std::vector<CommandSwitch>& switches) {
   SettingList list;
   const po::options_description known = known_options(switches);
-  // Without Boost's guessing of abbreviated names: --limits.max would change its meaning when a
-  // key is added.
+  // Do not allow abbreviations: --limits.max would change its meaning when a key is added.
   using po::command_line_style::style_t;
   const int style = style_t::allow_long | style_t::long_allow_adjacent | style_t::long_allow_next;
   try {

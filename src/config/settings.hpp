@@ -1,6 +1,7 @@
-// settings: the pairs of key and value that a configuration file or a command line holds, each with
-// the place where it stands. Knows which keys exist, judges no value. The only unit that knows
-// Boost.Program_options, whose exceptions end here. Pure: reads text, never a file.
+// Parses a configuration file or a command line into key-value pairs with their locations. It
+// checks that the keys exist, but does not validate the values. This is the only unit that uses
+// Boost.Program_options, and it catches Boost's exceptions. Pure functions that read no files; any
+// thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -19,7 +20,7 @@ struct Setting {
   std::string place;  // "tandemq.conf:12" or "command line".
 };
 
-// An option of a program that is not a key of the configuration, such as --help.
+// A command-line option that is not a configuration key, such as --help.
 struct CommandSwitch {
   std::string_view name;
   bool has_value = false;
@@ -28,20 +29,21 @@ struct CommandSwitch {
 struct SettingList {
   void append(SettingList other);
 
-  std::vector<Setting> settings;       // Keys of the configuration, in the order of the source.
-  std::vector<Setting> switches_used;  // On a command line only.
+  std::vector<Setting> settings;       // The configuration keys, in source order.
+  std::vector<Setting> switches_used;  // The CommandSwitches on a command line.
   // Unknown keys, and text that is not a key-value pair.
   std::vector<Finding> findings;
 };
 
-// The settings of the files that the pattern of an `include` line matches, in their order.
+// Returns the settings of all files that match the pattern of an `include` line, in order.
 using ReadIncluded = std::function<Result<SettingList>(const std::string& pattern)>;
 
-// `source` names the text in messages. Without `read_included` an `include` line is an error.
+// Parses the text of a configuration file, which messages call `source`. Without `read_included`,
+// an `include` line is an error.
 SettingList parse_config_text(std::string_view text, std::string_view source,
                               const ReadIncluded& read_included = nullptr);
 
-// `words` are those after the name of the program.
+// Parses the arguments after the program name.
 SettingList parse_command_line(const std::vector<std::string>& words,
                                const std::vector<CommandSwitch>& switches);
 

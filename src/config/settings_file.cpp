@@ -12,11 +12,11 @@
 namespace tandemq {
 namespace {
 
-// The settings of the files that a pattern of the shell matches, in the order of their names.
+// Returns the settings of all files that match a glob pattern, in order of their names.
 Result<SettingList> read_matching(const std::string& pattern) {
   SettingList all;
   ::glob_t found{};
-  // A name without a wildcard stays as it is, so that a file that is missing is an error.
+  // GLOB_NOMAGIC keeps a name without wildcards, so that a missing file is reported.
   const int outcome = ::glob(pattern.c_str(), GLOB_NOMAGIC | GLOB_ERR, nullptr, &found);
   const int error = errno;
   const std::vector<std::string> paths(found.gl_pathv, found.gl_pathv + found.gl_pathc);

@@ -1,4 +1,4 @@
-// settings_file: reads the settings of a configuration file and of the files that it includes.
+// Reads a configuration file and the files that it includes. Blocks on the disk; any thread.
 #pragma once
 
 #include "config/settings.hpp"
@@ -7,7 +7,7 @@
 
 namespace tandemq {
 
-// A file that cannot be read is among the findings. An empty path: there is no file.
+// Returns the settings, with a finding for an unreadable file. An empty path gives an empty list.
 SettingList read_settings_file(const std::string& path);
 
 }  // namespace tandemq

@@ -9,7 +9,7 @@
 namespace tandemq {
 namespace {
 
-// All options of these groups, and these options.
+// The shared settings: all keys with these prefixes, and the keys in the next two lists.
 constexpr std::array<std::string_view, 4> kGroups = {"auth.", "bridge.", "limits.", "mqtt."};
 constexpr std::array<std::string_view, 2> kKeys = {"ack", "queue_full"};
 constexpr std::array<std::string_view, 9> kPairKeys = {
@@ -20,7 +20,7 @@ constexpr std::array<std::string_view, 5> kFiles = {"auth.password_file", "auth.
                                                     "auth.jwt_keys", "auth.http_ca", "bridge.file"};
 
 struct FileParameter {
-  std::string_view name;  // In the URL of a listener.
+  std::string_view name;  // The parameter's name in a listener URL.
   std::string ListenerTls::*tls_field;
   std::optional<std::string> ListenerAuth::*auth_field;
 };
@@ -34,7 +34,7 @@ constexpr std::array<FileParameter, 8> kFileParameters = {
      {"auth.password_file", nullptr, &ListenerAuth::password_file},
      {"auth.acl_file", nullptr, &ListenerAuth::acl_file}}};
 
-// Empty: the listener names none.
+// Returns the path that the listener has for this parameter, or an empty text.
 std::string path_of(const ListenerConfig& listener, const FileParameter& file) {
   if (file.auth_field != nullptr) return (listener.auth.*file.auth_field).value_or("");
   return listener.tls ? (*listener.tls).*file.tls_field : std::string();

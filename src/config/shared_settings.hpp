@@ -1,7 +1,7 @@
-// shared_settings: which settings the two nodes of a pair have alike, because clients would meet
-// others after a failover, and the files that they name. What is left is about one machine. Those
-// that a reload can change travel in the log (settings/config_items.hpp). The nodes compare the
-// others, and `tandemqctl pair` copies them. Pure.
+// Defines which settings and files must be the same on both nodes, because clients would otherwise
+// notice a difference after a failover. All others belong to one machine. Shared settings that a
+// reload can change are replicated through the WAL (settings/config_items.hpp). The nodes compare
+// the remaining ones, and `tandemqctl pair` copies them. Pure functions; any thread.
 #pragma once
 
 #include "config/config.hpp"
@@ -13,18 +13,18 @@
 
 namespace tandemq {
 
-// Not listener: see below.
+// Returns whether both nodes need the same value. For listeners, use the overload below.
 bool is_shared(const ConfigOption& option);
-// Of the shared ones those that are about the pair. A follower at another site has the others only.
+// Returns whether a shared setting concerns the pair itself. A follower does not share these.
 bool is_pair_setting(std::string_view key);
-// One at every address of the machine, or at the virtual one. Other addresses are each node's own.
+// Returns whether the listener is on a wildcard address or the virtual IP, and so on both nodes.
 bool is_shared(const ListenerConfig& listener, const Config& config);
-// Its value is the path of a file whose content counts.
+// Returns whether the option is the path of a file whose content is shared.
 bool names_file(const ConfigOption& option);
-// The files of all of them, and those of the listeners.
+// Returns the paths in all such options and in the listeners' parameters, without duplicates.
 std::vector<std::string> shared_files(const Config& config);
 
-// The path that a parameter of the URL names, such as "cert". Empty: the listener names none.
+// Returns the path in a listener parameter such as "cert", or an empty text if it is not set.
 std::string listener_file(const ListenerConfig& listener, std::string_view parameter);
 
 }  // namespace tandemq

@@ -1,5 +1,5 @@
-// SyncPolicy: the value of store.sync, which says when a commit is on the disk and what is lost
-// with the power. CommitWindow: the value of store.commit_window_ms.
+// Parses store.sync, which says when the WAL is flushed to disk, and store.commit_window_ms. Plain
+// values and pure functions; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -12,24 +12,24 @@ namespace tandemq {
 
 struct SyncPolicy {
   enum class Mode : std::uint8_t {
-    commit,    // Before anything is acknowledged.
-    interval,  // Every interval_ms: a loss of power takes what was acknowledged since.
-    never,     // When the operating system likes: a loss of power may take some 30 s.
+    commit,    // Flush before each acknowledgement.
+    interval,  // Flush periodically; a power failure can lose one interval.
+    never,     // Leave it to the kernel; a power failure can lose about 30 s.
   };
   Mode mode = Mode::commit;
   Milliseconds interval{};
 };
 
-// "commit", "interval:MS" with 1 to 60000, or "never".
+// Parses "commit", "never", or "interval:MS" with MS from 1 to 60000.
 Result<SyncPolicy> parse_sync_policy(std::string_view text);
 
-// For how long after a commit further messages are gathered for the next one.
+// The time after a commit during which messages are collected for the next one.
 struct CommitWindow {
-  Milliseconds with_sync = 10ms;    // While each commit syncs the disk: it spares the disk.
-  Milliseconds without_sync = 2ms;  // Otherwise it only saves CPU time.
+  Milliseconds with_sync = 10ms;    // Used while each commit flushes the disk, to save flushes.
+  Milliseconds without_sync = 2ms;  // Used otherwise, when it only saves CPU time.
 };
 
-// "auto", or 0 to 1000.
+// Parses "auto", or 0 to 1000 milliseconds for both cases.
 Result<CommitWindow> parse_commit_window(std::string_view text);
 
 }  // namespace tandemq

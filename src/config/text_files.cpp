@@ -17,7 +17,7 @@
 namespace tandemq {
 namespace {
 
-// Random ones cannot be guessed; the words of a person are at least not tried in an afternoon.
+// Long enough that a random secret cannot be guessed, and a passphrase at least not quickly.
 constexpr std::size_t kSecretSizeMin = 16;
 constexpr std::size_t kFollowerKeySize = 32;
 

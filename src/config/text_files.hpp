@@ -1,5 +1,5 @@
-// text_files: reads a whole file, or the secret on its first line. The errors name the file and say
-// what to do.
+// Reads small files and the secrets in them. The errors name the file and suggest a remedy. These
+// functions block on the disk; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -9,7 +9,7 @@
 
 namespace tandemq {
 
-// The service that needs a file, for the advice in an error.
+// The program that needs a file and its Unix user, which an error names in its advice.
 struct ServiceUser {
   const char* program = "tandemqd";
   const char* name = "tandemq";
@@ -18,23 +18,23 @@ inline constexpr ServiceUser kSinkServiceUser{"the sink", "tandemq-sink"};
 
 // Returns the content of the file. Fails beyond 64 MB, as for a device or a log named by mistake.
 Result<std::string> read_text_file(const std::string& path);
-// A file that the settings of the service name. The error ends with denied_remedy().
+// Does the same, and appends denied_remedy() to the error.
 Result<std::string> read_service_file(const std::string& path, const ServiceUser& user = {});
-// "; give it to the user ..." if this user has no right to read the file, else empty.
+// Returns advice that begins with "; " if this process is denied access, or else an empty text.
 std::string denied_remedy(const std::string& path, const ServiceUser& user = {});
 
-// The first line of replication.secret_file, without its end. The error names the file and says how
-// to make one.
+// Returns the first line of replication.secret_file. Fails like read_secrets().
 Result<std::string> read_secret(const std::string& path);
-// The same; then the old one, if the second line has it: while both nodes get a new secret, either
-// will do.
+// Returns the secret on the first line, and the previous one if there is a second line: both are
+// accepted while the secret is being rotated. Fails if either is shorter than 16 bytes.
 Result<std::vector<std::string>> read_secrets(const std::string& path);
 // Returns the keys of follower.key_file, 32 bytes each: one, or two while the pair changes its
 // secret. The file has them in base64, one on each line.
 Result<std::vector<std::string>> read_follower_keys(const std::string& path);
-// What the error proposes; `denied`: the file is there, but this user must not read it.
+// Returns advice that begins with "; ": how to change the owner of the secret file if `denied`, and
+// otherwise how to create it.
 std::string secret_remedy(const std::string& path, bool denied);
-// The first line, of any length.
+// Returns the first line without its line ending. Fails if it exceeds 65,535 bytes.
 Result<std::string> read_first_line(const std::string& path, const ServiceUser& user = {});
 
 }  // namespace tandemq

@@ -1,4 +1,4 @@
-// trust_rule: the setting auth.trust, which names the clients that are trusted as bridges of other
+// Parses and evaluates auth.trust, which names the clients that are trusted as bridges from other
 // sites or as sinks. Pure functions; any thread.
 #pragma once
 

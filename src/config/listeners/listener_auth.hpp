@@ -1,5 +1,5 @@
-// listener_auth: which users and rules hold on a listener: its own (?auth.password_file=...), or
-// those of the node. Pure.
+// Determines which users and access rules apply on a listener: its own (?auth.password_file=...) or
+// the node's. Pure functions; any thread.
 #pragma once
 
 #include "config/auth_config.hpp"
@@ -12,10 +12,10 @@ namespace tandemq {
 struct Config;
 struct ListenerConfig;
 
-// The node's AuthConfig with the values of the listener in their place.
+// Returns the node's AuthConfig with the listener's overrides applied.
 AuthConfig auth_of(const Config& config, const ListenerConfig& listener);
 
-// The password files of all listeners, each once.
+// Returns the paths of the password files that the listeners use, without duplicates.
 std::vector<std::string> password_files(const Config& config);
 
 }  // namespace tandemq

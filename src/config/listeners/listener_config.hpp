@@ -1,4 +1,7 @@
-// The settings of a listener, as parse_listener_url() takes them from its URL.
+// The listeners directory parses the `listener` setting. One URL holds everything about a listener,
+// including its TLS files and its overrides of the node's limits and users, so that a listener
+// stays one repeatable key. This header has the result of parse_listener_url(): plain values, owned
+// by a Config.
 #pragma once
 
 #include "base/commit_level.hpp"
@@ -12,66 +15,65 @@
 
 namespace tandemq {
 
-// Whether a client of TLS has to show a certificate.
+// Whether a TLS client must present a certificate.
 enum class ClientCertificate : std::uint8_t { none, optional, required };
 
-// What of its certificate is the user name of a client; none: it only admits the client, as a
-// shared key does then. Otherwise the identity of that is the name.
+// The part of a client certificate that becomes the user name. With a pre-shared key, the user name
+// is the key's identity. With `none`, the certificate or key only admits the client.
 enum class UserFrom : std::uint8_t { none, cn, san, fingerprint, subject };
 
 struct ListenerTls {
-  std::string cert;  // PEM, as the others: the chain, and its key; may be empty with `psk`.
+  std::string cert;  // The path of the PEM certificate chain; may be empty if `psk` is set.
   std::string key;
-  std::string ca;   // Signs the certificates of clients.
-  std::string crl;  // Those of them that were revoked; empty: no check.
+  std::string ca;   // The path of the PEM file with the CAs for client certificates.
+  std::string crl;  // The path of the PEM revocation lists; empty for no check.
   ClientCertificate client_cert = ClientCertificate::none;
   UserFrom user_from = UserFrom::cn;
   bool only_tls13 = false;
-  std::string ciphers;     // As OpenSSL writes them, those of TLS 1.3 too; empty: its defaults.
-  std::string psk{};       // Keys that clients share with us; empty: none do.
-  std::string psk_hint{};  // Sent to clients of TLS 1.2.
-  std::string ocsp{};      // What the responder of the authority says of `cert`, DER; or empty.
+  std::string ciphers;     // An OpenSSL cipher list, including TLS 1.3 suites; empty for defaults.
+  std::string psk{};       // The path of the pre-shared keys; empty if there are none.
+  std::string psk_hint{};  // The identity hint that is sent to TLS 1.2 clients.
+  std::string ocsp{};      // The path of a DER OCSP response for `cert`; may be empty.
 };
 
 struct ListenerWebSocket {
-  std::string path;                  // That clients ask for; "/*": any; empty: "/" and "/mqtt".
-  std::vector<std::string> origins;  // The web sites whose pages may connect; empty: all.
+  std::string path;  // The accepted request path; "/*" for any, empty for "/" and "/mqtt".
+  std::vector<std::string> origins;  // The origins whose pages may connect; empty for all.
 };
 
-// A limit that a listener has of its own, as key and value of an option.
+// A listener's override of a limit, as the key and value of a setting.
 struct ListenerLimit {
   std::string key;
   std::string value;
 };
 
-// What a listener has in place of the values of AuthConfig. Unset: those hold.
+// A listener's overrides of AuthConfig. An unset member leaves the node's value in force.
 struct ListenerAuth {
   std::optional<std::string> anonymous{};
-  std::optional<std::string> password_file{};  // Empty: no user has a password there.
-  std::optional<std::string>
-      acl_file{};  // Empty: every client may publish and subscribe to everything there.
+  std::optional<std::string> password_file{};  // An empty path means no passwords.
+  std::optional<std::string> acl_file{};       // An empty path allows every topic to every client.
 };
 
 struct ListenerConfig {
-  std::string url;                   // As written, for messages and `status`.
-  std::string scheme;                // "mqtt" or "ws", "mqtts" or "wss" with TLS, or "unix".
-  std::string host;                  // Name, IPv4 or IPv6 without brackets.
-  std::uint16_t port = 1883;         // 0: any free port, printed at start.
-  std::optional<CommitLevel> ack;    // Of its clients; without: the node's.
-  std::optional<ListenerTls> tls{};  // None: plain TCP.
-  // None: packets follow each other on the stream.
+  std::string url;                   // The URL as written, for messages and `status`.
+  std::string scheme;                // "mqtt", "mqtts", "ws", "wss" or "unix".
+  std::string host;                  // A name, or an IP address without brackets.
+  std::uint16_t port = 1883;         // 0 picks a free port, which is logged at startup.
+  std::optional<CommitLevel> ack;    // The level for its clients; unset for the node's level.
+  std::optional<ListenerTls> tls{};  // Unset without TLS.
+  // Unset without WebSocket.
   std::optional<ListenerWebSocket> websocket{};
-  std::vector<IpNetwork> proxies{};  // They speak the PROXY protocol; empty: there are none.
-  std::string unix_path{};           // Of its socket; empty: it has a host and a port.
-  std::uint32_t unix_mode = 0660;    // Its access rights.
-  bool proxy_user = false;  // The user is the one of the certificate that the proxy has seen.
+  std::vector<IpNetwork> proxies{};  // The networks of proxies that use the PROXY protocol.
+  std::string unix_path{};           // The path of the Unix socket; empty for TCP.
+  std::uint32_t unix_mode = 0660;    // The permissions of the Unix socket.
+  bool proxy_user = false;  // Whether the user name comes from a certificate that the proxy saw.
 
-  std::vector<ListenerLimit> limits{};  // Of its own, see listener_limits.hpp.
-  ListenerAuth auth{};                  // See listener_auth.hpp.
-  MqttVersions versions{};              // Clients of others are refused.
-  std::string mount_point{};            // Before each topic of its clients, which do not see it.
-  std::string client_id_prefix{};       // Clients whose id begins otherwise are refused.
-  std::uint16_t number = 0;             // Among the listeners, from 1 on; set when it is opened.
+  std::vector<ListenerLimit> limits{};  // Overrides; see listener_limits.hpp.
+  ListenerAuth auth{};                  // Overrides; see listener_auth.hpp.
+  MqttVersions versions{};              // The accepted MQTT versions.
+  std::string mount_point{};            // A topic prefix that is hidden from its clients.
+  std::string client_id_prefix{};       // The prefix that client ids must have.
+  std::uint16_t number = 0;             // The position among the listeners, from 1; set on opening.
 };
 
 }  // namespace tandemq

@@ -1,5 +1,6 @@
-// ListenerLimits: the limits of each listener, those of the node with its own in their place. The
-// number of a connection's listener finds them without a search. Plain values.
+// ListenerLimits holds the effective limits of each listener: the node's limits with the listener's
+// overrides applied. They are indexed by listener number, so a lookup needs no search. A plain
+// value; any thread.
 #pragma once
 
 #include "config/buffer_sizes.hpp"
@@ -15,15 +16,16 @@ struct Config;
 
 class ListenerLimits {
  public:
-  // No listener has limits of its own.
+  // Uses the same limits for all listeners.
   ListenerLimits(const LimitsConfig& limits) : limits_{limits} {}
   explicit ListenerLimits(const Config& config);
 
-  // By ListenerConfig::number; 0 and what is not known: those of the node.
+  // Returns the limits for a ListenerConfig::number, or the node's limits for 0 or an unknown one.
   [[nodiscard]] const LimitsConfig& of(std::uint16_t listener) const {
     return limits_[listener < limits_.size() ? listener : 0];
   }
-  [[nodiscard]] std::size_t size() const { return limits_.size(); }  // With that of the node.
+  // Returns the number of listeners, plus one for the node's own limits.
+  [[nodiscard]] std::size_t size() const { return limits_.size(); }
   [[nodiscard]] const BufferSizes& buffers() const { return buffers_; }
 
  private:

@@ -27,7 +27,7 @@ Result<void> set_text(std::string& text, std::string value) {
   return {};
 }
 
-// Divided by commas.
+// Parses a comma-separated list of networks.
 Result<void> parse_networks(std::vector<IpNetwork>& networks, const std::string& value) {
   for (const std::string_view one : split(value, ',')) {
     const auto network = parse_ip_network(one);
@@ -48,7 +48,7 @@ Result<void> parse_choice(Choice& choice, std::string_view value,
   return {};
 }
 
-// "https://example.org,http://localhost:8080", each as a browser writes it.
+// Parses origins as browsers send them: "https://example.org,http://localhost:8080".
 Result<void> parse_origins(std::vector<std::string>& origins, std::string_view value) {
   for (const std::string_view one : split(value, ',')) {
     const std::size_t host = one.find("://") + 3;
@@ -67,7 +67,7 @@ constexpr std::array<std::string_view, 5> kUsers = {"none", "cn", "san", "finger
 constexpr std::array<std::string_view, 2> kVersions = {"1.2", "1.3"};
 constexpr std::array<std::string_view, 2> kProxyUsers = {"none", "cn"};
 
-// In octal, as chmod has it.
+// Parses octal permissions, as chmod does.
 Result<void> parse_socket_mode(std::uint32_t& mode, std::string_view value) {
   constexpr std::uint32_t kModeMax = 0777;
   constexpr int kOctal = 8;
@@ -79,7 +79,7 @@ Result<void> parse_socket_mode(std::uint32_t& mode, std::string_view value) {
 
 enum class Transport : std::uint8_t { any, ip, unix_socket, websocket };
 
-// A limit that differs here: its value has to be one that the option takes.
+// Adds an override of the setting `key`. Fails if the setting would not accept the value.
 Result<void> add_limit(ListenerConfig& to, const char* key, std::string value) {
   Config any;
   if (auto seen = set_value(any, *find_option(key), value); !seen) return seen;
@@ -94,7 +94,7 @@ Result<void> set_auth(std::optional<std::string>& own, const char* key, std::str
   return {};
 }
 
-// "3.1.1,5"
+// Parses a list such as "3.1.1,5".
 Result<void> parse_versions(MqttVersions& versions, std::string_view value) {
   versions = {false, false, false};
   while (!value.empty()) {
@@ -107,7 +107,7 @@ Result<void> parse_versions(MqttVersions& versions, std::string_view value) {
   return failure("it is empty, expected 3.1, 3.1.1 or 5, separated by ','");
 }
 
-// As the beginning of a topic: "kitchen/".
+// Parses a topic prefix such as "kitchen/".
 Result<void> parse_mount_point(std::string& mount_point, std::string_view value) {
   if (!is_mqtt_utf8(value) || value.empty() || value.front() == '$' ||
       value.find_first_of("+#") != std::string_view::npos)
@@ -220,7 +220,7 @@ constexpr Parameter kParameters[] = {
 };
 
 bool fits(const Parameter& parameter, const ListenerConfig& listener) {
-  if (listener.scheme == "https") return parameter.needs_tls;  // Of admin.http.
+  if (listener.scheme == "https") return parameter.needs_tls;  // The scheme of admin.http.
   if (parameter.needs_tls && !listener.tls) return false;
   const bool is_unix = listener.scheme == "unix";
   switch (parameter.transport) {

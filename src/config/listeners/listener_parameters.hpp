@@ -1,5 +1,4 @@
-// listener_parameters: what stands behind the '?' in the URL of a listener. Pure text; opens no
-// file.
+// Parses the query string of a listener's URL. Pure functions that open no file; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -11,10 +10,11 @@ namespace tandemq {
 
 struct ListenerConfig;
 
-// "?key=value&key=value", or nothing. The scheme of the listener is known. The error is a clause.
+// Parses "?key=value&key=value", or an empty text, into `listener`, whose scheme, `tls` and
+// `websocket` must already be set. The error does not quote the URL.
 Result<void> parse_listener_parameters(std::string_view query, ListenerConfig& listener);
 
-// %26 is &, so that a value can hold what divides them.
+// Decodes %XX escapes, such as %26 for '&'. Fails for an incomplete escape and for %00.
 Result<std::string> decode_url_value(std::string_view value);
 
 }  // namespace tandemq

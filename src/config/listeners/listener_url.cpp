@@ -16,13 +16,14 @@ constexpr std::string_view kForm =
     "or unix:///PATH";
 constexpr std::string_view kUnix = "unix";
 constexpr std::uint16_t kPortTls = 8883;
-// Neither has one of its own for MQTT. 9001 is that of Mosquitto's examples.
+// MQTT over WebSocket has no registered ports. Mosquitto's examples use 9001.
 constexpr std::uint16_t kPortWebSocket = 9001;
 constexpr std::uint16_t kPortWebSocketTls = 9443;
 constexpr std::size_t kPathSizeMax = 255;
-constexpr std::size_t kSocketPathSizeMax = 107;  // Linux's sun_path has 108 bytes, one for the end.
+constexpr std::size_t kSocketPathSizeMax = 107;  // sun_path has 108 bytes, including the zero.
 
-// Cuts it off. What is not written is the default; a client's path is compared as it stands.
+// Moves the path, if there is one, from `authority` to `path`. Returns false if it is invalid.
+// Escapes are kept, because a client's path is compared literally.
 bool take_path(std::string_view& authority, std::string& path) {
   const std::size_t slash = authority.find('/');
   if (slash == std::string_view::npos) return true;
@@ -31,7 +32,7 @@ bool take_path(std::string_view& authority, std::string& path) {
   return path.size() <= kPathSizeMax && is_alphanumeric_or("-._~%!$&'()*+,;=:@/", path);
 }
 
-// Empty: there is nothing wrong with it.
+// Returns the reason why the path is invalid, or an empty text.
 std::string socket_path_error(const std::string& path) {
   if (!path.starts_with('/') || path.ends_with('/'))
     return "expected unix:///PATH, such as unix:///run/tandemq/mqtt.sock";

@@ -1,5 +1,5 @@
-// listener_url: scheme://host:port/path?key=value or unix:///path?key=value, a listener.
-// Pure text: resolves no name and opens nothing.
+// Parses listener URLs: scheme://host:port/path?key=value or unix:///path?key=value. Pure functions
+// that resolve no names and open no files; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -13,18 +13,19 @@ namespace tandemq {
 
 inline constexpr std::string_view kDefaultListener = "mqtt://127.0.0.1:1883";
 
-// The port is 1883 when the URL has none, 8883 with mqtts, 9001 with ws and 9443 with wss; port 0
-// is any free port. Only ws and wss have a path. Opens no file: that is config/listener_tls.
+// Parses the URL. The default port is 1883 for mqtt, 8883 for mqtts, 9001 for ws and 9443 for wss.
+// Only ws, wss and unix take a path. The error quotes the URL.
 Result<ListenerConfig> parse_listener_url(std::string_view url);
 
-// A value of a parameter, with what would end it in a URL, in a line of a configuration file or in
-// a list written as %XX.
+// Escapes as %XX the characters that would end a parameter value in a URL, in a line of a
+// configuration file, or in a list.
 std::string encode_url_value(std::string_view value);
 
-// Only one of them can be open. Port 0 is another one each time.
+// Returns whether both listeners would bind the same address. Listeners with port 0 never do.
 bool have_same_address(const ListenerConfig& one, const ListenerConfig& other);
 
-// Do its clients come from this machine, as on a unix socket? Those behind a proxy need not.
+// Returns whether all clients are on this machine: the listener is a Unix socket, or has a loopback
+// address and no proxies.
 bool is_local(const ListenerConfig& listener);
 
 }  // namespace tandemq

@@ -27,7 +27,7 @@ struct Suffix {
 constexpr std::array kSuffixes = {Suffix{'T', 40}, Suffix{'G', 30}, Suffix{'M', 20},
                                   Suffix{'K', 10}};
 
-// The shortest exact form: 1M, but 1048577.
+// Formats a size in its shortest exact form (1M, but 1048577), and any other number in digits.
 std::string number_text(std::uint64_t number, bool is_size) {
   for (const Suffix& suffix : kSuffixes) {
     const std::uint64_t one = std::uint64_t{1} << suffix.shift;
@@ -93,14 +93,14 @@ struct Setter {
   }
   Result<void> operator()(std::vector<std::string>* field) const {
     if (!is_mqtt_utf8(text)) return refused();
-    if (!text.empty()) field->emplace_back(text);  // Empty as the default is written.
+    if (!text.empty()) field->emplace_back(text);  // An empty value stands for an empty list.
     return {};
   }
 
  private:
   template <class Rule>
   Result<void> add_rule(std::vector<Rule>* field, Result<Rule> (*parse)(std::string_view)) const {
-    if (text.empty()) return {};  // As the default is written.
+    if (text.empty()) return {};  // An empty value stands for an empty list.
     auto rule = parse(text);
     if (!rule) return failure("{} = {}", option.key, rule.error().text);
     field->push_back(std::move(*rule));
@@ -184,7 +184,7 @@ struct Allowed {
   std::string operator()(std::vector<std::string>*) const { return "text in UTF-8, repeatable"; }
 };
 
-// Rows point into a Config that may be written; this one is only read.
+// Returns the option's field for reading only. The table's accessors need a mutable Config.
 ConfigField field_of(const Config& config, const ConfigOption& option) {
   return option.field(const_cast<Config&>(config));
 }
@@ -228,7 +228,7 @@ std::string_view nearest_key(std::string_view wrong) {
   for (const ConfigOption& option : config_options()) {
     const std::size_t size = option.key.size();
     if (wrong.size() > size + kTyposMax || size > wrong.size() + kTyposMax) continue;
-    // Three slips in a key of five letters make another word.
+    // Allow fewer typos in a short key: three in five letters would make a different word.
     const std::size_t typos = edit_distance(wrong, option.key);
     if (typos >= least || typos * 3 > size) continue;
     least = typos;
@@ -236,7 +236,7 @@ std::string_view nearest_key(std::string_view wrong) {
   }
   if (!nearest.empty()) return nearest;
   for (const ConfigOption& option : config_options())
-    if (last_part(option.key) == last_part(wrong)) return option.key;  // In the wrong section.
+    if (last_part(option.key) == last_part(wrong)) return option.key;  // Wrong section.
   constexpr std::size_t kPrefixSizeMin = 5;
   for (const ConfigOption& option : config_options())
     if (wrong.size() >= kPrefixSizeMin && option.key.starts_with(wrong)) return option.key;

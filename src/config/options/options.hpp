@@ -1,6 +1,8 @@
-// options: one row for each key of the configuration, and what follows from a row alone: taking a
-// value from text, writing it back, saying what is allowed. The rows stand in options_node.cpp,
-// options_pair.cpp and options_limits.cpp; a default stands only in config.hpp.
+// The options directory holds the option table, which has one row for each configuration key.
+// Parsing, printing, reloading, the sample file and the manual page all work from this table, so a
+// new setting needs only a field and a row. The rows are in options_node.cpp, options_pair.cpp and
+// options_limits.cpp; the defaults are the initial values in Config. The table is constant and the
+// functions are pure; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -17,19 +19,19 @@
 
 namespace tandemq {
 
-// The member of a Config that a row is about. Its type is the kind of the option.
+// A pointer to an option's field in a Config. Its type determines how the value is parsed.
 using ConfigField =
     std::variant<bool*, std::uint8_t*, std::uint16_t*, std::uint32_t*, std::uint64_t*,
                  Milliseconds*, Seconds*, std::string*, QueueFull*, ReplicationMode*,
                  FailoverPolicy*, std::vector<ListenerConfig>*, std::vector<AckRule>*,
                  std::vector<QueueFullRule>*, std::vector<TrustRule>*, std::vector<std::string>*>;
 
-// What is allowed. A text without words may be any MQTT UTF-8.
+// The allowed values of an option. A string option without `words` accepts any MQTT UTF-8 text.
 struct ConfigRange {
   std::uint64_t min = 0;  // The bounds of a number, in the unit of its field.
   std::uint64_t max = 0;
-  bool is_size = false;                     // A number of bytes, may be written as 64K, 1M, 2G.
-  std::span<const std::string_view> words;  // Of an enum: in the order of its values.
+  bool is_size = false;  // Whether the number is in bytes and may end in K, M, G or T.
+  std::span<const std::string_view> words;  // The choices, in enum order for an enum.
 };
 
 struct ConfigOption {
@@ -38,28 +40,33 @@ struct ConfigOption {
   std::string_view key;
   ConfigField (*field)(Config&);
   ConfigRange range;
-  Reload reload;                 // When a running process takes a changed value.
-  std::string_view description;  // Sentences for the sample file and the manual page.
+  Reload reload;                 // When a changed value takes effect.
+  std::string_view description;  // The text for the sample file and the manual page.
 };
 
-// In the order in which an operator reads them.
+// Returns all options in the order of the sample file.
 std::span<const ConfigOption> config_options();
 
-const ConfigOption* find_option(std::string_view key);  // Null: there is no such key.
-std::string_view nearest_key(std::string_view wrong);   // Empty: nothing looks like it.
+// Returns the option with this key, or null.
+const ConfigOption* find_option(std::string_view key);
+// Returns the key that the user probably meant, or an empty text if none is similar.
+std::string_view nearest_key(std::string_view wrong);
 
-// The value of a repeatable option is added, that of another is replaced.
+// Parses the value and sets the option, or appends to it if it is repeatable. The error names the
+// key and the allowed values.
 Result<void> set_value(Config& config, const ConfigOption& option, std::string_view value);
-void clear_value(Config& config, const ConfigOption& option);  // Back to the default.
+void clear_value(Config& config, const ConfigOption& option);  // Restores the default.
 bool is_repeatable(const ConfigOption& option);
-// Gives `to` the value that `from` has.
+// Copies the option's value from one Config to the other.
 void copy_value(const Config& from, Config& to, const ConfigOption& option);
 
-// The values as set_value() takes them: one, or any number for a repeatable option.
+// Returns the values in the form that set_value() accepts: one, or any number if repeatable.
 std::vector<std::string> values_of(const Config& config, const ConfigOption& option);
-std::string value_of(const Config& config, const ConfigOption& option);  // Joined by ", ".
+// Returns values_of() joined by ", ".
+std::string value_of(const Config& config, const ConfigOption& option);
 std::string default_of(const ConfigOption& option);
-std::string describe_allowed_values(const ConfigOption& option);  // "a number from 1 to 65535".
+// Returns a phrase such as "a number from 1 to 65535".
+std::string describe_allowed_values(const ConfigOption& option);
 
 // Parses a number that may end with K, M, G or T, which stand for powers of 1024.
 std::optional<std::uint64_t> parse_size(std::string_view text);

@@ -9,7 +9,7 @@ namespace {
 using namespace options_rows;
 
 constexpr std::uint64_t kMillion = 1'000'000;
-// A Remaining Length of four bytes says at most 268,435,455, and five bytes go before the rest.
+// The largest Remaining Length, 268,435,455, plus the five bytes of the fixed header.
 constexpr std::uint64_t kPacketSizeMax = 268'435'460;
 
 constexpr std::array<std::string_view, 2> kRefusedPublish = {"acknowledge", "close"};

@@ -1,4 +1,4 @@
-// What the tables of options share. Each section of the configuration has a table of its own.
+// The three parts of the option table, and helpers for writing their rows. Constants; any thread.
 #pragma once
 
 #include "config/options/options.hpp"
@@ -9,8 +9,8 @@
 
 namespace tandemq {
 
-std::span<const ConfigOption> node_options();   // The node itself, users, audit, store.
-std::span<const ConfigOption> pair_options();   // Replication, failover, witness, virtual address.
+std::span<const ConfigOption> node_options();   // The node, authentication, audit and storage.
+std::span<const ConfigOption> pair_options();   // Replication, failover, witness and virtual IP.
 std::span<const ConfigOption> limit_options();  // memory.*, limits.*, mqtt.*
 
 namespace options_rows {

@@ -11,7 +11,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kCommentWidth = 98;  // "# " comes before it.
+constexpr std::size_t kCommentWidth = 98;  // 100 columns minus the leading "# ".
 
 constexpr std::string_view kSampleHead =
     "# Configuration of tandemqd. Each key is shown with its default; to change it, remove the\n"
@@ -31,7 +31,7 @@ std::vector<std::string> wrapped(std::string_view text, std::size_t width) {
   return lines;
 }
 
-// The sentence below an explanation.
+// Returns the line below a description: the allowed values, and when a change takes effect.
 std::string describe_constraints(const ConfigOption& option) {
   const std::string_view reload = option.reload == ConfigOption::Reload::live
                                       ? "Reloaded on SIGHUP."
@@ -41,8 +41,7 @@ std::string describe_constraints(const ConfigOption& option) {
   return fmt::format("{}{}. {}", to_upper(text.substr(0, 1)), text.substr(1), reload);
 }
 
-// Text as roff wants it: a hyphen would be typeset as a dash, a backslash begins an escape, and a
-// dot or quote at the begin of a line begins a request.
+// Escapes text for roff, which treats hyphens, backslashes, and a leading dot or quote specially.
 std::string roff(std::string_view text) {
   std::string out;
   for (const char c : text) {

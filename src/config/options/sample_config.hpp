@@ -1,5 +1,5 @@
-// sample: the texts that are made from the option table: etc/tandemq.conf, docs/man/tandemq.conf.5
-// and the list of keys in --help. Tests compare the files with these.
+// Generates etc/tandemq.conf, docs/man/tandemq.conf.5 and the list of keys in --help from the
+// option table. Tests check that the files are up to date. Pure functions; any thread.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 namespace tandemq {
 
 std::string sample_config();
-std::string config_man_page();  // roff, section 5.
-std::string key_list();         // A line for each key: --key=default.
+std::string config_man_page();  // Returns roff source.
+std::string key_list();         // Returns one "--key=default" line per key.
 
 }  // namespace tandemq

@@ -32,7 +32,7 @@ Result<void> use_ciphers(SSL_CTX* context, const TlsFile& ciphers) {
   return failure(ciphers.name + ": no cipher that OpenSSL has; 'openssl ciphers -v' lists them");
 }
 
-// The option that names the files.
+// Returns the key of the setting that defines this listener.
 std::string option_of_tls(const ListenerConfig& listener) {
   return listener.scheme == "https" ? "admin.http" : "listener";
 }
@@ -59,7 +59,7 @@ Result<void> use_keys(const ListenerConfig& listener, const TlsFile& file,
         fmt::format("{}: the key of '{}' is shorter than 16 bytes and open to brute force",
                     file.name, one->first));
   SSL_CTX* const context = result.context.get();
-  // A shared key of TLS 1.3 goes with SHA-256 only, and the broker chooses the cipher.
+  // A TLS 1.3 pre-shared key works only with SHA-256, so the broker prefers those suites.
   if (tls.ciphers.empty())
     SSL_CTX_set_ciphersuites(
         context, "TLS_AES_128_GCM_SHA256:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_256_GCM_SHA384");
@@ -121,7 +121,7 @@ Result<ListenerContext> make_listener_context(const ListenerConfig& listener,
   if (const std::string reason = certificate_date_error(certificate); !reason.empty())
     result.warning = fmt::format("{} = '{}': the certificate in {} {}", option_of_tls(listener),
                                  listener.url, listener.tls->cert, reason);
-  // With the authorities of clients OpenSSL completes the chain itself.
+  // With CAs for client certificates, OpenSSL completes the chain itself.
   if (listener.tls->client_cert != ClientCertificate::none) return result;
   const std::string chain = contents.read(listener.tls->cert).value_or("");
   if (const std::string reason = chain_error(chain, listener.tls->cert); !reason.empty())

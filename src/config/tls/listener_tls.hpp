@@ -1,6 +1,6 @@
-// listener_tls: the files of a listener with TLS, made into a context of OpenSSL. Used where they
-// are served from (net/tls/tls_context), and where they are only looked at: --check-config, the
-// doctor. Plain functions; any thread.
+// Builds the OpenSSL context of a TLS listener from its files. The server uses it
+// (net/tls/tls_context), and so do --check-config and `tandemqctl doctor`, which only validate the
+// files. Reads the disk and keeps no state; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -22,17 +22,18 @@ struct ListenerConfig;
 
 struct ListenerContext {
   std::shared_ptr<SSL_CTX> context;
-  std::string certificate;        // Its file; empty: it has shared keys only,
-  std::string key;                // and that of its key.
-  std::int64_t expires_at_s = 0;  // As Unix time.
-  Seconds validity{};             // From its first to its last moment.
-  std::string warning;            // The certificate is not valid now; empty: it is.
+  std::string certificate;        // The certificate's path; empty with pre-shared keys only.
+  std::string key;                // The private key's path.
+  std::int64_t expires_at_s = 0;  // The certificate's expiry, as Unix time.
+  Seconds validity{};             // The certificate's total lifetime.
+  std::string warning;            // A warning if the certificate is expired or not yet valid.
   std::optional<OcspStaple> staple{};
   PskKeys psk{};
-  std::vector<std::string> notes{};  // Warnings of other things.
+  std::vector<std::string> notes{};  // All other warnings.
 };
 
-// The error names the listener, the parameter and its value. The listener has TLS.
+// Loads the files of a listener, which must use TLS. The error names the listener, the parameter
+// and its value.
 Result<ListenerContext> make_listener_context(const ListenerConfig& listener,
                                               const FileContents& contents = {});
 

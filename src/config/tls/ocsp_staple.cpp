@@ -21,7 +21,7 @@ bool covers_certificate(const OCSP_SINGLERESP* single, const X509* certificate) 
   ASN1_OCTET_STRING* issuer = nullptr;
   ASN1_OBJECT* algorithm = nullptr;
   ASN1_INTEGER* serial = nullptr;
-  // It only looks, but has forgotten to say so.
+  // OCSP_id_get0_info() does not modify the id, but lacks the const.
   auto* const id = const_cast<OCSP_CERTID*>(OCSP_SINGLERESP_get0_id(single));
   OCSP_id_get0_info(&issuer, &algorithm, nullptr, &serial, id);
   const EVP_MD* const digest = EVP_get_digestbyobj(algorithm);

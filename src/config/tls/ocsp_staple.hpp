@@ -1,6 +1,6 @@
-// ocsp_staple: an answer of an authority's OCSP responder (RFC 6960), which a listener shows to the
-// clients that ask for it, so that they need not ask themselves. Read from a file in DER, which
-// another program keeps fresh. Plain functions; any thread.
+// Reads the OCSP response (RFC 6960) that a listener staples to its handshakes, so that clients
+// need not query the responder. Another program keeps the DER file up to date. Reads the disk and
+// keeps no state; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -15,15 +15,16 @@ namespace tandemq {
 
 struct OcspStaple {
   std::string der;
-  // As Unix time: it is shown only within.
+  // The validity period as Unix times. The response is stapled only within it.
   std::int64_t from_s = 0;
   std::int64_t until_s = 0;
 };
 
-// It has to say of the certificate that it is good. The signature is not checked: clients do that.
+// Reads the response, and fails unless it reports `certificate` as good. Clients verify the
+// signature, so this function does not.
 Result<OcspStaple> read_ocsp_staple(const TlsFile& file, const X509* certificate);
 
-// Why it is not shown now, in words behind its name: "is out of date". Empty: it is.
+// Returns why the response is not valid now, such as "is out of date", or an empty text if it is.
 std::string staple_date_error(const OcspStaple& staple, std::int64_t now_s);
 
 }  // namespace tandemq

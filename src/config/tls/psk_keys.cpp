@@ -8,7 +8,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kIdentitySizeMax = 128;  // Clients need no more (RFC 4279 section 5.3).
+constexpr std::size_t kIdentitySizeMax = 128;  // The minimum of RFC 4279 section 5.3.
 
 Result<void> parse_psk_line(std::string_view line, PskKeys& keys) {
   const std::size_t colon = line.find(':');

@@ -1,6 +1,6 @@
-// psk_keys: the keys that a listener shares with its clients, one a line as in Mosquitto's
-// psk_file: IDENTITY:KEY, the key in hexadecimal digits. Empty lines and those that begin with #
-// are none. Pure text.
+// Parses a file of pre-shared keys in the format of Mosquitto's psk_file: one IDENTITY:KEY per
+// line, with the key in hexadecimal. Empty lines and lines that begin with # are ignored. Pure; any
+// thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -12,13 +12,13 @@
 
 namespace tandemq {
 
-// RFC 9257 section 6: a shorter key can be tried out.
+// A shorter key is open to brute force (RFC 9257 section 6).
 inline constexpr std::size_t kPskSizeRecommended = 16;
 inline constexpr std::size_t kPskSizeMax = 64;
 
-using PskKeys = std::map<std::string, std::string, std::less<>>;  // Bytes by identity.
+using PskKeys = std::map<std::string, std::string, std::less<>>;  // The binary keys by identity.
 
-// The error names the line.
+// Returns the keys. Fails if there are none, or with the number of the first invalid line.
 Result<PskKeys> parse_psk_keys(std::string_view text);
 
 }  // namespace tandemq

@@ -23,15 +23,15 @@ namespace {
 
 using ChainCertificate = CPtr<X509, X509_free>;
 
-constexpr std::size_t kChainMax = 10;        // More is a circle.
-constexpr std::size_t kNeighboursMax = 100;  // Files of a directory that are looked at.
+constexpr std::size_t kChainMax = 10;        // Ends the search in a circular chain.
+constexpr std::size_t kNeighboursMax = 100;  // The most files that are searched for an issuer.
 constexpr std::uintmax_t kNeighbourBytesMax = 1'048'576;
 
 std::vector<ChainCertificate> certificates_in(std::string_view pem) {
   std::vector<ChainCertificate> all;
   const Bio bio = text_reader(pem);
   while (X509* one = PEM_read_bio_X509(bio.get(), nullptr, nullptr, nullptr)) all.emplace_back(one);
-  ERR_clear_error();  // The end of the text is one.
+  ERR_clear_error();  // OpenSSL reports the end of the text as an error.
   return all;
 }
 
@@ -55,7 +55,7 @@ std::string pem_of(X509* certificate) {
   return written_text(bio);
 }
 
-// The last certificate of the chain that the file holds; null: it holds none.
+// Follows the issuers of the first certificate and returns the last one; null for an empty chain.
 X509* end_of_chain(const std::vector<ChainCertificate>& chain) {
   X509* end = chain.empty() ? nullptr : chain.front().get();
   for (std::size_t i = 0; i < kChainMax && end != nullptr && !has_signed(end, end); ++i) {
@@ -66,7 +66,7 @@ X509* end_of_chain(const std::vector<ChainCertificate>& chain) {
   return end;
 }
 
-// Is the issuer of the certificate a root of this machine?
+// Returns whether the certificate's issuer is in the system's trust store.
 bool has_system_issuer(X509* certificate) {
   const CPtr<X509_STORE, X509_STORE_free> store(X509_STORE_new());
   X509_STORE_set_default_paths(store.get());
@@ -79,7 +79,7 @@ bool has_system_issuer(X509* certificate) {
   return found;
 }
 
-// Public authorities say where their certificate can be had; roots of a plant do not.
+// Returns whether the certificate links to its issuer. Public CAs add this; private ones do not.
 bool has_issuer_url(X509* certificate) {
   const CPtr<AUTHORITY_INFO_ACCESS, AUTHORITY_INFO_ACCESS_free> places(
       static_cast<AUTHORITY_INFO_ACCESS*>(
@@ -90,7 +90,8 @@ bool has_issuer_url(X509* certificate) {
   return false;
 }
 
-// A file of the same directory with the certificate that is missing; empty: none has it.
+// Returns a file in the directory of `path` that has the certificate's issuer, unless that is a
+// root. Returns an empty text if there is none.
 std::string find_issuer_file(const std::string& path, X509* certificate) {
   namespace fs = std::filesystem;
   constexpr std::array<std::string_view, 3> kEndings = {".pem", ".crt", ".cer"};

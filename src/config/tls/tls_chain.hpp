@@ -1,5 +1,5 @@
-// tls_chain: the certificates between that of a server and the root that clients know. A server has
-// to send them; clients refuse it otherwise. Plain functions; any thread.
+// Finds the intermediate certificates between a server's certificate and the root CA. A server must
+// send them, or clients reject it. These functions keep no state; any thread.
 #pragma once
 
 #include <string>
@@ -10,19 +10,19 @@
 
 namespace tandemq {
 
-// Those that `authorities` has and `certificate` lacks, in PEM and in their order; without the
-// root. Both are PEM, the first certificate is that of the server.
+// Returns the intermediate certificates that `authorities` has and `certificate` lacks, in chain
+// order. All three are PEM texts, and `certificate` begins with the server's certificate.
 std::string missing_chain(std::string_view certificate, std::string_view authorities);
 
-// The certificates of a PEM text, without keys and comments.
+// Returns the certificates of a PEM text, without keys and comments.
 std::string only_certificates(std::string_view pem);
 
-// The DNS names and IP addresses of the first certificate; its common name if it has none.
+// Returns the DNS names and IP addresses of the first certificate, or else its common name.
 std::vector<std::string> certificate_names(std::string_view pem);
 
-// Why clients cannot verify `certificate`, the content of the file `path`, as a clause after its
-// name; empty: they can, as far as this machine knows. Looks at the certificates beside the file
-// and at the authorities that this machine trusts.
+// Returns why clients cannot verify `certificate`, the content of the file `path`, as a phrase that
+// begins with "lacks". Returns an empty text if no intermediate certificate is known to be missing.
+// Reads the other certificates in that directory, and the system's trust store.
 std::string chain_error(std::string_view certificate, const std::string& path);
 
 }  // namespace tandemq

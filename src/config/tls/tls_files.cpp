@@ -20,7 +20,7 @@ int no_pass_phrase(char*, int, int, void*) {
   return -1;
 }
 
-// Of the first error that OpenSSL has noted, and forgets the others.
+// Returns the text of OpenSSL's oldest error, and clears its error queue.
 std::string take_openssl_error() {
   std::array<char, 256> text{};
   const unsigned long error = ERR_get_error();
@@ -30,7 +30,7 @@ std::string take_openssl_error() {
   return text.data();
 }
 
-// `text` outlives the reader.
+// Clears OpenSSL's errors and returns a reader of `text`, which must outlive it.
 Bio pem_reader(const std::string& text) {
   ERR_clear_error();
   return text_reader(text);
@@ -40,8 +40,8 @@ void free_pem_objects(STACK_OF(X509_INFO) * all) {
   sk_X509_INFO_pop_free(all, X509_INFO_free);
 }
 
-// Calls `use` for each certificate or revocation list of the file, in order. `kind`: which of the
-// two, and `what` its name in the error.
+// Calls `use` for each certificate or revocation list in the file, in order. `kind` selects one of
+// the two, and `what` names it in the error.
 template <class Object, class Use>
 Result<void> use_each(const TlsFile& file, Object* X509_INFO::*kind, const char* what, Use use) {
   const auto text = file.read();
@@ -93,7 +93,7 @@ Result<void> use_certificate(SSL_CTX* context, const TlsFile& cert, const TlsFil
   if (!secret)
     return failure("{}: holds no key in PEM without a pass phrase: {}", key.name,
                    take_openssl_error());
-  // The first call compares the two, but not if their algorithms differ.
+  // The first call compares key and certificate only if they use the same algorithm.
   if (SSL_CTX_use_PrivateKey(context, secret.get()) == 1 && SSL_CTX_check_private_key(context) == 1)
     return {};
   ERR_clear_error();
@@ -116,7 +116,7 @@ Result<void> use_crl_file(SSL_CTX* context, const TlsFile& crl) {
 }
 
 SSL_SESSION* make_psk_session(SSL* connection, std::string_view key) {
-  constexpr std::array<unsigned char, 2> kAes128GcmSha256 = {0x13, 0x01};  // Its hash counts.
+  constexpr std::array<unsigned char, 2> kAes128GcmSha256 = {0x13, 0x01};  // Only its hash matters.
   SSL_SESSION* const made = SSL_SESSION_new();
   const auto* const bytes = reinterpret_cast<const unsigned char*>(key.data());
   if (made != nullptr && SSL_SESSION_set1_master_key(made, bytes, key.size()) == 1 &&

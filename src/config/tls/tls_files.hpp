@@ -1,6 +1,7 @@
-// tls_files: certificates, keys and lists of revoked certificates, taken from PEM files into a
-// context of OpenSSL; what is wrong with them in words for an operator. For every layer above.
-// Plain functions; any thread.
+// The tls directory loads and validates the TLS files that settings name. It is part of config so
+// that --check-config and `tandemqctl doctor` find the same errors as the server, without opening a
+// socket. This header loads PEM certificates, keys and revocation lists into an OpenSSL context,
+// with errors written for an operator. The functions keep no state; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -18,35 +19,36 @@ struct ssl_session_st;  // SSL_SESSION
 
 namespace tandemq {
 
-// A file and the name by which the operator knows it, such as "replication.tls.cert = 'a.pem'".
+// A file, with the name that messages use for it, such as "replication.tls.cert = 'a.pem'".
 struct TlsFile {
   std::string name;
   std::string path;
   FileContents contents{};
-  ServiceUser user{};  // The user that an error advises to give the file to.
+  ServiceUser user{};  // The user who should own the file, for the advice in an error.
 
-  // The error begins with `name`.
+  // Returns the file's content. The error begins with `name`.
   [[nodiscard]] Result<std::string> read() const;
 };
 
-// For a daemon, which has no terminal: a key that wants a pass phrase is an error.
+// Makes an encrypted key an error instead of a prompt, because a daemon has no terminal.
 void refuse_pass_phrases(SSL_CTX* context);
-// The chain of a certificate, and its key.
+// Loads a certificate chain and its private key. Fails if they do not match.
 Result<void> use_certificate(SSL_CTX* context, const TlsFile& cert, const TlsFile& key);
-// They sign the certificates of the other side. `announced`: a server names them in its handshake,
-// so that the client knows which certificate to show.
+// Loads the CAs that verify the peer. If `announced`, a server lists them in its handshake, so that
+// the client knows which certificate to present.
 Result<void> use_ca_file(SSL_CTX* context, const TlsFile& ca, bool announced = false);
-// Which of those are revoked. The authority of each client has to have its list there.
+// Loads revocation lists and enables their check. The file needs a list from each client's CA.
 Result<void> use_crl_file(SSL_CTX* context, const TlsFile& crl);
 
-// What TLS 1.3 takes for an external pre-shared key, with the hash SHA-256. Null: OpenSSL has no
-// memory.
+// Returns a TLS 1.3 session for an external pre-shared key with SHA-256, or null on failure.
 ssl_session_st* make_psk_session(SSL* connection, std::string_view key);
 
-// Why the certificate is not valid now: "has expired (Jan  1 00:00:00 2026 GMT)". Empty: it is.
+// Returns why the certificate is not valid now, such as "has expired (Jan 1 00:00:00 2026 GMT)", or
+// an empty text if it is.
 std::string certificate_date_error(const X509* certificate);
-std::int64_t expiry_s(const X509* certificate);  // As Unix time.
-// From its first to its last moment.
+// Returns the certificate's expiry as Unix time, or 0 if it cannot be read.
+std::int64_t expiry_s(const X509* certificate);
+// Returns the certificate's total lifetime, or 0 if it cannot be read.
 Seconds validity_of(const X509* certificate);
 
 }  // namespace tandemq
