@@ -1,10 +1,10 @@
-// BridgeAttempts: what the earlier connections of a bridge have shown about the other site, and so
-// how the next one begins.
+// BridgeAttempts remembers what earlier connections revealed about one remote address, and chooses
+// the protocol version and options for the next connection.
 //
-// Old brokers close the connection without a word at a version that they do not know, and so does
-// a proxy whose broker is away. So a dialect that is accepted after such a close only proves that
-// the site is up. The dialects are then tried again from the start.
-// Pure. Owned by a BridgeLink or a BridgeTester.
+// An old broker silently closes the connection when it does not know the version, but so does a
+// proxy whose broker is down. A dialect that is accepted after such a close therefore proves only
+// that the site is up, and the dialects are tried again from the start. Pure. Owned by a BridgeLink
+// or a BridgeTester, and used on its thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -20,25 +20,26 @@ namespace tandemq {
 
 class BridgeAttempts {
  public:
-  // `always_probes`: each round begins with a connection that ends at its CONNACK.
+  // With `always_probes`, each round of dialects begins with a connection that ends at CONNACK.
   explicit BridgeAttempts(const BridgeSettings& settings, bool always_probes = false);
 
-  // Returns the next greeting, without password, limits and suspects. It refers to this object.
+  // Returns the options for the next connection, which point into this object. The caller adds the
+  // password, the limits and the suspects.
   BridgeConnectOptions next_options(Instant now);
-  // The dialogue has ended. Returns true if the next connection follows at once.
+  // Records how a connection ended. Returns true if the next one should follow immediately.
   bool record_end(const BridgeProtocol& protocol, Instant now);
   void forget_denials() { fatal_filters_.clear(); }
 
  private:
-  std::vector<BridgeDialect> dialects_;  // The one that has worked last comes first.
-  std::size_t tried_ = 0;                // In this round.
+  std::vector<BridgeDialect> dialects_;  // The dialects to try, the last successful one first.
+  std::size_t tried_ = 0;                // The index of the dialect being tried.
   bool always_probes_;
-  bool closed_before_connack_ = false;  // A connection of this round was closed before CONNACK.
+  bool closed_before_connack_ = false;  // Whether that has happened in this round.
   bool site_is_up_ = false;
   bool after_loss_ = false;
   SessionFlag session_flag_ = SessionFlag::unknown;
   BridgeEchoes echoes_;
-  // Filters after whose denial the site has closed the connection, and when to ask again.
+  // The filters whose denial made the site disconnect, each with the time to retry it.
   std::map<std::string, Instant> fatal_filters_;
 };
 

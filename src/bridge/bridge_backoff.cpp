@@ -9,7 +9,7 @@ constexpr Milliseconds kDelayMin = 1s;
 constexpr Milliseconds kDelayMax = 60s;
 constexpr Milliseconds kRefusedDelayMin = 60s;
 constexpr Milliseconds kRefusedDelayMax = 15min;
-constexpr Milliseconds kTakenOverMin = 15s;  // Doubled: two of them end each other's links.
+constexpr Milliseconds kTakenOverMin = 15s;  // Two clients with one id keep evicting each other.
 constexpr Milliseconds kSkipCost = 2s;
 constexpr std::int64_t kSkipsInARow = 60;
 

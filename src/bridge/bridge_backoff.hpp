@@ -1,5 +1,5 @@
-// BridgeBackoff: how long a bridge waits before it dials again. Each failure doubles the pause, and
-// a healthy connection resets it. Pure. Owned by a BridgeLink.
+// BridgeBackoff decides how long a bridge waits before it reconnects. Each failure doubles the
+// delay, and a healthy connection resets it. Pure. Owned by a BridgeLink, and used on its thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -9,17 +9,17 @@ namespace tandemq {
 
 class BridgeBackoff {
  public:
-  // `lasted`: the connection has served for a minute or so.
+  // Records how a connection ended. `was_stable` means that it worked for at least a minute.
   void record_end(const BridgeProtocol::End& end, bool was_stable);
-  // After a failure. `refused`: only an operator can mend it.
+  // Returns the delay after a failure: 1 to 60 s, or 1 to 15 minutes if the login was `refused`.
   Milliseconds next_delay(bool refused);
-  // Returns true if the search for a message that ends connections (BridgeSuspects) may dial
-  // without a pause: 60 times in a row, and on average once in two seconds.
+  // Returns true if the search for a harmful message (BridgeSuspects) may reconnect without delay.
+  // That is allowed 60 times in a row, and on average once every two seconds.
   bool skip_delay(Instant now);
 
  private:
   Milliseconds delay_{};
-  Instant skips_repaid_at_;  // When all 60 are available again.
+  Instant skips_repaid_at_;  // The time when all 60 skips are available again.
 };
 
 }  // namespace tandemq

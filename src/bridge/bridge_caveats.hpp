@@ -1,5 +1,5 @@
-// The promises of a bridge that its other site cannot keep, for `bridge test` and `bridge show`.
-// Pure functions.
+// Lists the delivery guarantees that a bridge cannot give with a particular remote broker, for
+// `bridge test` and `bridge show`. Pure functions; any thread.
 #pragma once
 
 #include "bridge/bridge_protocol.hpp"
@@ -14,12 +14,12 @@ inline constexpr std::string_view kHiddenSessionCaveat =
     "Session: the other site never says that it has kept the session, so a lost one is not "
     "noticed. If a restart there loses retained messages, the bridge does not send them again.";
 
-std::string_view protocol_name(mqtt::Version version);  // "MQTT 3.1.1"
+std::string_view protocol_name(mqtt::Version version);  // Returns a name such as "MQTT 3.1.1".
 
-// Returns true if a message that goes out by one of these lines matches one that comes in.
+// Returns whether a message sent by an outgoing topic line can match an incoming one.
 bool has_round_trip_topics(const std::vector<BridgeTopic>& rows);
 
-// Each sentence begins with its subject: "QoS", "Retained", "Session" or "Echo".
+// Returns one warning per limitation. Each begins with "QoS", "Retained", "Session" or "Echo".
 std::vector<std::string> caveats_of(const BridgeSettings& settings, const SiteLimits& site);
 
 }  // namespace tandemq

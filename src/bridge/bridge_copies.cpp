@@ -13,7 +13,7 @@ std::uint32_t BridgeCopies::identifier_of(std::string_view filter) {
 }
 
 bool BridgeCopies::is_copy(const mqtt::Publish& packet) {
-  constexpr std::size_t kCopiesMax = 1'000;  // Copies of one message; bounds the search.
+  constexpr std::size_t kCopiesMax = 1'000;  // Bounds the search among one message's copies.
   Last next;
   for (const mqtt::Property& one : packet.properties.list())
     if (one.id == mqtt::PropertyId::subscription_identifier) next.identifiers.push_back(one.number);

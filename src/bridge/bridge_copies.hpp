@@ -1,8 +1,8 @@
-// BridgeCopies: finds the copies that another broker sends of one message, one for each
-// subscription that matches. MQTT allows that (3.3.4), and Mosquitto does it. They follow each
-// other, and differ in their Subscription Identifiers alone. An equal message that was published
-// again is not a copy, because one of its identifiers has been seen.
-// Pure. Owned by a BridgeProtocol.
+// BridgeCopies detects the duplicates that a remote broker sends when a message matches several
+// subscriptions. MQTT allows this (3.3.4), and Mosquitto does it. The copies arrive consecutively
+// and differ only in their Subscription Identifiers. A republished identical message is not
+// mistaken for a copy, because it repeats an identifier. Pure. Owned by a BridgeProtocol, and used
+// on its thread.
 #pragma once
 
 #include "mqtt/packet.hpp"
@@ -16,10 +16,12 @@ namespace tandemq {
 
 class BridgeCopies {
  public:
-  // The same after each change of the settings, because messages wait at the other site with it.
+  // Returns the Subscription Identifier for a filter. It depends only on the filter, because
+  // messages queued at the remote broker keep it when the settings change.
   static std::uint32_t identifier_of(std::string_view filter);
 
-  bool is_copy(const mqtt::Publish& packet);  // To be asked of each message, in order.
+  // Returns whether the message duplicates the previous one. Call it for every message, in order.
+  bool is_copy(const mqtt::Publish& packet);
 
  private:
   struct Last {
@@ -27,7 +29,7 @@ class BridgeCopies {
     std::vector<std::uint32_t> identifiers;
   };
 
-  std::array<Last, 3> last_;  // By QoS: one may overtake another.
+  std::array<Last, 3> last_;  // The last message of each QoS, since QoS levels can overtake.
 };
 
 }  // namespace tandemq

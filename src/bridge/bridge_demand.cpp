@@ -7,12 +7,12 @@
 namespace tandemq {
 namespace {
 
-// The limits of AWS IoT, which are the narrowest ones.
+// The limits of AWS IoT, which are the strictest known.
 constexpr std::size_t kDemandLevelsMax = 8;
 constexpr std::size_t kDemandBytesMax = 256;
 
-// A broker may close the connection because of one filter, and one client here must not cause
-// that. So '#' replaces the levels that are too deep, too long, or doubtful.
+// Replaces levels that are too deep, too long or doubtful with '#'. The remote broker might
+// otherwise close the connection because of one local client's filter.
 std::string acceptable(std::string_view filter) {
   LevelsView levels(filter);
   for (std::size_t count = 1; !levels.at_end(); ++count) {

@@ -1,9 +1,9 @@
-// BridgeDemand: the filters that a bridge subscribes to at the other site for its lines with
-// `demand`: those of the clients here, limited to the line, without those that another one covers.
+// BridgeDemand computes the remote subscriptions for topic lines with `demand`: the filters of
+// local clients, narrowed to the line, minus those that another filter covers.
 //
-// It learns of each new subscription, and of all existing ones in regular scans. A filter is
-// forgotten when kScansKept scans have not found it, so a client that reconnects causes no traffic.
-// Pure. Owned by a BridgeLink.
+// It is told of each new subscription, and of all existing ones in periodic scans. A filter is
+// forgotten only after kScansKept scans have missed it, so a client that reconnects causes no
+// traffic. Pure. Owned by a BridgeLink, and used on its thread.
 #pragma once
 
 #include "bridge/bridge_settings.hpp"
@@ -19,19 +19,20 @@
 
 namespace tandemq {
 
-// Filters of the other site, with their QoS.
+// Remote filters with their QoS.
 using DemandedFilters = std::map<std::string, std::uint8_t, std::less<>>;
 
 class BridgeDemand {
  public:
-  static constexpr std::size_t kFiltersMax = 10'000;  // Of a line; then the whole line is taken.
+  // A line with more filters than this is subscribed to as a whole.
+  static constexpr std::size_t kFiltersMax = 10'000;
   static constexpr std::uint64_t kScansKept = 3;
 
   explicit BridgeDemand(const std::vector<BridgeTopic>& topics);
 
-  // Each returns true if filters() may have changed.
-  bool want(std::string_view local_filter);   // Valid; it may be shared.
-  bool keep(std::string_view remote_filter);  // The bridge had it before a restart or a failover.
+  // These three return true if filters() may have changed.
+  bool want(std::string_view local_filter);   // Adds a valid, possibly shared, subscription.
+  bool keep(std::string_view remote_filter);  // Restores a filter after a restart or failover.
   bool end_scan();
 
   [[nodiscard]] DemandedFilters filters() const;
@@ -39,10 +40,12 @@ class BridgeDemand {
  private:
   struct Line {
     BridgeTopic topic;
-    std::map<std::string, std::uint64_t, std::less<>> seen;  // Filters there, and in which scan.
+    // The remote filters, each with the number of the last scan that found it.
+    std::map<std::string, std::uint64_t, std::less<>> seen;
 
-    // Whether another filter that was seen in scan `since` or later matches all topics of `filter`.
-    // `prefix`: the first levels of that other one; `rest`: the levels of `filter` behind them.
+    // Returns whether another filter, seen in scan `since` or later, matches all topics of
+    // `filter`. `prefix` holds that filter's first levels, and `rest` the remaining levels of
+    // `filter`.
     [[nodiscard]] bool covers(std::string_view filter, std::uint64_t since,
                               const std::string& prefix, LevelsView rest) const;
   };
@@ -50,7 +53,7 @@ class BridgeDemand {
   bool add(Line& line, std::string_view remote_filter) const;
 
   std::vector<Line> lines_;
-  std::vector<std::string> fixed_;  // Filters there of the lines that always come in.
+  std::vector<std::string> fixed_;  // The remote filters of incoming lines without `demand`.
   std::uint64_t scan_ = 1;
 };
 

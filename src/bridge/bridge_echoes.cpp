@@ -9,7 +9,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kAwaitedEchoesMax = 100'000;  // About 6 MB.
-constexpr Seconds kEchoTimeout = 1h;                // It may wait behind a backlog.
+constexpr Seconds kEchoTimeout = 1h;                // An echo may wait behind a backlog.
 constexpr Seconds kFirstEchoTimeout = 30s;
 
 }  // namespace
@@ -27,7 +27,8 @@ void BridgeEchoes::connect(bool is_certain) {
 void BridgeEchoes::record_sent(const mqtt::Publish& packet) {
   if (!is_active()) return;
   const std::uint64_t digest = digest_of(packet);
-  // The first copy may have been lost. A second echo does less harm than one awaited in vain.
+  // Expect only one echo for a resent message, because the first copy may have been lost. A
+  // duplicate does less harm than a real message that is mistaken for an echo.
   if (const auto known = counts_.find(digest);
       packet.dup && known != counts_.end() && known->second.expected > 0)
     return;

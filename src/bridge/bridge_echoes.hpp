@@ -1,10 +1,10 @@
-// BridgeEchoes: recognises the bridge's own messages when the other site sends them back.
-// MQTT 3.1.1 has no No Local, and no property that could mark a message, so only topic and payload
-// can be compared: each message that goes out cancels one equal message that comes in.
+// BridgeEchoes recognises the bridge's own messages when the remote broker sends them back. MQTT
+// 3.1.1 has neither No Local nor properties to mark a message, so only topic and payload can be
+// compared: each outgoing message cancels one identical incoming message.
 //
-// A site that accepts Mosquitto's bridge flag should send nothing back, but some accept the flag
-// and ignore it. For such a site the comparison ends when more echoes are missing than have come.
-// Pure. Owned by a BridgeAttempts, because an echo may come on the next connection.
+// A broker that accepts Mosquitto's bridge flag should send no echoes, but some ignore the flag.
+// For such a broker, matching stops once more echoes are missing than have arrived. Pure. Owned by
+// a BridgeAttempts, because an echo may arrive on the next connection; used on its thread.
 #pragma once
 
 #include "mqtt/packet.hpp"
@@ -19,11 +19,14 @@ class BridgeEchoes {
  public:
   static std::uint64_t digest_of(const mqtt::Publish& packet);
 
-  // A connection begins. `is_certain`: the site has no bridge flag.
+  // Starts a new connection. `is_certain` means that it has no bridge flag, so echoes will come.
   void connect(bool is_certain);
-  void record_sent(const mqtt::Publish& packet);  // One that matches a subscription there.
-  bool is_echo(const mqtt::Publish& packet);      // To be asked of each message that comes in.
-  // Once a second while connected. `is_quiet`: nothing has crossed the link for some seconds.
+  // Records an outgoing message that matches one of the bridge's remote subscriptions.
+  void record_sent(const mqtt::Publish& packet);
+  // Returns whether an incoming message is an echo. Call it for every message.
+  bool is_echo(const mqtt::Publish& packet);
+  // Expires overdue echoes; call it once a second while connected. `is_quiet` means that the link
+  // has been idle for some seconds, so that no more echoes are expected.
   void tick(bool is_quiet);
   [[nodiscard]] bool is_active() const { return is_certain_ || missed_ <= matched_; }
 
@@ -33,16 +36,16 @@ class BridgeEchoes {
     std::uint64_t second = 0;
   };
   struct Count {
-    std::uint32_t sent = 0;      // Entries of sent_.
-    std::uint32_t expected = 0;  // The newest of them, whose echo has not come.
+    std::uint32_t sent = 0;      // The number of entries in sent_ with this digest.
+    std::uint32_t expected = 0;  // The number of those, newest first, that still await an echo.
   };
 
   void forget_oldest();
 
   std::deque<Sent> sent_;  // Oldest first.
   std::unordered_map<std::uint64_t, Count> counts_;
-  // The digests of echoes by packet id, of this connection and the one before. The site repeats an
-  // echo whose acknowledgement was lost.
+  // The digests of dropped echoes by packet id, for this connection and the previous one. The
+  // remote broker repeats an echo whose acknowledgement was lost.
   std::unordered_map<std::uint16_t, std::uint64_t> dropped_;
   std::unordered_map<std::uint16_t, std::uint64_t> dropped_before_;
   std::uint64_t second_ = 0;

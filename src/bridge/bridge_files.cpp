@@ -14,7 +14,8 @@
 namespace tandemq {
 namespace {
 
-// The settings of a bridge may come from a promoted follower, which must not get these files.
+// Returns whether the path is one of the pair's secrets. A bridge's settings may come from a
+// promoted follower, which must not be able to have these files sent to it.
 bool is_secret_of_pair(const std::string& path) {
   struct stat named = {};
   if (::stat(path.c_str(), &named) != 0) return false;

@@ -1,5 +1,5 @@
-// bridge_files: what a connection to another site takes from files: passwords, certificates. They
-// are read again for each connection, so a new file needs no restart.
+// Reads the passwords and certificates for a bridge's connection. They are reread for each
+// connection, so replacing a file needs no restart. Blocks on the disk; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -14,12 +14,12 @@ namespace tandemq {
 
 struct BridgeFiles {
   std::optional<std::string> password;
-  ServerAddress server;  // For the Dialer, with the TLS context and the login at the proxy.
-  std::string certificate_error;              // Why our certificate is not valid now; empty: it is.
-  std::int64_t certificate_expires_at_s = 0;  // As Unix time; 0: there is none.
+  ServerAddress server;           // The Dialer's target, with the TLS context and the proxy login.
+  std::string certificate_error;  // Why the client certificate is not valid now; empty if it is.
+  std::int64_t certificate_expires_at_s = 0;  // Unix time; 0 without a client certificate.
 };
 
-// The error names the key of bridge.file and the file.
+// Reads the files for one address of the bridge. The error names the setting and the file.
 Result<BridgeFiles> read_bridge_files(const BridgeSettings& settings, const BridgeAddress& address);
 
 }  // namespace tandemq

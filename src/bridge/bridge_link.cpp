@@ -58,7 +58,7 @@ void BridgeLink::retry_now() {
 
 void BridgeLink::tick() {
   if (!protocol_) return;
-  if (protocol_->end()) return finish();  // The other site does not take the rest.
+  if (protocol_->end()) return finish();  // The last packets could not be sent in time.
   if (remote_->stream().is_sending()) protocol_->record_traffic(callbacks_.now());
   protocol_->tick(callbacks_.now());
   report_dropped();
@@ -80,7 +80,7 @@ void BridgeLink::reconnect() {
   advance();
 }
 
-// The dialogue gets the result behind the calls that wait already: many clients may come at once.
+// Posts the update behind the calls already queued, because many clients may subscribe at once.
 void BridgeLink::add_demand(const std::vector<std::string>& filters, bool ends_scan) {
   bool changed = false;
   for (const std::string& filter : filters) changed |= demand_.want(filter);
@@ -94,12 +94,12 @@ void BridgeLink::add_demand(const std::vector<std::string>& filters, bool ends_s
   asio::post(io_, std::move(set_demand));
 }
 
-// A dialogue keeps its window, so a wider one needs a new connection.
+// A BridgeProtocol's window is fixed, so widening it takes a new connection.
 void BridgeLink::widen_window() {
   if (suspects_.window() == settings_.max_inflight ||
       callbacks_.now() - status_.since < kStableAfter)
     return;
-  if (!protocol_->is_idle()) return;  // What is on its way would come twice.
+  if (!protocol_->is_idle()) return;  // Messages in flight would be delivered twice.
   suspects_.widen_window();
   reconnect();
 }
@@ -161,7 +161,7 @@ void BridgeLink::dial_with(BridgeSession session) {
   if (status_.state != BridgeState::refused) enter(BridgeState::connecting, status_.reason);
   const BridgeAddress& address = settings_.addresses[address_];
   auto files = read_bridge_files(settings_, address);
-  // Another address may have files that can be read.
+  // This is not a refusal if another address may have readable files.
   if (!files) return fail(files.error().text, settings_.addresses.size() == 1);
   dialled_at_ = callbacks_.now();
   auto on_dialed = [this, session = std::move(session),
@@ -226,7 +226,7 @@ void BridgeLink::start_local() {
   local_->start(mqtt::Version::v5, mqtt::kPacketSizeMax, std::move(handlers));
 }
 
-// Sends the packets of the protocol, and reads as fast as this broker accepts them.
+// Sends the protocol's packets, and reads from the remote broker as fast as the local one accepts.
 void BridgeLink::advance() {
   const std::size_t backlog_max = callbacks_.bounds.backlog;
   protocol_->set_congested(remote_->backlog() >= backlog_max);
@@ -237,7 +237,7 @@ void BridgeLink::advance() {
   if (auto request = protocol_->take_comparison_request()) compare(std::move(*request));
   for (const std::string& warning : protocol_->take_warnings()) callbacks_.warn(prefix_ + warning);
   if (protocol_->is_serving() && !std::exchange(served_, true)) on_serving();
-  // Reading cannot pause instead: if both brokers did that, each would wait for the other one.
+  // Pausing reads is no alternative: if both brokers did so, they would deadlock.
   if (remote_->queued_response_bytes() > backlog_max) {
     protocol_->fail("it sends packets and does not read the responses");
     return finish();
@@ -250,11 +250,11 @@ void BridgeLink::advance() {
   }
   if (local_->backlog() < backlog_max) remote_->read();
   protocol_->set_congested(remote_->backlog() >= backlog_max);
-  // Always: this broker reads from the bridge only as long as the bridge reads from it.
+  // Always read, because the local broker stops reading from a client that does not read.
   local_->read();
 }
 
-// Not before there is something to say: this broker waits for CONNECT only for a while.
+// Called only when there is a packet to send, because the local broker times out without CONNECT.
 void BridgeLink::open_local() {
   const Result<int> socket = callbacks_.open_local();
   if (!socket) return protocol_->fail(socket.error().text);
@@ -292,14 +292,14 @@ void BridgeLink::on_serving() {
 
 // ---------------------------------------------------------------- the end of a connection
 
-// Closes both connections, or cancels the dial. Calls that were guarded for this try are void.
+// Closes both connections or cancels the dial, and invalidates this attempt's guarded callbacks.
 void BridgeLink::close() {
   ++attempt_;
   if (remote_) std::exchange(remote_, nullptr)->close();
   if (local_) std::exchange(local_, nullptr)->close();
 }
 
-// Ends the try whose protocol has ended, and decides when the next one begins.
+// Cleans up after the protocol has ended, and schedules the next attempt.
 void BridgeLink::finish() {
   using Kind = BridgeProtocol::End::Kind;
   report_dropped();
@@ -329,7 +329,7 @@ void BridgeLink::finish() {
   fail(end.error, end.kind == Kind::refused, find_address(end.server_reference));
 }
 
-// The server that the other site names is used only if it is one of the addresses.
+// Returns the index of the address that matches a Server Reference. Other servers are never used.
 std::optional<std::size_t> BridgeLink::find_address(const std::string& server) const {
   for (std::size_t i = 0; i < settings_.addresses.size(); ++i) {
     const BridgeAddress& one = settings_.addresses[i];
@@ -352,7 +352,7 @@ void BridgeLink::fail(const std::string& error, bool refused, std::optional<std:
   address_ = next.value_or(others ? address_ + 1 : 0);
   const Milliseconds delay = backoff_.next_delay(refused);
   if (others) return dial();
-  // Not all bridges of a site that is back should come at the same moment.
+  // Add jitter, so that the bridges to a recovered site do not all reconnect at once.
   const auto spread = std::uniform_int_distribution<std::int64_t>(0, delay.count() / 4)(random_);
   retry_timer_.expires_after(delay - Milliseconds(spread));
   ++attempt_;

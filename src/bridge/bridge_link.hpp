@@ -1,7 +1,11 @@
-// BridgeLink: the connection of one bridge, as long as it is wanted: it dials, lets a
-// BridgeProtocol talk to both sides, and tries again when the connection is lost. It decides
-// nothing about packets.
-// Owned by Bridges; one io_context, one thread.
+// The bridge directory connects this broker to brokers at other sites. A bridge is an ordinary MQTT
+// client of both the local and the remote broker, so its queue is a persistent session that is
+// replicated and survives a failover like any other. All decisions about packets are in pure
+// classes, which tests and the simulator drive without sockets.
+//
+// BridgeLink does the I/O for one bridge: it connects, passes packets between both brokers and a
+// BridgeProtocol, and reconnects after a failure. Owned by Bridges, and used only on the thread of
+// its io_context.
 #pragma once
 
 #include "base/result.hpp"
@@ -33,7 +37,7 @@ enum class BridgeState : std::uint8_t {
   connecting,
   connected,
   refused,
-  paused,   // By an operator.
+  paused,   // An operator has paused the bridge.
   stalled,  // The connection is open, but the other site does not respond.
 };
 std::string_view name(BridgeState state);
@@ -41,31 +45,31 @@ std::string_view name(BridgeState state);
 struct BridgeStatus {
   std::string name;
   BridgeState state{};
-  Instant since;        // Of the state.
-  std::string address;  // The one that is tried, or serves.
-  std::string reason;   // It is not connected, as a clause; empty while it is.
-  BridgeCounts counts;  // Since the process has started.
+  Instant since;        // The time of the last change of state.
+  std::string address;  // The address that is connected or being tried.
+  std::string reason;   // Why the bridge is not working; empty while it is.
+  BridgeCounts counts;  // The totals since this link was created.
   std::uint64_t connects = 0;
-  std::uint64_t sessions_lost = 0;              // That the other site has forgotten.
-  std::set<std::string, std::less<>> denied{};  // Filters, by the other site.
-  std::size_t subscriptions = 0;                // At the other site, while it is connected.
-  std::string last_error{};                     // Empty: none since the process has started.
+  std::uint64_t sessions_lost = 0;  // The number of times that the remote broker lost the session.
+  std::set<std::string, std::less<>> denied{};  // The filters that the remote broker denies.
+  std::size_t subscriptions = 0;                // The remote subscriptions of this connection.
+  std::string last_error{};                     // Empty if there has been no error.
   Instant last_error_at{};
-  Instant session_lost_at{};           // The last time.
-  std::string_view protocol{};         // Of the last connection, like the caveats.
-  std::vector<std::string> caveats{};  // See caveats_of().
+  Instant session_lost_at{};           // The time when the session was last lost.
+  std::string_view protocol{};         // The MQTT version of the last connection.
+  std::vector<std::string> caveats{};  // The result of caveats_of() for that connection.
 };
 
 struct BridgeCallbacks {
   std::function<Instant()> now;
-  // A new connection to this broker, by a client with all rights. Any thread.
+  // Opens a socket to the local broker for a client with all rights. Any thread.
   std::function<Result<int>()> open_local;
-  // What the broker holds of its session, which is made if there is none. Any thread, and so the
-  // answer.
+  // Looks up the bridge's local session, creating it if necessary. `response` may be called on any
+  // thread.
   std::function<void(const BridgeSettings&, std::function<void(BridgeSession)> response)>
       find_session;
-  // Queues the retained messages that the other site lacks, and answers with the topics that both
-  // have. Any thread, and so the answer.
+  // Queues the retained messages that the remote broker lacks, and responds with the topics that
+  // both brokers have. `response` may be called on any thread.
   std::function<void(const BridgeSettings&, BridgeComparison,
                      std::function<void(std::set<std::string>)> response)>
       compare;
@@ -84,12 +88,12 @@ class BridgeLink {
   BridgeLink& operator=(const BridgeLink&) = delete;
 
   void start() { dial(); }
-  void retry_now();  // If it waits for its next try.
-  void reconnect();  // An operator has paused or resumed it.
+  void retry_now();  // Connects at once if the link is waiting to retry.
+  void reconnect();  // Ends the connection and starts again, such as after a pause or resume.
   void tick();       // Checks timeouts and reports drops. The link calls it once a second.
-  // Clients here have these subscriptions. `ends_scan`: see BridgeDemand.
+  // Adds subscriptions of local clients to the BridgeDemand. `ends_scan` marks a scan's last page.
   void add_demand(const std::vector<std::string>& filters, bool ends_scan);
-  // Says goodbye to the other site; `done` is called when that is sent, or after a second.
+  // Disconnects, and calls `done` when the last packets are sent or after a second at most.
   void stop(std::function<void()> done);
   [[nodiscard]] const BridgeSettings& settings() const { return settings_; }
   [[nodiscard]] BridgeStatus status() const;
@@ -107,12 +111,13 @@ class BridgeLink {
   void close();
   void on_serving();
   void finish();
-  // `next`: of the addresses, after a pause.
+  // Records the failure and tries the next address. After the last one, or if `refused` or `next`
+  // is set, it waits first and then dials `next` or the first address.
   void fail(const std::string& error, bool refused = false, std::optional<std::size_t> next = {});
   void record_failure(const std::string& error, bool refused);
   void widen_window();
   [[nodiscard]] std::optional<std::size_t> find_address(const std::string& server) const;
-  // Calls `then` if the link is still there, and at the same try.
+  // Wraps `then` so that it runs only if the link still exists and the attempt is the same.
   template <class Then>
   auto guarded(Then then);
   void enter(BridgeState state, std::string reason);
@@ -123,24 +128,24 @@ class BridgeLink {
   const BridgeCallbacks& callbacks_;
   const std::string prefix_;  // "bridge 'west': "
   asio::steady_timer retry_timer_;
-  std::shared_ptr<MqttConnection> remote_;  // The connection to the other site; null between tries.
+  std::shared_ptr<MqttConnection> remote_;  // The remote connection; null between attempts.
   Instant dialled_at_;
   // The next two are null until the dial has succeeded.
-  std::shared_ptr<MqttConnection> local_;  // The connection to this broker.
+  std::shared_ptr<MqttConnection> local_;  // The connection to the local broker.
   std::unique_ptr<BridgeProtocol> protocol_;
-  bool served_ = false;                   // Whether the present connection has begun to serve.
-  bool demand_posted_ = false;            // Whether a call of set_demand() waits in the io_context.
-  std::uint64_t attempt_ = 0;             // Of the try; what comes of an older one is not for us.
-  std::size_t address_ = 0;               // Of the addresses.
-  std::vector<BridgeAttempts> attempts_;  // For each of them.
+  bool served_ = false;         // Whether this connection has begun to forward messages.
+  bool demand_posted_ = false;  // Whether a call of set_demand() is already posted.
+  std::uint64_t attempt_ = 0;   // A counter that invalidates callbacks of earlier attempts.
+  std::size_t address_ = 0;     // The index of the current address.
+  std::vector<BridgeAttempts> attempts_;  // One entry per address.
   BridgeBackoff backoff_;
   BridgeSuspects suspects_{settings_.max_inflight};
-  bool reconnecting_ = false;  // It reconnects as soon as this connection has ended.
+  bool reconnecting_ = false;  // Whether to redial as soon as this connection ends.
   BridgeDemand demand_{settings_.topics};
-  bool demand_restored_ = false;  // From the session, before the first connection.
+  bool demand_restored_ = false;  // Whether demand_ was restored from the session.
   BridgeStatus status_;
   std::minstd_rand random_;
-  std::function<void()> stopped_;  // Set while it stops.
+  std::function<void()> stopped_;  // The callback of stop(); set while stopping.
 };
 
 }  // namespace tandemq

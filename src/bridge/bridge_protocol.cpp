@@ -23,14 +23,14 @@ using mqtt::ReasonCode;
 
 constexpr std::size_t kQuotedMax = 203;  // Bytes of external text in a log, with "...".
 
-// The same message may be taken later.
+// Returns whether the same message may be accepted later.
 bool is_temporary(ReasonCode reason) {
   return reason == ReasonCode::unspecified_error ||
          reason == ReasonCode::implementation_specific_error ||
          reason == ReasonCode::quota_exceeded;
 }
 
-// What belongs to one connection alone [MQTT-3.3.4-6].
+// Removes the properties that are valid on one connection only [MQTT-3.3.4-6].
 void strip_connection_properties(mqtt::Properties& properties) {
   const auto is_ours = [](const mqtt::Property& one) {
     return one.id == PropertyId::subscription_identifier || one.id == PropertyId::topic_alias;
@@ -140,7 +140,7 @@ void BridgeProtocol::fail(std::string error) {
   finish(End::Kind::lost, std::move(error));
 }
 
-// Old brokers do so, without a word, if they do not know the version.
+// A close before CONNACK may come from an old broker that does not know the MQTT version.
 void BridgeProtocol::on_remote_closed(std::string error) {
   if (end_) return;
   finish(phase_ == Phase::connecting ? End::Kind::other_version : End::Kind::lost,
@@ -155,7 +155,7 @@ void BridgeProtocol::warn(std::string text) {
   warnings_.push_back(std::move(text));
 }
 
-// The broker here chooses those of messages, from 1 on.
+// Counts down from the top, because the local broker numbers its messages upwards from 1.
 std::uint16_t BridgeProtocol::free_packet_id() {
   do {
     --last_packet_id_;
@@ -191,11 +191,11 @@ void BridgeProtocol::on_remote_packet(mqtt::Packet&& packet, Instant now) {
   on_connack(*connack);
 }
 
-// Returns true for a message that this site has already, because it came from here or was compared.
+// Returns true for a message that the local broker already has: an echo, or a compared one.
 bool BridgeProtocol::is_own(const mqtt::Publish& packet) {
   if (is_v5() || (phase_ == Phase::comparing && packet.retain)) return false;
   if (packet.retain && compare_.repeats.erase(BridgeEchoes::digest_of(packet)) > 0) return true;
-  // Such a site gets a SUBSCRIBE on each connection, and sets RETAIN only in response to that.
+  // Such a broker gets a SUBSCRIBE on each connection, and sets RETAIN only in response to it.
   if (packet.retain && limits_.hides_session && !options_.dialect.announces_bridge)
     if (const auto topic = to_local_topic(settings_.topics, packet.topic);
         topic && goes_out(*topic->row))
@@ -241,7 +241,7 @@ void BridgeProtocol::on_packet_while_serving(mqtt::Packet&& packet) {
 }
 
 void BridgeProtocol::on_remote_publish(mqtt::Publish&& packet) {
-  if (!local_full_error_.empty() && packet.qos != QoS::at_most_once) return;  // It waits there.
+  if (!local_full_error_.empty() && packet.qos != QoS::at_most_once) return;  // It stays queued.
   if (copies_.is_copy(packet)) return acknowledge_remote(packet);
   if (!is_valid_name(packet.topic)) {
     drop(packet.topic, "it came from the other site, and its topic or its properties are invalid");
@@ -263,10 +263,10 @@ void BridgeProtocol::on_remote_publish(mqtt::Publish&& packet) {
     packets_.local.emplace_back(std::move(packet));
     return;
   }
-  acknowledge_remote(packet);  // It could do nothing with an error.
+  acknowledge_remote(packet);  // The remote broker could not act on an error code.
 }
 
-// Of a message that this broker does not get. The PUBREL of QoS 2 is answered by the broker.
+// Acknowledges a message that is not forwarded. The local broker responds to a later PUBREL.
 void BridgeProtocol::acknowledge_remote(const mqtt::Publish& packet) {
   if (packet.qos == QoS::at_most_once) return;
   const bool qos2 = packet.qos == QoS::exactly_once;
@@ -275,7 +275,8 @@ void BridgeProtocol::acknowledge_remote(const mqtt::Publish& packet) {
 }
 
 void BridgeProtocol::on_remote_ack(Ack&& packet) {
-  // This broker would take a response to a message that has not left yet, and send the next one.
+  // Ignore an acknowledgement for a message that is not in flight. The local broker would accept it
+  // for one that has not left yet, and send the next.
   if (!acks_.open[packet.packet_id]) return;
   if (options_.suspects != nullptr) options_.suspects->record_response(packet.packet_id);
   if (options_.suspects != nullptr && packet.type == PacketType::pubrec)
@@ -305,9 +306,10 @@ void BridgeProtocol::on_remote_ack(Ack&& packet) {
   packets_.local.emplace_back(std::move(response));
 }
 
-// A Mosquitto that was killed reads old messages of QoS 2 from its disk, which wait for a PUBREL
-// that it has had. They use up its quota, until it takes no message at all. So they get a PUBREL
-// again. The connection ends when it has answered: only another one may repeat what was refused.
+// A Mosquitto that was killed restores old QoS 2 messages from disk, which wait for a PUBREL that
+// it has already received. They use up its quota until it accepts no message at all, so send those
+// PUBRELs again. The connection ends after the PINGRESP, because the refused message may be resent
+// only on a new connection.
 void BridgeProtocol::on_remote_full(ReasonCode reason) {
   if (!acks_.remote_full_error.empty()) return;
   const std::string error = "it cannot take messages now: " + std::string(name(reason));
@@ -396,7 +398,8 @@ void BridgeProtocol::on_local_publish(mqtt::Publish&& packet) {
   send_waiting();
 }
 
-// This broker has committed them already, so that the other site does not wait for its disk.
+// Sends waiting messages while the window has room. The local broker delivers them ahead of the
+// window, so that the remote broker never waits for a local commit.
 void BridgeProtocol::send_waiting() {
   while (!acks_.waiting.empty() && acks_.missing < limits_.window &&
          acks_.remote_full_error.empty() && !congested_ && !end_) {
@@ -433,8 +436,8 @@ void BridgeProtocol::transmit(mqtt::Publish&& packet) {
 }
 
 void BridgeProtocol::on_local_ack(Ack&& packet) {
-  // The message went out with a lower QoS, so its PUBREL ends here. One from an earlier connection
-  // may have had QoS 2, and wait at the other site for this packet.
+  // The message was sent with a lower QoS, so complete its handshake locally. A message from an
+  // earlier connection may have had QoS 2, so the remote broker may still need that PUBREL.
   const std::uint16_t id = packet.packet_id;
   if (packet.type == PacketType::pubrel && !acks_.open[id] &&
       (limits_.qos_max < 2 || acks_.lowered[id])) {

@@ -1,16 +1,20 @@
-// BridgeProtocol: what a bridge says to the other site and to this broker, in one connection: the
-// greetings, the subscriptions of both sides, then each packet that it hands over.
+// BridgeProtocol runs one connection of a bridge: it connects to the remote and the local broker,
+// subscribes on both, and then forwards packets between them.
 //
-// At both ends the bridge is a client. Here it has the durable session `$bridge/NAME`, so its queue
-// and its handshakes are in the replicated log. It hands packets over with their packet ids, and
-// each broker keeps its own half of a handshake (MQTT 4.3): the dialogue remembers no message.
+// The bridge is a client at both ends. Locally it has the persistent session `$bridge/NAME`, so its
+// queue and handshakes are replicated. It forwards packets with their packet ids, and each broker
+// keeps its own half of a handshake (MQTT 4.3), so this class stores no message durably.
 //
-// That it has been connected, and which filters the other site holds, is known from subscriptions
-// of that session to `$bridge/NAME/joined` and `$bridge/NAME/there/FILTER`, which no message has.
-// Of filters with a `$bridge/NAME/here/FILTER` the retained messages were sent. `$bridge/NAME/qos1`
-// says that a site with MQTT 3 has shown that it lacks QoS 2.
+// State that must survive a failover is stored as marks: subscriptions of that session under
+// `$bridge/NAME`, to which nothing is published.
 //
-// Pure: packets and time come in, packets go out. Owned by a BridgeLink.
+//   /joined        the bridge has connected before
+//   /there/FILTER  the remote broker has this subscription
+//   /here/FILTER   the retained messages of this local filter were sent
+//   /qos1          the remote MQTT 3 broker has shown that it lacks QoS 2
+//
+// Pure: packets and time come in, packets go out. Owned by a BridgeLink or a BridgeTester, and used
+// on its thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -37,26 +41,26 @@ namespace tandemq {
 class BridgeEchoes;
 class BridgeSuspects;
 
-// The mark of an operator, behind the client id.
+// The mark of a bridge that an operator has paused. It is appended to the local client id.
 inline constexpr std::string_view kPausedMark = "/paused";
 
-// What this broker holds of the session.
+// A snapshot of the bridge's session on the local broker.
 struct BridgeSession {
   std::set<std::string, std::less<>> filters;
-  std::set<std::uint16_t> packet_ids;  // Of what is in flight.
+  std::set<std::uint16_t> packet_ids;  // The ids of the messages in flight.
 };
 
-// The retained messages of topics that begin to go both ways: which does each side have?
+// A request to compare the retained messages of both brokers before they are bridged.
 struct BridgeComparison {
-  std::vector<std::string> filters;     // Of this broker.
-  std::set<std::string> remote_topics;  // What the other site has, by the names here.
+  std::vector<std::string> filters;     // The local filters to compare.
+  std::set<std::string> remote_topics;  // The remote retained topics, by their local names.
 };
 
 struct BridgeCounts {
-  std::uint64_t sent = 0;      // Messages to the other site,
-  std::uint64_t received = 0;  // and from it.
-  std::uint64_t refused = 0;   // By the other site.
-  // Of QoS 0, while the other site is too slow; and what is not taken here.
+  std::uint64_t sent = 0;      // Messages sent to the remote broker.
+  std::uint64_t received = 0;  // Messages received from it.
+  std::uint64_t refused = 0;   // Messages that it refused or could not be sent.
+  // Outgoing QoS 0 messages that were discarded, and incoming messages that were not accepted.
   std::uint64_t dropped = 0;
 
   BridgeCounts& operator+=(const BridgeCounts& more) {
@@ -68,131 +72,139 @@ struct BridgeCounts {
   }
 };
 
-// The session, and its subscriptions to what goes out.
+// Returns the bridge's client id on the local broker, "$bridge/NAME".
 std::string client_of(const BridgeSettings& settings);
+// Returns the local subscriptions for the outgoing topic lines.
 std::vector<mqtt::SubscribeEntry> local_subscriptions(const BridgeSettings& settings);
-// What the other site holds for the bridge, as far as the session knows.
+// Returns the remote subscriptions that the session's marks record.
 std::vector<std::string> marked_remote_filters(const BridgeSettings& settings,
                                                const BridgeSession& session);
 
 struct BridgeDialect {
   mqtt::Version version{};
-  // It says that it is a bridge: with MQTT 3.1.1 to brokers that know Mosquitto's, with MQTT 5 in a
-  // User Property, which some clouds refuse.
+  // Whether CONNECT identifies the client as a bridge: with Mosquitto's flag in MQTT 3, and in MQTT
+  // 5 with a User Property, which some cloud brokers refuse.
   bool announces_bridge = false;
 };
-void announce_bridge(mqtt::Connect& connect, const std::string& name);  // See `announces_bridge`.
+// Marks the CONNECT as that of a bridge; see BridgeDialect::announces_bridge.
+void announce_bridge(mqtt::Connect& connect, const std::string& name);
 
-// Whether the other site's Session Present flag can be trusted. Some brokers always clear it, and
-// others do for a session without subscriptions. So the first CONNACK without it is checked: the
-// bridge subscribes, and connects again.
+// Whether the remote broker's Session Present flag can be trusted. Some brokers always clear it,
+// and others do so for a session without subscriptions. After the first CONNACK without the flag,
+// the bridge therefore checks it by subscribing and reconnecting.
 enum class SessionFlag : std::uint8_t { unknown, checking, reliable, useless };
 
-inline constexpr Milliseconds kDeniedRetryInterval =
-    5min;                                               // An operator may have granted a filter.
-inline constexpr Milliseconds kSilenceBeforePing = 2s;  // An unexpected silence leads to a PINGREQ.
-inline constexpr Milliseconds kStallThreshold = 8s;     // A shorter silence is not reported.
+// Denied subscriptions are retried, because an operator may have granted them in the meantime.
+inline constexpr Milliseconds kDeniedRetryInterval = 5min;
+// An unexpected silence of this length triggers a PINGREQ.
+inline constexpr Milliseconds kSilenceBeforePing = 2s;
+inline constexpr Milliseconds kStallThreshold = 8s;  // A shorter silence is not reported.
 
-// The limits of the other site: announced in its CONNACK, observed, or configured.
+// The remote broker's limits, as announced in its CONNACK, observed, or configured.
 struct SiteLimits {
   std::uint8_t qos_max = 2;
   bool retains = true;
-  bool subscription_ids = false;      // It takes them.
-  std::uint16_t window = UINT16_MAX;  // Messages that it has not acknowledged.
+  bool subscription_ids = false;      // Whether it supports Subscription Identifiers.
+  std::uint16_t window = UINT16_MAX;  // The most unacknowledged messages that it may be sent.
   std::uint16_t keep_alive_s = 0;
   std::uint32_t packet_size_max = UINT32_MAX;
   std::uint32_t session_expiry_s = UINT32_MAX;
-  bool lacks_bridge_flag = false;  // It speaks MQTT 3, and is not known to obey Mosquitto's flag.
-  bool hides_session = false;      // See SessionFlag.
+  bool lacks_bridge_flag = false;  // Whether it uses MQTT 3 and may echo the bridge's messages.
+  bool hides_session = false;      // Whether it never sets Session Present; see SessionFlag.
 };
 
-// The bounds of a link, in bytes. Only tests use other values.
+// The size limits of a link, in bytes. Only tests use other values.
 struct BridgeBounds {
   // The largest packet that can be encoded. A prefix can push a message above it.
   std::uint32_t encoded_size = mqtt::kPacketSizeMax;
-  // Each buffer: messages for one side, responses for the other site, and packets before SUBACK.
+  // The limit of each buffer: messages for one side, remote responses, and packets before SUBACK.
   std::size_t backlog = 4U << 20U;
-  // The retained messages of the other site during a comparison, and again for their topics.
+  // The limit for remote retained messages during a comparison, and separately for their topics.
   std::size_t comparison = 64U << 20U;
 };
 
 struct BridgeConnectOptions {
   BridgeDialect dialect;
   std::optional<std::string> password;
-  std::uint32_t packet_size_max = 0;   // The largest packet that this broker accepts.
-  std::uint16_t window = UINT16_MAX;   // Less than that of the settings for a site that is crowded.
-  BridgeSuspects* suspects = nullptr;  // Outlives the dialogue; null: nothing is held back.
-  bool wants_retained = true;          // False: of a trial, which keeps nothing.
-  bool after_loss = false;             // An earlier connection found no session, and did not serve.
+  std::uint32_t packet_size_max = 0;   // The largest packet that the local broker accepts.
+  std::uint16_t window = UINT16_MAX;   // A cap on max_inflight, lowered by BridgeSuspects.
+  BridgeSuspects* suspects = nullptr;  // Optional; must outlive the protocol.
+  bool wants_retained = true;          // False for a test, which stores nothing.
+  // Whether an earlier connection found the session lost, but ended before it was serving.
+  bool after_loss = false;
   BridgeBounds bounds{};
-  // The rest comes from BridgeAttempts.
-  bool only_probes = false;  // The connection ends at its CONNACK.
-  bool was_probed = false;   // Such a connection came just before.
+  // The remaining members are set by BridgeAttempts.
+  bool only_probes = false;  // Whether to disconnect right after CONNACK.
+  bool was_probed = false;   // Whether the previous connection was such a probe.
   SessionFlag session_flag = SessionFlag::reliable;
-  BridgeEchoes* echoes = nullptr;               // Outlives the dialogue; optional.
-  std::set<std::string, std::less<>> denied{};  // Filters that are not asked for now.
+  BridgeEchoes* echoes = nullptr;               // Optional; must outlive the protocol.
+  std::set<std::string, std::less<>> denied{};  // Filters not to subscribe to for now.
 };
 
 class BridgeProtocol {
  public:
-  // Why the connection has to end.
+  // The reason why the connection must end.
   struct End {
     enum class Kind : std::uint8_t {
-      lost,           // It may work at the next try.
-      refused,        // It will not, before a setting changes.
-      other_version,  // The next version of MQTT may do.
+      lost,           // The next attempt may succeed.
+      refused,        // Attempts will fail until a setting changes.
+      other_version,  // An older MQTT version may work.
       probed,         // See BridgeConnectOptions::only_probes.
       checked,        // See SessionFlag.
     };
     Kind kind{};
-    std::string error;               // A clause.
-    std::size_t unacknowledged = 0;  // Messages that it had to acknowledge.
-    bool stuck = false;          // It had some, and has acknowledged less than a window of them.
-    bool made_progress = false;  // A window of messages has gone out, or some have come in.
-    std::uint16_t sole_unacknowledged_id = 0;  // The packet id, if one PUBLISH alone is unanswered.
-    bool closed_by_remote = false;             // The other site has ended the connection.
-    mqtt::ReasonCode reason_code{};            // From the remote DISCONNECT, or success.
-    bool taken_over = false;                   // Another client has our client id.
-    std::string server_reference;              // The server that it names instead; empty: none.
-    bool found_no_session = false;  // The next CONNACK may speak of the empty one that it left.
-    std::string denied;  // The filter that it has denied just before it closed; empty: none.
+    std::string error;               // A phrase in which "it" is the remote broker.
+    std::size_t unacknowledged = 0;  // The number of messages still in flight.
+    bool stuck = false;  // Whether some were in flight, and less than a window was acknowledged.
+    bool made_progress = false;  // Whether a full window was acknowledged or a message received.
+    // The packet id if exactly one PUBLISH was in flight.
+    std::uint16_t sole_unacknowledged_id = 0;
+    bool closed_by_remote = false;   // Whether the remote broker ended the connection.
+    mqtt::ReasonCode reason_code{};  // The code in the remote DISCONNECT, or success.
+    bool taken_over = false;         // Whether another client uses the same client id.
+    std::string server_reference;    // The server to use instead; may be empty.
+    // Whether the session was lost, so that the next CONNACK may report the empty one left behind.
+    bool found_no_session = false;
+    std::string denied;  // The filter that was denied just before the close; may be empty.
   };
-  struct Dropped {            // Messages that were neither carried nor kept, for one reason.
-    std::string_view reason;  // A constant clause.
+  struct Dropped {            // Messages that were discarded for the same reason.
+    std::string_view reason;  // A string literal.
     std::string topic;        // The topic of the last dropped message, shortened.
     std::uint32_t count = 0;
   };
+  // The packets to send to each broker, in order.
   struct Packets {
-    std::vector<mqtt::Packet> remote;  // In order.
+    std::vector<mqtt::Packet> remote;
     std::vector<mqtt::Packet> local;
   };
 
-  // Begins with CONNECT to the other site.
+  // Queues the CONNECT for the remote broker. `settings` must outlive this object.
   BridgeProtocol(const BridgeSettings& settings, BridgeConnectOptions options,
                  BridgeSession session, Instant now);
 
   void on_remote_packet(mqtt::Packet&& packet, Instant now);
   void on_local_packet(mqtt::Packet&& packet);
-  // Bytes have crossed the line, perhaps without completing a packet.
+  // Records that bytes were transferred, even if they did not complete a packet.
   void record_traffic(Instant now) { received_at_ = now; }
-  void tick(Instant now);                    // Once a second or so.
-  void fail(std::string error);              // The connection is lost, or no longer wanted.
-  void on_remote_closed(std::string error);  // By the other site.
-  // The other site takes nothing for the moment: messages of QoS 0 are dropped, others wait.
+  void tick(Instant now);                    // Checks timeouts; call it about once a second.
+  void fail(std::string error);              // Ends a connection that is lost or no longer wanted.
+  void on_remote_closed(std::string error);  // Ends a connection that the remote broker closed.
+  // Sets whether the remote connection is backed up. If so, QoS 0 is dropped and the rest waits.
   void set_congested(bool congested);
-  void set_demand(DemandedFilters filters);  // All of them, at any time.
+  void set_demand(DemandedFilters filters);  // Replaces all on-demand subscriptions, in any phase.
 
   Packets take_packets();
-  // To be answered with on_comparison_result(): the topics that this broker has, too.
+  // Returns a pending request, if any. The caller passes the topics that both brokers have to
+  // on_comparison_result().
   std::optional<BridgeComparison> take_comparison_request();
   void on_comparison_result(const std::set<std::string>& both);
-  std::vector<std::string> take_warnings();  // Sentences for the log.
+  std::vector<std::string> take_warnings();  // Returns new messages for the log.
   std::vector<Dropped> take_dropped();
   [[nodiscard]] const std::optional<End>& end() const { return end_; }
   [[nodiscard]] bool is_serving() const { return phase_ == Phase::serving && !end_; }
   [[nodiscard]] bool is_idle() const { return acks_.missing == 0 && acks_.waiting.empty(); }
-  // Returns, as a clause, the response that has been overdue for kStallThreshold; empty if there is
-  // none. The connection is kept: on a mobile line it often recovers.
+  // Describes the response that has been overdue for kStallThreshold, or returns an empty text. The
+  // connection is kept, because a mobile link often recovers.
   [[nodiscard]] std::string_view stall(Instant now) const;
   [[nodiscard]] bool was_accepted() const { return phase_ != Phase::connecting; }
   [[nodiscard]] const BridgeDialect& dialect() const { return options_.dialect; }
@@ -201,49 +213,50 @@ class BridgeProtocol {
   [[nodiscard]] const std::set<std::string, std::less<>>& remote_filters() const {
     return remote_filters_;
   }
-  // The other site has forgotten the session since the last connection.
+  // Returns whether the remote broker has lost the session since the last connection.
   [[nodiscard]] bool has_lost_session() const { return has_lost_session_; }
-  // Filters that the other site does not let this bridge subscribe to, for now.
+  // Returns the filters to which the remote broker currently denies a subscription.
   [[nodiscard]] const std::set<std::string, std::less<>>& denied_filters() const { return denied_; }
   [[nodiscard]] const BridgeCounts& counts() const { return counts_; }
 
  private:
   struct Comparing {
     BridgeComparison request;
-    std::map<std::string, mqtt::Publish> remote_messages;  // By the names that they have here.
+    std::map<std::string, mqtt::Publish> remote_messages;  // Keyed by local topic.
     std::size_t remote_messages_bytes = 0;
-    std::size_t topics_bytes = 0;  // The memory of `question.remote_topics`.
-    bool more = false;             // Since the last PINGREQ.
-    bool complete = false;         // The last retained message has arrived.
+    std::size_t topics_bytes = 0;  // The memory used by `request.remote_topics`.
+    bool more = false;             // Whether a retained message arrived since the last PINGREQ.
+    bool complete = false;         // Whether the last retained message has arrived.
     bool request_ready = false;
-    // With MQTT 3. RabbitMQ 3 would keep these subscriptions beside those with another QoS.
+    // The temporary MQTT 3 subscriptions. They are removed afterwards, because RabbitMQ 3 would
+    // keep them alongside those with another QoS.
     std::vector<std::string> subscribed;
-    // Digests of retained messages that the next SUBSCRIBE of MQTT 3 brings a second time.
+    // The digests of retained messages that the next MQTT 3 SUBSCRIBE will deliver again.
     std::unordered_set<std::uint64_t> repeats;
   };
-  struct Early {  // Packets of the other site that arrive before the bridge serves.
+  struct Early {  // Remote packets that arrive before the bridge is serving.
     std::vector<mqtt::Packet> packets;
     std::size_t bytes = 0;
-    bool connected_locally = false;  // Then packets are forwarded at once.
+    bool connected_locally = false;  // Whether packets can already be forwarded.
   };
-  struct Acks {             // Of the other site, to messages of QoS 1 and 2.
-    std::size_t count = 0;  // Since the connection began.
+  struct Acks {             // The remote broker's acknowledgements of QoS 1 and 2 messages.
+    std::size_t count = 0;  // The number received on this connection.
     std::size_t missing = 0;
     std::uint16_t last_id = 0;    // The packet id of the last PUBLISH.
-    Instant at;                   // The last one, or when it got the first message.
-    std::bitset<65'536> ids;      // Packet ids of this connection, and what was in flight before.
+    Instant at;                   // The time of the last one, or when the wait for one began.
+    std::bitset<65'536> ids;      // The packet ids used on this connection or in flight before it.
     std::bitset<65'536> open;     // The ids that are still unacknowledged.
-    std::bitset<65'536> qos2;     // Those that have QoS 2 here,
-    std::bitset<65'536> lowered;  // and those of them that have a lower one there.
-    std::deque<Instant> pings;    // When each unanswered PINGREQ was sent,
-    Instant last_answered_ping;   // and the last answered one.
-    std::deque<mqtt::Publish> waiting;  // Messages that go out when one has come.
-    std::string remote_full_error;      // Why it takes no more; empty: it does.
+    std::bitset<65'536> qos2;     // The ids of messages that have QoS 2 locally.
+    std::bitset<65'536> lowered;  // The ids of those that were sent with a lower QoS.
+    std::deque<Instant> pings;    // The send times of unanswered PINGREQs.
+    Instant last_answered_ping;   // The send time of the last answered PINGREQ.
+    std::deque<mqtt::Publish> waiting;  // Messages that wait for room in the window.
+    std::string remote_full_error;      // Why the remote broker accepts no more; or empty.
   };
   struct Demanded {
     DemandedFilters wanted;
-    std::set<std::string> subscribed;  // In this connection, whatever the answer was.
-    bool changed = false;              // The other site may have other filters than `wanted`.
+    std::set<std::string> subscribed;  // The filters requested on this connection, granted or not.
+    bool changed = false;              // Whether the remote subscriptions may differ from `wanted`.
   };
   enum class Phase : std::uint8_t { connecting, comparing, joining, serving };
 
@@ -258,9 +271,9 @@ class BridgeProtocol {
   void join();
   void restore_remote_subscriptions(bool session_present);
   void subscribe_remote(std::vector<mqtt::SubscribeEntry> wanted, bool on_demand = false);
-  void send_subscribe(std::vector<mqtt::SubscribeEntry> wanted,
-                      std::uint32_t identifier);                     // 0: none.
-  void unsubscribe_remote(const std::vector<std::string>& filters);  // At the other site.
+  // Sends the entries in as many packets as needed. An `identifier` of 0 means none.
+  void send_subscribe(std::vector<mqtt::SubscribeEntry> wanted, std::uint32_t identifier);
+  void unsubscribe_remote(const std::vector<std::string>& filters);
   void follow_demand();
   [[nodiscard]] std::vector<mqtt::SubscribeEntry> remote_subscriptions();
   void record_denial(const std::vector<mqtt::SubscribeEntry>& pending,
@@ -282,11 +295,12 @@ class BridgeProtocol {
   [[nodiscard]] bool is_own(const mqtt::Publish& packet);
   void on_remote_ack(mqtt::Ack&& packet);
   void on_local_ack(mqtt::Ack&& packet);
-  [[nodiscard]] std::string_view send_error(const mqtt::Publish& packet);  // Empty: none.
+  // Returns why the message cannot be sent to the remote broker, or an empty text.
+  [[nodiscard]] std::string_view send_error(const mqtt::Publish& packet);
   void reject_local(const mqtt::Publish& packet, std::string_view error);
   void record_server_reference(const mqtt::Properties& properties);
   void on_remote_disconnect(const mqtt::Disconnect& packet);
-  void warn(std::string text);  // Once a second at most.
+  void warn(std::string text);  // Keeps at most one warning per second.
   void finish(End::Kind kind, std::string error);
   void expect_ack(std::uint16_t packet_id);
   void record_ack(std::uint16_t packet_id);
@@ -305,7 +319,7 @@ class BridgeProtocol {
   const BridgeSettings& settings_;
   const BridgeConnectOptions options_;
   const BridgeSession session_;
-  const bool joined_;  // Before.
+  const bool joined_;  // Whether the bridge has connected before.
   Phase phase_ = Phase::connecting;
   bool session_present_ = false;
   SessionFlag session_flag_;
@@ -313,8 +327,8 @@ class BridgeProtocol {
   Demanded demand_;
   BridgeCopies copies_;
   bool congested_ = false;
-  // One PINGREQ follows a silence: QoS 0 has gone out, or messages came in kSilenceBeforePing
-  // apart.
+  // Whether the next silence triggers a PINGREQ. It is set after sending QoS 0, and by messages
+  // that arrive less than kSilenceBeforePing apart.
   bool checks_silence_ = false;
   bool lacks_qos2_ = false;  // See disable_qos2().
   bool has_lost_session_ = false;
@@ -324,25 +338,26 @@ class BridgeProtocol {
   std::optional<End> end_;
   BridgeCounts counts_;
   SiteLimits limits_;
-  // Each SUBSCRIBE that waits for its answer, by packet id; and what the other site holds then.
+  // The entries of each SUBSCRIBE that awaits its SUBACK, by packet id.
   std::map<std::uint16_t, std::vector<mqtt::SubscribeEntry>> pending_subscribes_;
   std::set<std::string, std::less<>> remote_filters_;
   std::set<std::string, std::less<>> denied_;
-  Instant denied_at_;        // The last time.
-  std::string last_denied_;  // The first such filter of a SUBACK, if that was the last packet.
-  std::vector<mqtt::SubscribeEntry> stale_;  // Their retained messages are yet to be fetched again.
+  Instant denied_at_;        // The start of the wait before denied filters are retried.
+  std::string last_denied_;  // The first filter denied, if the last packet was such a SUBACK.
+  // The subscriptions whose retained messages must be fetched again.
+  std::vector<mqtt::SubscribeEntry> stale_;
   Early early_;
-  std::uint16_t full_window_ = 0;  // The window, without the reduction of the greeting.
+  std::uint16_t full_window_ = 0;  // The window before options_.window is applied.
   std::uint16_t last_packet_id_ = 0;
-  Instant begun_at_;  // The phase.
-  Instant now_;       // Of the last packet or tick.
+  Instant begun_at_;  // The start of the connection, and later of the joining phase.
+  Instant now_;       // The time of the last packet or tick.
   Instant warned_at_;
   Instant received_at_;
-  Instant message_at_;  // The last one in either direction,
-  Instant backlog_at_;  // and the last one that came in with QoS 1 or 2.
+  Instant message_at_;  // The time of the last message in either direction.
+  Instant backlog_at_;  // The time of the last incoming message with QoS 1 or 2.
   Instant pinged_at_;
   Acks acks_;
-  std::string local_full_error_;  // Why this broker takes nothing for now; empty: it does.
+  std::string local_full_error_;  // Why the local broker accepts no more; or empty.
   Instant local_full_at_;
 };
 

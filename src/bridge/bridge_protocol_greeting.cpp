@@ -1,4 +1,4 @@
-// BridgeProtocol: the CONNECT to each side, and what the other site's CONNACK means.
+// The part of BridgeProtocol that sends CONNECT to each broker and interprets the remote CONNACK.
 #include "bridge/bridge_echoes.hpp"
 #include "bridge/bridge_protocol.hpp"
 #include "bridge/bridge_suspects.hpp"
@@ -17,8 +17,8 @@ namespace {
 using mqtt::PropertyId;
 using mqtt::ReasonCode;
 
-constexpr std::uint16_t kReceiveMaximum = 1'000;  // Towards us: it is a whole site.
-constexpr std::uint16_t kAheadMax = 1'000;        // Messages that wait here for room in the window.
+constexpr std::uint16_t kReceiveMaximum = 1'000;  // High, because the sender is a whole site.
+constexpr std::uint16_t kAheadMax = 1'000;  // The most messages that wait for room in the window.
 constexpr std::uint16_t kMosquittoInflightMax = 20;  // The default of max_inflight_messages.
 
 BridgeProtocol::End::Kind kind_of(ReasonCode reason) {
@@ -52,8 +52,8 @@ void announce_bridge(mqtt::Connect& connect, const std::string& name) {
   if (!connect.bridge) connect.properties.add_user(mqtt::kBridgeProperty, name);
 }
 
-// Clean Session of MQTT 3 also ends the session with this connection. So a new bridge removes an
-// old session, which is not its own, with a connection of its own.
+// In MQTT 3, Clean Session also discards the new session at disconnect. A new bridge therefore uses
+// a separate connection to remove any old session under its client id.
 bool BridgeProtocol::is_probe() const {
   const bool is_new = !joined_ && !settings_.resume && is_persistent();
   return options_.only_probes || (is_new && !is_v5() && !options_.was_probed);
@@ -91,7 +91,7 @@ void BridgeProtocol::on_connack(const mqtt::Connack& packet) {
   session_present_ = packet.session_present && !options_.after_loss;
   if (is_probe()) return finish(End::Kind::probed, "it connects again");
   update_session_flag();
-  // A site that has lost the session may be a newer one.
+  // A broker that has lost the session may have been upgraded, so its QoS 2 gets another chance.
   if (!is_v5() && !has_lost_session_ && session_.filters.contains(client_of(settings_) + "/qos1"))
     disable_qos2();
   if (session_flag_ == SessionFlag::checking) return join();
@@ -102,7 +102,7 @@ void BridgeProtocol::read_limits(const mqtt::Properties& properties) {
   const auto number = [&properties](PropertyId id, std::uint32_t absent) {
     return properties.number(id).value_or(absent);
   };
-  // A clean session would end in the middle of a QoS 2 handshake, and take the message with it.
+  // A clean session could end in the middle of a QoS 2 handshake and lose the message.
   const bool lacks_qos2 =
       settings_.clean_session || (options_.suspects != nullptr && options_.suspects->lacks_qos2());
   limits_.qos_max =
@@ -145,7 +145,8 @@ void BridgeProtocol::update_session_flag() {
         "that were on their way there may arrive twice");
 }
 
-// MQTT 3 cannot announce this limit. The mark keeps it for later connections, also of the standby.
+// Limits the QoS to 1. MQTT 3 cannot announce this limit, so a mark stores it for later
+// connections, including those after a failover.
 void BridgeProtocol::disable_qos2() {
   limits_.qos_max = std::min<std::uint8_t>(limits_.qos_max, 1);
   if (is_v5() || std::exchange(lacks_qos2_, true) || phase_ != Phase::serving) return;
@@ -171,7 +172,7 @@ void BridgeProtocol::connect_local() {
   packets_.local.emplace_back(std::move(connect));
 }
 
-// With QoS 0, so that a site without room for the state does not hold up the messages behind it.
+// Publishes with QoS 0, so that a broker without room for the state does not block later messages.
 void BridgeProtocol::announce_state() {
   if (settings_.state_topic.empty()) return;
   const auto state = [this](bool retain) {

@@ -1,4 +1,4 @@
-// BridgeProtocol from the CONNACK until it serves: the subscriptions of both sides.
+// The part of BridgeProtocol between CONNACK and forwarding: it subscribes on both brokers.
 #include "base/excerpt.hpp"
 #include "bridge/bridge_echoes.hpp"
 #include "bridge/bridge_protocol.hpp"
@@ -18,9 +18,9 @@ namespace {
 using mqtt::PropertyId;
 using mqtt::QoS;
 
-constexpr std::size_t kFiltersPerPacket = 8;    // AWS takes no more.
-constexpr std::size_t kDemandedAtOnce = 1'000;  // Filters that wait for their SUBACK.
-constexpr std::size_t kDeniedLogged = 20;       // Filters.
+constexpr std::size_t kFiltersPerPacket = 8;    // The limit of AWS IoT.
+constexpr std::size_t kDemandedAtOnce = 1'000;  // The most filters that await a SUBACK.
+constexpr std::size_t kDeniedLogged = 20;       // The most denied filters that are logged.
 // The memory of an element of a std::set or std::map, without its text.
 constexpr std::size_t kNodeBytes = 96;
 
@@ -59,8 +59,8 @@ std::vector<std::string> marked_remote_filters(const BridgeSettings& settings,
 
 // ---------------------------------------------------------------- retained messages of both sides
 
-// A Mosquitto and a tandemq send those that they have in answer to SUBSCRIBE, before they answer a
-// PINGREQ that comes later. With QoS 0 none waits for an acknowledgement.
+// Fetches the remote retained messages. Mosquitto and tandemq send them all before they respond to
+// a later PINGREQ. They are requested with QoS 0, so that none waits for an acknowledgement.
 void BridgeProtocol::compare() {
   std::vector<mqtt::SubscribeEntry> wanted;
   const std::vector<mqtt::SubscribeEntry> all = remote_subscriptions();
@@ -114,8 +114,8 @@ void BridgeProtocol::record_retained(mqtt::Publish&& message) {
     compare_.topics_bytes += kNodeBytes + name->topic.size();
     if (!is_v5()) compare_.repeats.insert(BridgeEchoes::digest_of(message));
   }
-  // Only a new line fetches them. Else the message may be on its way by another path, with a higher
-  // QoS, or its deletion may wait here.
+  // Keep the message only for a new topic line. Otherwise it may also be arriving with a higher
+  // QoS, or its deletion may be queued locally.
   const auto is_new = [&](const BridgeTopic& row) {
     const std::string filter = row.local_prefix + row.filter;
     return row.direction == BridgeDirection::both && matches(filter, name->topic) &&
@@ -173,7 +173,7 @@ std::vector<mqtt::SubscribeEntry> BridgeProtocol::remote_subscriptions() {
     const std::string filter = row.remote_prefix + row.filter;
     if (!comes_in(row) || row.demand) continue;
     if (!filters.insert(filter).second) continue;
-    // Retained messages of a `both` row come from here: else each side would get the other's.
+    // Do not request retained messages for a `both` line, or the brokers would swap their values.
     const bool from_here = row.direction == BridgeDirection::both || !options_.wants_retained;
     const std::uint8_t retain_handling = from_here ? 2 : 1;
     const auto qos = static_cast<QoS>(std::min(row.qos, settings_.max_qos));
@@ -182,9 +182,9 @@ std::vector<mqtt::SubscribeEntry> BridgeProtocol::remote_subscriptions() {
   return all;
 }
 
-// With MQTT 5 it subscribes to everything again, which brings no retained message twice. If the
-// last connection ended before SUBSCRIBE arrived, the session there is a new one without
-// subscriptions.
+// With MQTT 5, subscribes to everything again, which does not resend retained messages. This covers
+// a remote session that has no subscriptions because the last connection ended before SUBSCRIBE
+// arrived.
 void BridgeProtocol::restore_remote_subscriptions(bool session_present) {
   std::vector<mqtt::SubscribeEntry> wanted = remote_subscriptions();
   std::vector<std::string> old;
@@ -193,7 +193,7 @@ void BridgeProtocol::restore_remote_subscriptions(bool session_present) {
     const auto is_it = [&](const mqtt::SubscribeEntry& entry) { return entry.filter == filter; };
     const auto fixed = std::find_if(wanted.begin(), wanted.end(), is_it);
     const bool is_fixed = fixed != wanted.end();
-    // Retained messages that were published with QoS 0 have not waited for the bridge.
+    // Retained messages that were published with QoS 0 were not queued for the bridge.
     if (is_fixed && may_come_twice(settings_.topics, filter))
       stale_.push_back({filter, fixed->qos, true, true, 0});
     const bool again = is_v5() || std::ranges::count(compare_.subscribed, filter) > 0;
@@ -215,7 +215,7 @@ void BridgeProtocol::set_demand(DemandedFilters filters) {
   follow_demand();
 }
 
-// Old filters are given up when the new ones are answered, so that no message falls between them.
+// Removes old filters only after the new ones are acknowledged, so that no message is missed.
 void BridgeProtocol::follow_demand() {
   if (!demand_.changed || !is_serving() || !pending_subscribes_.empty()) return;
   std::vector<mqtt::SubscribeEntry> added;
@@ -259,7 +259,7 @@ void BridgeProtocol::unsubscribe_remote(const std::vector<std::string>& filters)
   }
 }
 
-// Filters that overlap get one QoS and an identifier each, so that BridgeCopies knows their copies.
+// Gives overlapping filters the same QoS and an identifier each, for BridgeCopies.
 void BridgeProtocol::subscribe_remote(std::vector<mqtt::SubscribeEntry> wanted, bool on_demand) {
   std::vector<mqtt::SubscribeEntry> others;
   for (mqtt::SubscribeEntry& one : wanted) {
@@ -297,7 +297,7 @@ void BridgeProtocol::send_subscribe(std::vector<mqtt::SubscribeEntry> wanted,
   }
 }
 
-// RabbitMQ closes the connection after such a SUBACK.
+// Remembers the first denied filter, because RabbitMQ closes the connection after such a SUBACK.
 void BridgeProtocol::record_denial(const std::vector<mqtt::SubscribeEntry>& pending,
                                    const mqtt::SubscriptionAck& packet) {
   const auto first = static_cast<std::size_t>(std::ranges::find_if(packet.reasons, mqtt::is_error) -
@@ -307,7 +307,7 @@ void BridgeProtocol::record_denial(const std::vector<mqtt::SubscribeEntry>& pend
 
 void BridgeProtocol::on_suback(const mqtt::SubscriptionAck& packet) {
   const auto pending = pending_subscribes_.find(packet.packet_id);
-  if (pending == pending_subscribes_.end()) return;  // Of an UNSUBSCRIBE.
+  if (pending == pending_subscribes_.end()) return;  // An UNSUBACK.
   if (denied_.empty()) denied_at_ = now_;
   record_denial(pending->second, packet);
   mqtt::Subscribe marks;
@@ -368,8 +368,8 @@ void BridgeProtocol::join_local() {
   if (lacks_qos2_) marks.push_back(client_of(settings_) + "/qos1");
   mqtt::Subscribe fetched;  // Marks that follow the retained messages fetched from the other site.
   for (mqtt::SubscribeEntry& one : wanted.entries) {
-    // Not below QoS 1, so that messages still wait; and not while the lack of QoS 2 is only a
-    // guess.
+    // Keep at least QoS 1, so that messages are still queued. Do not lower the QoS while the lack
+    // of QoS 2 is only a guess.
     if (limits_.qos_max < 2 && (options_.suspects == nullptr || !options_.suspects->lacks_qos2()))
       one.qos = std::min(one.qos, QoS::at_least_once);
     std::string mark = local_mark(settings_, one.filter);

@@ -1,5 +1,5 @@
-// BridgeProtocol once a second: deadlines, pings, and subscriptions that are made again. No
-// deadline expires while bytes cross the line.
+// The part of BridgeProtocol that runs once a second: timeouts, pings and repeated subscriptions.
+// Any traffic on the connection resets the timeouts for silence.
 #include "bridge/bridge_echoes.hpp"
 #include "bridge/bridge_protocol.hpp"
 #include "bridge/bridge_suspects.hpp"
@@ -16,7 +16,7 @@ constexpr Milliseconds kConnectSilenceMax = 10s;  // The longest silence while c
 constexpr Milliseconds kComparingMax = 15min;     // Retained messages may never stop coming.
 constexpr Milliseconds kResponseTimeout = 60s;
 constexpr Milliseconds kPongOverdue = 5s;
-constexpr Milliseconds kNoRoomTimeout = 60s;  // As long as messages go out meanwhile.
+constexpr Milliseconds kNoRoomTimeout = 60s;  // Applies while messages are still going out.
 constexpr Milliseconds kBacklogQuietTime = 1s;
 constexpr Milliseconds kFetchDelayMax = 45s;
 constexpr Milliseconds kEchoQuietTime = 10s;
@@ -29,7 +29,7 @@ void BridgeProtocol::tick(Instant now) {
   now_ = now;
   check_deadlines();
   if (end_) return;
-  // SUBACK may stand behind a backlog that takes longer than the connection lasts.
+  // SUBACK may be queued behind a backlog that takes longer than the connection lasts.
   if (phase_ != Phase::serving && !early_.packets.empty()) {
     connect_local();
     forward_early();
@@ -61,7 +61,7 @@ void BridgeProtocol::check_deadlines() {
   if (!is_idle() && now_ - acks_.at > kResponseTimeout &&
       (acks_.last_answered_ping > acks_.at || silence > kResponseTimeout))
     return finish(End::Kind::lost, "it does not acknowledge messages");
-  // Outgoing messages may free room here. The site repeats a message only on a new connection.
+  // Outgoing messages may free local space. The remote broker resends only on a new connection.
   const bool goes_out = acks_.missing > 0 || now_ - acks_.at < kSilenceBeforePing;
   if (!local_full_error_.empty() && (!goes_out || now_ - local_full_at_ > kNoRoomTimeout))
     finish(End::Kind::lost, local_full_error_);
@@ -89,8 +89,8 @@ void BridgeProtocol::retry_denied() {
   follow_demand();
 }
 
-// Retained messages of QoS 1 join the queue at the other site. They wait for the end of a backlog,
-// so that a link that is cut again and again does not lengthen that queue each time.
+// Retained QoS 1 messages join the remote queue. Fetch them only after a backlog has drained, so
+// that a link that keeps failing does not lengthen that queue each time.
 void BridgeProtocol::fetch_retained() {
   const bool is_calm =
       now_ - backlog_at_ >= kBacklogQuietTime || now_ - begun_at_ >= kFetchDelayMax;
@@ -110,8 +110,8 @@ void BridgeProtocol::watch_echoes() {
 }
 
 void BridgeProtocol::ping() {
-  // If another node of that site has its address now, this ends the connection at once.
-  // Neither TCP nor QoS 0 notices a broker that hangs.
+  // Ping early after a silence, because neither TCP nor QoS 0 detects a broker that hangs. If
+  // another remote node has taken over the address, the ping also ends the connection at once.
   const bool is_silent =
       (acks_.missing > 0 || checks_silence_) && now_ - received_at_ >= kSilenceBeforePing;
   const Milliseconds usual =

@@ -36,7 +36,7 @@ BridgePublishCheck::BridgePublishCheck(const BridgeSettings& settings, std::stri
       dialect_(dialect),
       limits_(limits),
       password_(std::move(password)) {
-  // With QoS 1 at least, because a message that has waited goes out with it.
+  // Test at least QoS 1, because queued messages are sent with it.
   qos_ = 1;
   for (const BridgeTopic& row : settings.topics) qos_ = std::max(qos_, row.qos);
   qos_ = std::min(qos_, limits.qos_max);
@@ -216,9 +216,8 @@ void BridgePublishCheck::tick(Instant now) {
   advance(silence >= kQuietTime);
 }
 
-// A connection that ends before its CONNACK is tried a second time. NATS may take quick reconnects
-// for takeovers, and closes the second one in a row
-// (findings/nats_after_takeover.sh).
+// Retries a connection once if it ends before CONNACK. NATS may mistake quick reconnects for
+// takeovers, and closes the second one in a row (findings/nats_after_takeover.sh).
 void BridgePublishCheck::on_lost(const std::string& error) {
   if (phase_ == Phase::connecting && std::exchange(repeated_, next_) != next_)
     phase_ = Phase::closed;

@@ -1,9 +1,10 @@
-// BridgePublishCheck finds the faults of the other site that only messages reveal, for `bridge test
-// --publish`. It publishes test messages below one topic and compares them with those that arrive:
-// a burst, a retained message, a backlog for an offline session, and unusual characters in topics.
+// BridgePublishCheck implements `bridge test --publish`, which finds faults of the remote broker
+// that only real messages reveal. It publishes under one topic and compares what arrives: a burst,
+// a retained message, a backlog for an offline session, and topics with unusual characters.
 //
 // The check is a series of connections, one at a time. The last one deletes the retained message
-// and the session. Pure: packets and time come in, packets go out. Owned by a BridgeTester.
+// and the session. Pure: packets and time come in, packets go out. Owned by a BridgeTester, and
+// used on its thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -28,17 +29,17 @@ class BridgePublishCheck {
 
   void on_connected(Instant now);  // Starts the next connection. The check must not be done.
   void on_packet(const mqtt::Packet& packet, Instant now);
-  void tick(Instant now);                  // Once a second.
-  void on_lost(const std::string& error);  // `why` is a clause.
+  void tick(Instant now);                  // Checks timeouts; call it once a second.
+  void on_lost(const std::string& error);  // Ends the current connection with this error.
   std::vector<mqtt::Packet> take_packets();
 
   // Returns false when the connection can be closed, after the last packets have been sent.
   [[nodiscard]] bool is_connected() const { return phase_ != Phase::closed; }
   [[nodiscard]] bool done() const { return next_ == plan_.size(); }
   [[nodiscard]] mqtt::Version version() const { return dialect_.version; }
-  // Why the check is incomplete, as a clause; empty if it is complete.
+  // Returns why the check could not be completed, or an empty text.
   [[nodiscard]] const std::string& error() const { return error_; }
-  // The faults found so far, in the form of caveats_of(). "Topic" is a further subject.
+  // Returns the faults found so far, in the form of caveats_of(). They may also begin with "Topic".
   [[nodiscard]] const std::vector<std::string>& caveats() const { return caveats_; }
 
  private:
@@ -54,8 +55,8 @@ class BridgePublishCheck {
   };
   struct Connection {
     Purpose purpose{};
-    std::vector<mqtt::Publish> messages{};  // To publish.
-    std::vector<mqtt::Publish> awaited{};   // They must arrive, and are recognised by payload.
+    std::vector<mqtt::Publish> messages{};  // The messages to publish.
+    std::vector<mqtt::Publish> awaited{};   // The messages that must arrive, matched by payload.
   };
   enum class Phase : std::uint8_t { closed, connecting, subscribing, publishing, fencing };
 
@@ -92,7 +93,7 @@ class BridgePublishCheck {
   std::deque<std::uint16_t> unreleased_;  // Packet ids of the backlog; the first has its PUBREC.
   std::vector<std::uint16_t> released_;   // Their PUBCOMPs wait until `unreleased_` is empty.
   Instant connected_at_;
-  Instant progress_at_;  // The last packet that was not a message of another client.
+  Instant progress_at_;  // The time of the last packet, ignoring other clients' messages.
 
   std::vector<mqtt::Packet> packets_;
   std::string error_;

@@ -17,7 +17,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kNameMax = 64;
-// A text in a packet has at most 65,535 bytes, also a filter with "$bridge/NAME/there/" before it.
+// An MQTT string has at most 65,535 bytes, even a filter with "$bridge/NAME/there/" before it.
 constexpr std::size_t kLineBytesMax = 60'000;
 
 template <class Number>
@@ -171,7 +171,7 @@ Result<BridgeAddress> parse_address(std::string_view text) {
   return address;
 }
 
-// Blanks divide; a word may stand in quotation marks, so that it can be empty.
+// Splits the text at whitespace. A word may be in double quotes, so that it can be empty.
 std::vector<std::string> words_of(std::string_view text) {
   std::vector<std::string> words;
   while (!(text = trim(text, kBlanksAndCr)).empty()) {
@@ -189,7 +189,7 @@ Result<BridgeTopic> parse_topic(std::string_view text) {
   constexpr std::string_view kForm =
       "expected FILTER out|in|both QOS, then optionally a local and a remote prefix";
   std::vector<std::string> words = words_of(text);
-  // In quotation marks the word is a prefix.
+  // A quoted "demand" is a prefix.
   const bool demand = words.size() > 3 && words.back() == "demand" && !text.ends_with('"');
   if (demand) words.pop_back();
   if (words.size() < 3 || words.size() > 5) return failure(std::string(kForm));
@@ -259,7 +259,7 @@ bool is_name(std::string_view name) {
   return !name.empty() && name.size() <= kNameMax && is_alphanumeric_or("_-.", name);
 }
 
-// Each would end the connection of the other one.
+// Returns whether the bridges use the same remote session, and so would disconnect each other.
 bool share_session(const BridgeSettings& one, const BridgeSettings& other) {
   const auto is_same = [](const BridgeAddress& a, const BridgeAddress& b) {
     return a.host == b.host && a.port == b.port;
@@ -278,7 +278,7 @@ Result<std::vector<BridgeSettings>> parse_bridges(std::string_view text, const s
     ++number;
     const std::string place = fmt::format("{}:{}: ", path, number);
     const std::string_view line = trim(take_until(text, '\n'), kBlanksAndCr);
-    if (line.empty() || line.front() == '#') continue;  // A filter may hold one elsewhere.
+    if (line.empty() || line.front() == '#') continue;  // Elsewhere, '#' is a wildcard.
     if (line.size() > kLineBytesMax) return failure(place + "the line has more than 60,000 bytes");
     if (line.front() == '[') {
       const std::string_view name = line.substr(1, line.size() - (line.ends_with(']') ? 2 : 1));

@@ -1,10 +1,10 @@
-// BridgeSuspects finds the messages that make the other broker close the connection. MQTT 3.1.1 has
-// no other way to refuse a message, and Mosquitto also closes for a topic with too many levels.
+// BridgeSuspects finds the messages that make the remote broker close the connection. MQTT 3.1.1
+// has no other way to refuse a message, and Mosquitto also closes for a topic with too many levels.
 //
-// Each such end shrinks the window. With a window of 1, a message that is the only unacknowledged
-// one at three ends in a row is the culprit, and is no longer sent. For a minute, messages that are
-// unusual in the same way are not sent either, so a thousand of them need only one search.
-// Pure. Owned by a BridgeLink, and used by each of its dialogues.
+// Each such disconnect shrinks the window. With a window of 1, a message that is the only one in
+// flight at three disconnects in a row is the culprit, and is no longer sent. For a minute,
+// messages that are unusual in the same way are withheld too, so a thousand of them need only one
+// search. Pure. Owned by a BridgeLink, and used on its thread by each BridgeProtocol.
 #pragma once
 
 #include "base/time.hpp"
@@ -25,25 +25,26 @@ class BridgeSuspects {
  public:
   explicit BridgeSuspects(std::uint16_t window_max);
 
-  // Returns why the message must not be sent, as a clause; empty if it may be sent. The message has
-  // its topic at the other site. `may_lack_qos2`: the site cannot announce its limits. Then a
-  // culprit of QoS 2 gets a second chance with QoS 1, unless the site has taken QoS 2 before.
+  // Returns why the message, which has its remote topic, must not be sent, or an empty text. Set
+  // `may_lack_qos2` if the broker cannot announce its limits. A QoS 2 culprit then gets a second
+  // chance with QoS 1, unless the broker has accepted QoS 2 before.
   std::string_view check(const mqtt::Publish& packet, Instant now, bool may_lack_qos2 = false);
   [[nodiscard]] bool lacks_qos2() const { return lowered_id_ != 0; }
   void record_qos2_accepted() { has_accepted_qos2_ = true; }
 
-  // A response proves that the broker has read all earlier packets without closing. The packet id
-  // of PINGRESP is 0.
+  // Record the traffic of a connection. A response proves that the broker has read all earlier
+  // packets without disconnecting. Use packet id 0 for PINGRESP.
   void record_sent(const mqtt::Publish& packet);
   void record_ping();
   void record_response(std::uint16_t packet_id);
 
-  // Records the end of a connection that has carried messages. `lasted`: for a minute or more.
-  // Returns true if a message may have caused the end, so that the next connection continues the
-  // search.
+  // Records the end of a connection that carried messages; `was_stable` means for a minute or more.
+  // Returns true if a message may have caused the end, so that the search should continue.
   bool record_end(const BridgeProtocol::End& end, bool was_stable, Instant now);
 
-  [[nodiscard]] std::uint16_t window() const { return window_; }  // For the next connection.
+  // Returns the window for the next connection.
+  [[nodiscard]] std::uint16_t window() const { return window_; }
+  // Quadruples the window, up to the maximum.
   void widen_window();
 
  private:
@@ -71,14 +72,14 @@ class BridgeSuspects {
   int strikes_ = 0;
   std::uint16_t lowered_id_ = 0;  // The culprit that got the second chance; 0: none.
   bool has_accepted_qos2_ = false;
-  bool topic_blamed_ = false;  // The last DISCONNECT has named the topic as its reason.
+  bool topic_blamed_ = false;  // Whether the last DISCONNECT blamed the topic.
   Shape accepted_;             // The maxima that the broker is known to accept.
-  Shape sent_{};               // The maxima of this connection,
-  Shape sent_qos0_{};          // and of its QoS 0 messages.
+  Shape sent_{};               // The maxima sent on this connection.
+  Shape sent_qos0_{};          // The maxima of its QoS 0 messages.
   std::optional<Probe> probe_;
   Bans bans_{};
   Bans qos0_bans_{};
-  std::map<std::string, Instant, std::less<>> banned_topics_;  // With the end of each ban.
+  std::map<std::string, Instant, std::less<>> banned_topics_;  // The end of the ban, by topic.
 };
 
 }  // namespace tandemq

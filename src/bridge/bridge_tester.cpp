@@ -14,7 +14,7 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::uint32_t kTestPacketMax = 1U << 20U;  // It wants no messages.
+constexpr std::uint32_t kTestPacketMax = 1U << 20U;  // The test needs no large messages.
 constexpr int kPings = 3;
 constexpr Seconds kLoginTimeout = 30s;
 constexpr std::string_view kConnect = "CONNECT";
@@ -105,8 +105,8 @@ struct BridgeTester::Login final : Exchange {
   const BridgeSettings settings;
   BridgeProtocol protocol;
   std::optional<Clock::time_point> pinged_at;  // When the unanswered PINGREQ was sent.
-  Seconds elapsed{};                           // Since the connection began.
-  int pings = 0;                               // That were answered.
+  Seconds elapsed{};                           // The time since the connection began.
+  int pings = 0;                               // The number of answered pings.
   Microseconds round_trip = 1s;
 };
 
@@ -141,7 +141,7 @@ BridgeTester::BridgeTester(asio::io_context& io, BridgeSettings settings, Depth 
   }
   settings_.state_topic.clear();
   settings_.resume = false;
-  for (BridgeTopic& topic : settings_.topics) topic.demand = false;  // A client may want all of it.
+  for (BridgeTopic& topic : settings_.topics) topic.demand = false;  // Test the whole filter.
   begin();
 }
 
@@ -174,7 +174,7 @@ void BridgeTester::begin() {
   }
   files_ = std::move(*files);
   const std::string& cert = settings_.addresses[address_].cert;
-  if (!files_.certificate_error.empty()) {  // Some sites do not look at it.
+  if (!files_.certificate_error.empty()) {  // Continue, because some brokers do not check it.
     add(kFiles, false, fmt::format("our certificate '{}' {}", cert, files_.certificate_error));
   } else if (files_.server.tls || files_.password || !files_.server.proxy_login.empty()) {
     add(kFiles, true, "all can be read");
@@ -183,7 +183,7 @@ void BridgeTester::begin() {
 }
 
 void BridgeTester::dial() {
-  const bool again = attempts_.has_value();  // What was found is known.
+  const bool again = attempts_.has_value();  // These steps were reported the first time.
   connection_ = std::make_shared<MqttConnection>(io_);
   connection_->dial(
       files_.server,

@@ -1,7 +1,7 @@
-// BridgeTester connects to the other site of a bridge step by step, and reports each result: files,
-// name, TCP, proxy, TLS, WebSocket, CONNECT, limits, subscriptions, round trip. It uses a client id
-// of its own, so a running bridge is not disturbed. It publishes only if it is given a test topic.
-// One io_context, one thread.
+// BridgeTester connects to the remote broker of a bridge step by step, and reports each result:
+// files, DNS, TCP, proxy, TLS, WebSocket, CONNECT, limits, subscriptions and round trip. A test
+// uses its own client id, so it does not disturb a running bridge, and publishes only if it is
+// given a test topic. Owned by the caller, and used only on the thread of its io_context.
 #pragma once
 
 #include "base/time.hpp"
@@ -27,32 +27,32 @@ namespace tandemq {
 
 // The name of a step that has passed with a warning; see caveats_of().
 inline constexpr std::string_view kCaveatStep = "caveat";
-// The name of a step that describes a limit of the trial itself.
+// The name of a step that describes something that the test does not cover.
 inline constexpr std::string_view kUntestedStep = "not tested";
 
 struct BridgeStep {
   std::string address;  // "mqtts://west.example.com:8883"
   std::string step;
   bool passed = false;
-  std::string found;  // A clause; why it has failed.
+  std::string found;  // The result of the step, or the reason why it failed.
 };
 
 class BridgeTester {
  public:
   enum class Depth : std::uint8_t {
-    transport,  // And WebSocket: all steps before MQTT.
+    transport,  // Only the steps before MQTT, up to TLS and WebSocket.
     all,
-    ends_session,  // Of the bridge itself, which must not be connected.
+    ends_session,  // Deletes the bridge's own remote session. The bridge must be disconnected.
   };
 
-  // Begins at once, with the first address. For `test_topic`, see BridgePublishCheck.
+  // Starts at once with the first address. For `test_topic`, see BridgePublishCheck.
   BridgeTester(asio::io_context& io, BridgeSettings settings, Depth depth,
                std::function<Instant()> now, std::string test_topic = "");
   ~BridgeTester();
   BridgeTester(const BridgeTester&) = delete;
   BridgeTester& operator=(const BridgeTester&) = delete;
 
-  std::vector<BridgeStep> take_steps();  // Since the last call.
+  std::vector<BridgeStep> take_steps();  // Returns the steps completed since the last call.
   [[nodiscard]] bool done() const { return address_ == settings_.addresses.size(); }
 
  private:
@@ -77,10 +77,10 @@ class BridgeTester {
   BridgeSettings settings_;
   const Depth depth_;
   const std::function<Instant()> now_;
-  const std::string test_topic_;  // Empty: nothing is published.
+  const std::string test_topic_;  // Empty if nothing is to be published.
   std::size_t address_ = 0;
-  std::optional<BridgeAttempts> attempts_;  // Of this address; none before its first connection.
-  std::uint32_t session_expiry_s_ = UINT32_MAX;  // As the other site has granted it to the probe.
+  std::optional<BridgeAttempts> attempts_;       // The current address's; unset before it connects.
+  std::uint32_t session_expiry_s_ = UINT32_MAX;  // The expiry that the probe was granted.
   std::optional<BridgePublishCheck> check_;      // The running check of the current address.
   BridgeFiles files_;
   std::shared_ptr<MqttConnection> connection_;  // The latest connection, or null.

@@ -19,7 +19,7 @@ std::optional<std::string> renamed(std::string_view topic, const BridgeTopic& ro
   return name;
 }
 
-// As it stands in the file.
+// Returns the line as it is written in the file.
 std::string text_of(const BridgeTopic& row) {
   const auto word = [](const std::string& text) { return text.empty() ? "\"\"" : text; };
   std::string text =

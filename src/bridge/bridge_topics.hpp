@@ -1,5 +1,5 @@
-// bridge_topics: the names that a topic has on the two sides of a bridge. Of the rows that carry it
-// in that direction the first one that matches decides. Pure functions.
+// Maps topics between the local and the remote side of a bridge. The first topic line that matches
+// in the given direction applies. Pure functions; any thread.
 #pragma once
 
 #include "bridge/bridge_settings.hpp"
@@ -19,18 +19,18 @@ inline bool comes_in(const BridgeTopic& row) {
 }
 
 struct CarriedTopic {
-  std::string topic;                 // On the other side.
-  const BridgeTopic* row = nullptr;  // Of those that were given.
+  std::string topic;                 // The topic's name on the receiving side.
+  const BridgeTopic* row = nullptr;  // The matching line, which points into the argument.
 };
 
-// Nothing: no row carries it.
+// Return the topic's name on the other side, or nothing if no line bridges it in that direction.
 std::optional<CarriedTopic> to_remote_topic(const std::vector<BridgeTopic>& rows,
                                             std::string_view local_topic);
 std::optional<CarriedTopic> to_local_topic(const std::vector<BridgeTopic>& rows,
                                            std::string_view remote_topic);
 
-// The rows that come in and share topics with this filter of the other site, directly or through
-// another such row. Its own row is among them.
+// Returns the incoming lines that share topics with a remote filter, directly or through another
+// such line. The filter's own line is included.
 std::vector<const BridgeTopic*> overlapping_rows(const std::vector<BridgeTopic>& rows,
                                                  std::string_view remote_filter);
 
@@ -38,7 +38,8 @@ std::vector<const BridgeTopic*> overlapping_rows(const std::vector<BridgeTopic>&
 // refuse (MQTT 1.5.4). It also returns true for a few harmless characters.
 bool has_doubtful_character(std::string_view text);
 
-// For an operator: what becomes of a message to this topic, published here and published there.
+// Returns two lines for an operator, which say where a message with this topic goes when it is
+// published locally and remotely.
 std::vector<std::string> explain_topic(const std::vector<BridgeTopic>& rows,
                                        std::string_view topic);
 

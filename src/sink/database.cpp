@@ -18,7 +18,7 @@ namespace {
 
 using QueryResult = CPtr<PGresult, PQclear>;
 
-// On one line: libpq ends some texts with a new line, and begins others with a hint.
+// Joins a libpq message into one line. Some end with a newline, and some have a hint on a second.
 std::string one_line(std::string text) {
   while (!text.empty() && text.back() == '\n') text.pop_back();
   for (char& letter : text)
@@ -59,7 +59,7 @@ Result<void> Database::connect() {
     if (!line) return failure("database.password_file: " + line.error().text);
     password = std::move(*line);
   }
-  // Those before dbname are defaults, which the connection string may change.
+  // The keys before dbname are defaults, which the connection string can override.
   const std::array<const char*, 9> keys = {
       "fallback_application_name", "connect_timeout",  "keepalives_idle",
       "keepalives_interval",       "tcp_user_timeout", "dbname",
@@ -70,7 +70,7 @@ Result<void> Database::connect() {
       "tandemq-sink-postgresql", "10", "30", "10", "60000", dbname, "UTF8", secret, nullptr};
   connection_.reset(PQconnectdbParams(keys.data(), values.data(), 1));
   if (PQstatus(connection_.get()) == CONNECTION_OK) {
-    // Notices, such as of a table that exists, are not for the log.
+    // Keep notices, such as "table already exists", out of the log.
     PQsetNoticeProcessor(
         connection_.get(), [](void*, const char*) {}, nullptr);
     return {};
@@ -129,7 +129,7 @@ StoredRows Database::write(std::span<SinkRow> rows) {
   return all;
 }
 
-// After an error the last count stays.
+// Keeps the previous count after an error.
 void Database::count_refused() {
   if (!connection_) return;
   count_due_ = std::chrono::steady_clock::now() + 2s;
@@ -161,7 +161,7 @@ Insertion Database::probe(std::int64_t time_ms) {
   const std::string_view state = field(response, PG_DIAG_SQLSTATE);
   if (PQresultStatus(response.get()) == PGRES_TUPLES_OK) {
     result.rows = static_cast<std::uint64_t>(PQntuples(response.get()));
-  } else if (state != "23505" && state != "23P01") {  // A copy may well break a unique key.
+  } else if (state != "23505" && state != "23P01") {  // The copy may violate a unique key.
     result = classify_error(response, connection_.get());
   }
   const QueryResult ended(PQexec(connection_.get(), "ROLLBACK"));

@@ -1,6 +1,6 @@
-// Database: the connection to PostgreSQL, by libpq. Each call waits for the answer, so it has a
-// thread of its own. The next call restores a lost connection.
-// Owned by a SinkService; used by its database thread alone.
+// Database is the libpq connection to PostgreSQL. Its calls block, so it runs on its own thread. A
+// lost connection is restored by the next call. Owned by a SinkService, and used only on its
+// database thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -24,7 +24,7 @@ class Database {
 
   explicit Database(const SinkSettings& settings);
 
-  // Without rows it only looks whether it could write some.
+  // Stores the rows; see store_rows(). With no rows, only checks that writing would work.
   StoredRows write(std::span<SinkRow> rows);
   // Returns the number of rows in the table of refused rows, up to kCountMax. write() updates it
   // every few seconds.
@@ -36,8 +36,8 @@ class Database {
   };
 
   Result<void> connect();
-  // Connects, creates the table if there is none, and tries an INSERT without rows: it finds a
-  // column that is missing, and rights, before a message comes. The error is a clause.
+  // Connects, creates the table if necessary, and runs an empty INSERT. That reveals missing
+  // columns and privileges before the first message arrives.
   Result<void> check();
   Result<bool> exists(const std::string& table);
   Result<void> create_if_missing(const std::string& table, const std::string& statement);
@@ -51,9 +51,9 @@ class Database {
   const SinkSettings& settings_;
   const std::string insert_;
   const std::string refused_table_;
-  std::unique_ptr<pg_conn, Close> connection_;  // Null, or it was connected.
-  bool ready_ = false;                          // The last INSERT has worked.
-  std::size_t failures_ = 0;                    // Batches that have failed.
+  std::unique_ptr<pg_conn, Close> connection_;  // Null while disconnected.
+  bool ready_ = false;                          // Whether the last INSERT succeeded.
+  std::size_t failures_ = 0;                    // The number of failed batches.
   std::uint64_t refused_count_ = 0;
   std::chrono::steady_clock::time_point count_due_;
 };

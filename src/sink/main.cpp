@@ -1,5 +1,5 @@
-// tandemq-sink-postgresql: writes the messages of a tandemq on this machine to a table. Exit codes:
-// 0 after a signal or an answer, 1 if the configuration is wrong.
+// tandemq-sink-postgresql writes the messages of the local broker to a PostgreSQL table. It exits
+// with status 0 after a signal or a completed option, and 1 if the configuration is invalid.
 #include "base/components.hpp"
 #include "base/utf8.hpp"
 #include "base/version.hpp"
@@ -38,15 +38,15 @@ int fail(const std::string& text) {
   return 1;
 }
 
-// The journal takes the severity from the first characters. Topics come from clients, so a control
-// character must not begin a line of its own.
+// The journal reads the severity from the start of each line. Topics come from clients, so control
+// characters are escaped to keep them from starting a new line.
 void log(const char* severity, const std::string& text) {
   const bool to_journal = std::getenv("JOURNAL_STREAM") != nullptr;
   std::fprintf(stderr, "%s%s\n", to_journal ? severity : "", sanitize(text).c_str());
 }
 
 int serve(const SinkSettings& settings) {
-  std::signal(SIGPIPE, SIG_IGN);  // Of a socket whose other end is gone: an error, no end.
+  std::signal(SIGPIPE, SIG_IGN);  // Writing to a closed socket must fail, not kill the process.
   asio::io_context io;
   SinkService service(io, settings,
                       {[](const std::string& text) { log(SD_INFO, text); },
@@ -55,8 +55,8 @@ int serve(const SinkSettings& settings) {
                          ::sd_notify(0, ("READY=1\nSTATUS=" + sanitize(text)).c_str());
                        }});
   asio::signal_set signals(io, SIGTERM, SIGINT);
-  // A transaction under way ends without us; what is not acknowledged comes again. So nothing waits
-  // for a database that does not answer.
+  // Exit at once instead of waiting for a database that may hang. A running transaction ends on its
+  // own, and the broker resends all unacknowledged messages.
   signals.async_wait([](const asio::error_code&, int) {
     log(SD_INFO, "Stopped.");
     std::_Exit(0);
@@ -109,7 +109,7 @@ int run(int argc, char** argv) {
 int main(int argc, char** argv) {
   try {
     return tandemq::run(argc, argv);
-  } catch (const std::exception& error) {  // Memory, or a library that knows no error codes.
+  } catch (const std::exception& error) {  // Out of memory, or thrown by a library.
     return tandemq::fail(error.what());
   }
 }

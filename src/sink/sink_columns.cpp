@@ -11,17 +11,17 @@
 namespace tandemq {
 namespace {
 
-// The numbers that PostgreSQL has for its types, in every version.
+// PostgreSQL's type OIDs, which are the same in every version.
 constexpr std::uint32_t kBytea = 17;
 constexpr std::uint32_t kBigint = 20;
 constexpr std::uint32_t kText = 25;
 constexpr std::uint32_t kDouble = 701;
 constexpr std::uint32_t kTimestamptz = 1'184;
 
-constexpr std::int64_t kEpoch_ms = 946'684'800'000;          // PostgreSQL counts time from 2000 on,
-constexpr std::int64_t kTimeMax_ms = 9'000'000'000'000'000;  // in microseconds.
+constexpr std::int64_t kEpoch_ms = 946'684'800'000;          // PostgreSQL's epoch, 2000-01-01.
+constexpr std::int64_t kTimeMax_ms = 9'000'000'000'000'000;  // Fits in 64 bits as microseconds.
 
-// `write` appends the bytes of an element, or returns false for null.
+// Encodes one column. `write` appends the bytes of an element, or returns false for null.
 template <class Rows, class Write>
 std::string array_of(std::uint32_t type, const Rows& rows, Write write) {
   std::string array;
@@ -134,7 +134,7 @@ std::string keep_statement(std::string_view refused) {
                      quoted_table(refused), kColumnNames, kColumnArrays, kOnlyOnce);
 }
 
-// It must accept every row, so json is text, and topic has no index.
+// This table must accept every row, so json is plain text and topic has no index.
 std::string create_refused_statement(std::string_view refused) {
   constexpr std::string_view kStatement = R"(CREATE TABLE {} (
   time timestamptz NOT NULL,

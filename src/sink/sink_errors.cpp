@@ -7,12 +7,12 @@ namespace tandemq {
 namespace {
 
 struct Advice {
-  std::string_view state;  // Or its first letters.
+  std::string_view state;  // An SQLSTATE or a prefix of one.
   std::string_view text;
 };
 constexpr std::string_view kCompareTable =
     "compare the table with the output of 'tandemq-sink-postgresql --print-schema'";
-// The first that fits.
+// The first matching entry applies.
 constexpr std::array kAdvice = {
     Advice{"42501",
            "grant the user INSERT and SELECT on the table, or CREATE on the schema, and check the "
@@ -30,7 +30,7 @@ constexpr std::array kAdvice = {
 };
 
 // No row causes these errors: connection, transaction state, deadlock, resources, locks, shutdown,
-// I/O and corruption. Any other code may come from a trigger that dislikes one row.
+// I/O and corruption. Any other code may come from a trigger that rejects one row.
 constexpr std::array<std::string_view, 9> kServerErrorStates = {"08", "25", "40",    "53",   "55",
                                                                 "57", "58", "XX001", "XX002"};
 

@@ -1,4 +1,4 @@
-// sink_errors: what an error of PostgreSQL means for the rows, and what to do about it. Pure.
+// Classifies PostgreSQL errors, and suggests remedies. Pure; any thread.
 #pragma once
 
 #include "sink/sink_store.hpp"
@@ -8,11 +8,12 @@
 namespace tandemq {
 
 struct DatabaseError {
-  std::string_view state;         // SQLSTATE, five characters; empty: the connection is lost.
-  std::string_view text;          // What PostgreSQL says.
-  bool names_constraint = false;  // Of the table, which the row breaks.
+  std::string_view state;         // The SQLSTATE; empty if the connection was lost.
+  std::string_view text;          // PostgreSQL's message.
+  bool names_constraint = false;  // Whether the error names a violated constraint.
 };
 
+// Returns whether the rows were refused or the server failed, with advice for known errors.
 Insertion classify_error(const DatabaseError& error);
 
 }  // namespace tandemq

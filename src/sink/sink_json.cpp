@@ -11,7 +11,7 @@
 namespace tandemq {
 namespace {
 
-constexpr int kDepthMax = 500;                             // PostgreSQL takes some thousands.
+constexpr int kDepthMax = 500;  // PostgreSQL allows a few thousand levels.
 constexpr std::string_view kReplacement = "\xEF\xBF\xBD";  // U+FFFD
 constexpr std::size_t kEscapeSize = 6;
 

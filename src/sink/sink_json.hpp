@@ -1,4 +1,4 @@
-// sink_json: turns a payload into JSON that PostgreSQL accepts as jsonb. Pure function.
+// Converts a payload to JSON that PostgreSQL accepts as jsonb. Pure; any thread.
 #pragma once
 
 #include <string>

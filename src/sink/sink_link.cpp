@@ -13,9 +13,9 @@ namespace {
 
 constexpr std::size_t kInputBytes = 262'144;
 constexpr Milliseconds kRetryPause = 500ms;
-// The broker makes addresses wait that send wrong passwords, and other programs share ours.
+// The broker penalises an address for wrong passwords, and other programs share this address.
 constexpr Milliseconds kRefusedPause = 30s;
-// The system's authorities are too slow to load for each try on a standby.
+// Loading the system's CAs is too slow to repeat for each attempt on a standby.
 constexpr Seconds kTlsReloadInterval = 30s;
 
 Instant wall_clock() {

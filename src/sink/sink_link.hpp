@@ -1,7 +1,7 @@
-// SinkLink: the connection to the broker, as long as the process runs: it dials, lets a
-// SinkProtocol talk, and tries again when the connection is lost. On the standby of a pair nothing
-// listens, so it tries each half second until this node leads. Owned by a SinkService; one
-// io_context, one thread.
+// SinkLink maintains the sink's connection to the broker: it connects, passes packets to a
+// SinkProtocol, and reconnects after a failure. A standby does not accept clients, so there it
+// retries twice a second until the node becomes the primary. Owned by a SinkService, and used only
+// on the thread of its io_context.
 #pragma once
 
 #include "base/result.hpp"
@@ -28,11 +28,12 @@ namespace tandemq {
 class SinkLink {
  public:
   struct Callbacks {
-    std::function<void(std::vector<SinkRow>&&)> rows;  // The broker has sent them.
-    std::function<bool()> has_room;                    // For more.
-    std::function<void()> lost;     // The connection: the broker sends again what it has sent.
-    std::function<void()> changed;  // connected(), unsubscribed() or last_error().
-    std::function<void(const std::string&)> warn;  // A sentence for the log.
+    std::function<void(std::vector<SinkRow>&&)> rows;  // Receives the rows of new messages.
+    std::function<bool()> has_room;                    // Returns whether more rows may be read.
+    std::function<void()> lost;  // Reports a disconnect; unacknowledged messages will be resent.
+    // Reports a change of connected(), unsubscribed() or last_error().
+    std::function<void()> changed;
+    std::function<void(const std::string&)> warn;  // Logs a warning.
   };
 
   SinkLink(asio::io_context& io, const SinkSettings& settings, Callbacks callbacks);
@@ -41,16 +42,15 @@ class SinkLink {
   SinkLink& operator=(const SinkLink&) = delete;
 
   void start() { dial(); }
-  // Of the present connection. Also reads on if there was no room.
+  // Acknowledges messages of the current connection, and resumes reading if there is room.
   void acknowledge(const std::vector<std::uint16_t>& packet_ids);
-  // Reports the problem to the broker, also on later connections. An empty text ends it.
+  // Reports a problem to the broker, on this and later connections. An empty text clears it.
   void report(mqtt::SinkReport kind, const std::string& text);
   [[nodiscard]] bool connected() const { return served_; }
   // Returns SinkProtocol::unsubscribed() as of the last call of Callbacks::changed.
   [[nodiscard]] const std::string& unsubscribed() const { return unsubscribed_; }
-  [[nodiscard]] const std::string& last_error() const {
-    return last_error_;
-  }  // It is not connected.
+  // Returns why the last connection or attempt ended.
+  [[nodiscard]] const std::string& last_error() const { return last_error_; }
 
  private:
   Result<void> load_tls_files();
@@ -63,9 +63,9 @@ class SinkLink {
   const SinkSettings& settings_;
   const Callbacks callbacks_;
   asio::steady_timer retry_timer_;
-  std::shared_ptr<MqttConnection> connection_;  // Null between two tries.
+  std::shared_ptr<MqttConnection> connection_;  // Null between attempts.
   std::optional<SinkProtocol> protocol_;        // Empty until the dial has succeeded.
-  bool served_ = false;                         // Whether this connection has begun to serve.
+  bool served_ = false;  // Whether this connection has completed its SUBSCRIBE.
   std::string unsubscribed_;
   std::shared_ptr<asio::ssl::context> tls_;  // Null without TLS.
   std::chrono::steady_clock::time_point tls_loaded_at_;

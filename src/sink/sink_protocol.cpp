@@ -16,11 +16,11 @@ using mqtt::ReasonCode;
 
 constexpr std::uint16_t kKeepAlive_s = 60;
 constexpr Milliseconds kConnectTimeout = 30s;  // The broker may have many logins to check.
-constexpr std::uint32_t kBatchesInFlight = 2;  // One is being written, one is coming.
+constexpr std::uint32_t kBatchesInFlight = 2;  // One is written while the next arrives.
 constexpr std::uint16_t kSubscribeId = 1;
 constexpr std::uint16_t kUnsubscribeId = 2;
-constexpr std::uint32_t kSubscribePauseMax = 30;  // Ticks.
-constexpr std::uint32_t kReportInterval = 10;     // Ticks.
+constexpr std::uint32_t kSubscribePauseMax = 30;  // In ticks.
+constexpr std::uint32_t kReportInterval = 10;     // In ticks.
 
 std::string refusal(ReasonCode reason) {
   const std::string text = "the broker refuses the connection: " + std::string(name(reason));
@@ -96,7 +96,7 @@ void SinkProtocol::subscribe() {
     mqtt::SubscribeEntry& entry = packet.entries.emplace_back();
     entry.filter = topic;
     entry.qos = mqtt::QoS::at_least_once;
-    entry.retain_handling = 1;  // Retained messages come once, with a new subscription.
+    entry.retain_handling = 1;  // Send retained messages only for a new subscription.
   }
   packets_.emplace_back(std::move(packet));
 }
@@ -124,7 +124,7 @@ void SinkProtocol::on_suback(const mqtt::SubscriptionAck& packet) {
                     "it is granted.",
                     problem));
   report(mqtt::SinkReport::unsubscribed, problem);
-  // All reports, because an earlier connection may have left a problem that is over.
+  // Send even the empty reports, to clear problems that an earlier connection left behind.
   if (std::exchange(phase_, Phase::serving) != Phase::serving)
     for (std::size_t kind = 0; kind < reports_.size(); ++kind) send_report(kind);
 }
@@ -149,7 +149,8 @@ void SinkProtocol::send_report(std::size_t kind) {
 void SinkProtocol::on_publish(mqtt::Publish&& packet) {
   std::optional<SinkRow> row = make_row(std::move(packet));
   if (!row) return fail("the broker sends a message without its identity");
-  // It comes once. Only if the outcome of a commit is not known it is written twice.
+  // A QoS 0 message has no id. It arrives only once, but needs one because a batch is written again
+  // if the outcome of its commit is unknown.
   if (row->id == 0) {
     constexpr std::int64_t kIdsPerMs = 1'000;
     last_id_ = std::max(last_id_ + 1, INT64_MIN + received_at_.ms * kIdsPerMs);

@@ -1,10 +1,10 @@
-// SinkProtocol: what the sink says to the broker in one connection: CONNECT with a persistent
-// session, the subscriptions, and the acknowledgement of each message that is in the database. The
-// broker keeps all that is not acknowledged, on both nodes, so the sink remembers nothing.
+// SinkProtocol runs one MQTT connection of the sink: it connects with a persistent session,
+// subscribes, and acknowledges each message once it is in the database. The broker keeps all
+// unacknowledged messages on both nodes, so the sink stores nothing itself.
 //
-// It subscribes with QoS 1 also to what is published with QoS 2: a message that comes twice is
-// known by its identity. It repeats a refused SUBSCRIBE, and reports problems to the broker.
-// Pure: packets and time come in, packets and rows go out. Owned by a SinkLink.
+// It subscribes with QoS 1 even to QoS 2 messages, because their identity reveals duplicates. It
+// retries refused subscriptions, and reports problems to the broker. Pure: packets and time come
+// in, packets and rows go out. Owned by a SinkLink, and used on its thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -23,26 +23,27 @@ namespace tandemq {
 
 class SinkProtocol {
  public:
-  // Begins with CONNECT.
+  // Queues the CONNECT. `settings` must outlive this object.
   SinkProtocol(const SinkSettings& settings, std::optional<std::string> password, Instant now);
 
   void on_packet(mqtt::Packet&& packet, Instant now);
-  // Once a second or so. `reads`: what the broker sends is read, so its silence means something.
+  // Checks timeouts; call it about once a second. `reads` says whether the connection is being
+  // read, because only then does silence indicate a failure.
   void tick(Instant now, bool reads);
   void acknowledge(const std::vector<std::uint16_t>& packet_ids);
-  // Sends the problem to the broker when it changes, and repeats it. An empty text ends it.
+  // Sends a problem to the broker when it changes, and then periodically. An empty text clears it.
   void report(mqtt::SinkReport kind, std::string_view text);
   void fail(std::string reason);
 
   std::vector<mqtt::Packet> take_packets();
   std::vector<SinkRow> take_rows();
-  std::vector<std::string> take_warnings();  // Sentences for the log.
-  // Why the connection has to end, as a clause; empty as long as it goes on.
+  std::vector<std::string> take_warnings();  // Returns new messages for the log.
+  // Returns why the connection must end, or an empty text while it continues.
   [[nodiscard]] const std::string& end() const { return end_; }
-  // It ends in this way each time, until a setting changes.
+  // Returns whether connections will keep failing this way until a setting changes.
   [[nodiscard]] bool was_refused() const { return refused_; }
   [[nodiscard]] bool is_serving() const { return phase_ == Phase::serving && end_.empty(); }
-  // Returns the first filter that the broker refuses, with the reason; empty: there is none.
+  // Returns the first filter that the broker refuses and the reason, or an empty text.
   [[nodiscard]] const std::string& unsubscribed() const {
     return reports_[static_cast<std::size_t>(mqtt::SinkReport::unsubscribed)];
   }
@@ -65,15 +66,15 @@ class SinkProtocol {
   std::string end_;
   bool refused_ = false;
   std::vector<std::string> ungranted_;  // The filters that are not granted with QoS 1 yet.
-  // Ticks, not the wall clock, which may be set back.
+  // Times are counted in ticks, because the wall clock may be set back.
   std::uint32_t ticks_ = 0;
-  std::uint32_t subscribe_in_ = 0;     // Ticks until the next SUBSCRIBE; 0: none is planned.
+  std::uint32_t subscribe_in_ = 0;     // The ticks until the next SUBSCRIBE; 0 if none is due.
   std::uint32_t subscribe_pause_ = 0;  // The last value that subscribe_in_ was set to.
-  bool may_report_ = false;            // The broker accepts reports.
-  std::array<std::string, mqtt::kSinkReports.size()> reports_;  // By SinkReport.
+  bool may_report_ = false;            // Whether the broker accepts reports.
+  std::array<std::string, mqtt::kSinkReports.size()> reports_;  // Indexed by SinkReport.
   Instant received_at_;
   Instant pinged_at_;
-  std::int64_t last_id_ = INT64_MIN;  // That a message of QoS 0 got here.
+  std::int64_t last_id_ = INT64_MIN;  // The last id that was made up for a QoS 0 message.
 };
 
 }  // namespace tandemq

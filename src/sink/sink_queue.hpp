@@ -1,9 +1,9 @@
-// SinkQueue: the rows that the broker has sent and that are not in the database yet. One batch at a
-// time is being written; what comes meanwhile is the next one, so that a slow database gets larger
+// SinkQueue holds the rows that were received but are not yet in the database. One batch is written
+// at a time, and the rows that arrive meanwhile form the next, so a slow database gets larger
 // batches.
 //
-// What is lost with the connection the broker sends again, but for messages of QoS 0: they stay.
-// Pure. Owned by a SinkService.
+// When the connection is lost, rows that the broker will resend are discarded; QoS 0 rows stay.
+// Pure. Owned by a SinkService, and used on its main thread.
 #pragma once
 
 #include "sink/sink_row.hpp"
@@ -17,34 +17,37 @@ namespace tandemq {
 
 class SinkQueue {
  public:
-  static constexpr std::size_t kBatchBytes = 16U << 20U;  // But for a single row.
-  // Far below limits.outbox_bytes, at which the broker stops sending to the sink.
+  static constexpr std::size_t kBatchBytes = 16U << 20U;  // Only a single row may exceed this.
+  // The size that counts as a full batch. It is far below limits.outbox_bytes, at which the broker
+  // stops sending to the sink.
   static constexpr std::size_t kFullBytes = 64U << 10U;
 
   explicit SinkQueue(std::size_t batch) : batch_(batch) {}
 
   void add(std::vector<SinkRow>&& rows);
-  // Empty: there is nothing to write, or a batch is being written.
+  // Removes and returns the next batch. Returns no rows if there are none or a batch is in
+  // progress.
   std::vector<SinkRow> begin();
-  // The batch is in the database. Returns what to acknowledge on the present connection.
+  // Completes the batch, and returns the packet ids to acknowledge on the current connection.
   std::vector<std::uint16_t> written();
-  void failed(std::vector<SinkRow>&& batch);  // It comes again with the next begin().
+  void failed(std::vector<SinkRow>&& batch);  // Puts the batch back at the front of the queue.
   void connection_lost();
 
   [[nodiscard]] bool writing() const { return writing_; }
-  // Whether the waiting rows are worth a transaction without delay.
+  // Returns whether enough rows are waiting to start a transaction without delay.
   [[nodiscard]] bool has_full_batch() const {
     return rows_.size() >= batch_ || bytes_ >= kFullBytes;
   }
-  [[nodiscard]] std::size_t bytes() const { return bytes_; }  // Without those being written.
+  // Returns the size of the waiting rows, excluding the batch in progress.
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
  private:
   const std::size_t batch_;
   std::deque<SinkRow> rows_;
   std::size_t bytes_ = 0;
-  std::vector<std::uint16_t> packet_ids_;  // Of the batch, on the present connection.
+  std::vector<std::uint16_t> packet_ids_;  // The ids to acknowledge for the batch in progress.
   bool writing_ = false;
-  bool lost_ = false;  // The connection that the batch came from.
+  bool lost_ = false;  // Whether the connection that delivered the batch was lost.
 };
 
 }  // namespace tandemq

@@ -23,7 +23,7 @@ void read_payload(SinkRow& row) {
 
 std::optional<SinkRow> make_row(mqtt::Publish&& message) {
   const auto& list = message.properties.list();
-  // The last one is that of the broker; a publisher may have sent others.
+  // The last identity is the broker's; earlier ones may come from the publisher.
   const auto found = std::find_if(list.rbegin(), list.rend(), [](const mqtt::Property& one) {
     return one.id == mqtt::PropertyId::user_property && one.text == mqtt::kIdentityProperty;
   });

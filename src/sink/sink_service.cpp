@@ -10,13 +10,14 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kHeldBytes = 64U << 20U;  // Then no more is read from the broker.
+constexpr std::size_t kHeldBytes = 64U << 20U;  // Reading pauses when this much is queued.
 constexpr Milliseconds kPauseMin = 500ms;
 constexpr Milliseconds kPauseMax = 10s;
-constexpr Milliseconds kDatabasePoll = 30s;  // Also on a standby: finds a wrong password early.
-constexpr Milliseconds kRefusedPoll = 3s;    // So that the problem ends soon after a replay.
-constexpr Seconds kSlowWrite = 15s;          // Longer than the timeout of a connection.
-// Each transaction syncs the disk of the database. Meanwhile the rows are safe in the broker.
+constexpr Milliseconds kDatabasePoll = 30s;  // Finds a wrong password early, even on a standby.
+constexpr Milliseconds kRefusedPoll = 3s;    // Clears the problem soon after a replay.
+constexpr Seconds kSlowWrite = 15s;          // Longer than the connect timeout.
+// Limits the rate of transactions, each of which flushes the database's disk. The rows are safe in
+// the broker meanwhile.
 constexpr Milliseconds kBatchInterval = 100ms;
 
 }  // namespace
@@ -45,7 +46,7 @@ void SinkService::start() {
   write({});
 }
 
-// One batch at a time. The first row after a pause is written at once.
+// Starts a batch unless one is running or it is too soon. After a pause, a row is written at once.
 void SinkService::write_next_batch() {
   if (writing_ || database_error_ != "") return;
   if (std::chrono::steady_clock::now() < pace_timer_.expiry() && !queue_.has_full_batch()) return;

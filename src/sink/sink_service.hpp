@@ -1,6 +1,11 @@
-// SinkService: the whole sink: rows come from the broker, go to the database in batches, and are
-// acknowledged when they are there. The database has a thread of its own, because libpq waits.
-// Owned by main(); the thread of its io_context.
+// The sink directory is tandemq-sink-postgresql, which copies messages to a PostgreSQL table. It is
+// a separate program and an ordinary MQTT client, so a slow database cannot stall the broker. It
+// stores nothing itself: the broker queues messages until they are acknowledged, and a unique key
+// in the table discards those that are sent twice.
+//
+// SinkService receives rows from the broker, writes them in batches, and acknowledges them after
+// the commit. Owned by main(), and used on the thread of its io_context. The database has its own
+// thread, because libpq blocks.
 #pragma once
 
 #include "base/time.hpp"
@@ -24,9 +29,9 @@ namespace tandemq {
 class SinkService {
  public:
   struct Callbacks {
-    std::function<void(const std::string&)> inform;  // Sentences for the log.
+    std::function<void(const std::string&)> inform;  // Logs an informational message.
     std::function<void(const std::string&)> warn;
-    std::function<void(const std::string&)> set_status;  // A line for `systemctl status`.
+    std::function<void(const std::string&)> set_status;  // Sets the line in `systemctl status`.
   };
 
   SinkService(asio::io_context& io, const SinkSettings& settings, Callbacks callbacks);
@@ -51,16 +56,17 @@ class SinkService {
   Database database_;  // Only the worker thread uses it.
   SinkQueue queue_;
   SinkLink link_;
-  asio::steady_timer poll_timer_;              // Of the next look at the database.
-  asio::steady_timer slow_timer_;              // Expires when a write takes too long.
-  asio::steady_timer pace_timer_;              // Until it expires, only a full batch begins.
-  bool writing_ = false;                       // The thread is busy.
-  std::optional<std::string> database_error_;  // It takes nothing; empty: it does. None: not known.
-  Milliseconds pause_{};                       // Before the next try.
-  std::uint64_t rows_ = 0;                     // Written since the start.
-  std::string refused_;  // How many refused rows are kept, and where; empty: none.
+  asio::steady_timer poll_timer_;  // Expires when the database is next checked or retried.
+  asio::steady_timer slow_timer_;  // Expires when a write takes too long.
+  asio::steady_timer pace_timer_;  // Until it expires, only a full batch may start.
+  bool writing_ = false;           // Whether the database thread is busy.
+  // Why writing fails; empty if it works, and unset before the first attempt.
+  std::optional<std::string> database_error_;
+  Milliseconds pause_{};    // The delay before the next retry.
+  std::uint64_t rows_ = 0;  // The number of rows written since startup.
+  std::string refused_;  // A report of the refused rows' count and table; empty if there are none.
   std::string status_;
-  WorkerThread worker_;  // Last: it ends first.
+  WorkerThread worker_;  // The last member, so that it stops first.
 };
 
 }  // namespace tandemq

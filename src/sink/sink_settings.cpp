@@ -15,7 +15,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::uint32_t kBatchMax = 1'000;  // The broker sends no more before the first answer.
+// The most messages that the broker sends unacknowledged.
+constexpr std::uint32_t kBatchMax = 1'000;
 
 Result<void> parse_topic(SinkSettings& settings, std::string_view value) {
   if (!is_valid_filter(value) || is_shared(value))

@@ -1,7 +1,6 @@
-// SinkSettings: what /etc/tandemq/sink-postgresql.conf says: which topics go to which table of
-// which database, and how the broker is reached. Lines with KEY = VALUE; only a line that begins
-// with '#' is a comment, for topic filters end with one.
-// Plain values; the functions are pure.
+// Parses /etc/tandemq/sink-postgresql.conf, which says which topics go to which table, and how to
+// reach the broker and the database. Each line is KEY = VALUE. A '#' starts a comment only at the
+// start of a line, because topic filters contain it. Plain values and a pure function; any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -14,26 +13,26 @@
 namespace tandemq {
 
 struct SinkSettings {
-  std::vector<std::string> topics;          // Filters; empty in the file: "#".
-  std::string database = "dbname=tandemq";  // As libpq takes it: KEY=VALUE ..., or a URL.
-  std::string database_password_file;       // Its first line.
+  std::vector<std::string> topics;          // The topic filters; "#" if the file has none.
+  std::string database = "dbname=tandemq";  // A libpq connection string or URL.
+  std::string database_password_file;       // A file with the password on its first line.
   std::string table = "mqtt";               // NAME or SCHEMA.NAME
-  std::uint32_t batch = 500;                // Rows in a transaction at the most.
+  std::uint32_t batch = 500;                // The most rows in one transaction.
   std::string broker = "mqtt://127.0.0.1:1883";
-  std::string broker_host = "127.0.0.1";  // Of that address,
-  std::uint16_t broker_port = 1883;       // and its port.
+  std::string broker_host = "127.0.0.1";  // The host in `broker`.
+  std::uint16_t broker_port = 1883;       // The port in `broker`.
   bool broker_tls = false;                // Whether the scheme is mqtts://.
-  std::string ca;    // The path of a PEM file; empty: the authorities that this machine trusts.
-  std::string cert;  // The path of the client certificate, PEM; empty: none.
-  std::string key;   // The path of its key, PEM.
+  std::string ca;                         // The path of a PEM file; empty for the system's CAs.
+  std::string cert;                       // The path of the PEM client certificate; may be empty.
+  std::string key;                        // The path of its PEM key.
   std::string user;
-  std::string password_file;                   // Its first line.
+  std::string password_file;                   // A file with the password on its first line.
   std::string client_id = "$sink/postgresql";  // The same on both nodes.
 
   bool operator==(const SinkSettings&) const = default;
 };
 
-// The error has a line for each thing that is wrong: "PATH:7: KEY: ...".
+// Parses the text of the file. The error has one line per mistake, such as "PATH:7: KEY: ...".
 Result<SinkSettings> parse_sink_settings(std::string_view text, const std::string& path);
 
 }  // namespace tandemq

@@ -25,7 +25,7 @@ std::string percent_encoded(std::string_view topic) {
   return text;
 }
 
-// Halves the rows until each refused one stands alone. Returns false after a failure.
+// Bisects the rows until each refused one is isolated. Returns false after a failure.
 bool store_part(std::span<SinkRow> rows, const SinkTables& tables, StoredRows& all,
                 RefusedRows& refused) {
   Insertion result = tables.insert(rows);

@@ -1,8 +1,9 @@
-// store_rows: writes a batch, and decides whether single rows or the table have caused a refusal.
-// The error code cannot decide that: a trigger or a constraint uses the same one for both. So the
-// table gets a row that it has accepted before. If it refuses that one and the last row of the
-// batch, all messages wait. Otherwise the refused rows go to a second table, and stop none of the
-// others. Pure: the database is a set of functions.
+// Writes a batch, and determines whether a refusal is caused by single rows or by the table. The
+// error code cannot tell, because triggers and constraints use the same code for both. The table is
+// therefore probed with a row that it has accepted before. If it refuses both that row and the last
+// row of the batch, all messages wait. Otherwise the refused rows go to a second table, so that
+// they do not block the others. Pure: the database is passed in as functions. Used on the database
+// thread.
 #pragma once
 
 #include "sink/sink_row.hpp"
@@ -15,18 +16,18 @@
 
 namespace tandemq {
 
-// What came of one INSERT, which is a transaction.
+// The outcome of one INSERT, which is its own transaction.
 struct Insertion {
   enum class Kind : std::uint8_t {
     done,
-    refused,         // Because of a row, or because the table refuses all rows.
-    untranslatable,  // Like `refused`: the encoding of the database lacks a character.
-    failed,          // Nothing is wrong with the rows: it may work later.
+    refused,         // Either one row is at fault, or the table refuses all rows.
+    untranslatable,  // Like `refused`, because the database's encoding lacks a character.
+    failed,          // The rows are not at fault, and a retry may succeed.
   };
   Kind kind{};
-  std::string reason;      // A clause, if it is not done.
-  std::uint64_t rows = 0;  // New ones: others were there.
-  std::string advice{};    // What to do if the table or the server is at fault; may be empty.
+  std::string reason;      // The error message; empty on success.
+  std::uint64_t rows = 0;  // The number of rows inserted, excluding duplicates.
+  std::string advice{};    // A remedy if the table or the server is at fault; may be empty.
 
   [[nodiscard]] std::string with_advice() const {
     return advice.empty() ? reason : reason + "; " + advice;
@@ -47,13 +48,13 @@ struct SinkTables {
 };
 
 struct StoredRows {
-  std::string failure;  // Empty: each row is in one of the two tables.
+  std::string failure;  // The error; empty if every row is in one of the two tables.
   std::uint64_t rows = 0;
-  std::string refused;  // A message for the log; empty: no row was refused.
+  std::string refused;  // A warning for the log; empty if no row was refused.
 };
 
-// After a failure the same rows may be stored again: those that are there are left alone. `attempt`
-// counts the failures; it selects the rows that are tried singly.
+// Stores the rows. After a failure it is safe to call it again with the same rows, because
+// duplicates are skipped. `attempt` counts the failures, and selects the rows to try singly.
 StoredRows store_rows(std::span<SinkRow> rows, const SinkTables& tables, std::size_t attempt);
 
 }  // namespace tandemq
