@@ -270,7 +270,7 @@ void Broker::reload(const Config& config, std::shared_ptr<const Access> access, 
   revoke_all_routes(context_);
   context_.policy = BrokerPolicy(config, std::move(access));
   context_.backpressure.room_made = true;  // Publishers that wait may not have to any more.
-  context_.logins.brake = {};              // Logins that were wrong may be right now.
+  context_.logins.throttle = {};           // Logins that were wrong may be right now.
   recount_clients(context_);
   Step step(context_, now, effects);
   context_.clients.connections.for_each([&](Connection& one) {

@@ -16,7 +16,7 @@ namespace {
 
 // Messages, retained ones and wills are in the log only because something durable needs them; all
 // else is as durable as its session.
-bool is_durable(const State& state, const Mutation& mutation) {
+bool is_persistent(const State& state, const Mutation& mutation) {
   return std::visit(
       [&state](const auto& m) {
         using T = std::decay_t<decltype(m)>;
@@ -62,7 +62,7 @@ Connection* Step::connection_of(std::string_view client_id) const {
 }
 
 void Step::apply(const Mutation& mutation) {
-  if (is_durable(state, mutation)) {
+  if (is_persistent(state, mutation)) {
     effects.record.add(mutation);
     recorded_ = true;
   }

@@ -77,9 +77,9 @@ std::string_view describe_wait(Wait wait) {
     case Wait::away:
       return "the client was not connected";
     case Wait::behind:
-      return "others waited before it";
+      return "older messages were still queued";
     case Wait::window:
-      return "as many were in flight as the client takes";
+      return "the client's in-flight window was full";
     case Wait::unknown:
       break;
   }
@@ -263,14 +263,14 @@ std::string detail_of(const HistoryRow& row) {
       return std::string(name(static_cast<DropReason>(row.detail))) +
              (row.number == 0 ? "" : fmt::format(", and {} more", row.number));
     case HistoryKind::discarded:
-      return "expired, dropped from a full queue, purged, or given to another of its group";
+      return "expired, dropped from a full queue, purged, or given to another member of its group";
     case HistoryKind::repeated:
-      return "not taken again: it had come by another path";
+      return "ignored: it had already arrived by another path";
     case HistoryKind::returned:
-      return "not taken: it was here before, and came back over a ring of bridges";
+      return "ignored: it came back to this site over a ring of bridges";
     case HistoryKind::publish_refused:
       return reason == mqtt::ReasonCode::success
-                 ? "acknowledged although it was dropped: MQTT 3 has no other answer"
+                 ? "acknowledged although it was dropped: MQTT 3 cannot refuse a message"
                  : std::string(name(reason));
     case HistoryKind::puback_in:
     case HistoryKind::pubrec_in:

@@ -53,7 +53,8 @@ std::string describe_presence(const ClientSnapshot& snapshot, const std::vector<
                        snapshot.client_id);
   if (!snapshot.session && rows.empty())
     return fmt::format(
-        "{}has no session, and neither the log nor the events have it: it has never connected, or "
+        "{}has no session, and it is neither in the log nor in the recent events: it has never "
+        "connected, or "
         "it was long ago.{}{}",
         client,
         snapshot.similar.empty() ? "" : fmt::format(" Did you mean '{}'?", snapshot.similar),
@@ -193,7 +194,7 @@ std::string_view describe_drop(DropReason reason) {
     case DropReason::bridge_loop:
       return "a bridge brought them, and they seemed to go round a ring of bridges";
     case DropReason::not_bridged:
-      return "no line of the bridge had their topic, or too many that it could not send were kept";
+      return "no topic rule of the bridge matched them, or too many refused ones were already kept";
     case DropReason::out_of_order:
       return "QoS 0 of another site, and later messages had come by another path";
     case DropReason::count:
@@ -316,7 +317,7 @@ std::vector<std::string> explain_subscriptions(const ClientSnapshot& snapshot,
     std::string text =
         fmt::format("'{}' (QoS {}) matches '{}'", one.filter, one.options.qos, topic);
     if (one.options.no_local) text += "; No Local: not what the client itself publishes";
-    if (!one.granted) text += "; the ACL does not grant it any more: it gives nothing";
+    if (!one.granted) text += "; the ACL does not grant it any more: it delivers nothing";
     notes.push_back(text + ".");
   }
   if (snapshot.may_receive == false)

@@ -46,7 +46,7 @@ SessionReport report_session(const Session& session) {
   report.client_id = session.client_id;
   report.user_name = session.user_name;
   report.connected = session.connected();
-  report.durable = session.persistent;
+  report.persistent = session.persistent;
   report.expiry_s = session.expiry_s;
   report.opened_at = session.opened_at;
   report.suspended_at = session.suspended_at;

@@ -99,7 +99,7 @@ struct SessionReport {
   std::string client_id;
   std::string user_name;
   bool connected = false;
-  bool durable = false;  // It outlives its connection.
+  bool persistent = false;  // It outlives its connection.
   std::uint32_t expiry_s = 0;
   Instant opened_at;
   Instant suspended_at;  // Never while it is connected.
@@ -128,7 +128,7 @@ struct SubscriptionReport {
   std::string filter;
   std::uint32_t identifier = 0;
   SubscriptionOptions options;
-  bool granted = true;  // By the rules in force; else it gives nothing.
+  bool granted = true;  // By the rules in force; else it delivers nothing.
 };
 struct SubscriptionCursor {
   SessionCursor session;

@@ -143,7 +143,7 @@ void note_sparkplug_drop(BrokerContext& context, const Drop& drop, Instant now) 
        node->first,
        {},
        drop.client_id,
-       is_slow ? "reads too slowly" : "takes no packets of that size",
+       is_slow ? "reads too slowly" : "does not accept packets of that size",
        drop.count},
       now);
 }

@@ -135,8 +135,8 @@ TEST_CASE("a full window is named with the limit that makes it full") {
   Client& publisher = lab.join(v5("p"));
   for (int i = 0; i < 4; ++i) publisher.publish("t", "x", 1);
   const Explained told = explain(lab, "c");
-  CHECK(told.rows[4] == "queued t (as many were in flight as the client takes) log");
-  CHECK(told.rows[5] == "queued t (others waited before it) log");
+  CHECK(told.rows[4] == "queued t (the client's in-flight window was full) log");
+  CHECK(told.rows[5] == "queued t (older messages were still queued) log");
   CHECK(told.says("2 messages are in flight."));
   CHECK(told.says("Packet id 1 (QoS 1, topic 't') was sent at T+0 and waits for PUBACK."));
   CHECK(
@@ -226,9 +226,9 @@ TEST_CASE("who never subscribed to the topic, and who was never here, is told so
   client.subscribe("a/#");
   CHECK(explain(lab, "c", "b")
             .says("Its only subscription does not match 'b', so it does not get this topic."));
-  CHECK(explain(lab, "nobody").sentences ==
-        Lines{"The client 'nobody' has no session, and neither the log nor the events have it: it "
-              "has never connected, or it was long ago."});
+  CHECK(explain(lab, "nobody").sentences == Lines{"The client 'nobody' has no session, and it is "
+                                                  "neither in the log nor in the recent events: it "
+                                                  "has never connected, or it was long ago."});
 }
 
 TEST_CASE("a session id that is used again is nobody else's history, in the ring and in the log") {

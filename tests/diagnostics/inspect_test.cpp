@@ -110,9 +110,9 @@ TEST_CASE("clients list only those that are connected, sessions list all") {
       [&](SessionCursor& cursor) { return list_sessions(lab.context(), cursor); });
   REQUIRE(sessions.size() == 2);
   CHECK(sessions[0].connected);
-  CHECK_FALSE(sessions[0].durable);
+  CHECK_FALSE(sessions[0].persistent);
   CHECK_FALSE(sessions[1].connected);
-  CHECK(sessions[1].durable);
+  CHECK(sessions[1].persistent);
   CHECK(sessions[1].expires_at == lab.now + 60s);
   CHECK_FALSE(inspect_client(lab.context(), "away").has_value());
   CHECK(inspect_session(lab.context(), "away").has_value());

@@ -79,7 +79,7 @@ TEST_CASE("a client that confirms nothing is a problem after a minute") {
   CHECK(findings(lab, watch).empty());
   lab.advance(1s);
   CHECK(findings(lab, watch) ==
-        Lines{"hangs: Is connected, but has not confirmed a message for 1 minute; 2 messages "
+        Lines{"hangs: Is connected, but has not acknowledged a message for 1 minute; 2 messages "
               "wait."});
 }
 

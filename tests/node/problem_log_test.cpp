@@ -122,7 +122,7 @@ TEST_CASE("a follower at another site that is away, behind or leads is a problem
   follower.lag_records = 700;
   CHECK(found(pair).find("it lacks 700 records of the last ") != std::string::npos);
   follower.promoted_in_term = 1'007;
-  CHECK(found(pair).starts_with("far: Leads, too, at another site"));
+  CHECK(found(pair).starts_with("far: Is a second primary, at another site"));
 }
 
 }  // namespace tandemq

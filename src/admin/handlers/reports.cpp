@@ -158,7 +158,7 @@ Json to_json(const SessionReport& report) {
   Json json{{"client", report.client_id},
             {"user", report.user_name},
             {"connected", report.connected},
-            {"persistent", report.durable},
+            {"persistent", report.persistent},
             {"opened_at", report.opened_at.ms}};
   put_time(json, "suspended_at", report.suspended_at);
   put_time(json, "expires_at", report.expires_at);

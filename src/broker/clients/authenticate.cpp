@@ -40,15 +40,16 @@ void continue_exchange(Step& step, Connection& connection, const mqtt::Propertie
   const bool connecting = connection.phase == ConnectionPhase::authenticating;
   // Only a proof counts as a guess. Concurrent exchanges are admitted one by one here.
   ScramServer& scram = *connection.login->scram;
-  std::optional<LoginThrottle::Attempt> pass;
+  std::optional<LoginThrottle::Attempt> attempt;
   if (const std::string user(scram.user()); !user.empty()) {
-    pass = admit_guess(step, connection, user);
-    if (!pass) return;
+    attempt = admit_guess(step, connection, user);
+    if (!attempt) return;
   }
   ScramServer::Reply reply = scram.step(*passwords, data == nullptr ? std::string_view{} : *data);
-  if (reply.kind == ScramServer::Reply::Kind::failure) return scram_failed(step, connection, pass);
+  if (reply.kind == ScramServer::Reply::Kind::failure)
+    return scram_failed(step, connection, attempt);
   if (reply.kind == ScramServer::Reply::Kind::success) {
-    scram_succeeded(step, *pass, reply.user);
+    scram_succeeded(step, *attempt, reply.user);
     connection.login->scram.reset();
     // [MQTT-4.12.1-1]: re-authentication cannot change the user of the session.
     if (!connecting && reply.user != connection.user_name)
@@ -94,7 +95,7 @@ void authenticate(Step& step, Connection& connection, const mqtt::Auth& packet) 
   const bool continues = packet.reason == ReasonCode::continue_authentication;
   const bool exchange = connection.login->scram != nullptr;
   if (begins == exchange || begins == continues)
-    return refuse(step, connection, ReasonCode::protocol_error, "AUTH out of turn");
+    return refuse(step, connection, ReasonCode::protocol_error, "unexpected AUTH packet");
   if (begins) begin_exchange(connection);
   continue_exchange(step, connection, packet.properties);
 }

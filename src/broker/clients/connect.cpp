@@ -225,7 +225,7 @@ void connect(Step& step, Connection& connection, mqtt::Connect packet) {
       packet.client_id.empty() ? assigned_client_id(*connection.origin) : packet.client_id;
   if (!is_version_allowed(connection.limits->versions, packet.version))
     return refuse(step, connection, ReasonCode::unsupported_protocol_version,
-                  "this listener does not take this version of MQTT (versions=)");
+                  "this listener does not accept this version of MQTT (versions=)");
   if (!connection.client_id.starts_with(connection.limits->client_id_prefix))
     return refuse(step, connection, ReasonCode::not_authorized,
                   fmt::format("client ids begin with '{}' on this listener (client_id_prefix=)",

@@ -44,7 +44,7 @@ void disconnect(Step& step, Connection& connection, const mqtt::Disconnect& pack
     // [MQTT-3.1.2-23]: what was zero must stay zero.
     if (connection.session_expiry_s == 0 && *expiry_s != 0)
       return refuse(step, connection, ReasonCode::protocol_error,
-                    "a session that was to end with its connection cannot be prolonged");
+                    "DISCONNECT cannot set a Session Expiry Interval if it was 0 in CONNECT");
     connection.session_expiry_s =
         std::min(*expiry_s, step.context.policy.config.limits.max_session_expiry_s);
   }

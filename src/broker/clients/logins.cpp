@@ -78,7 +78,7 @@ constexpr Milliseconds kRetryMin = 1s;
 constexpr Milliseconds kRetryMax = 4s;
 constexpr std::string_view kLoginsBusy = "too many logins wait to be checked";
 
-LoginThrottle::Rules brake_rules(const Step& step) {
+LoginThrottle::Rules throttle_rules(const Step& step) {
   const AuthConfig& auth = step.context.policy.config.auth;
   return {auth.max_failures, auth.max_failure_delay};
 }
@@ -210,10 +210,11 @@ void enqueue_login(Step& step, Connection& connection, const Login& login) {
 // can wait for, or null.
 LoginCheck* check_ahead_of(Logins& logins, const LoginThrottle::Guess& guess) {
   constexpr std::size_t kBehindMax = 64;
-  if (logins.brake.has_failed(guess)) return nullptr;
+  if (logins.throttle.has_failed(guess)) return nullptr;
   for (LoginPool* pool : {&logins.hashes, &logins.remote})
     for (LoginCheck& check : pool->checks)
-      if (check.pass && check.pass->network == guess.network && check.behind.size() < kBehindMax)
+      if (check.attempt && check.attempt->network == guess.network &&
+          check.behind.size() < kBehindMax)
         return &check;
   return nullptr;
 }
@@ -231,8 +232,8 @@ void begin_check(Step& step, Connection& connection) {
   if (same != nullptr) return same->behind.push_back(connection.id);
   if (context.logins.known.find(check.digest) == LoginMemory::Verdict::unknown) {
     const auto guess = guess_of(step, connection, connection.connect->user_name.value_or(""));
-    check.pass = context.logins.brake.admit(guess, brake_rules(step), step.now);
-    if (!check.pass) {
+    check.attempt = context.logins.throttle.admit(guess, throttle_rules(step), step.now);
+    if (!check.attempt) {
       LoginCheck* const ahead = check_ahead_of(context.logins, guess);
       if (ahead != nullptr) return ahead->behind.push_back(connection.id);
       return refuse_throttled(step, connection);
@@ -256,20 +257,20 @@ void begin_checks(Step& step) {
 }
 
 // Returns how long the answer has to wait. `connection` is null if it was closed.
-Milliseconds count_wrong_guess(Step& step, const LoginThrottle::Attempt& pass,
+Milliseconds count_wrong_guess(Step& step, const LoginThrottle::Attempt& attempt,
                                const Connection* connection) {
   const Milliseconds pause =
-      step.context.logins.brake.record_failure(pass, brake_rules(step), step.now);
+      step.context.logins.throttle.record_failure(attempt, throttle_rules(step), step.now);
   if (pause == 0ms) return 0ms;
   AuditEvent event;
   if (connection != nullptr)
     event = audit_event(step, *connection, AuditEvent::Kind::login_throttled);
   event.kind = AuditEvent::Kind::login_throttled;
   event.at = step.now;
-  if (connection == nullptr) event.address = pass.network;
-  event.cause =
-      fmt::format("too many different wrong logins from {}: the answer to this one waits for {} s",
-                  pass.network, std::chrono::ceil<Seconds>(pause).count());
+  if (connection == nullptr) event.address = attempt.network;
+  event.cause = fmt::format(
+      "too many different wrong logins from {}: the reply to this one is delayed by {} s",
+      attempt.network, std::chrono::ceil<Seconds>(pause).count());
   step.context.telemetry.audit.report(std::move(event));
   return pause;
 }
@@ -280,11 +281,11 @@ Milliseconds record_check_result(Step& step, const LoginCheck& check, const Chec
   BrokerContext& context = step.context;
   const bool is_new = !result.unavailable && context.logins.known.put(check.digest, result.granted);
   if (!result.granted && !result.unavailable) ++context.telemetry.counters.logins_failed;
-  if (check.pass && is_new) {
-    if (!result.granted) return count_wrong_guess(step, *check.pass, connection);
-    context.logins.brake.record_success(*check.pass);
-  } else if (check.pass) {
-    context.logins.brake.withdraw(*check.pass);
+  if (check.attempt && is_new) {
+    if (!result.granted) return count_wrong_guess(step, *check.attempt, connection);
+    context.logins.throttle.record_success(*check.attempt);
+  } else if (check.attempt) {
+    context.logins.throttle.withdraw(*check.attempt);
   }
   if (!result.granted && !result.unavailable && connection != nullptr)
     note_repeated(step, *connection, check.digest);
@@ -374,24 +375,24 @@ void send_delayed_refusal(Step& step, Connection& connection, const Due& due) {
 
 std::optional<LoginThrottle::Attempt> admit_guess(Step& step, Connection& connection,
                                                   std::string_view user) {
-  auto pass = step.context.logins.brake.admit(guess_of(step, connection, user), brake_rules(step),
-                                              step.now);
-  if (!pass) refuse_throttled(step, connection);
-  return pass;
+  auto attempt = step.context.logins.throttle.admit(guess_of(step, connection, user),
+                                                    throttle_rules(step), step.now);
+  if (!attempt) refuse_throttled(step, connection);
+  return attempt;
 }
 
 // Each user name makes up for one wrong guess, once.
-void scram_succeeded(Step& step, const LoginThrottle::Attempt& pass, std::string_view user) {
+void scram_succeeded(Step& step, const LoginThrottle::Attempt& attempt, std::string_view user) {
   LoginMemory& memory = step.context.logins.known;
   if (memory.put(memory.digest_of({"scram", user}), true))
-    return step.context.logins.brake.record_success(pass);
-  step.context.logins.brake.withdraw(pass);
+    return step.context.logins.throttle.record_success(attempt);
+  step.context.logins.throttle.withdraw(attempt);
 }
 
 void scram_failed(Step& step, Connection& connection,
-                  const std::optional<LoginThrottle::Attempt>& pass) {
+                  const std::optional<LoginThrottle::Attempt>& attempt) {
   ++step.context.telemetry.counters.logins_failed;
-  refuse_after(step, connection, pass ? count_wrong_guess(step, *pass, &connection) : 0ms,
+  refuse_after(step, connection, attempt ? count_wrong_guess(step, *attempt, &connection) : 0ms,
                "authentication has failed");
 }
 

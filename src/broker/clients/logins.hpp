@@ -30,8 +30,8 @@ struct PasswordChecked;
 struct LoginCheck {
   ConnectionId connection{};
   LoginDigest digest{};
-  std::optional<LoginThrottle::Attempt> pass;  // None: it was verified before.
-  std::shared_ptr<const Access> access;        // What it is checked against.
+  std::optional<LoginThrottle::Attempt> attempt;  // None: it was verified before.
+  std::shared_ptr<const Access> access;           // What it is checked against.
   // They log in anew when this check ends: the same login on other connections, and logins from the
   // same address for which the brake has no place meanwhile.
   std::vector<ConnectionId> behind;
@@ -77,7 +77,7 @@ struct Logins {
   LoginPool remote;   // Those that auth.http_url decides.
   LoginMemory known;  // Those that were checked before.
   LoginQueue held;    // Logins that could not be checked, until their next attempt.
-  LoginThrottle brake;
+  LoginThrottle throttle;
   RepeatedLogins repeated;
   Milliseconds clock_ahead{};  // Step::now before the wall clock, by which tokens expire.
 
@@ -101,9 +101,9 @@ void send_delayed_refusal(Step& step, Connection& connection, const Due& due);
 std::optional<LoginThrottle::Attempt> admit_guess(Step& step, Connection& connection,
                                                   std::string_view user);
 // For SCRAM, whose exchange checks itself.
-void scram_succeeded(Step& step, const LoginThrottle::Attempt& pass, std::string_view user);
+void scram_succeeded(Step& step, const LoginThrottle::Attempt& attempt, std::string_view user);
 // Without a pass nothing was guessed.
 void scram_failed(Step& step, Connection& connection,
-                  const std::optional<LoginThrottle::Attempt>& pass);
+                  const std::optional<LoginThrottle::Attempt>& attempt);
 
 }  // namespace tandemq

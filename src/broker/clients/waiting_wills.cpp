@@ -22,7 +22,7 @@ std::string_view text_of(WillOutcome::Fate fate) {
     case Fate::same_will:
       return "was dropped, because its user had connected again with the same will";
     case Fate::newer_retained:
-      return "was dropped, because the topic had got a newer retained message";
+      return "was dropped, because the topic had received a newer retained message";
     case Fate::node_returned:
       return "was dropped, because the Sparkplug node had returned";
     case Fate::refused:

@@ -70,7 +70,7 @@ void acknowledge(Step& step, Connection& connection, const mqtt::Ack& packet) {
       return send_pubrel(step, connection, packet.packet_id);
     case AckOutcome::mismatch:
       return refuse(step, connection, mqtt::ReasonCode::protocol_error,
-                    "an acknowledgement that does not fit the QoS of its message");
+                    "the acknowledgement does not match the QoS of its message");
   }
 }
 

@@ -69,7 +69,8 @@ std::optional<Rejection> check_protocol(const Step& step, const Connection& conn
   if (packet.qos == QoS::exactly_once && connection.is_v5() &&
       connection.incoming >= receive_maximum(connection) &&  // [MQTT-3.3.4-7]
       !step.state.session(connection.session)->has_incoming(packet.packet_id))
-    return Rejection{ReasonCode::receive_maximum_exceeded, "more QoS 2 messages open than allowed",
+    return Rejection{ReasonCode::receive_maximum_exceeded,
+                     "more unreleased QoS 2 messages than Receive Maximum allows",
                      DropReason::refused, true, Limit::receive_maximum};
   return std::nullopt;
 }
@@ -275,7 +276,7 @@ void publish(Step& step, Connection& connection, mqtt::Publish&& packet) {
   }
   if (connection.is_backed_off && packet.qos != QoS::at_most_once)
     return send_ack(step, connection, packet, connection.ack, ReasonCode::quota_exceeded,
-                    "an earlier message has found no room");
+                    "there was no room for an earlier message");
   if (const auto rejection = check_message(step, connection, packet))
     return reject(step, connection, packet, *rejection);
 

@@ -102,7 +102,7 @@ void audit_unknown_roles(const Step& step, const Connection& connection) {
   event.roles =
       step.context.policy.access->unknown_roles(roles, connection.origin->listener_number);
   if (event.roles.empty()) return;
-  event.cause = fmt::format("client '{}' brings a role that auth.acl_file does not have: '{}'",
+  event.cause = fmt::format("client '{}' has a role that auth.acl_file does not define: '{}'",
                             event.client_id, event.roles.front());
   step.context.telemetry.audit.report(std::move(event));
 }

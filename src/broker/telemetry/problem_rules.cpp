@@ -32,7 +32,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "The other node of the pair is not connected ({detail}).",
      "Start tandemqd there and look at the network between both: 'tandemqctl doctor'."},
     {Kind::repaired, "repaired", 1, 1min, 24h,
-     "Leads without the data that were damaged: {detail}.",
+     "Is primary without the data that were damaged: {detail}.",
      "See the log and data.dir/quarantine for the missing data, and check the disk."},
     {Kind::resyncing, "resyncing", 1, 10s, 10s,
      "Has damaged data, and cannot take over. The full sync that replaces them is {detail}.",
@@ -44,7 +44,8 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Read 'journalctl -u tandemq-backup' on that node, remove the cause, and run 'systemctl start "
      "tandemq-backup'."},
     {Kind::two_primary_sites, "two_primary_sites", 1, 1min, 1min,
-     "Leads, too, at another site ({detail}): clients of the two sites do not see each other's "
+     "Is a second primary, at another site ({detail}): clients of the two sites do not see each "
+     "other's "
      "messages.",
      "Run 'tandemqctl site follow HOST' on both nodes of the old site: see "
      "docs/guides/going-home.md. After a drill, stop the follower instead."},
@@ -86,7 +87,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "what the follower lacks would be lost."},
     {Kind::follower_lagging, "follower_lagging", 20, 30s, 30s,
      "This follower at another site is behind: it lacks {detail}.",
-     "Look at the line between the sites: it carries less than clients publish. No client waits "
+     "Check the link between the sites: it carries less than clients publish. No client waits "
      "for it."},
     {Kind::loop, "loop", 150, 1min, 1min,
      "Publishes to '{detail}' what it receives from there: a loop, {other} messages a second.",
@@ -114,7 +115,8 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Correct the password of '{other}'."},
     {Kind::login_failed, "login_failed", 1, 1min, 10min,
      "Cannot log in: {detail}. It connects from {address}.",
-     "Correct it in the device. 'tandemqctl passwd set' changes it in the broker, but then all "
+     "Correct the login in the device. 'tandemqctl passwd set' changes it in the broker, but then "
+     "all "
      "devices with that user name need the new one.",
      true},
     {Kind::connection_limit, "connection_limit", 1, 1min, 5min, "Was refused: {detail}.",
@@ -122,16 +124,16 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::refused, "refused", 1, 1min, 10min, "Was refused: {detail}.",
      "See its last connections: tandemqctl explain {subject argument}", true},
     {Kind::tls_on_plain_port, "tls_on_plain_port", 1, 1min, 10min,
-     "Speaks TLS on port {detail}, which takes no TLS.",
+     "Speaks TLS on port {detail}, which does not use TLS.",
      "Switch TLS off in the device, or set it to {other}."},
     {Kind::plain_on_tls_port, "plain_on_tls_port", 1, 1min, 10min,
-     "Speaks without TLS on port {detail}, which takes only TLS.",
+     "Connects without TLS on port {detail}, which requires TLS.",
      "Switch TLS on in the device, or set it to {other}."},
     {Kind::http_on_mqtt_port, "http_on_mqtt_port", 1, 1min, 10min,
-     "Speaks HTTP or WebSocket on port {detail}, which takes plain MQTT.",
+     "Speaks HTTP or WebSocket on port {detail}, which expects plain MQTT.",
      "Set the client to {other}."},
     {Kind::mqtt_on_http_port, "mqtt_on_http_port", 1, 1min, 10min,
-     "Speaks plain MQTT on port {detail}, which takes WebSocket.",
+     "Speaks plain MQTT on port {detail}, which expects WebSocket.",
      "Switch WebSocket on in the client, or set it to {other}."},
     {Kind::http_flood, "http_flood", 1, 1min, 5min,
      "Opens too many connections to admin.http, so the broker closes the oldest ones.",
@@ -147,7 +149,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Its certificate was refused on port {detail}: {other}.",
      "Install a valid certificate of the right CA in the device."},
     {Kind::tls_mismatch, "tls_mismatch", 1, 1min, 10min,
-     "Its TLS does not fit port {detail}: {other}.",
+     "Its TLS settings are incompatible with port {detail}: {other}.",
      "Update the device, or allow its version with 'tls_version' in the URL of the listener."},
     {Kind::tls_failed, "tls_failed", 3, 1min, 10min, "TLS fails on port {detail}: {other}.",
      "Compare host name, certificate and clock of the device with 'tandemqctl tls list'."},
@@ -210,7 +212,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::limit, "limit", 1, 1min, 5min, "Has reached {detail}.",
      "Raise the limit, or look for the reason: tandemqctl explain {subject argument}"},
     {Kind::unacknowledged, "unacknowledged", 1, 1min, 1min,
-     "Is connected, but has not confirmed a message for {detail}; {other} messages wait.",
+     "Is connected, but has not acknowledged a message for {detail}; {other} messages wait.",
      "Restart its program."},
     {Kind::slow_reader, "slow_reader", 1, 1min, 5min,
      "Reads too slowly and has lost messages of QoS 0, the last one of '{detail}'.",
@@ -247,10 +249,11 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Correct the subscription, or the topic in the device that publishes it."},
     {Kind::publisher_blocked, "publisher_blocked", 1, 1min, 1min,
      "Cannot publish to '{detail}', because the queue of '{other}' is full.",
-     "See why that client takes no messages: tandemqctl explain {other argument}", false, true},
+     "See why that client receives no messages: tandemqctl explain {other argument}", false, true},
     {Kind::standby_not_ready, "standby_not_ready", 1, 10s, 10s, "Could not take over: {detail}.",
      "{other}."},
-    {Kind::unreachable, "unreachable", 1, 10s, 10s, "Leads, but clients cannot reach it: {detail}.",
+    {Kind::unreachable, "unreachable", 1, 10s, 10s,
+     "Is primary, but clients cannot reach it: {detail}.",
      "Run 'tandemqctl doctor' on both nodes."},
     {Kind::config_refused, "config_refused", 1, 10s, 10s,
      "Its configuration was refused ({detail}).",

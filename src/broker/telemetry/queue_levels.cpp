@@ -157,7 +157,7 @@ std::string describe_queue(const QueueReport& report, std::string (*show)(std::i
       fmt::format("the queue of '{}' is {} % full ({} messages, {} bytes)",
                   excerpt(report.client_id), report.percent, report.messages, report.bytes);
   text += report.away_since.is_never()
-              ? "; the client is connected and takes them too slowly"
+              ? "; the client is connected and reads them too slowly"
               : "; the client has been offline since " + show(report.away_since.ms);
   if (report.per_hour >= kSecondsAnHour) {
     text += fmt::format("; it grows by {} messages a second", report.per_hour / kSecondsAnHour);

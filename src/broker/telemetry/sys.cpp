@@ -99,8 +99,9 @@ constexpr SysTopic kSysTopics[] = {
      }},
     {"store/messages/count", "messages that are retained or wait for a client", "stored_messages",
      Form::number, messages_stored},
-    {"store/messages/bytes", "memory that these messages take; those on the disk alone take none",
-     "", Form::number, [](const BrokerContext& context) { return context.state.body_bytes(); }},
+    {"store/messages/bytes",
+     "memory that these messages take; those that are only on disk take none", "", Form::number,
+     [](const BrokerContext& context) { return context.state.body_bytes(); }},
     {"subscriptions/count", "subscriptions", "subscriptions", Form::number,
      [](const BrokerContext& context) -> std::uint64_t {
        return context.state.subscriptions().size();

@@ -121,7 +121,7 @@ TEST_CASE("[MQTT-4.12.1-2] a re-authentication that fails ends the connection wi
   CHECK(client.next() == "DISCONNECT 0x87");
 }
 
-TEST_CASE("AUTH out of turn, or of another method, is a protocol error") {
+TEST_CASE("an unexpected AUTH packet, or one of another method, is a protocol error") {
   Lab lab(quiet(), with_ann());
   Client& client = authenticated(lab);
   client.take<mqtt::Connack>();

@@ -83,7 +83,7 @@ TEST_CASE("a client that speaks TLS on a plain port is sent to the right one") {
   Lab lab(config);
   const Client& client = lab.open(from("192.0.2.7:1"));
   lab.step(Malformed{client.id(), {}, WireProtocol::tls});
-  CHECK(only_problem(lab, "192.0.2.7") == "Speaks TLS on port 1883, which takes no TLS.");
+  CHECK(only_problem(lab, "192.0.2.7") == "Speaks TLS on port 1883, which does not use TLS.");
   CHECK(remedy_of(lab.context().telemetry.notes.problems.list()[0]) ==
         "Switch TLS off in the device, or set it to port 8883.");
   CHECK(client.closed());

@@ -119,7 +119,7 @@ def test_connections_that_are_refused(plant, symptoms):
          f"127.0.0.11 Speaks TLS on port {plant.one.port} ... Switch TLS off in the device, or "
          "set it to"),
         (4, "plain client on the TLS port", PROBLEMS,
-         f"127.0.0.12 Speaks without TLS on port {plant.door.port} ... Switch TLS on"),
+         f"127.0.0.12 Connects without TLS on port {plant.door.port} ... Switch TLS on"),
         (4, "MQTT on the WebSocket port", PROBLEMS,
          f"127.0.0.13 Speaks plain MQTT on port {plant.websocket}"),
         (4, "WebSocket on the MQTT port", PROBLEMS,
@@ -339,7 +339,7 @@ def test_clients_that_hang_or_read_slowly(plant, symptoms):
             (16, "drops: router forgot the connection, device comes again", PROBLEMS,
              "forklift Comes back from 127.0.0.25 while its old connection is still open"),
             (29, "not received: the client confirms nothing", PROBLEMS,
-             "hangs Is connected, but has not confirmed a message for 1 minute ... Restart its "
+             "hangs Is connected, but has not acknowledged a message for 1 minute ... Restart its "
              "program."),
             (38, "slow reader loses messages", PROBLEMS,
              "slow Reads too slowly and has lost messages of QoS 0")])

@@ -97,7 +97,7 @@ def test_token_roles(tokens, version):
         assert client.publish("line/1", b"x", 1).reason == 0x87
     with token_client(tokens, "eve", "superuser") as client:
         assert client.publish("line/1", b"x", 1).reason == 0x87
-    tokens.await_text("brings a role that auth.acl_file does not have: 'superuser'")
+    tokens.await_text("has a role that auth.acl_file does not define: 'superuser'")
 
 
 @rule("what came while its client was away is asked about with the roles of the next login", NEW)

@@ -267,7 +267,7 @@ def test_reauthentication_fails(guarded, version, user, password):
         client.expect_refusal(0x87)
 
 
-@rule("an AUTH out of turn is a protocol error", NEW)
+@rule("an unexpected AUTH packet is a protocol error", NEW)
 @pytest.mark.parametrize("packet", [auth(0x18, "x"), auth(0x19, "x", "SCRAM-SHA-1"),
                                     wire.auth(0x19, {"auth_data": "x"}), auth(0x00, "x")],
                          ids=["nothing begun", "other method", "no method", "success"])

@@ -115,7 +115,8 @@ def test_if_both_are_damaged_the_one_that_is_not_forced_keeps_what_it_had(pair, 
     assert one.primary.name == forced
     assert retained(one.primary) == (["alone"] if forced == "a" else [])
     assert any(row["messages"] for row in rows(one.standby, "diverged", "list"))
-    one.until(lambda: "Leads without the data" in one.primary.ctl("problems").stdout, "the problem")
+    one.until(lambda: "Is primary without the data" in one.primary.ctl("problems").stdout,
+              "the problem")
 
 
 def test_neither_leads_if_the_only_copy_of_a_message_is_unreadable(pair):
