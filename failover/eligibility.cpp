@@ -5,13 +5,13 @@ namespace {
 
 constexpr std::uint64_t kForcedTerms = 1'000;
 
-// It has written down that it leads, and has died before the first record of its term: it has let
-// nothing out, so its peer may lead as well.
+// Returns whether the node recorded that it leads, but died before the first record of its term. It
+// has acknowledged nothing, so its peer may lead just as well.
 bool has_only_begun(const Eligibility& eligibility) {
   return eligibility.was == NodeState::Role::solo && eligibility.end.term < eligibility.term_seen;
 }
 
-// Each leader begins with a record.
+// Every leader begins its term with a record.
 bool is_empty(const Eligibility& eligibility) {
   return eligibility.end.lsn == 0;
 }
@@ -21,20 +21,21 @@ bool led_alone(const Eligibility& eligibility) {
          !is_empty(eligibility);
 }
 
-// What a node that led alone let out was on its own disk, so a longer log of the same term holds
-// nothing more that was acknowledged.
+// Everything that a lone primary acknowledged was on its own disk, so a longer log of the same term
+// holds no further acknowledged records.
 bool peer_has_more(const Eligibility& eligibility) {
   if (!eligibility.peer_end || !is_ahead(*eligibility.peer_end, eligibility.end)) return false;
   return !led_alone(eligibility) || eligibility.peer_end->term != eligibility.end.term;
 }
 
-// It has begun a term without a record of it, and lacks nothing: of the two it leads.
+// Returns whether the peer has begun a term that has no record yet, and lacks nothing. The peer is
+// then the one to lead.
 bool peer_has_begun(const Eligibility& eligibility) {
   return eligibility.peer_end && eligibility.term_seen < eligibility.peer_term &&
          !is_ahead(eligibility.end, *eligibility.peer_end);
 }
 
-// The peer has called or answered as the primary of a term that this node has not followed yet.
+// Returns whether the peer has appeared as the primary of a term that this node has not followed.
 bool peer_has_led_since(const Eligibility& eligibility) {
   return !eligibility.peer_end && eligibility.term_seen < eligibility.peer_term &&
          !is_empty(eligibility);
@@ -85,7 +86,7 @@ bool leads_again(const Eligibility& eligibility) {
   if (is_empty(eligibility) || eligibility.restored || !eligibility.can_serve) return false;
   if (eligibility.damaged || !eligibility.complete || peer_has_led_since(eligibility)) return false;
   if (replaces_damaged_peer(eligibility)) return true;
-  // All that it had is here, and the end of its log too; it will not lead again.
+  // This node has all of the peer's records, and the peer will not lead again.
   if (eligibility.peer_yields && eligibility.complete && !eligibility.outdated) return true;
   if (eligibility.was == NodeState::Role::standby) return false;
   if (!led_alone(eligibility) && !eligibility.peer_end) return false;

@@ -1,5 +1,6 @@
-// Standing: what a node that does not lead knows of itself and of its peer, and whether it may lead
-// without --force. Pure values; no clock is asked (invariants I3, I5).
+// Eligibility: the knowledge that a non-leading node has of itself and its peer, and the rules that
+// decide whether it may lead without --force. No rule reads a clock (invariants I3, I5). Pure
+// values; built by PairController on the core thread.
 #pragma once
 
 #include "journal/record.hpp"
@@ -12,24 +13,30 @@
 namespace tandemq::failover {
 
 struct Eligibility {
-  NodeState::Role was{};  // When it noted its role last.
-  bool outdated = false;  // The primary has gone on without it.
-  bool restored = false;  // Its data come from a backup, and the operator has not decided yet.
-  bool complete = true;   // No full sync is under way, no difference was found.
-  bool can_serve = true;  // Its listeners can be opened.
+  NodeState::Role was{};  // The role last recorded in node.state.
+  bool outdated = false;  // The primary has continued without this node.
+  // The data come from a backup, and the operator has not yet confirmed or discarded them.
+  bool restored = false;
+  bool complete = true;   // No full sync is in progress, and no mismatch was found.
+  bool can_serve = true;  // This node's listeners can be opened.
   bool follows = false;   // A primary is connected.
-  bool in_sync = false;   // The last primary has said so last.
+  bool in_sync = false;   // The most recent primary last reported this node as in sync.
   Term term_seen;
-  Position end;                      // Of its log.
-  std::optional<Position> peer_end;  // Of a peer that has said that it does not lead.
-  Term peer_term;                    // The highest term that the peer has seen, or leads in.
-  bool peer_yields = false;          // It led with this node in sync, has less data, and knows it.
-  bool peer_returns = false;  // It led with this node in sync, and may lead again at any moment.
-  bool damaged = false;       // A part of its data is missing.
-  bool refilled = false;      // Its data come from a full sync that may be older than those it had.
-  bool peer_damaged = false;  // The peer has said that it needs a full sync, and does not lead.
+  Position end;  // The end of this node's log.
+  // The end of the peer's log. Set only if the peer has reported that it does not lead.
+  std::optional<Position> peer_end;
+  Term peer_term;  // The highest term that the peer has seen, or leads in.
+  // The peer led with this node in sync, has less data, and knows that it has.
+  bool peer_yields = false;
+  // The peer led with this node in sync, and may lead again at any moment.
+  bool peer_returns = false;
+  bool damaged = false;  // Part of this node's data is missing.
+  // The data come from a full sync that may be older than the data it replaced.
+  bool refilled = false;
+  bool peer_damaged = false;  // The peer has reported that it needs a full sync and does not lead.
 };
 
+// The reason why a node must not be promoted. describe() explains each value.
 enum class PromotionBlocker : std::uint8_t {
   none,
   follows,
@@ -39,30 +46,31 @@ enum class PromotionBlocker : std::uint8_t {
   restored,
   outdated,
   peer_has_more,
-  peer_damaged,  // The peer has more, and cannot pass it on.
+  peer_damaged,  // The peer has more records, but cannot send them.
   peer_returns,
-  empty,  // It has no data, and the peer has not said that it has none either.
-  alone,  // The primary may have gone on alone since the last contact.
+  empty,  // This node has no data, and the peer has not confirmed that it has none either.
+  alone,  // The primary may have continued alone since the last contact.
   older,  // The witness knows of a newer term.
   unknown,
 };
 
-// Whether the log that ends at `one` may hold what the other does not.
+// Returns whether the log that ends at `one` may hold records that the other log lacks.
 bool is_ahead(const Position& one, const Position& other);
-// Whether the peer is damaged, and this node has all that the peer may have acknowledged.
+// Returns whether the peer is damaged and this node has everything the peer may have acknowledged.
 bool replaces_damaged_peer(const Eligibility& eligibility);
-// Why it must not lead: acknowledged messages may be missing here, or another node leads.
+// Returns why this node must not lead, or `none`. The usual reasons are that acknowledged messages
+// may be missing here, or that another node leads.
 PromotionBlocker promotion_blocker(const Eligibility& eligibility);
-// Why it must not write the first record at the witness, which would let it lead: acknowledged
-// messages are known to be missing here, or may be.
+// Returns why this node must not write the witness's first record, which would let it lead, or
+// `none`. Only reasons that mean acknowledged messages may be missing here count.
 PromotionBlocker establish_blocker(const Eligibility& eligibility);
-// Whether it goes on leading after a restart: it led last, and no other node can have led since. A
-// node without data never does.
+// Returns whether this node leads by itself after a restart: it led last and no other node can have
+// led since, or its peer yields or is damaged. Always false for a node without data.
 bool leads_again(const Eligibility& eligibility);
-// Of a new leader: above all that it has seen. By force by far, so that it also outlasts terms that
-// the other node has begun unseen: the operator's word counts, not the name of the node.
+// Returns a new term above `seen` for the node with the term number `number`. A forced promotion
+// skips 1,000 terms, so that it also outranks terms that the peer has begun unnoticed.
 Term next_term(Term seen, std::uint64_t number, bool forced);
-// A sentence for the operator.
+// Returns the explanation of `blocker` for the operator.
 std::string_view describe(PromotionBlocker blocker);
 
 }  // namespace tandemq::failover

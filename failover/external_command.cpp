@@ -26,9 +26,9 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kOutputBytes = 4096;
-constexpr int kFirstInherited = 3;  // Descriptors from here on are ours alone.
+constexpr int kFirstInherited = 3;  // The child closes all descriptors from this one up.
 
-// What posix_spawn() shall do in the child before the program begins.
+// The setup that posix_spawn() performs in the child before the program starts.
 class SpawnPlan {
  public:
   explicit SpawnPlan(int output) {
@@ -58,7 +58,7 @@ class SpawnPlan {
   posix_spawnattr_t attributes{};
 };
 
-// 0, and the process in `pid`; or the number of an error.
+// Returns 0 and sets `pid`, or returns an errno value.
 int spawn(std::vector<std::string> words, Descriptor output, pid_t& pid) {
   const SpawnPlan plan(output.number());
   std::vector<char*> arguments;
@@ -68,7 +68,7 @@ int spawn(std::vector<std::string> words, Descriptor output, pid_t& pid) {
                        environ);
 }
 
-// The C library of Debian 12 declares pidfd_open() for C alone.
+// Debian 12's C library declares pidfd_open() only for C.
 int open_pidfd(pid_t pid) {
   return static_cast<int>(::syscall(SYS_pidfd_open, pid, 0));
 }
@@ -80,7 +80,7 @@ std::string describe_exit(int status) {
 
 }  // namespace
 
-// Its end is what the kernel says through a pidfd; nothing here waits for a signal.
+// A child process. Its exit is detected through a pidfd, so no signal handler is needed.
 struct ExternalCommand::Process : std::enable_shared_from_this<Process> {
   explicit Process(asio::io_context& io) : output(io), end(io), timer(io) {}
   ~Process();
@@ -105,14 +105,14 @@ struct ExternalCommand::Process : std::enable_shared_from_this<Process> {
   Done done;  // Null: cancelled.
 };
 
-// The io_context has gone before the process.
+// A process is still running here only if the io_context was destroyed first.
 ExternalCommand::Process::~Process() {
   if (pid == 0) return;
   kill();
   ::waitpid(pid, nullptr, 0);
 }
 
-// Empty, or why there is no process.
+// Returns why the process could not be started, or an empty string.
 std::string ExternalCommand::Process::start(const std::vector<std::string>& words) {
   std::array<int, 2> pipe{};
   if (::pipe2(pipe.data(), O_CLOEXEC) != 0) return std::strerror(errno);
@@ -140,7 +140,7 @@ void ExternalCommand::Process::watch(Milliseconds timeout) {
   read();
 }
 
-// All along, or a program that says much would wait for us.
+// Reads continuously, so that a program with much output does not block on the pipe.
 void ExternalCommand::Process::read() {
   output.async_read_some(
       asio::buffer(incoming),
@@ -154,7 +154,7 @@ void ExternalCommand::Process::keep(std::size_t size) {
   text.append(incoming.data(), std::min(size, kOutputBytesMax - text.size()));
 }
 
-// Not until its end: a process that it has left behind may hold the pipe for ever.
+// Does not wait for EOF, because a leftover child of the program may keep the pipe open forever.
 void ExternalCommand::Process::read_rest() {
   asio::error_code error;
   output.non_blocking(true, error);
@@ -203,7 +203,7 @@ void ExternalCommand::run(const std::vector<std::string>& words, Milliseconds ti
 
 void ExternalCommand::cancel() {
   if (!is_running()) return;
-  const Done last = std::exchange(process_->done, nullptr);  // It may own us.
+  const Done last = std::exchange(process_->done, nullptr);  // The callback may own this object.
   process_->kill();
   process_->finish(false, {});
 }

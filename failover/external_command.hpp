@@ -18,31 +18,32 @@
 namespace tandemq {
 
 struct CommandExit {
-  bool succeeded = false;   // Exit code 0, in time.
-  std::string description;  // "it ended with exit code 3", for the log.
-  std::string output;       // What it wrote to stdout and stderr, as far as it is kept.
+  bool succeeded = false;   // The program exited with code 0 before the timeout.
+  std::string description;  // How the program ended, for the log: "it ended with exit code 3".
+  std::string output;       // The beginning of the program's stdout and stderr.
 };
 
 class ExternalCommand {
  public:
   using Done = std::function<void(const CommandExit&)>;
-  static constexpr std::size_t kOutputBytesMax = 4096;  // The rest is read and forgotten.
+  static constexpr std::size_t kOutputBytesMax = 4096;  // Further output is discarded.
 
   explicit ExternalCommand(asio::io_context& io);
-  ~ExternalCommand();  // As cancel().
+  ~ExternalCommand();  // Calls cancel().
   ExternalCommand(const ExternalCommand&) = delete;
   ExternalCommand& operator=(const ExternalCommand&) = delete;
 
-  // Only when none runs. `done` is called once, never from here, and not after cancel().
+  // Starts the program; no other may be running. Calls `done` once, never from within run() and
+  // never after cancel().
   void run(const std::vector<std::string>& words, Milliseconds timeout, Done done);
-  // Kills it.
+  // Kills the running program and its process group, if there is one.
   void cancel();
   [[nodiscard]] bool is_running() const;
 
  private:
   struct Process;
   asio::io_context& io_;
-  std::shared_ptr<Process> process_;  // The last one; it exists until its process has ended.
+  std::shared_ptr<Process> process_;  // The most recent process. It stays alive until it is reaped.
 };
 
 }  // namespace tandemq

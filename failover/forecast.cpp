@@ -10,7 +10,7 @@ namespace {
 constexpr const char* kGateway = "a failover.gateway answers";
 constexpr const char* kFence = "when failover.fence_command has stopped the other node";
 
-// How soon, if it is the process that dies, and if it is the machine.
+// Describes the delay after the peer's process dies, and after its machine dies.
 std::string describe_delay(Milliseconds timeout, FailoverPolicy policy) {
   const std::string when = fmt::format(
       "at once if only its process dies, after {} ms if its machine does", timeout.count());
@@ -41,7 +41,6 @@ Forecast forecast_listed_standby(const Facts& facts, const Settings& settings) {
                     describe_delay(takeover_time(facts, settings), settings.policy)};
 }
 
-// Of a primary that has one.
 Forecast forecast_primary_with_witness(const Facts& facts) {
   if (facts.witness.responds) return {true, "goes on alone as soon as the witness agrees"};
   return {false, std::string("stops, because ") + kNoWitness};

@@ -10,17 +10,18 @@
 namespace tandemq::failover {
 
 struct Forecast {
-  bool serves = false;  // This node would serve them, and no operator has to do anything.
-  std::string text;     // What this node would do: "takes over at once if ...".
+  bool serves = false;  // This node would serve the clients without an operator's help.
+  std::string text;     // The predicted behaviour: "takes over at once if ...".
 };
 
-// What a node without a primary lacks, and which command decides: a sentence; empty if it does not
-// wait.
+// Returns a message that says why this node is waiting without a primary, and which command
+// resolves that. Returns an empty string if the node is not waiting.
 std::string wait_reason(Role role, const Facts& facts, const Settings& settings, Instant now);
 
-// How long a standby in sync waits before it takes over from a machine that has died.
+// Returns how long an in-sync standby waits before it takes over from a dead machine.
 Milliseconds takeover_time(const Facts& facts, const Settings& settings);
 
+// Predicts what this node would do if its peer died now.
 Forecast forecast_of(Role role, const Facts& facts, const Settings& settings, Instant now);
 
 }  // namespace tandemq::failover

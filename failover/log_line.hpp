@@ -1,4 +1,5 @@
-// LogLine: a sentence for the log of the node, with its severity. Plain values.
+// LogLine: a log message with its severity, which pure code returns for its caller to log. Plain
+// values; any thread.
 #pragma once
 
 #include <cstdint>

@@ -20,7 +20,7 @@ constexpr std::uint32_t kMarginDivisor = 2;
 // passed without the other node.
 constexpr std::uint32_t kMissedDivisor = 2;
 
-// Between two looks a process that runs lets no such part of heartbeat.timeout_ms pass.
+// A gap between two polls of at least this fraction of heartbeat.timeout_ms counts as a pause.
 constexpr std::uint32_t kPauseDivisor = 2;
 
 bool is_silent(const Facts& facts, Milliseconds limit, Instant now) {
@@ -31,11 +31,11 @@ bool is_out_of_touch(const Facts& facts, Milliseconds limit, Instant now) {
   return now - facts.contact_at >= limit;
 }
 
-// The record names the nodes that may lead; whether it is time to ask for it is judged here. The
-// end of a process is proof; otherwise its promise to a standby and its renewals have to be over. A
-// primary renews only while it misses its standby, so the record has to stand still from then on.
-// With a witness that is full it cannot, and has its standby taken out instead when alone_ms are
-// over.
+// The record names the nodes that may lead; this function only decides when to claim. A dead
+// process is proof enough. Otherwise the standby's promise and the primary's renewals must have
+// expired. A primary renews only while it misses its standby, so the record must stay unchanged
+// from then on. At a full witness the primary cannot renew, and removes its standby after
+// replication.timeout_ms instead.
 bool may_ask_witness(const Facts& facts, const Settings& settings, Instant now) {
   const WitnessFacts& witness = facts.witness;
   if (!witness.may_claim) return false;
@@ -55,17 +55,18 @@ std::optional<Event> classify_witnessed(Role role, const Facts& facts, const Set
   return role == Role::insync ? Event::primary_gone : Event::witness_allows;
 }
 
-// This node has had a network without a gap since the last contact with the peer.
+// Returns whether this node has had a network without a gap since the last contact with the peer.
 bool has_no_gap(const Facts& facts) {
   return facts.gateway_since < facts.contact_at;
 }
 
-// And had it still when the other one had been silent for so long; so it is that one that has none.
+// Returns whether this node also still had a network after the peer had been silent for `limit`. If
+// so, it is the peer that is cut off.
 bool has_stayed_online(const Facts& facts, Instant silent_since, Milliseconds limit) {
   return has_no_gap(facts) && facts.gateway_at >= silent_since + limit;
 }
 
-// Whether a primary may have gone on without this node.
+// Returns whether the primary may have continued without this node.
 bool may_be_alone(const Facts& facts, const Settings& settings, Instant now) {
   const bool by_gateway = settings.policy == FailoverPolicy::gateway;
   const Milliseconds margin = by_gateway ? settings.heartbeat_timeout / kMarginDivisor : 0ms;
@@ -73,7 +74,7 @@ bool may_be_alone(const Facts& facts, const Settings& settings, Instant now) {
       facts, settings.replication_timeout - std::min(settings.replication_timeout, margin), now);
 }
 
-// Of a node in sync, or claiming, that no longer receives anything.
+// Classifies for an in-sync or claiming standby that no longer receives anything.
 std::optional<Event> classify_orphan(Role role, const Facts& facts, const Settings& settings,
                                      Instant now) {
   const bool may_lack = facts.eligibility.outdated || !facts.eligibility.in_sync;
@@ -133,7 +134,7 @@ bool is_isolated(Role role, const Facts& facts, const Settings& settings, Instan
 
 std::optional<Event> classify_leader(Role role, const Facts& facts, const Settings& settings,
                                      Instant now) {
-  // The claim of a standby that was offered the lead may be seen before its answer.
+  // The claim of a standby that was offered the lead may be seen before its response.
   const bool claimed = facts.witness.superseded && role != Role::handover;
   if (facts.superseded || claimed) return Event::superseded;
   if (role == Role::handover) {
@@ -190,7 +191,7 @@ bool may_prove(Role role, const Facts& facts, const Settings& settings, Instant 
   if (role != Role::stalled || may_be_replaced(facts, settings)) return false;
   if (settings.witness || settings.policy == FailoverPolicy::manual || facts.refused) return true;
   if (facts.standby_follows || facts.standby_outdated) return true;
-  // After a pause of the process another node may lead, so it asks first.
+  // After a pause of this process the peer may lead, so wait a full timeout for it to respond.
   return is_out_of_touch(facts, settings.replication_timeout, now) &&
          now - facts.awake_since >= settings.replication_timeout &&
          (!by_gateway || facts.standby_lacks_gateway ||
@@ -212,13 +213,13 @@ PromotionBlocker operator_promotion_blocker(const Facts& facts, const Settings& 
   if (blocker == PromotionBlocker::follows || blocker == PromotionBlocker::incomplete ||
       blocker == PromotionBlocker::restored || blocker == PromotionBlocker::damaged)
     return blocker;
-  // What this node does not know the witness does.
+  // The witness's record overrides the gaps in this node's own knowledge.
   if (settings.witness && facts.witness.may_claim) return PromotionBlocker::none;
   if (blocker != PromotionBlocker::none) return blocker;
   if (settings.witness)
     return facts.witness.newer ? PromotionBlocker::older : PromotionBlocker::none;
-  // A peer that has answered has said how far its log goes. With `manual` only the operator knows
-  // how the primary ended.
+  // A peer that has responded has reported where its log ends. With `manual`, only the operator
+  // knows how the primary ended.
   const bool may_lack = eligibility.in_sync && !eligibility.peer_end &&
                         settings.policy != FailoverPolicy::manual &&
                         may_be_alone(facts, settings, now);

@@ -24,84 +24,92 @@ namespace tandemq::failover {
 
 struct Settings {
   FailoverPolicy policy = FailoverPolicy::heartbeat;
-  bool witness = false;  // There is one, and it decides.
-  // heartbeat.timeout_ms: a primary that is silent for this long is gone.
+  bool witness = false;  // A witness is configured and in use.
+  // heartbeat.timeout_ms: a primary that is silent for this long counts as dead.
   Milliseconds heartbeat_timeout = 500ms;
-  // replication.timeout_ms: without a proof a primary continues alone only this long after the last
-  // contact; from then on a standby assumes that it has.
+  // replication.timeout_ms: without other proof, a primary continues alone this long after the last
+  // contact. From then on, its standby assumes that it has.
   Milliseconds replication_timeout = 2s;
 };
+// Returns the failover settings of `config`, with the policy `auto` resolved.
 Settings settings_of(const Config& config);
 
-// The state of this node's own disk, the best first.
+// The state of this node's own disk, ordered from best to worst.
 enum class Disk : std::uint8_t {
   sound,
   damaged,  // Stored data have turned out to be unreadable.
-  stalled,  // A write does not return.
+  stalled,  // A write has not returned.
 };
 
-// What PairController makes of a PairView.
+// The input of classify(), which PairController derives from a PairView.
 struct Facts {
-  Eligibility eligibility;    // Of a node that does not lead.
-  bool peer_dialled = false;  // It was dialled in vain, or has answered that it does not lead.
-  Instant contact_at;         // The last contact in both directions; of a leader: when it was lost.
-  // The last heartbeat or other input from the peer. It does not prove that the peer receives ours.
+  Eligibility eligibility;  // Valid only while this node does not lead.
+  // Dialling the peer has failed, or the peer has reported that it does not lead.
+  bool peer_dialled = false;
+  // The time of the last two-way contact. On a leader: the time since which the lost standby is
+  // silent.
+  Instant contact_at;
+  // The time of the last input from the peer. It does not prove that the peer receives ours.
   Instant input_at;
-  Instant awake_since;   // See Machine::wake().
-  bool refused = false;  // Since then its port refuses connections, so its process is dead.
-  // Of the gateways; see GatewayRecord.
+  Instant awake_since;  // See Machine::wake().
+  // The peer's port has refused a connection since the last input, so its process is dead.
+  bool refused = false;
+  // GatewayRecord::responded_at() and since().
   Instant gateway_at;
   Instant gateway_since = Instant::never();
   bool has_gateways = false;
-  // Of the interface where the virtual address belongs; never: it has one.
+  // The time at which the virtual IP's interface lost its carrier. Never: it has a carrier.
   Instant carrier_gone_at = Instant::never();
-  // Of a primary: the virtual address, which was here. Of a standby: keepalived, which would bring
-  // it. Never: it is there.
+  // The time at which a primary lost the virtual IP, or keepalived stopped on a standby. Never:
+  // neither has happened.
   Instant address_gone_at = Instant::never();
   Disk disk = Disk::sound;
-  // Of a node that leads.
-  bool may_offer = false;          // The lead; see Event::clients_lost and disk_failed.
-  bool serves = false;             // The listeners are open.
-  bool wants_pair = false;         // The standby has all; see QuorumChange.
-  bool wants_alone = false;        // The standby is lost.
-  bool standby_follows = false;    // It follows, knowing that it is not in sync.
-  bool standby_outdated = false;   // It has written down that it is outdated, after this loss.
+  // ---- Only while this node leads.
+  // This node may offer the lead now; see Event::clients_lost and disk_failed.
+  bool may_offer = false;
+  bool serves = false;           // The listeners are open.
+  bool wants_pair = false;       // The standby has caught up; see QuorumChange.
+  bool wants_alone = false;      // The standby is lost.
+  bool standby_follows = false;  // The standby follows, and knows that it is not in sync.
+  // The standby has recorded that it is outdated, after the latest loss.
+  bool standby_outdated = false;
   bool superseded = false;         // A newer term has been seen.
   Instant promised_at;             // See Feed::Status.
-  WitnessFacts witness;            // If there is one.
-  Switchover::Phase switchover{};  // To the standby, as an operator wants it.
+  WitnessFacts witness;            // Valid only while a witness is in use.
+  Switchover::Phase switchover{};  // The phase of a planned switchover to the standby.
   // The process was paused while its standby was in sync, and no later ping has been answered.
   bool paused = false;
   // The standby's last report was that no gateway responds to it, so it cannot take over.
   bool standby_lacks_gateway = false;
-  // During a change of the rules; see rule_change.hpp.
+  // ---- While the failover rules change; see rule_change.hpp.
   bool rules_differ = false;    // This standby does not take over by itself.
   bool adopts_witness = false;  // This primary admits no standby yet.
 };
 
-// What follows from the facts in this role; nothing: all is as it was.
+// Returns the event that the facts imply for a node in `role`, or nothing if there is none.
 std::optional<Event> classify(Role role, const Facts& facts, const Settings& settings, Instant now);
-// Whether it is time to ask what the policy asks for: a leader waits until a standby that claims
-// would have done so.
+// Returns whether it is time to obtain the proof that the policy requires for a takeover or for
+// continuing alone. A stalled leader first waits until a standby would have claimed the lead.
 bool may_prove(Role role, const Facts& facts, const Settings& settings, Instant now);
 
 // Returns whether a gateway has responded within heartbeat.timeout_ms.
 bool gateway_responds(const Facts& facts, const Settings& settings, Instant now);
 
-// Whether the standby may have taken over during a pause of this primary. Its silence or its death
-// then proves nothing: it may have acknowledged messages first.
+// Returns whether the standby may have taken over while this primary was paused. The standby's
+// silence or death then proves nothing, because it may have acknowledged messages first.
 bool may_be_replaced(const Facts& facts, const Settings& settings);
 
-// Why an operator must not have this node lead without force: what it knows of its own data, and
-// what the witness or the time since the last contact say.
+// Returns why an operator must not promote this node without --force, or `none`. Extends
+// promotion_blocker() with the witness's record and the time since the last contact.
 PromotionBlocker operator_promotion_blocker(const Facts& facts, const Settings& settings,
                                             Instant now);
 
-// Whether the proof is the fence: not for a standby that cannot take over, and says so.
+// Returns whether the proof requires the fence command. It does not if the peer is known to be
+// unable to take over.
 bool needs_fence(Role role, const Facts& facts, const Settings& settings);
 
-// Whether this node must renew its record at the witness, or read the peer's: they do not hear each
-// other. Never of a node that leads alone.
+// Returns whether the nodes have been out of contact for so long that this node must renew the
+// witness's record (a leader) or read it often (a standby). Always false while it leads alone.
 bool misses_peer(Role role, const Facts& facts, const Settings& settings, Instant now);
 
 class Machine {
@@ -117,13 +125,13 @@ class Machine {
 
   explicit Machine(const Settings& settings) : settings_(settings) {}
 
-  // Before the facts are looked at, many times a second. After a pause this process has received
-  // nothing, so it must listen again before it counts the silence of the peer. Returns true after
-  // a pause.
+  // Detects a pause of this process and returns true after one. Call it many times a second, before
+  // classify(). A paused process has received nothing, so it must listen for a while before it
+  // trusts the peer's silence.
   bool wake(Instant now);
   [[nodiscard]] Instant awake_since() const { return awake_since_; }
   void use_witness(bool uses) { settings_.witness = uses; }
-  // What has happened; says what has to be done.
+  // Applies the rule for `event`, which may change the role, and returns the action to execute.
   Action on_event(Event event, Instant now);
   [[nodiscard]] std::optional<Event> classify(const Facts& facts, Instant now) const {
     return failover::classify(role_, facts, settings_, now);
@@ -131,22 +139,22 @@ class Machine {
 
   [[nodiscard]] Role role() const { return role_; }
   [[nodiscard]] const Settings& settings() const { return settings_; }
-  // How often this node, as a leader, has lost its standby.
+  // Returns how often this node has lost its standby while it led.
   [[nodiscard]] std::uint64_t losses() const { return losses_; }
-  // It has just stepped down because its peer has seen a newer term.
+  // Returns whether the last role change was a step-down because of a newer term.
   [[nodiscard]] bool is_superseded() const {
     return !changes_.empty() && changes_.back().event == Event::superseded;
   }
-  // The other node leads, or takes over when this one stops.
+  // Returns whether the other node leads, or will take over when this one stops.
   [[nodiscard]] bool has_heir() const;
-  // Of the role, the newest last.
+  // Returns the most recent role changes, oldest first.
   [[nodiscard]] const std::deque<Change>& changes() const { return changes_; }
 
  private:
   Settings settings_;
   Role role_ = Role::reconciling;
   std::uint64_t losses_ = 0;
-  Instant woken_at_;  // Last.
+  Instant woken_at_;  // The time of the last wake().
   Instant awake_since_;
   std::deque<Change> changes_;
 };

@@ -22,7 +22,7 @@ PairController::PairController(Config config, NodeFile& file, std::function<Pair
   if (!uses_witness()) witness_.suspend();
 }
 
-// What is out of date by now is left out.
+// Skips actions that have become obsolete since they were queued.
 std::optional<PairAction> PairController::next() {
   while (!actions_.empty()) {
     PairAction action = std::move(actions_.front());
@@ -68,7 +68,7 @@ void PairController::poll() {
   polling_ = false;
 }
 
-// A node that was not running cannot know.
+// Reports a near miss, unless this process was paused and so could not have received anything.
 void PairController::watch_silence() {
   const Facts current = facts();
   const Milliseconds silence = current.contact_at - contact_at_;
@@ -106,8 +106,8 @@ Action PairController::transition(Event event) {
 void PairController::execute(Action action) {
   switch (action) {
     case Action::none:
-    case Action::prove:     // look() begins the proof when may_prove() allows it.
-    case Action::offer:     // look() sends the offer.
+    case Action::prove:     // poll() begins the proof when may_prove() allows it.
+    case Action::offer:     // poll() sends the offer.
     case Action::take_vip:  // VirtualIp acts on RoleChanged.
       return;
     case Action::lead:
@@ -132,7 +132,7 @@ void PairController::permit(QuorumChange change) {
   actions_.emplace_back(ApplyQuorumChange{});
 }
 
-// ---------------------------------------------------------------- what the policy asks for
+// ---------------------------------------------------------------- the proof
 
 void PairController::prove() {
   const Facts current = facts();
@@ -307,7 +307,7 @@ bool PairController::end_run(bool aside) {
   return true;
 }
 
-// If it cannot be written, the peer's answer decides whether the next run leads.
+// If the write fails, the peer's response decides whether the next run leads.
 void PairController::write_last_role() {
   if (!ends_as_standby_) return;
   static_cast<void>(file_.change([](NodeState& state) { state.role = NodeState::Role::standby; }));
@@ -343,7 +343,7 @@ Result<void> PairController::demote(bool handing) {
   return written;
 }
 
-// What the backup lacks was acknowledged, so this node does not lead without force.
+// The backup lacks acknowledged messages, so this node must not lead without --force.
 Result<void> PairController::discard_restored() {
   return file_.change([](NodeState& state) {
     state.role = NodeState::Role::standby;

@@ -1,11 +1,14 @@
-// PairController: decides which node of a pair leads: when this node follows, takes over, continues
-// alone, takes a standby, hands the lead over and restarts. Its methods take events. next() returns
-// the actions, in order. PairService (pair/pair_service) and the simulator (tests/sim/pair_node)
-// carry the actions out and decide nothing.
+// This directory decides which node of a pair leads, and moves the virtual IP to that node. A wrong
+// decision loses acknowledged messages, so the deciding code is pure: facts go in, actions come
+// out, and the rules are a table that is checked at compile time. The simulator therefore runs
+// exactly the code that the server runs. probes/ observes the network, witness/ consults a third
+// party, and vip/ drives keepalived. README.md gives the safety argument.
 //
-// If something must be on the disk before an action, the controller writes it to node.state itself.
-// rules.hpp has the table of roles. machine.hpp turns facts into events. WitnessRequests tracks the
-// requests to the witness. Reads no clock and no socket. Pure; core thread.
+// PairController decides for one node when it follows, takes over, continues alone, admits a
+// standby, hands over the lead and restarts. Its methods report events, and next() returns the
+// resulting actions in order. PairService and the simulator (tests/sim/pair_node) own it, execute
+// the actions and decide nothing. If an action requires something to be durable, the controller
+// writes it to node.state first. It reads no clock and no socket. Core thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -31,53 +34,57 @@
 
 namespace tandemq::failover {
 
-// What a node sees at one moment, without a judgement.
+// The raw observations of a node at one moment.
 struct PairView {
   Instant now;
   const Feed* feed = nullptr;  // Null: this node does not lead.
-  Position end;                // Of its log.
-  bool has_link = false;       // To the standby; of a node that does not lead: to the primary.
-  // ---- Of a node that does not lead.
+  Position end;                // The end of this node's log.
+  bool has_link = false;       // The replication link to the peer is open.
+  // ---- Only while this node does not lead.
   StandbyStatus standby;
-  Instant input_at;  // When the link last had input from the primary, perhaps not processed yet.
-  bool takes_snapshot = false;  // A full sync is under way.
-  bool restored = false;        // Its data are from a backup, and the operator has not decided yet.
-  std::string blocker;          // Why its listeners cannot be opened. Empty: they can be.
-  bool lacked_address = false;  // The virtual IP did not come to this node when it led last.
-  // ---- Of both.
-  bool serves = false;                     // Its listeners are open.
+  Instant input_at;  // The time of the last input from the primary, which may not be processed yet.
+  bool takes_snapshot = false;  // A full sync is in progress.
+  // The data come from a backup, and the operator has not yet confirmed or discarded them.
+  bool restored = false;
+  std::string blocker;  // The reason why the listeners cannot be opened. Empty: they can be.
+  bool lacked_address = false;  // This node did not get the virtual IP when it last led.
+  // ---- In every role.
+  bool serves = false;                     // The listeners are open.
   bool stops = false;                      // The process or this run of the node is about to end.
   const Heartbeat* heartbeat = nullptr;    // Null: no heartbeat.listen.
   const GatewayRecord* gateway = nullptr;  // Null: no failover.gateway.
   // See Facts.
   Instant carrier_gone_at = Instant::never();
   Instant address_gone_at = Instant::never();
-  std::optional<bool> peer_has_address;  // The virtual IP. Empty: unknown.
-  bool peer_lacks_gateway = false;       // Its last report said so.
+  std::optional<bool> peer_has_address;  // The peer has the virtual IP. Empty: unknown.
+  bool peer_lacks_gateway = false;       // The peer last reported that no gateway responds to it.
   Disk disk = Disk::sound;
   // The disk has completed a write and a sync that began at this time or later.
   Instant disk_proved_at = Instant::never();
 };
 
-// ---- What the shell has to do.
-struct RoleChanged {  // For the history and the virtual IP.
+// ---- The actions. Each comment says what the owner must do.
+struct RoleChanged {  // Update the role history and the virtual IP.
   Machine::Change change;
 };
-struct BeginTerm {       // Open the listeners, call begin_term(), lead, and call led().
-  bool offered = false;  // The primary waits for the answer: see response_to_offer().
+// Open the listeners, call begin_term(), start to lead, and call on_term_begun().
+struct BeginTerm {
+  bool offered = false;  // The old primary waits for a response; see response_to_offer().
 };
-struct ApplyQuorumChange {};  // Of the Feed: see grants().
-struct BeginHandover {        // hand_over(), then Feed::begin_switchover().
+struct ApplyQuorumChange {};  // Pass the Feed's wanted change to record_quorum_change().
+struct BeginHandover {        // Call hand_over(), then Feed::begin_switchover().
   std::string reach;
 };
-struct OfferLead {  // Feed::offer_lead()
+struct OfferLead {  // Call Feed::offer_lead().
   std::string reach;
 };
-struct AskForLead {};  // Of the standby: as if an operator had asked it to lead.
+// Ask the primary for the lead, as an operator's switchover on the standby does.
+struct AskForLead {};
 struct DeclineOffer {  // Call Standby::decline(), and give a waiting operator the reason.
   std::string why;
 };
-// Give only a waiting operator the reason. If the primary got a refusal, it would continue to lead.
+// Give a waiting operator the reason, but send nothing: after a refusal the primary would continue
+// to lead.
 struct OfferLapsed {
   std::string why;
 };
@@ -85,14 +92,14 @@ struct Restart {  // Call end_run(), stop serving, and start another run of the 
   std::string why;
   bool aside = false;
 };
-struct RunFence {};  // failover.fence_command, then fence_ended().
-struct AskWitness {  // Then on_witness_response().
+struct RunFence {};  // Run failover.fence_command, then call on_fence_ended().
+struct AskWitness {  // Send the request, then call on_witness_response().
   WitnessProtocol::Request request;
 };
-struct NearMiss {  // See RoleCounts::near_misses.
+struct NearMiss {  // Count it; see RoleCounts::near_misses.
   Milliseconds silence{};
 };
-struct ReportRules {};  // rules() has changed: send it to the peer.
+struct ReportRules {};  // Send rules() to the peer, because they have changed.
 using PairAction = std::variant<RoleChanged, BeginTerm, ApplyQuorumChange, BeginHandover, OfferLead,
                                 AskForLead, DeclineOffer, OfferLapsed, Restart, RunFence,
                                 AskWitness, NearMiss, ReportRules, LogLine>;
@@ -100,9 +107,9 @@ using PairAction = std::variant<RoleChanged, BeginTerm, ApplyQuorumChange, Begin
 // The reason in the offer of a primary whose disk is stalled or damaged.
 inline constexpr std::string_view kDiskFailed = "disk failed";
 
-// Writes down that this node leads in that term, alone.
+// Records in node.state that this node leads alone in `term`.
 Result<void> record_lead(NodeFile& file, Term term);
-// Writes down that the store has reported damage, so that a restart does not cancel the refill.
+// Records in node.state that the store is damaged, so that a restart does not cancel the full sync.
 Result<void> record_damage(NodeFile& file);
 
 class PairController {
@@ -120,105 +127,125 @@ class PairController {
   PairController(const PairController&) = delete;
   PairController& operator=(const PairController&) = delete;
 
-  // The next action. After each call of a method below, call next() until it returns nothing. Do
-  // not call it from within a callback: the action may destroy the object that made the callback.
+  // Returns the next action. After each call of a method below, call next() until it returns
+  // nothing. Do not call it from within a callback: the action may destroy the callback's owner.
   std::optional<PairAction> next();
 
-  // Every kPollInterval, and when something may have changed.
+  // Evaluates the facts and queues the resulting actions. Call it every kPollInterval, and whenever
+  // something may have changed.
   void poll();
 
   // ---- The peer.
-  // Whether this node may connect to its peer now. A node that is about to lead must not say that
-  // it does not: the peer would lead as well.
+  // Returns whether this node may connect to its peer now. A node that is about to lead must not
+  // report that it does not lead, or the peer would lead as well.
   [[nodiscard]] bool may_dial() const { return machine_.role() != Role::promoting; }
-  // What this node says of itself on a connection that it has opened to `node`.
+  // Returns the Hello for a connection that this node has opened to `node`. Once a non-leading node
+  // has sent it, the peer may begin to lead, so this node no longer takes over.
   Hello make_hello(const std::string& node);
-  // The peer's first answer to that.
+  // Handles the peer's response to that Hello.
   void on_response(const Welcome& welcome);
   void on_response(const Refused& refused);
-  // `node` has connected to this one. Returns the answer, or nothing: it is a standby to be fed.
+  // Handles the Hello of `node`, which has connected to this one. Returns the refusal to send, or
+  // nothing if `node` is to be fed as the standby.
   std::optional<Refused> on_hello(const std::string& node, const Hello& hello);
-  void on_unreachable(bool refused);  // `refused`: no process listens there.
-  // A newer term has begun.
+  // Handles a failed attempt to dial the peer. `refused`: no process listens on its port.
+  void on_unreachable(bool refused);
+  // Queues a Restart, because another node has begun a newer term.
   void on_superseded(const std::string& why);
 
-  // ---- The failover rules. Each node reports its own first on each link; see add_rules().
+  // ---- The failover rules.
+  // Returns this node's rules, which it reports first on each link; see add_rules().
   [[nodiscard]] NodeRules rules() const;
-  void on_peer_rules(const Readiness& readiness);  // Of the peer.
-  // A standby stops using the witness as if witness.etcd were not set, and so will its primary.
-  // A node without witness.etcd notes that it must not wait for a record when it gets the setting.
+  void on_peer_rules(const Readiness& readiness);  // Stores the rules that the peer has reported.
+  // Makes a standby stop using the witness as if witness.etcd were not set; its primary follows
+  // suit. A node without witness.etcd records that it must not wait for a witness record once it
+  // gets the setting. Fails in any other role, or if node.state cannot be written.
   Result<void> leave_witness();
 
   // ---- The second path.
+  // Returns this node's state for the next heartbeat.
   [[nodiscard]] Beat own_beat() const;
-  // Whether the primary asks this node, over the second path, to write down that it is outdated. If
-  // so, call Standby::outdated(). When outdated() has written it, call Heartbeat::note().
+  // Returns whether the primary asks this node, over the second path, to record that it is
+  // outdated. If so, call Standby::outdated(), and call Heartbeat::confirm_outdated() once
+  // record_outdated() has succeeded.
   [[nodiscard]] bool must_record_outdated() const;
 
-  // ---- What a standby has to write down, before it answers. An error: it cannot be written.
+  // ---- A standby's changes to node.state, which must be durable before it responds. Each fails if
+  // the file cannot be written.
   Result<void> record_following(Term term);
   Result<void> record_outdated();
   Result<void> record_in_sync();
 
-  // ---- Called by a primary with each batch. True: the change is in node.state, so the caller
-  // confirms it to the Feed. An error: node.state cannot be written, and acknowledgements wait.
+  // Records `change` in node.state if it is permitted; a primary calls this with each batch.
+  // Returns true if it was recorded, and the caller then confirms it to the Feed. Fails if
+  // node.state cannot be written; acknowledgements then wait.
   Result<bool> record_quorum_change(QuorumChange change);
 
   // ---- BeginTerm.
-  // Chooses the term and writes it down, when this node follows no more.
+  // Chooses the new term, records it in node.state and returns it. Call it after this node has
+  // stopped following.
   Result<Term> begin_term();
+  // Reports whether this node has begun to lead. After an error, it steps down.
   void on_term_begun(const Result<void>& done);
-  // The answer to the primary that has offered the lead. `seen`: the highest term before
-  // begin_term(). Nothing: send no answer; the primary restarts and asks then.
+  // Returns the response for the primary that offered the lead. `seen` is the highest term before
+  // begin_term(). Returns nothing if no response may be sent; the primary then restarts and asks.
   [[nodiscard]] std::optional<HandOver> response_to_offer(Term seen, const Result<void>& led) const;
 
   // ---- A planned switchover.
-  // Whether the standby may be asked to lead now; the error says why not. `reach`: empty if an
-  // operator wants it; a name_of(Reach) if clients do not reach this node; kDiskFailed.
+  // Checks that the lead may be offered to the standby now, and stores the reason for the offer.
+  // `reach` is empty for an operator's request, a name_of(Reach) if clients cannot reach this node,
+  // or kDiskFailed. The error is for the operator.
   Result<void> hand_over(std::string reach);
-  void on_handover_failed();  // See Switchover::take_failure().
-  // The primary offers the lead; `reach` as above. The caller then probes the disk: this node
-  // accepts only when PairView::disk_proved_at is not older than the offer.
+  // Handles Switchover::take_failure(). Completes a pending demote() if no offer was sent.
+  void on_handover_failed();
+  // Handles the primary's offer of the lead; `reach` is as above. The caller then probes the disk:
+  // this node accepts only when PairView::disk_proved_at is not older than the offer.
   void on_offer(const std::string& reach);
 
   // ---- The operator.
-  [[nodiscard]] PromotionBlocker promotion_blocker() const;  // To promote() without force.
-  // Leads without asking promotion_blocker(): at once, or, if there is a witness, when it agrees.
-  // If the witness refuses, refusal() says why. `forced`: acknowledged messages may be missing
-  // here.
+  // Returns why promote() would need --force, or `none`.
+  [[nodiscard]] PromotionBlocker promotion_blocker() const;
+  // Starts to lead without checking promotion_blocker(): at once, or when the witness agrees. If
+  // the witness refuses, refusal() says why. `forced`: acknowledged messages may be missing here.
+  // Fails while the role is changing.
   Result<void> promote(bool forced);
   [[nodiscard]] const std::string& refusal() const { return refusal_; }
-  // Stops leading: at once, or with `handing` when the switchover that has begun is over.
+  // Stops leading: at once or, with `handing`, when the current switchover is over.
   Result<void> demote(bool handing);
+  // Records that this node gives up its restored backup and is an outdated standby.
   Result<void> discard_restored();
   // Runs the fence command against the other node without asking the rules. The error says why not.
   Result<void> fence();
-  // If the witness has no record, writes the first one, which lets this node lead.
+  // Asks the witness to store the first record, which lets this node lead. Fails if there is a
+  // record already.
   Result<void> establish();
 
-  // ---- What was asked for.
+  // ---- The results of RunFence and AskWitness.
   void on_fence_ended(bool succeeded, const std::string& how);
   void on_witness_response(const WitnessOutcome& outcome);
 
   // ---- The end of this run of the node.
-  // For Restart: writes to node.state what the next run needs. False: this run has ended already.
+  // Writes to node.state what the next run needs; `aside` is Restart::aside. Returns false if this
+  // run has already ended.
   bool end_run(bool aside);
   // Repeats the write of end_run(), which may have failed.
   void write_last_role();
-  // Called while clients are being disconnected: gives up the lead at the witness, so that the
-  // standby can claim at once. has_released(): the witness has answered, which may never happen.
+  // Gives up the lead at the witness, so that the standby can claim at once. Call it while clients
+  // are being disconnected. has_released() turns true when the witness responds, which may never
+  // happen.
   void release();
   [[nodiscard]] bool has_released() const { return witness_.has_released(); }
 
-  // ---- What there is to see.
+  // ---- State.
   [[nodiscard]] const Machine& machine() const { return machine_; }
   [[nodiscard]] const Settings& settings() const { return machine_.settings(); }
   [[nodiscard]] const PeerKnowledge& peer() const { return peer_; }
-  // Null: no witness.etcd.
+  // Returns null if witness.etcd is not set.
   [[nodiscard]] const WitnessProtocol* witness() const {
     return has_witness() ? &witness_.protocol() : nullptr;
   }
-  // Virtual for the simulator, which removes rules to see that it notices.
+  // Derives the current facts. Virtual so that the simulator can falsify them and verify that its
+  // checks notice.
   [[nodiscard]] virtual Facts facts() const;
 
  protected:
@@ -226,18 +253,19 @@ class PairController {
 
  private:
   using Purpose = WitnessRequests::Purpose;
-  // What the policy asks for.
+  // The current attempt to obtain the proof that the policy requires.
   struct Proof {
-    std::uint64_t number = 0;  // An answer to an older one means nothing.
+    std::uint64_t number = 0;  // Results for an older number are ignored.
     bool under_way = false;
   };
   struct Fence {
     bool runs = false;
-    std::optional<std::uint64_t> proof;  // For this one. Empty: for the operator.
+    // The proof that the running command is for. Empty: an operator ordered it.
+    std::optional<std::uint64_t> proof;
     std::optional<std::uint64_t> next;
     Instant again_at;
   };
-  // Of the lead, because clients do not reach this node or its disk has failed.
+  // The backoff of the offers that a primary makes when it is unreachable or its disk has failed.
   struct Offer {
     Instant again_at;  // The earliest next offer, unless the reach or the disk gets worse.
     Milliseconds pause{};
@@ -247,7 +275,7 @@ class PairController {
   // An offer of the primary that waits for the probe of this node's disk.
   struct ReceivedOffer {
     std::string reach;
-    Position end;  // Of the log.
+    Position end;  // The end of this node's log when the offer arrived.
     Instant at;
   };
 
@@ -256,8 +284,8 @@ class PairController {
   void add_paths(const PairView& view, Facts& facts) const;
   [[nodiscard]] Instant now() const { return get_view_().now; }
   [[nodiscard]] WitnessMember standby() const;
-  [[nodiscard]] Term highest_term() const;  // That this node knows of.
-  [[nodiscard]] Term new_term() const;      // That this node would begin now.
+  [[nodiscard]] Term highest_term() const;  // Returns the highest term that this node knows of.
+  [[nodiscard]] Term new_term() const;      // Returns the term that this node would begin now.
   void log(Severity severity, std::string text);
   Action transition(Event event);
   void execute(Action action);
@@ -275,7 +303,8 @@ class PairController {
   void run_fence(std::optional<std::uint64_t> proof);
   void on_proof(std::uint64_t proof, bool holds, const std::string& how);
 
-  [[nodiscard]] bool has_witness() const { return config_.settings.witness; }  // Perhaps suspended.
+  // Returns whether witness.etcd is set, even if the witness is suspended.
+  [[nodiscard]] bool has_witness() const { return config_.settings.witness; }
   [[nodiscard]] bool uses_witness() const { return settings().witness; }
   void ask_witness();
   void on_witness_decision(const WitnessRequests::Decision& decision);
@@ -296,16 +325,16 @@ class PairController {
   Offer offer_;
   std::optional<ReceivedOffer> received_offer_;
   Instant disk_steady_at_;  // The earliest time to trust this node's disk after a stall.
-  // Of a standby where keepalived did not run and now does. Never: it does not run.
+  // The time since which keepalived has been running here. Never: it is not running.
   Instant keepalived_since_ = Instant::never();
   bool lacked_keepalived_ = false;
   QuorumChange permitted_ = QuorumChange::none;
   std::string refusal_;           // See refusal().
-  std::string reach_;             // Of the last hand_over().
-  Instant contact_at_;            // Facts::heard_at at the last look.
+  std::string reach_;             // The argument of the last hand_over().
+  Instant contact_at_;            // Facts::contact_at at the last poll.
   Instant paused_until_;          // The end of the last pause with a standby in sync. Zero: none.
   Term promoted_above_;           // highest_term() when this node decided to lead.
-  bool followed_ = false;         // Standing::follows at the last look.
+  bool followed_ = false;         // Eligibility::follows at the last poll.
   bool forced_ = false;           // The last promote() was forced.
   bool demotes_ = false;          // This node stops leading even if the switchover fails.
   bool ends_as_standby_ = false;  // The role that end_run() has chosen for node.state.

@@ -1,4 +1,4 @@
-// PairController: what it sees of itself and of its peer, as facts for the rules.
+// PairController: turns its observations of this node and the peer into facts for the rules.
 #include "failover/pair_controller.hpp"
 
 #include <algorithm>
@@ -25,8 +25,8 @@ Hello PairController::make_hello(const std::string& node) {
   hello.outdated = state.outdated;
   hello.term_seen = state.term_seen;
   hello.end = hello.wants_snapshot ? state.needed_end : view.end;
-  // The Hello says where the log here ends, so the peer may begin to lead. A Welcome clears the
-  // flag: the peer leads already.
+  // The Hello reveals where this log ends, so the peer may begin to lead. A Welcome clears the
+  // flag, because the peer then leads already.
   if (!hello.is_primary) peer_.may_lead = true;
   return hello;
 }
@@ -54,7 +54,7 @@ std::optional<Refused> PairController::on_hello(const std::string& node, const H
   }
   peer_.on_hello(hello, seen, view.end, view.now);
   if (view.feed == nullptr) {
-    if (!hello.is_primary) peer_.may_lead = true;  // From the answer it learns the same.
+    if (!hello.is_primary) peer_.may_lead = true;  // The response reveals where this log ends.
     peer_.tried = true;
     poll();
   } else if (seen < hello.term_seen) {
@@ -82,7 +82,7 @@ void PairController::on_superseded(const std::string& why) {
   actions_.emplace_back(Restart{why, false});
 }
 
-// ---------------------------------------------------------------- what a standby writes down
+// ---------------------------------------------------------------- a standby's node.state
 
 // Another node leads now, so node.state must no longer let this node lead after a restart.
 Result<void> PairController::record_following(Term term) {
@@ -132,7 +132,7 @@ Beat PairController::own_beat() const {
   return beat;
 }
 
-// A node that leads, or is about to lead, must not write down that it is outdated.
+// A node that leads, or is about to lead, must not record that it is outdated.
 bool PairController::must_record_outdated() const {
   const PairView view = get_view_();
   const bool leads = view.feed != nullptr || traits_of(machine_.role()).leads;
@@ -147,7 +147,8 @@ Eligibility PairController::eligibility(const PairView& view) const {
   eligibility.was = file_.state().role;
   eligibility.outdated = file_.state().outdated;
   eligibility.restored = view.restored;
-  // Records from a damaged peer count only on the disk: a claim at the witness outlasts a crash.
+  // Records from a damaged peer count only once flushed, because a claim at the witness survives a
+  // crash.
   eligibility.complete =
       !view.standby.differs && !view.takes_snapshot && (view.standby.flushed || !peer_.damaged);
   eligibility.can_serve = view.blocker.empty();
@@ -172,10 +173,11 @@ void PairController::add_feed(const PairView& view, Facts& facts) const {
   facts.contact_at = status.silent_since;
   facts.input_at = status.last_frame_at;
   facts.serves = view.serves;
-  // A wish that is about to be granted is wanted no more.
+  // A change that is already permitted is not reported again.
   facts.wants_pair =
       feed.quorum().wanted_change() == QuorumChange::pair && permitted_ != QuorumChange::pair;
-  // A primary that has offered the lead gets no news of its own disk, so the wish would not come.
+  // After it has offered the lead, a primary gets no progress reports from its own disk, so the
+  // quorum would never ask for the change.
   const bool lost = feed.switchover().has_offered_lead() && !view.has_link;
   facts.wants_alone = (feed.quorum().wanted_change() == QuorumChange::alone || lost) &&
                       permitted_ != QuorumChange::alone;

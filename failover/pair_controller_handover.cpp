@@ -1,4 +1,4 @@
-// PairController: the lead moves to the standby by plan.
+// PairController: planned handovers of the lead to the standby.
 #include "failover/pair_controller.hpp"
 
 #include <algorithm>
@@ -59,7 +59,7 @@ void PairController::offer_if_better() {
   actions_.emplace_back(BeginHandover{reach});
 }
 
-// Something may be sealed before the offer leaves, such as a will; then it has to wait again.
+// If a record, such as a will, is sealed before the offer is sent, the offer has to wait again.
 void PairController::offer_when_drained() {
   const Feed* const feed = get_view_().feed;
   const bool hands_over = machine_.role() == Role::handover && feed != nullptr;
@@ -79,7 +79,7 @@ std::string PairController::reason_to_decline(const std::string& reach) const {
   const PairView view = get_view_();
   if (!view.blocker.empty()) return "it could not serve clients: " + view.blocker;
   const Facts current = facts();
-  // The offer may have been under way for long, and the peer may have restarted and lead again.
+  // The offer may have been delayed for so long that the peer has restarted and leads again.
   if (machine_.role() != Role::insync || !current.eligibility.in_sync)
     return "it may lack records, or it has allowed its peer to lead";
   // A primary that uses the witness leads again unless the record names another node.
@@ -101,8 +101,8 @@ std::string PairController::reason_to_decline(const std::string& reach) const {
   return witness_.open_claim() == Purpose::promotion ? "an operator is already promoting it" : "";
 }
 
-// Without keepalived on either node the virtual IP is on none, and the primary offers the lead
-// seldom. A standby whose keepalived starts first does not wait for that.
+// If keepalived runs on neither node, neither has the virtual IP, and the primary offers the lead
+// only rarely. A standby whose keepalived starts first does not wait for the next offer.
 void PairController::ask_for_lead() {
   const PairView view = get_view_();
   if (machine_.role() != Role::insync || view.peer_has_address == true) lacked_keepalived_ = false;
@@ -115,7 +115,7 @@ void PairController::ask_for_lead() {
   if (!lacked_keepalived_ || view.peer_has_address != false ||
       view.now - keepalived_since_ < kPeerKeepalivedDelay)
     return;
-  lacked_keepalived_ = false;  // Once; the primary goes on offering.
+  lacked_keepalived_ = false;  // Ask only once; the primary keeps offering anyway.
   if (!reason_to_decline(std::string(name_of(Reach::lost))).empty()) return;
   log(Severity::warning,
       "failover: the virtual IP is on neither node, and keepalived runs here again: this node asks "
@@ -155,8 +155,8 @@ void PairController::decide_on_offer() {
   witness_.claim_offer(facts().eligibility);
 }
 
-// The primary gets its answer when the new term is on the disk here: from then on the old term
-// cannot continue. Once the witness has agreed, this node no longer declines the offer.
+// The primary gets its response once the new term is durable here: from then on the old term cannot
+// continue. Once the witness has agreed, this node no longer declines the offer.
 void PairController::accept_offer() {
   if (ended_ || get_view_().stops) return;
   if (machine_.role() != Role::insync || !facts().eligibility.in_sync) {

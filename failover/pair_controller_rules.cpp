@@ -9,7 +9,7 @@ NodeRules PairController::rules() const {
   return own;
 }
 
-// A version that reports no rules is trusted to have the same, as it was before.
+// A version that reports no rules is assumed to have the same ones.
 void PairController::on_peer_rules(const Readiness& readiness) {
   peer_.rules = rules_in(readiness).value_or(rules());
 }
@@ -26,7 +26,7 @@ Result<void> PairController::leave_witness() {
   return {};
 }
 
-// After a failed write, the next look tries again.
+// After a failed write, the next poll tries again.
 void PairController::follow_peer_rules() {
   const Role role = machine_.role();
   if (!peer_.rules || witness_.is_busy()) return;

@@ -1,5 +1,5 @@
-// PeerKnowledge: what this node has learned of the other one from calls and answers, as far as it
-// decides which of the two may lead. Pure values.
+// PeerKnowledge: the facts that this node has learned from its peer's Hellos and responses, as far
+// as they decide which node may lead. Pure values; owned by PairController, core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -12,26 +12,27 @@
 namespace tandemq::failover {
 
 struct PeerKnowledge {
-  std::string node;             // Its node.id. Empty: there was no connection yet.
-  std::optional<Position> end;  // Of the log of a peer that does not lead,
-  Term term;                    // and the highest term that it has seen.
-  // The peer led with this node in sync, and its log lacks records that this node has. The answer
-  // to its Hello says so, so the peer will not lead again.
+  std::string node;             // The peer's node.id. Empty: there has been no connection yet.
+  std::optional<Position> end;  // The end of the peer's log, if the peer does not lead.
+  Term term;                    // The highest term that the peer has seen.
+  // The peer led with this node in sync, and its log lacks records that this node has. The response
+  // to its Hello tells it so, and it will not lead again.
   bool yields = false;
   bool damaged = false;  // The peer needs a full sync, and does not lead by itself.
   // The peer knows where the log of this node ends, so the peer may begin to lead. This node must
   // not take over any more.
   bool may_lead = false;
-  // The peer led with this node in sync, has started again, and has just got the answer after which
-  // it leads again by itself. Zero: never.
+  // The time at which a restarted peer, which had led with this node in sync, got the response that
+  // lets it lead again. Zero: never.
   Instant returns_at;
-  bool tried = false;  // No connection was possible, or it has answered that it does not lead.
-  Instant refused_at;  // No process listened at its address. Zero: never.
-  std::optional<NodeRules> rules;  // As the peer has last reported them.
+  // Dialling the peer has failed, or the peer has reported that it does not lead.
+  bool tried = false;
+  Instant refused_at;  // The time at which the peer's port last refused a connection. Zero: never.
+  std::optional<NodeRules> rules;  // The rules that the peer last reported.
 
-  // It has connected to this node, which has seen `term_seen`, and whose log ends at `our_end`.
+  // Handles the peer's Hello. This node has seen `term_seen`, and its log ends at `our_end`.
   void on_hello(const Hello& hello, Term term_seen, const Position& our_end, Instant now);
-  // Its first answer to the Hello of this node.
+  // Handles the peer's response to this node's Hello.
   void on_response(const Welcome& welcome);
   void on_response(const Refused& refused);
 };

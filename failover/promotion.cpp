@@ -14,7 +14,7 @@ PromotionStep refuse_promotion(std::string why, bool by_force = false) {
 }
 
 PromotionStep step_against(const PromotionView& view) {
-  // The other node may be about to say that it has no data either, or to lead.
+  // The peer may be about to report that it has no data either, or about to lead.
   const bool passes = view.promotion_blocker == PromotionBlocker::empty ||
                       view.promotion_blocker == PromotionBlocker::peer_returns;
   if (passes && view.has_time) return {Kind::wait};
@@ -34,7 +34,7 @@ PromotionStep first_step(const PromotionView& view) {
   if (view.differs)
     return refuse_promotion("The state in memory does not match the log: restart this node first.");
   PromotionStep step{Kind::begin};
-  // The pair that a follower has followed may have begun terms that it has not seen.
+  // The pair may have begun terms that its follower has not seen.
   step.forced = view.forced || view.is_follower;
   step.drill = view.is_follower && view.promotion_blocker == PromotionBlocker::follows;
   return step;

@@ -1,6 +1,6 @@
-// promotion: what `tandemqctl promote` does next. The operator's command waits until the node leads
-// or cannot lead; the shell (pair/pair_requests) asks next_step() again and again, and carries out
-// what it says. Pure values.
+// promotion: decides the next step of `tandemqctl promote`. The command waits until the node leads
+// or cannot lead. Meanwhile PairRequests calls next_step() repeatedly and executes each step. Pure
+// values; any thread.
 #pragma once
 
 #include "failover/eligibility.hpp"
@@ -11,27 +11,28 @@
 namespace tandemq::failover {
 
 struct PromotionView {
-  bool forced = false;       // 'promote --force'
-  bool has_time = true;      // The command still waits for the answer.
+  bool forced = false;       // The operator gave --force.
+  bool has_time = true;      // The command has not timed out yet.
   bool begun = false;        // PairController::promote() has been called.
-  bool is_follower = false;  // Of another site.
-  // ---- What the node sees.
-  bool stops = false;                    // This run of it is about to end.
-  bool leads = false;                    // Its term has begun,
-  bool serves = false;                   // and its listeners are open.
-  bool differs = false;                  // Its State is not what its log says.
-  std::string blocker;                   // Why its listeners cannot be opened. Empty: they can be.
+  bool is_follower = false;  // This node is a follower at another site.
+  // ---- The state of the node.
+  bool stops = false;    // This run of the node is about to end.
+  bool leads = false;    // The node's term has begun.
+  bool serves = false;   // The listeners are open.
+  bool differs = false;  // The State in memory does not match the log.
+  std::string blocker;   // The reason why the listeners cannot be opened. Empty: they can be.
   PromotionBlocker promotion_blocker{};  // See PairController::promotion_blocker().
-  std::string refusal;                   // Of the witness. Empty: it has not refused.
+  std::string refusal;  // The witness's reason for refusing. Empty: it has not refused.
 };
 
 struct PromotionStep {
   enum class Kind : std::uint8_t {
     wait,
-    begin,   // Call PairController::promote(forced). `drill`: the other site leads and goes on.
-    done,    // This node leads.
-    refuse,  // `why`, for the operator. `by_force`: say also which data are here, and that --force
-             // leads nevertheless.
+    begin,  // Call PairController::promote(forced). With `drill`, the other site continues to lead.
+    done,   // This node leads.
+    // Fail with `why`. With `by_force`, also describe the data here and say that --force overrides
+    // the refusal.
+    refuse,
   };
   Kind kind{};
   std::string why{};

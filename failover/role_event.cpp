@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kSumDigits = 16;
 constexpr std::size_t kFields = 6;
 
-// What would end a field or a line becomes a blank.
+// Truncates `text`, and replaces control characters, which could end a field or a line, by spaces.
 std::string plain(std::string_view text) {
   std::string out(text.substr(0, kRoleTextBytesMax));
   for (char& c : out)

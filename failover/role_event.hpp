@@ -4,10 +4,9 @@
 //   tandemq role events 1
 //   CHECKSUM TAB AT TAB TERM TAB FROM TAB EVENT TAB TO TAB WHY [TAB UNSERVED]
 //
-// When clients are served again after a takeover, its line comes a second time, with UNSERVED in
-// milliseconds.
-// The checksum, 16 hexadecimal digits, is of what stands behind its TAB. AT is in milliseconds
-// since 1970. Pure values.
+// When clients are served again after a takeover, the takeover's line is repeated with UNSERVED in
+// milliseconds. The checksum, 16 hexadecimal digits, covers the rest of the line after the first
+// TAB. AT is in milliseconds since 1970. Pure values; any thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -23,31 +22,32 @@ namespace tandemq::failover {
 
 struct RoleEvent {
   Instant at;
-  std::uint64_t term = 0;  // The counter of the highest one that the node knew.
+  std::uint64_t term = 0;  // The counter of the highest term that the node knew.
   std::string from;        // Empty: the process has started.
   std::string event;
   std::string to;
-  std::string why;  // A sentence.
-  // Of a takeover: from the last sign of the other node to the first client that was let in. None:
-  // it was none, or no client has come yet.
+  std::string why;
+  // For a takeover: the time from the last contact with the peer until the first client was
+  // accepted. Empty for other events, and until a client has connected.
   std::optional<Milliseconds> unserved_for{};
   bool operator==(const RoleEvent&) const = default;
 };
 
 // The event with which a node ends its role and restarts in the same process.
 inline constexpr std::string_view kRestarts = "starts anew";
-// The operator had failover.fence_command run: no change of the role.
+// The event for an operator's run of failover.fence_command. It does not change the role.
 inline constexpr std::string_view kFenced = "fence";
 inline constexpr std::string_view kRoleEventsHead = "tandemq role events 1\n";
-inline constexpr std::size_t kRoleTextBytesMax = 500;  // A longer one is cut.
+inline constexpr std::size_t kRoleTextBytesMax = 500;  // Longer texts are truncated.
 
-std::string line_of(const RoleEvent& event);  // With its end.
+// Formats `event` as one line of the file, including the newline.
+std::string line_of(const RoleEvent& event);
 
 struct RoleEventsRead {
-  std::vector<RoleEvent> events;  // Those that are sound, in their order.
-  std::size_t damaged = 0;        // Lines that are not.
+  std::vector<RoleEvent> events;  // The valid events, in file order.
+  std::size_t damaged = 0;        // The number of invalid lines.
 };
-// A file without our head is one damaged line.
+// Parses the text of the file. A file without the header line counts as one damaged line.
 RoleEventsRead read_role_events(std::string_view text);
 
 }  // namespace tandemq::failover

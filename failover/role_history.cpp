@@ -16,7 +16,7 @@ namespace tandemq::failover {
 namespace {
 
 constexpr mode_t kFileMode = 0640;
-constexpr std::size_t kLinesMax = 2 * RoleHistory::kKept;  // Then the file is written again.
+constexpr std::size_t kLinesMax = 2 * RoleHistory::kKept;  // A longer file is rewritten.
 
 }  // namespace
 
@@ -35,7 +35,7 @@ RoleHistory::RoleHistory(const std::string& directory, std::function<void(const 
 
 void RoleHistory::read() {
   std::error_code error;
-  sound_ = false;  // Without a file it begins with its head.
+  sound_ = false;  // A missing file must be written whole, with its header line.
   if (!std::filesystem::exists(path_, error)) return;
   const auto text = read_text_file(path_);
   if (!text) return warn_(text.error().text + ": earlier role changes are lost");

@@ -17,14 +17,14 @@
 
 namespace tandemq::failover {
 
-// Counts since the start of the process: owned by main.
+// Counters since the start of the process. Owned by main.
 struct RoleCounts {
   std::uint64_t changes = 0;
-  std::uint64_t leads = 0;  // Those by which the node has begun to lead.
-  // A slow primary was silent for half of heartbeat.timeout_ms or longer, but not long enough for a
-  // failover.
+  std::uint64_t leads = 0;  // The number of times that this node has begun to lead.
+  // The number of times that the primary was silent for at least half of heartbeat.timeout_ms, but
+  // not long enough for a failover.
   std::uint64_t near_misses = 0;
-  bool lacked_address = false;  // The virtual one, when the node led last.
+  bool lacked_address = false;  // This node did not get the virtual IP when it last led.
 
   void add(const RoleEvent& event);
 };
@@ -36,22 +36,24 @@ class RoleHistory {
   // Runs jobs in order, on any one thread, and completes them before the history is destroyed.
   using Run = std::function<void(std::function<void()>)>;
 
-  // `complain` gets sentences for the log, also on the thread of `run`. Before the first add()
-  // nothing is written.
+  // Reads the file. `warn` receives log messages, also on the thread of `run`. Nothing is written
+  // before the first add().
   RoleHistory(const std::string& directory, std::function<void(const std::string&)> warn, Run run);
 
   void add(RoleEvent event);
-  // The other node was noticed last at `at`, and this one takes over; zero: it never was.
+  // Starts measuring the outage of a takeover from `at`, the last contact with the peer. Zero means
+  // that there was no contact, and nothing is measured.
   void unserved_since(Instant at) { silent_since_ = at; }
-  // Clients are served since `at`. Notes with the takeover how long they were not; once.
+  // Ends that measurement, because clients are served since `at`, and stores it with the takeover's
+  // event. Later calls do nothing.
   void served(Instant at);
-  // The newest last.
+  // Returns the events, oldest first.
   [[nodiscard]] const std::deque<RoleEvent>& events() const { return events_; }
 
  private:
   void read();
   void write(const std::string& line);
-  // On the thread of `run`.
+  // These run on the thread of `run`.
   void append(const std::string& line);
   void rewrite(const std::string& text);
   void give_up(const Error& error);
@@ -61,9 +63,9 @@ class RoleHistory {
   const Run run_;
   std::deque<RoleEvent> events_;
   Instant silent_since_;           // Zero: no gap is being measured.
-  std::size_t lines_ = 0;          // Of the file.
+  std::size_t lines_ = 0;          // The number of event lines in the file.
   std::atomic<bool> sound_{true};  // The file can be appended to.
-  bool warned_ = false;            // The thread of `run`.
+  bool warned_ = false;            // Used only on the thread of `run`.
 };
 
 }  // namespace tandemq::failover

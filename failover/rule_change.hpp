@@ -12,7 +12,7 @@
 namespace tandemq::failover {
 
 struct NodeRules {
-  std::string policy;        // The name, then the timeouts.
+  std::string policy;        // The name of the policy, followed by the two timeouts.
   bool has_witness = false;  // witness.etcd is set.
   bool suspended = false;    // NodeState::witness_suspended
 
@@ -22,15 +22,16 @@ struct NodeRules {
 
 NodeRules rules_of(const Settings& settings, bool suspended);
 
-// The rules travel as one entry of Readiness::settings.
+// Appends the rules to Readiness::settings as one entry.
 void add_rules(const NodeRules& rules, Readiness& readiness);
+// Returns the rules that add_rules() has appended, or nothing if the peer sent none.
 std::optional<NodeRules> rules_in(const Readiness& readiness);
 
-// Whether a standby may take over by itself from this primary.
+// Returns whether the rules let the standby take over from this primary by itself.
 bool rules_agree(const NodeRules& standby, const NodeRules& primary);
 // Returns the value that NodeState::witness_suspended of a standby must have.
 bool standby_suspends(const NodeRules& standby, const NodeRules& primary);
-// Whether a primary stops using its witness.
+// Returns whether the primary must stop using its witness.
 bool primary_suspends(const NodeRules& primary, const NodeRules& standby);
 
 }  // namespace tandemq::failover

@@ -30,7 +30,7 @@ using R = Role;
 using E = Event;
 using A = Action;
 
-// A set of roles, as the bits of their numbers.
+// Returns a set of roles as a bit mask.
 constexpr std::uint32_t set(std::initializer_list<Role> roles) {
   std::uint32_t bits = 0;
   for (const Role role : roles) bits |= 1U << index(role);
@@ -40,7 +40,7 @@ constexpr std::uint32_t kStandbys = set({R::reconciling, R::syncing, R::insync, 
 constexpr std::uint32_t kLeaders = set({R::solo, R::paired, R::stalled, R::handover});
 constexpr std::uint32_t kAll = (1U << kRoles) - 1;
 
-// Several roles that do the same; without `to` they stay what they are.
+// One rule for a set of roles. With `stays`, each keeps its role and `to` is ignored.
 struct Row {
   std::uint32_t from = 0;
   Event event{};
@@ -209,7 +209,7 @@ constexpr bool leads(Role role) {
   return kTraits[index(role)].leads;
 }
 
-// ---------------------------------------------------------------- what is proven
+// ---------------------------------------------------------------- the safety rules
 
 static_assert(holds_for_all([](const Rule& rule) {
                 return leads(rule.from) || !leads(rule.to) || rule.to == R::promoting;

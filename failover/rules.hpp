@@ -1,8 +1,7 @@
-// rules: the rules of failover: one row for every role and event, with the next role, what the
-// shell has to do, and why. The facts are judged before (machine.hpp: classify), never here. That
-// each pair of role and event has exactly one row, and the safety rules below the table, are proven
-// when this is compiled. diagram.hpp prints the table; README.md of this directory holds it.
-// Constants only.
+// rules: the failover state table. Each role and event has one row with the next role, the action
+// to execute and the reason. The facts are evaluated beforehand, by classify() in machine.hpp.
+// static_asserts in rules.cpp prove that the table is complete and unambiguous, and that it obeys
+// the safety rules. README.md shows the table. Constants only; any thread.
 #pragma once
 
 #include <array>
@@ -15,66 +14,67 @@ namespace tandemq::failover {
 
 enum class Role : std::uint8_t {
   reconciling,  // No primary is connected.
-  syncing,      // A primary is, and this node lacks something.
+  syncing,      // A primary is connected, and this node may lack records.
   insync,       // Every commit needs this node; it may take over when the primary is gone.
-  claiming,     // The primary is silent; what the policy asks for is being proven.
-  promoting,    // It is going to lead; no client is served yet.
-  solo,         // It leads alone.
-  paired,       // It leads with a standby in sync.
-  stalled,      // The standby is lost; acknowledgements wait until it may go on alone.
-  handover,     // All is acknowledged, and the standby is asked to lead; nothing is sealed.
-  demoting,     // It stops serving; the node then restarts with its new role.
+  // The primary is silent, and this node is obtaining the proof that the policy requires.
+  claiming,
+  promoting,  // This node is about to lead, but serves no clients yet.
+  solo,       // This node leads alone.
+  paired,     // This node leads with a standby in sync.
+  stalled,    // The standby is lost. Acknowledgements wait until this node may continue alone.
+  handover,   // The log is drained and the lead is offered to the standby. No records are sealed.
+  demoting,   // This node stops serving, and then restarts in its new role.
 };
 inline constexpr std::size_t kRoles = 10;
 
 enum class Event : std::uint8_t {
   following,          // A primary streams to this node.
-  in_sync,            // The primary says so.
+  in_sync,            // The primary reports that this node is in sync.
   link_lost,          // The connection to the primary has ended.
-  outdated,           // The primary goes on alone and says so, or may have done so by now.
-  primary_gone,       // Its process is dead, or it has been silent for long enough.
-  confirmed,          // What the policy asks for has been proven: this node may act.
-  denied,             // It has not.
+  outdated,           // The primary has continued alone, or may have done so by now.
+  primary_gone,       // The primary's process is dead, or has been silent for too long.
+  confirmed,          // The proof that the policy requires has succeeded.
+  denied,             // That proof has failed.
   was_primary,        // No other node can have led since this node did.
-  witness_allows,     // By the record of the witness it may lead, and no node does.
-  promote,            // The operator wants it, and nothing speaks against it, or he answers for it.
+  witness_allows,     // The witness's record lets this node lead, and no node leads.
+  promote,            // An operator promotes this node, with no blocker or with --force.
   serving,            // The listeners are open.
-  standby_caught_up,  // It has all that was ever committed.
-  standby_lost,       // It does not answer.
-  isolated,           // The standby does not answer, and this node was cut off or paused.
+  standby_caught_up,  // The standby has every committed record.
+  standby_lost,       // The standby does not respond.
+  isolated,           // The standby does not respond, and this node was cut off or paused.
   superseded,         // A newer term has begun.
-  cut_off,            // Neither the witness nor the standby has answered for too long.
-  demote,             // The operator wants it.
+  cut_off,            // Neither the witness nor the standby has responded in time.
+  demote,             // An operator demotes this node.
   clients_lost,       // Clients may not reach this node; see reach.hpp.
   disk_failed,        // The disk of this node is stalled, or data on it are damaged.
-  drained,            // The standby is to lead, and has all.
+  drained,            // A switchover is in progress, and the standby has the whole log.
   taken_over,         // The standby leads.
-  declined,           // It does not, and will not.
-  handed_over,        // The primary has sealed its last record, which is here, and asks us to lead.
-  failed,             // This node can't go on as it is.
+  declined,           // The standby has declined the lead.
+  handed_over,        // The primary has offered the lead, and this node has its whole log.
+  failed,             // An error prevents this node from continuing in its role.
 };
 inline constexpr std::size_t kEvents = 24;
 
 enum class Action : std::uint8_t {
   none,
-  prove,       // Begins when may_prove() allows it, and ends with Event::confirmed or refuted.
-  lead,        // A new term, listeners; then Event::serving.
-  take_vip,    // The address may come.
-  pair,        // Write down that there is a standby in sync, then say so to it.
-  go_alone,    // Write down that there is none, then let out what waits.
+  prove,       // Obtain the proof once may_prove() allows it. Ends with Event::confirmed or denied.
+  lead,        // Begin a new term and open the listeners. Ends with Event::serving.
+  take_vip,    // Allow the virtual IP on this node.
+  pair,        // Record that a standby is in sync, then tell the standby.
+  go_alone,    // Record that no standby is in sync, then release the held acknowledgements.
   step_down,   // Stop serving; follow the node that leads.
-  step_aside,  // The same, and lead again when the other one says that it has not led.
-  hand_over,   // As a switchover that the operator asks for; the standby leads if it is better off.
+  step_aside,  // Step down, but lead again if the peer reports that it has not led.
+  hand_over,   // Begin a switchover, which the standby accepts only if it is in a better state.
   offer,       // Ask the standby to lead.
 };
 inline constexpr std::size_t kActions = 10;
 
-// What a role means to the world (invariant I9).
+// The externally visible properties of a role (invariant I9).
 struct RoleTraits {
   std::string_view name;
-  bool leads = false;         // It has a term of its own.
-  bool acknowledges = false;  // To its clients.
-  bool may_hold_vip = false;  // The role file says 1.
+  bool leads = false;         // The node has a term of its own.
+  bool acknowledges = false;  // The node sends acknowledgements to its clients.
+  bool may_hold_vip = false;  // The role file contains 1.
 };
 
 struct Rule {
@@ -96,7 +96,7 @@ const RoleTraits& traits_of(Role role);
 std::string_view name_of(Role role);
 std::string_view name_of(Event event);
 std::string_view name_of(Action action);
-// The row; there is exactly one.
+// Returns the one rule for this role and event.
 const Rule& rule_for(Role role, Event event);
 
 }  // namespace tandemq::failover

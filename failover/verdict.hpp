@@ -16,8 +16,8 @@ namespace tandemq::failover {
 struct LocalFaults {
   std::string listeners;    // See ListenerProbe.
   std::string keepalived;   // See KeepalivedWatch.
-  bool take_fails = false;  // See VirtualIp.
-  bool lacks_vip = false;   // The peer's vip.address has an address that this node's has not.
+  bool take_fails = false;  // The last `vip.command take` has failed.
+  bool lacks_vip = false;   // This node's vip.address lacks one of the peer's addresses.
 };
 
 // Returns the fault that keeps this node from serving clients, as "reason. Remedy"; empty if there
@@ -28,10 +28,12 @@ std::string blocker_of(Role role, const Facts& facts, const LocalFaults& faults,
 // Returns whether the blocker says that no gateway responds to its node.
 bool is_gateway_blocker(std::string_view blocker);
 
-// Holds a blocker back until the fault has lasted, so that a restart of keepalived raises no alarm.
+// Withholds a blocker until its fault has persisted, so that a restart of keepalived raises no
+// alarm.
 class DebouncedBlocker {
  public:
-  // `at_once`: the fault needs no confirmation. Returns whether text() has changed.
+  // Updates the blocker with the current fault, `found`, and returns whether text() has changed.
+  // With `at_once`, the fault is reported without delay.
   bool update(std::string found, bool at_once, bool leads, Instant now);
   [[nodiscard]] const std::string& text() const { return text_; }
 
@@ -46,7 +48,7 @@ struct VerdictFacts {
   bool in_sync = false;
   FailoverPolicy policy = FailoverPolicy::heartbeat;
   std::string own_blocker;
-  std::string peer_blocker;  // The last one that the peer has sent.
+  std::string peer_blocker;  // The last blocker that the peer has sent.
 };
 
 struct Verdict {
@@ -59,7 +61,7 @@ struct Verdict {
   };
   State state = State::absent;
   std::string reason;       // A clause about the standby. Empty if it is ready.
-  std::string remedy;       // A sentence without its period. Empty if the standby is ready.
+  std::string remedy;       // An instruction without a final period. Empty if the standby is ready.
   bool may_switch = false;  // A planned switchover can succeed, and clients lose nothing by it.
   std::string unreachable;  // Why clients cannot reach the primary now. Empty: they can.
 

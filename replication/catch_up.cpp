@@ -21,7 +21,7 @@ CatchUp catch_up_of(const Hello& hello, const TermHistory& terms, const Position
   const Lsn fork = fork_of(terms, end, hello.history, hello.end);
   if (hello.wants_snapshot || fork + 1 < first_lsn) return {Method::snapshot, fork};
   if (fork == hello.end.lsn) return {Method::stream, fork + 1};
-  // What the follower's tables hold cannot be undone, so it is not cut off.
+  // Records that are already in the other node's tables cannot be cut off, so it needs a snapshot.
   return {fork >= hello.tables_at ? Method::cut : Method::snapshot, fork};
 }
 

@@ -1,5 +1,5 @@
-// follower_check: what a primary makes of the Hello of a standby, or of a follower at another site:
-// why it cannot follow, or how it gets what it lacks. Pure values; any thread.
+// catch_up: evaluates the Hello of a standby or follower for a primary. It decides whether that
+// node may follow, and how it gets the records that it lacks. Pure values; any thread.
 #pragma once
 
 #include "replication/protocol.hpp"
@@ -11,18 +11,19 @@ namespace tandemq {
 
 struct HelloRefusal {
   Refused::Why why{};
-  std::string text;  // A sentence for the log.
+  std::string text;  // A message for the log.
 };
-// None: it can.
+// Returns why the sender of `hello` cannot follow, or nothing if it can.
 std::optional<HelloRefusal> hello_refusal(const Hello& hello);
 
-// `way` and `lsn` as in Welcome. Before a stream begins, compare the chains of both logs: only they
-// show that the logs are the same up to there.
+// `method` and `lsn` are as in Welcome. Before a stream begins, compare the chains of both logs:
+// only they prove that the logs are identical up to there.
 struct CatchUp {
   Welcome::Method method{};
   Lsn lsn = 0;
 };
-// Our log ends at `end`; its first record that is not deleted yet is `first_lsn`.
+// Chooses how the sender of `hello` catches up. Our log has the history `terms`, and holds the
+// records from `first_lsn` to `end`.
 CatchUp catch_up_of(const Hello& hello, const TermHistory& terms, const Position& end,
                     Lsn first_lsn);
 

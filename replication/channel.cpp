@@ -16,9 +16,9 @@ constexpr ByteView kMagic = "TMQR";
 constexpr std::size_t kGreetingHeadBytes = 6;  // Magic | u16 length.
 constexpr std::size_t kLengthBytes = 4;
 constexpr std::size_t kIdBytesMax = 255;
-// Stands in the place of the acceptor's proof if the dialler's was wrong, so that both logs say so.
+// Replaces the acceptor's proof if the dialler's was wrong, so that both nodes log the cause.
 constexpr std::array<char, kSha256Size> kNoProof{};
-// A buffer that one huge frame has made larger is given back.
+// A buffer that a huge frame has grown beyond this size is freed.
 constexpr std::size_t kBufferBytesKept = 4U << 20U;
 
 struct Greeting {
@@ -82,8 +82,8 @@ bool is_node_id(ByteView id) {
          std::all_of(id.begin(), id.end(), [](char c) { return c > ' ' && c < 127; });
 }
 
-// What does not fit; empty if all does. `rest` is what stands behind the fields that we know: a
-// newer version may have added some, or even changed those behind its versions.
+// Returns why the greeting is unacceptable, or an empty string. `rest` holds the bytes after the
+// known fields. A newer version may have added fields, or changed any after the version range.
 std::string mismatch(const Greeting& theirs, const Reader& rest, Channel::Side side,
                      const Channel::Identity& us) {
   if (theirs.oldest > kProtocolNewest || theirs.newest < kProtocolOldest)
@@ -133,8 +133,8 @@ void Channel::take_output(std::string& out) {
 Result<void> Channel::receive(ByteView bytes, const std::function<void(Frame&&)>& visit) {
   if (phase_ == Phase::failed) return failure(error_);
   while (true) {
-    // A step that is whole in `bytes` is taken from there. Of another, input_ gets what it lacks
-    // and no more, so that no byte is moved twice.
+    // A step that is complete in `bytes` is processed in place. Otherwise input_ gets only the
+    // bytes that the step lacks, so that no byte is copied twice.
     const bool begun = !input_.empty();
     const ByteView have = begun ? ByteView(input_) : bytes;
     const auto size = step_size(have);

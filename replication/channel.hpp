@@ -1,12 +1,12 @@
-// Channel: one connection between the two nodes, as bytes. Both sides greet each other with a
-// nonce, prove that they know the secret of the cluster, and from then on exchange frames, each
-// with a tag that covers its number: a damaged, truncated, replayed, reordered, forged or oversized
-// frame ends the connection and never becomes a Frame. README.md draws the bytes. It does not
-// encrypt. peer_link does, with TLS, which then replaces the tags (see bind()). It knows no socket,
-// clock or randomness. Pure; one thread.
+// Channel: the byte-level protocol of one connection between two nodes. Both sides send a greeting
+// with a nonce, prove that they know the cluster's secret, and then exchange frames. Each frame's
+// tag covers its number, so a damaged, truncated, replayed, reordered, forged or oversized frame
+// ends the connection and is never delivered. README.md specifies the bytes.
 //
-// Mutual challenge-response with HMAC-SHA256, as SCRAM (RFC 5802) and TLS-PSK have it: each side's
-// proof covers both greetings whole, so neither can be played back or reflected.
+// The handshake is a mutual challenge-response with HMAC-SHA256, as in SCRAM (RFC 5802) and
+// TLS-PSK. Each proof covers both greetings in full, so it cannot be replayed or reflected. Channel
+// does not encrypt; PeerLink adds TLS, which then replaces the tags (see bind()). It uses no
+// socket, clock or randomness. Pure; owned by PeerLink, one thread.
 #pragma once
 
 #include "access/digest.hpp"
@@ -27,58 +27,62 @@ namespace tandemq {
 inline constexpr std::uint16_t kProtocolOldest = 9;
 inline constexpr std::uint16_t kProtocolNewest = 9;
 inline constexpr std::size_t kNonceBytes = 32;
-inline constexpr std::size_t kHandshakeBytesMax = 1'024;  // Of one step, before the proof.
+inline constexpr std::size_t kHandshakeBytesMax = 1'024;  // The maximum size of a greeting.
 
 class Channel {
  public:
   enum class Side : std::uint8_t { dialler, acceptor };
   struct Identity {
-    std::string cluster;  // At most 255 bytes each.
+    std::string cluster;  // `cluster` and `node` have at most 255 bytes each.
     std::string node;
-    std::string secret;  // Also under TLS, where any certificate of the authority gets this far.
-    std::string nonce;   // kNonceBytes of it, random, for this connection only.
-    // An acceptor takes a dialler that knows this one, too. Empty: there is none.
+    // Required even with TLS, which admits any certificate that the authority has signed.
+    std::string secret;
+    std::string nonce;  // kNonceBytes random bytes, used for this connection only.
+    // A second secret that an acceptor also accepts. Empty: there is none.
     std::string other_secret{};
   };
 
   Channel(Side side, Identity us);
-  // Sets a secret of the connection below: the channel binding of TLS (RFC 9266). The proofs cover
-  // it, so a relay between two connections fails. TLS then protects the frames, so they have no
-  // tag. Call it before the first receive().
+  // Sets the TLS channel binding (RFC 9266). The proofs cover it, so a relay between two
+  // connections fails. TLS then protects the frames, so they have no tag. Call it before the first
+  // receive().
   void bind(std::string below) { below_ = std::move(below); }
 
-  // Appends what has to be sent now, and forgets it.
+  // Moves the pending output to the end of `out`.
   void take_output(std::string& out);
   [[nodiscard]] std::size_t output_size() const { return output_.size(); }
-  // `visit` is called with each frame that is whole and true. The error ends the connection; it is
-  // a sentence for the log that names the peer's claim and what did not fit. What is left to send
-  // may still be sent: it lets a peer know that its proof was wrong.
+  // Processes received bytes, and calls `visit` with each complete, authentic frame. An error ends
+  // the connection; its text is for the log. Remaining output may still be sent, which tells a peer
+  // that its proof was wrong.
   Result<void> receive(ByteView bytes, const std::function<void(Frame&&)>& visit);
-  void send(const Frame& frame);  // Only when it is open.
+  void send(const Frame& frame);  // Queues `frame`. Requires is_open().
 
-  [[nodiscard]] bool is_open() const {
-    return phase_ == Phase::open;
-  }                                                                 // The peer has proved itself.
-  [[nodiscard]] const std::string& peer() const { return peer_; }   // The node id that it claims.
-  [[nodiscard]] std::uint16_t version() const { return version_; }  // The highest that both speak.
+  // Returns whether the peer has authenticated itself and nothing has failed since.
+  [[nodiscard]] bool is_open() const { return phase_ == Phase::open; }
+  // Returns the node.id that the peer claims.
+  [[nodiscard]] const std::string& peer() const { return peer_; }
+  // Returns the highest protocol version that both sides support.
+  [[nodiscard]] std::uint16_t version() const { return version_; }
 
  private:
   enum class Phase : std::uint8_t {
-    greeting,  // The peer's greeting is awaited.
-    proof,     // Its proof is awaited. The acceptor gives its own only after it has seen that.
-    open,      // Frames.
-    failed,    // error_ says why; nothing more is taken.
+    greeting,  // Waiting for the peer's greeting.
+    proof,     // Waiting for the peer's proof. The acceptor sends its own only afterwards.
+    open,      // Frames are exchanged.
+    failed,    // All further input is rejected with error_.
   };
   static constexpr std::size_t kTagBytes = 16;
-  // Of one direction.
+  // The tag generator for one direction.
   struct Tags {
-    std::array<char, kTagBytes> next(ByteView frame);  // Of the frame with its length.
+    // Returns the tag of `frame`, which includes its length prefix.
+    std::array<char, kTagBytes> next(ByteView frame);
 
     HmacSha256 hmac;
-    std::uint64_t number = 0;  // Of the next frame.
+    std::uint64_t number = 0;  // The number of the next frame.
   };
 
-  // Of the step at the beginning of `have`; of its head, as long as the head is not whole.
+  // Returns the size of the step (greeting, proof or frame) at the start of `have`. While the
+  // step's header is incomplete, returns the size of the header.
   [[nodiscard]] Result<std::size_t> step_size(ByteView have) const;
   Result<void> on_step(ByteView step, const std::function<void(Frame&&)>& visit);
   Result<void> on_greeting(ByteView step);
@@ -95,11 +99,11 @@ class Channel {
   std::string peer_;
   std::uint16_t version_ = 0;
   std::string below_;         // See bind().
-  std::string greetings_;     // Ours; then both whole, the dialler's first.
+  std::string greetings_;     // Our greeting at first; later both greetings, the dialler's first.
   std::optional<Tags> sent_;  // Both are empty if the frames have no tags.
   std::optional<Tags> received_;
   std::uint64_t frames_received_ = 0;
-  std::string input_;  // A step that is not whole yet.
+  std::string input_;  // The received part of an incomplete step.
   std::string output_;
 };
 

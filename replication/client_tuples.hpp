@@ -1,7 +1,7 @@
-// ClientTuples and ClientMirror: the clients of the primary as the ends of their TCP connections,
-// there and at the standby, which has them when it takes over (failover/vip/tickle.hpp). They go
-// over the link as Ephemeral frames in pieces, behind what replication has to send, and never into
-// the log. Neither knows more of a client. Pure; core thread.
+// ClientTuples and ClientMirror: replicate the TCP endpoints of the primary's clients to the
+// standby, which needs them to wake those clients after a takeover (failover/vip/tickle.hpp). They
+// travel in ClientEndpoints frames, at a lower priority than records, and are never logged. Pure;
+// core thread.
 #pragma once
 
 #include "base/ip_address.hpp"
@@ -16,31 +16,32 @@
 
 namespace tandemq {
 
-// About 30 MB; clients beyond it are not known, and wait for their keep-alive.
+// The limit of tracked clients, about 30 MB. Further clients are not woken, and notice a failover
+// at their next keep-alive.
 inline constexpr std::size_t kTuplesMax = 262'144;
 
-// Of the primary.
+// The primary's side.
 class ClientTuples {
  public:
-  static constexpr std::size_t kPieceMax = 1'024;  // Clients of one frame.
+  static constexpr std::size_t kPieceMax = 1'024;  // The maximum number of clients in one frame.
 
   void opened(std::uint64_t client, const FourTuple& tuple);
   void closed(std::uint64_t client);
 
-  void begin();  // A standby has connected that takes the frames.
-  void end();    // It has gone.
-  // What it does not know yet; nothing: it knows all.
+  void begin();  // Queues all clients for a newly connected standby.
+  void end();    // Stops queueing, because the standby has disconnected.
+  // Returns the next frame of changes, or nothing if the standby is up to date.
   [[nodiscard]] std::optional<ClientEndpoints> take_piece();
   [[nodiscard]] std::size_t size() const { return here_.size(); }
 
  private:
   std::map<std::uint64_t, FourTuple> here_;
-  std::set<std::uint64_t> unsent_;  // Opened or closed, and not in a frame yet.
+  std::set<std::uint64_t> unsent_;  // Clients whose opening or closing has not been sent yet.
   bool has_standby_ = false;
-  bool begins_ = false;  // The standby has got no frame yet.
+  bool begins_ = false;  // The standby has not been sent a frame yet.
 };
 
-// Of the standby. What it has stays when the link is lost: that is when it is needed.
+// The standby's side. It keeps its contents when the link is lost, which is when they are needed.
 class ClientMirror {
  public:
   void apply(const ClientEndpoints& piece);

@@ -81,14 +81,14 @@ void CommitPoint::update() {
   levels_.advance(alone);
 }
 
-// While it joins or leaves, this node's disk is needed too.
+// While the standby joins or leaves, commits also need this node's disk.
 Committed CommitPoint::with_standby() const {
   const bool flushed = phase_ == Phase::admitting || leaves_;
   const Lsn here = flushed ? local_.flushed : local_.written;
   const Lsn received = std::min(here, standby_.received);
   const Lsn written = std::min(here, standby_.written);
   const bool is_async = mode_ == ReplicationMode::async;
-  // Each at the most what the one before it is, so that they stay in their order.
+  // Each level is capped by the previous one, so that the levels stay ordered.
   Committed levels;
   Lsn lsn = is_async   ? std::min(here, allowed_)
             : relaxed_ ? std::min(here, standby_lsn())

@@ -1,19 +1,20 @@
-// CommitPoint: up to where the log is committed, that is, durable on every node that the role
-// requires (replication.mode). It only counts: CommitQuorum says when a standby is needed.
-// Owned by CommitQuorum.
+// CommitPoint: computes how far the log is committed, that is, durable on every node that the role
+// requires. It only calculates; its owner, CommitQuorum, decides when a standby is needed. Pure;
+// core thread.
 //
-// At the level of the node (replication.mode):
+// At the node's commit level (replication.mode):
 //
 //   phase      a record is committed when
 //   solo       it is flushed here (relaxed: written)
 //   admitting  it is flushed here, and the standby has it as the mode asks
 //   paired     it is written here (flushed: flushed), and the standby has it as the mode asks
 //
-// From the moment a standby is admitted every commit needs it. Once it has the record that was the
-// last one then, it may be called in sync: it has all that was ever committed, and may be promoted.
+// From the moment a standby is admitted every commit needs it. Once it has the barrier, the record
+// that was last at that moment, it may be declared in sync: it has every committed record, and may
+// be promoted.
 //
-// Acknowledgements may ask for another level (base/commit_level.hpp). Alone, those that stand
-// behind `async` all mean the disk of this node.
+// Acknowledgements may ask for another level (base/commit_level.hpp). Without a standby, every
+// level above `async` means this node's disk.
 #pragma once
 
 #include "config/replication_config.hpp"
@@ -28,31 +29,37 @@ class CommitPoint {
  public:
   enum class Phase : std::uint8_t { solo, admitting, paired };
 
-  // Everything up to `lsn` is committed. `relaxed`: alone, a written record is a committed one.
+  // Everything up to `lsn` is committed. With `relaxed`, a node without a standby commits a record
+  // once it is written, without a flush.
   CommitPoint(ReplicationMode mode, bool relaxed, Lsn lsn);
 
+  // Records how far this node has written and flushed its log.
   void local(Lsn written, Lsn flushed);
-  // The standby has everything up to `last`, nearly: from now on it is needed.
+  // Makes every commit need the standby, which has nearly caught up. `last` becomes the barrier.
   void admit(Lsn last);
+  // Records the standby's progress. Ignored in the phase `solo`.
   void standby(const Durable& progress);
-  // Of async: beyond `lsn` more would be acknowledged than the standby may lack.
+  // In async mode: allows commits only up to `lsn`, which limits the standby's lag.
   void allow(Lsn lsn);
-  [[nodiscard]] bool has_barrier() const;  // Of admitting: it may be called in sync.
+  // Returns whether the standby is being admitted and has reached the barrier.
+  [[nodiscard]] bool has_barrier() const;
   void pair();
-  // The standby is lost. What it has is committed still, but from now on on this node's disk too,
-  // for this node may be listed alone before remove() is called.
+  // Records that the standby is lost. Commits still need it, and now also need this node's disk,
+  // because this node may be listed alone before remove() is called.
   void leave();
-  // It is not needed from now on. Whether that is allowed was decided before.
+  // Makes commits independent of the standby. The caller has ensured that this is allowed.
   void remove();
 
-  [[nodiscard]] Lsn committed() const { return levels_.at(level_); }  // Never falls.
+  // Returns the last committed record at the node's level. It never decreases.
+  [[nodiscard]] Lsn committed() const { return levels_.at(level_); }
   [[nodiscard]] const Committed& levels() const { return levels_; }
   [[nodiscard]] Phase phase() const { return phase_; }
   [[nodiscard]] const Durable& standby() const { return standby_; }
   [[nodiscard]] const Durable& local() const { return local_; }
-  // The standby has it as the mode asks, up to here.
+  // Returns the last record that the standby has as the mode requires; in async mode, the limit set
+  // by allow().
   [[nodiscard]] Lsn standby_lsn() const;
-  // Whether a commit waits for the disk of this node.
+  // Returns whether a commit waits for a flush on this node.
   [[nodiscard]] bool needs_flush() const;
 
  private:
@@ -66,7 +73,7 @@ class CommitPoint {
   bool leaves_ = false;
   Committed levels_;
   Lsn allowed_ = UINT64_MAX;
-  Lsn barrier_ = 0;  // Of admitting: what the standby must have.
+  Lsn barrier_ = 0;  // The record that a standby must have before it is in sync.
   Durable local_;
   Durable standby_;
 };

@@ -22,7 +22,7 @@ void CommitQuorum::local(Lsn written, Lsn flushed) {
   if (!is_over_) point_.local(written, flushed);
 }
 
-// A node that leads alone has no standby that could take over, and commits the last of its log.
+// A node that leads alone has no standby that could take over, so it commits the rest of its log.
 void CommitQuorum::stop_leading() {
   is_over_ = is_over_ || phase() != CommitPoint::Phase::solo;
 }
@@ -68,7 +68,7 @@ bool CommitQuorum::lose_standby(Instant now) {
   return true;
 }
 
-// A node that goes on alone is taken to have all that was committed. Some of that may be on the
+// A node that continues alone is assumed to have every committed record. Some may be on the
 // standby's disk and not yet on this one, so the change waits for this disk.
 QuorumChange CommitQuorum::wanted_change() const {
   return relies_on_lost_standby() ? QuorumChange::none : change_;
@@ -87,7 +87,7 @@ bool CommitQuorum::confirm_change(Instant now) {
   return true;
 }
 
-// ---------------------------------------------------------------- what follows from it
+// ---------------------------------------------------------------- state
 
 bool CommitQuorum::in_sync() const {
   return phase() == CommitPoint::Phase::paired && change_ != QuorumChange::alone;
@@ -118,7 +118,7 @@ bool CommitQuorum::needs_standby_flush() const {
   return config_.mode == ReplicationMode::flushed || awaited_.flushed != UINT64_MAX;
 }
 
-// The first record on which an output waits until the standby has it.
+// Returns the first record for which an output waits on the standby.
 Lsn CommitQuorum::first_awaited() const {
   Lsn lsn = config_.mode == ReplicationMode::async ? UINT64_MAX : point_.standby_lsn() + 1;
   const Durable& standby = point_.standby();

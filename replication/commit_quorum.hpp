@@ -1,9 +1,9 @@
-// CommitQuorum: whether commits need the standby. It admits a standby that has nearly caught up,
-// later each time if standbys come and go, and keeps the one that was lost until this node may go
-// on alone. CommitPoint counts up to where the log is committed.
+// CommitQuorum: decides whether commits need the standby. It admits a standby that has nearly
+// caught up, with a growing delay if the standby keeps dropping out. Its CommitPoint computes how
+// far the log is committed.
 //
-// An order that safety rests on: a standby that was lost is needed by every commit until the shell
-// has confirmed `alone`; one that has caught up is in sync only when `pair` is confirmed
+// Safety depends on this order: every commit still needs a lost standby until the owner has
+// confirmed `alone`, and a standby that has caught up is in sync only once `pair` is confirmed
 // (invariants I4 and I5). Pure; owned by Feed, core thread.
 #pragma once
 
@@ -25,53 +25,63 @@ enum class QuorumChange : std::uint8_t {
 
 class CommitQuorum {
  public:
-  // All of `log` is committed. `relaxed`: see CommitPoint.
+  // All of `log` is committed. For `relaxed`, see CommitPoint.
   CommitQuorum(const ReplicationConfig& config, bool relaxed, const RecentLog& log);
 
   // ---- This node.
+  // Records how far this node has written and flushed its log.
   void local(Lsn written, Lsn flushed);
   void await(const Awaited& awaited) { awaited_ = awaited; }
-  // This node stops leading: a record that a standby in sync may lack is not committed any more.
+  // Stops counting this node's further writes, unless it leads alone, because it is giving up the
+  // lead.
   void stop_leading();
-  // A newer term has begun: this node commits nothing more.
+  // Stops counting this node's further writes and drops a wanted change, because a newer term has
+  // begun.
   void supersede();
 
   // ---- The standby.
   void standby(const Durable& acknowledged);
-  // Of async: lets only so much be acknowledged that the standby lacks no more than
-  // replication.max_lag_bytes.
+  // In async mode: limits commits so that the standby lacks at most replication.max_lag_bytes.
   void limit_lag(const Durable& acknowledged);
-  // `is_near`: the standby is connected, and has almost everything.
+  // Admits the standby once it has been near for long enough, and asks for `pair` once it has
+  // reached the barrier. `is_near`: the standby is connected and has almost everything.
   void admit(const Durable& acknowledged, bool is_near, Instant now);
-  // False: no commit needs it, or not any more.
+  // Handles the loss of the standby, and asks for `alone`. Returns false, without asking, if
+  // commits did not need the standby or the loss is already known.
   [[nodiscard]] bool lose_standby(Instant now);
 
+  // Returns the change that the owner should now permit and record.
   [[nodiscard]] QuorumChange wanted_change() const;
-  // The wanted change is durable. True: from now on the standby is in sync.
+  // Applies the wanted change, which is now durable. Returns true if the standby has become in
+  // sync.
   [[nodiscard]] bool confirm_change(Instant now);
 
-  // ---- What follows from it.
+  // ---- State.
   [[nodiscard]] CommitPoint::Phase phase() const { return point_.phase(); }
-  [[nodiscard]] Lsn committed() const { return point_.committed(); }  // At the node's level.
+  // Returns the last committed record at the node's level.
+  [[nodiscard]] Lsn committed() const { return point_.committed(); }
   [[nodiscard]] const Committed& levels() const { return point_.levels(); }
-  [[nodiscard]] Lsn written() const { return point_.local().written; }  // Here.
+  // Returns the last record written on this node.
+  [[nodiscard]] Lsn written() const { return point_.local().written; }
   [[nodiscard]] bool in_sync() const;
-  // Some committed records are on the disk of the standby that was lost, and not yet on this one.
+  // Returns whether some committed records are on the lost standby's disk but not yet on this one.
   [[nodiscard]] bool relies_on_lost_standby() const;
-  // All of the log is committed, and no output waits for another level.
+  // Returns whether the whole log is committed and no output waits for another level.
   [[nodiscard]] bool is_settled() const;
-  // A commit at the node's level takes a sync of this node's disk.
+  // Returns whether a commit at the node's level requires a sync of this node's disk.
   [[nodiscard]] bool syncs_commits() const { return point_.needs_flush(); }
-  // A write of a later record on this node commits nothing before the standby's next answer.
+  // Returns the last record whose local write can advance a commit before the standby responds
+  // again, or UINT64_MAX if there is no such limit.
   [[nodiscard]] Lsn write_awaited() const;
-  // Something waits for the disk of this node, or of the standby.
+  // Return whether something waits for a flush on this node, and on the standby.
   [[nodiscard]] bool needs_flush() const;
   [[nodiscard]] bool needs_standby_flush() const;
-  // Since when commits wait for the standby, but not before it was admitted. Never: none does.
+  // Returns since when commits have waited for the standby, at the earliest since its admission.
+  // Returns never if no commit waits.
   [[nodiscard]] Instant waiting_since() const;
   // Returns the first record whose age or size may still decide about the standby.
   [[nodiscard]] Lsn first_unconfirmed() const;
-  // When a standby that stays near can be admitted.
+  // Returns when a standby that stays near can be admitted, or never.
   [[nodiscard]] Instant admission_at() const;
 
  private:
@@ -82,7 +92,7 @@ class CommitQuorum {
   CommitPoint point_;
   Awaited awaited_;
   QuorumChange change_ = QuorumChange::none;
-  bool is_over_ = false;  // What this node writes is not committed any more.
+  bool is_over_ = false;  // This node's further writes no longer count towards commits.
 
   Instant near_since_ = Instant::never();
   Instant admitted_at_;

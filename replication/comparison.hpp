@@ -1,6 +1,5 @@
-// Comparison: a comparison of the States of both nodes while they work, part by part, each at a
-// position at which both stand: what has been sent, what has come back, and what follows. One part
-// at a time is under way. Pure; owned by Feed.
+// Comparison: tracks an online comparison of the two nodes' States. It proceeds one part at a time,
+// and both nodes digest each part at the same log position. Pure; owned by Feed, core thread.
 #pragma once
 
 #include "replication/protocol.hpp"
@@ -15,34 +14,36 @@ class Comparison {
  public:
   enum class Phase : std::uint8_t {
     none,       // No comparison was requested.
-    under_way,  // Parts are compared.
-    equal,      // All of them were.
-    differs,    // One was not.
-    broken,     // It came to no end.
+    under_way,  // Parts are being compared.
+    equal,      // All parts were equal.
+    differs,    // One part differed.
+    broken,     // The comparison was interrupted.
   };
 
   void begin();
   void sent(const StateDigest& ours, bool is_last);
-  // An answer without a request is ignored.
+  // Compares the standby's digest with the one sent last. Ignores a digest that was not requested.
   void receive(const StateDigest& theirs);
-  // If it is under way: the end of it.
+  // Ends a running comparison as `differs` or `broken`.
   void end(std::string why, bool differs);
 
   [[nodiscard]] bool wants_part() const { return phase_ == Phase::under_way && !awaits_; }
   [[nodiscard]] std::size_t next_session() const { return last_.last_session; }
 
   [[nodiscard]] Phase phase() const { return phase_; }
-  [[nodiscard]] Lsn first_lsn() const { return first_lsn_; }  // Of the first part,
-  [[nodiscard]] Lsn last_lsn() const { return last_.lsn; }    // and of the last one so far.
+  // Returns the log position of the first part.
+  [[nodiscard]] Lsn first_lsn() const { return first_lsn_; }
+  // Returns the log position of the latest part.
+  [[nodiscard]] Lsn last_lsn() const { return last_.lsn; }
   [[nodiscard]] std::uint64_t parts() const { return parts_; }
-  // Of the digests of all parts.
+  // Return the combined digest of all parts so far, for this node and for the standby.
   [[nodiscard]] std::uint64_t ours() const { return ours_; }
   [[nodiscard]] std::uint64_t theirs() const { return theirs_; }
   [[nodiscard]] const std::string& why() const { return why_; }
 
  private:
   Phase phase_ = Phase::none;
-  StateDigest last_;  // Sent.
+  StateDigest last_;  // The digest that was sent last.
   bool awaits_ = false;
   bool is_last_ = false;
   Lsn first_lsn_ = 0;

@@ -9,7 +9,7 @@ constexpr Milliseconds kDigestEvery = 1s;
 constexpr std::size_t kDigestSessionsMax = 256;
 // The unit of work is the digest of one small delivery, well under a microsecond.
 constexpr std::size_t kDigestWork = 4'096;  // Approximate work of one part.
-// A larger session is a part of its own, and only in a comparison that an operator has asked for.
+// A larger session forms a part of its own, and is digested only when an operator asks.
 constexpr std::size_t kLargeSessionWork = 65'536;
 constexpr std::size_t kFilterBytesOfWork = 16;  // The index is searched level by level.
 constexpr std::size_t kBodyBytesOfWork = 4'096;

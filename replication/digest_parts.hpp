@@ -1,7 +1,7 @@
-// DigestParts: digests of parts of the State, for comparison with the standby's. A part has so few
-// sessions and deliveries that the core thread hardly stops for it. One a second is sent anyway, in
-// turn; see Comparison for all of them on request.
-// The State stands right behind the record whose lsn is given. Pure; owned by Feed, core thread.
+// DigestParts: computes digests of parts of the State, for comparison with the standby's. A part is
+// small enough not to stall the core thread. One part per second is sent routinely, in rotation; a
+// Comparison sends all of them on request. The `lsn` arguments name the last record applied to the
+// State. Pure; owned by Feed, core thread.
 #pragma once
 
 #include "replication/protocol.hpp"
@@ -16,11 +16,12 @@ class DigestParts {
  public:
   explicit DigestParts(const State& state) : state_(state) {}
 
-  // The next part in turn, a second after the last one. A very large session is left out.
+  // Returns the next part in the rotation, or nothing within a second of the last one. Skips very
+  // large sessions.
   [[nodiscard]] std::optional<StateDigest> next_due(Lsn lsn, Instant now);
   void postpone(Instant now);
 
-  // The part that begins with the session `first`.
+  // Returns the digest of the part that begins with the session slot `first`.
   [[nodiscard]] StateDigest part(Lsn lsn, std::size_t first) const;
   [[nodiscard]] bool is_last(const StateDigest& part) const;
 

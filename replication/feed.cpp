@@ -11,15 +11,16 @@
 namespace tandemq {
 namespace {
 
-// In the modes whose commits wait for the standby. That wait does not slow down a client that sends
-// without reading its responses, so such a client would outrun the standby until it counts as lost.
+// The lag limit for the modes whose commits wait for the standby. That wait does not slow down a
+// client that sends without reading its responses, so such a client would outrun the standby until
+// it counts as lost.
 constexpr std::uint64_t kLagBytesMax = 4U << 20U;
 
 std::uint64_t records_between(Lsn from, Lsn to) {
   return to - std::min(from, to);
 }
 
-// What the standby has as the mode asks.
+// Returns the last record that the standby has as the mode requires.
 Lsn acknowledged_as(ReplicationMode mode, const Durable& standby) {
   if (mode == ReplicationMode::flushed) return standby.flushed;
   return mode == ReplicationMode::written ? standby.written : standby.received;
@@ -44,7 +45,7 @@ void Feed::append(const Record& record, Instant now) {
   if (!stream_.sends_log()) return;
   quorum_.limit_lag(stream_.acknowledged());
   stream_.send_records();
-  if (stream_.has_sent_all()) {  // Otherwise the digest would stand between records.
+  if (stream_.has_sent_all()) {  // A digest must directly follow its record.
     if (const auto digest = digests_.next_due(log_.end().lsn, now))
       output_.frames.emplace_back(*digest);
   }
@@ -80,7 +81,7 @@ void Feed::connected(const Hello& hello, Lsn first_lsn, Instant now) {
 }
 
 void Feed::receive(Frame&& frame, Instant now) {
-  if (stream_.phase() == Phase::absent) return;  // It was on its way when we hung up.
+  if (stream_.phase() == Phase::absent) return;  // The frame was in transit when we hung up.
   link_.received_frame(now);
   if (const auto* durable = std::get_if<Durable>(&frame)) {
     if (!stream_.sends_log()) return set_due(now);
@@ -129,7 +130,7 @@ void Feed::lose(const std::string& why, Instant now) {
   stream_.end(now);
   comparison_.end("the standby was lost meanwhile: " + why, false);
   if (quorum_.lose_standby(now)) {
-    output_.frames.emplace_back(Outdated{term_, quorum_.committed()});  // It may still arrive.
+    output_.frames.emplace_back(Outdated{term_, quorum_.committed()});  // Best effort.
     output_.alarms.push_back("the standby is lost: " + why);
   }
   switchover_.fail(why);
@@ -148,7 +149,7 @@ void Feed::tick(Instant now) {
   if (now - silent_since() >= timeout) return hang_up("it has not answered for " + limit, now);
   if (switchover_.phase() == Switchover::Phase::draining && now - switchover_.began_at() >= timeout)
     switchover_.fail("not everything was acknowledged within " + limit);
-  // Also while records are sent: each answer is a promise not to take over, and counts from here.
+  // Pings continue while records flow: each reply is a promise not to take over, counted from now.
   if (now >= link_.next_ping_at())
     output_.frames.emplace_back(link_.ping(quorum_.committed(), quorum_.in_sync(), now));
   stream_.send_records();
@@ -223,7 +224,7 @@ void Feed::refuse_switchover(const std::string& why) {
   output_.frames.emplace_back(HandOver{HandOver::Kind::refused, log_.end(), why});
 }
 
-// ---------------------------------------------------------------- what the shell carries out
+// ---------------------------------------------------------------- the quorum
 
 void Feed::confirm_change(Instant now) {
   if (quorum_.confirm_change(now))
@@ -231,7 +232,7 @@ void Feed::confirm_change(Instant now) {
   set_due(now);
 }
 
-// ---------------------------------------------------------------- what follows from it
+// ---------------------------------------------------------------- state
 
 bool Feed::is_lagging() const {
   const bool is_async = config_.mode == ReplicationMode::async;

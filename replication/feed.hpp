@@ -1,7 +1,12 @@
-// Feed: the primary's side of replication. It sends the log to the standby (LogStream), ends a
-// connection that is silent, and says how far the log is committed (CommitQuorum). It says what it
-// needs; the shell (pair/log_sender) carries frames and reads log and tables.
-// Never reads a log or a clock. Pure; core thread.
+// This directory copies the primary's log to its standby and to followers at other sites, and
+// decides when a record is committed. Apart from the links and a few file helpers it is pure:
+// classes return frames and requests, and their owners in src/pair (the "shell") do the I/O. The
+// simulator can therefore run the same code against lost frames and crashes. README.md specifies
+// the protocol; failover/ decides which node leads.
+//
+// Feed is the primary's side. It sends the log to the standby (LogStream), closes a silent
+// connection, and reports how far the log is committed (CommitQuorum). Its owner, LogSender,
+// carries the frames and reads the log and the tables for it. It reads no clock. Core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -28,49 +33,56 @@ class Feed {
  public:
   using Phase = LogStream::Phase;
 
-  // The log of this node ends at `end`, and all of it is committed; `term` is the one that begins.
-  // `relaxed`: see CommitPoint. `seed`: of the numbers of snapshots.
+  // This node's log ends at `end`, and all of it is committed. `term` is the term that begins now,
+  // and `seed` the number of the first snapshot. For `relaxed`, see CommitPoint.
   Feed(const State& state, const ReplicationConfig& config, Term term, const Position& end,
        bool relaxed, std::uint64_t seed);
-  Feed& operator=(Feed&&) = delete;  // Its parts refer to each other: no copies, no moves.
+  Feed& operator=(Feed&&) = delete;  // The members refer to each other: no copies, no moves.
 
   // Sets how much of the log stays in memory once the standby has confirmed it.
   void set_recent_bytes(std::uint64_t bytes) { recent_bytes_ = bytes; }
 
-  // ---- This node's log. The State stands right behind the record.
+  // ---- This node's log.
+  // Appends the next record and sends it if possible. The State must include it, and no later one.
   void append(const Record& record, Instant now);
   void local(Lsn written, Lsn flushed) { quorum_.local(written, flushed); }
   // While a write on this node's own disk is overdue, a switchover does not wait for that disk, and
   // the standby is not given up for its slow disk: this node could not continue alone.
   void set_disk_late(bool late, Instant now);
-  // Before append(): what acknowledgements wait for.
+  // Sets the records that acknowledgements are waiting for. Call it before append().
   void await(const Awaited& awaited) { quorum_.await(awaited); }
-  // This node stops leading. See CommitQuorum::stop_leading().
+  // Prepares to give up the lead; see CommitQuorum::stop_leading().
   void end() { quorum_.stop_leading(); }
 
-  // ---- The connection of the standby. A new one replaces the last.
+  // ---- The standby's connection.
+  // Starts a connection, replacing any previous one. `first_lsn` is the oldest record on disk.
   void connected(const Hello& hello, Lsn first_lsn, Instant now);
   void receive(Frame&& frame, Instant now);
   void disconnected(Instant now);
+  // Handles the result of a FeedRequest.
   void on_response(FeedResponse&& response, Instant now);
+  // Handles timeouts and sends pings. Call it at next_due().
   void tick(Instant now);
   [[nodiscard]] Instant next_due() const { return due_; }
 
-  // ---- A comparison of the whole State, on request. The error says why there is none.
+  // ---- A comparison of the whole State.
+  // Starts a comparison. Fails if one is running, or no standby is connected and caught up.
   Result<void> begin_comparison();
-  // Sends the next part if the comparison wants one. The State stands at the end of the log.
+  // Sends the next part if the comparison needs one. The State must be at the end of the log.
   void send_comparison();
   [[nodiscard]] const Comparison& comparison() const { return comparison_; }
 
-  // ---- A planned switchover. The error says why not now.
+  // ---- A planned switchover.
+  // Starts draining. Fails if a switchover is in progress or no standby is in sync.
   Result<void> begin_switchover(Instant now);
-  void offer_lead(std::string reach = {});         // Only when it is drained.
-  void refuse_switchover(const std::string& why);  // After Switchover::take_request().
+  void offer_lead(std::string reach = {});  // Sends the offer. Requires the phase `drained`.
+  // Rejects the request that Switchover::take_request() has reported.
+  void refuse_switchover(const std::string& why);
   [[nodiscard]] const Switchover& switchover() const { return switchover_; }
   [[nodiscard]] Switchover& switchover() { return switchover_; }
   [[nodiscard]] Switchover::Phase switchover_phase() const;
 
-  // ---- What the shell carries out. See FeedOutput.
+  // ---- Output for the owner to execute; see FeedOutput.
   [[nodiscard]] std::vector<Frame> take_frames() { return std::exchange(output_.frames, {}); }
   [[nodiscard]] std::vector<FeedRequest> take_requests() {
     return std::exchange(output_.requests, {});
@@ -79,22 +91,24 @@ class Feed {
     return std::exchange(output_.hang_up, std::nullopt);
   }
   [[nodiscard]] std::vector<std::string> take_alarms() { return std::exchange(output_.alarms, {}); }
-  // CommitQuorum::wanted_change() is durable.
+  // Applies CommitQuorum::wanted_change(), which is now durable.
   void confirm_change(Instant now);
 
-  // ---- What follows from it.
+  // ---- State.
   [[nodiscard]] const CommitQuorum& quorum() const { return quorum_; }
-  [[nodiscard]] Lsn committed() const { return quorum_.committed(); }  // At the node's level.
-  // The Hello of the standby, or of the last one if none is connected.
+  // Returns the last committed record at the node's level.
+  [[nodiscard]] Lsn committed() const { return quorum_.committed(); }
+  // Returns the Hello of the current or most recent standby.
   [[nodiscard]] const Hello& standby_hello() const { return link_.hello(); }
-  // A standby that commits need is too far behind: clients are to be slowed.
+  // Returns whether commits need a standby that is so far behind that clients must be slowed down.
   [[nodiscard]] bool is_lagging() const;
-  // The first record that is needed. The log is kept up to replication.log_keep_bytes plus an
-  // allowance: the size of a snapshot, until the standby also has the log after it. Otherwise a
-  // standby that gets a snapshot while clients write would need another one each time.
+  // Returns the first record that the standby still needs. The log is kept for it up to
+  // replication.log_keep_bytes plus log_allowance(): the size of a snapshot, until the standby also
+  // has the log after it. Otherwise a standby that gets a snapshot while clients write would need
+  // another one each time.
   [[nodiscard]] Lsn needed_from() const { return stream_.needed_from(); }
   [[nodiscard]] std::uint64_t log_allowance() const { return stream_.snapshot().log_allowance(); }
-  // Another node has led in a newer term: this node must step down.
+  // Returns the newer term that another node has seen, if any. This node must then step down.
   [[nodiscard]] const std::optional<Term>& superseded_by() const { return superseded_by_; }
 
   struct Status {
@@ -103,16 +117,18 @@ class Feed {
     Durable standby;
     std::uint64_t lag_records = 0;
     std::uint64_t lag_bytes = 0;
-    // The age of the oldest record that the standby has not acknowledged as the mode asks; of those
-    // in memory.
+    // The age of the oldest record in memory that the standby has not acknowledged as the mode
+    // requires.
     Milliseconds lag_time{};
-    SnapshotBegin snapshot;  // Of Phase::snapshot.
+    SnapshotBegin snapshot;  // Valid only in Phase::snapshot.
     std::uint64_t snapshot_rows = 0;
-    Milliseconds snapshot_time{};  // Since it began.
-    Instant silent_since;          // Of a standby that is lost: it has not answered since.
-    Instant last_frame_at;         // From a standby.
-    bool follows = false;          // Of one that is connected: it follows, and has said so.
-    Instant promised_at;           // It does not claim for heartbeat.timeout_ms from here on.
+    Milliseconds snapshot_time{};  // The time since the snapshot began.
+    Instant silent_since;          // The time since which the last lost standby had been silent.
+    Instant last_frame_at;         // The time of the last frame from a standby.
+    // The standby has confirmed that it follows, or has asked for a full sync.
+    bool follows = false;
+    // The standby will not claim the lead for heartbeat.timeout_ms from this time.
+    Instant promised_at;
   };
   [[nodiscard]] Status status(Instant now) const;
 
@@ -121,7 +137,8 @@ class Feed {
   void hang_up(const std::string& why, Instant now);
   void lose(const std::string& why, Instant now);
   void set_due(Instant now);
-  // The standby has neither sent anything nor stored what commits wait for.
+  // Returns since when the standby has sent nothing, or has kept commits waiting, whichever is
+  // earlier.
   [[nodiscard]] Instant silent_since() const;
 
   const ReplicationConfig config_;
@@ -137,7 +154,7 @@ class Feed {
   Switchover switchover_;
   std::optional<Term> superseded_by_;
   Instant lost_since_;  // Status::silent_since
-  // Since when this node's own disk keeps up. Never: it is late now.
+  // The time since which this node's own disk has kept up. Never: it is late now.
   Instant disk_prompt_since_;
   Instant due_ = Instant::never();
 };

@@ -1,5 +1,5 @@
-// What a Feed asks its shell to do: send frames, read the log or the tables, close the link, and
-// write sentences to the log. With the answers to what it wants read. Plain values.
+// feed_output: the work that a Feed asks its owner to do (send frames, read the log or the tables,
+// close the link, log alarms), and the responses to its read requests. Plain values; any thread.
 #pragma once
 
 #include "replication/protocol.hpp"
@@ -17,23 +17,24 @@ struct ReadLog {
   std::uint64_t bytes_max = 0;
 };
 struct OpenSnapshot {
-  std::uint64_t snapshot = 0;                // The number for a new one,
-  std::optional<SnapshotProgress> progress;  // or go on behind this if it is still there.
+  std::uint64_t snapshot = 0;  // The number to give a new snapshot.
+  // The point from which to resume, if that snapshot still exists.
+  std::optional<SnapshotProgress> progress;
 };
 struct ReadSnapshot {
   std::uint64_t bytes_max = 0;
 };
-struct DropSnapshot {};  // Has no answer.
+struct DropSnapshot {};  // Gets no response.
 
 struct FeedRequest {
   using What = std::variant<ReadLog, OpenSnapshot, ReadSnapshot, DropSnapshot>;
-  std::uint64_t link = 0;  // Comes back with the answer.
+  std::uint64_t link = 0;  // The number of the connection, which the response repeats.
   What what;
 };
 
 struct LogPiece {
   Lsn from = 0;
-  std::vector<SharedText> records;  // Without any: the log begins later.
+  std::vector<SharedText> records;  // Empty: the record `from` has been deleted.
 };
 struct ReadFailed {
   std::string why;
@@ -46,9 +47,10 @@ struct FeedResponse {
 
 struct FeedOutput {
   std::vector<Frame> frames;
-  std::vector<FeedRequest> requests;   // One at a time is under way.
-  std::optional<std::string> hang_up;  // Why the link is to be closed, after the frames.
-  std::vector<std::string> alarms;     // For the log: a difference, a lost standby.
+  std::vector<FeedRequest> requests;  // At most one read is outstanding.
+  // If set, close the link for this reason after sending the frames.
+  std::optional<std::string> hang_up;
+  std::vector<std::string> alarms;  // Messages for the log, such as a mismatch or a lost standby.
 };
 
 }  // namespace tandemq

@@ -1,6 +1,6 @@
-// FeedSource: reads for a Feed what it asks for: older records of the log, and snapshots, whose
-// snapshot it holds from one piece to the next. Pure over the Store; one thread, which need not be
-// the one that writes.
+// FeedSource: executes FeedRequests. It reads older log records and snapshots from the Store, and
+// keeps a snapshot open from one piece to the next. Owned by FeedReader or SiteFeed; one thread,
+// which need not be the writing one.
 #pragma once
 
 #include "replication/feed_output.hpp"
@@ -14,7 +14,7 @@ namespace tandemq {
 class FeedSource {
  public:
   explicit FeedSource(const Store& store) : store_(store) {}
-  // Nothing: there is no answer to this.
+  // Executes `request`. Returns nothing for DropSnapshot, and ReadFailed after an error.
   std::optional<FeedResponse> read(const FeedRequest& request);
 
  private:

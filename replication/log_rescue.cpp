@@ -11,8 +11,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kRescueFrameBytes = 64U << 10U;  // A slow line moves at least one frame.
-constexpr std::size_t kRescueCallBytes = 4U << 20U;    // The peer calls again for more.
+constexpr std::size_t kRescueFrameBytes = 64U << 10U;  // Small enough for a slow link.
+constexpr std::size_t kRescueCallBytes = 4U << 20U;    // The peer reconnects for more.
 
 }  // namespace
 

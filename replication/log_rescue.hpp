@@ -19,11 +19,11 @@ namespace tandemq {
 
 class LogRescue {
  public:
-  // In the place of an end that cannot be read: above every real record.
+  // The substitute for an end that cannot be read. It is above every real record.
   static constexpr Lsn kUnknownEnd = INT64_MAX;
 
   struct Log {
-    // As Store::read(), but it may skip unreadable records. Null: there is no log.
+    // Works like Store::read(), but may skip unreadable records. Null: there is no log.
     std::function<Result<void>(Lsn, const std::function<bool(Lsn, ByteView)>&)> read;
     Lsn first = 1;
     Lsn last = 0;
@@ -32,14 +32,14 @@ class LogRescue {
 
   explicit LogRescue(Log log);  // Reads the whole log once.
 
-  // Returns `node` with the note that its data are incomplete, and with the position up to which
-  // its peer needs the log in order to lead. A note that is there already stays.
+  // Returns `node` marked as incomplete, with the position up to which its peer needs the log in
+  // order to lead. Changes nothing if it is marked already.
   [[nodiscard]] NodeState mark_incomplete(NodeState node) const;
   // Returns the frames that precede the Refused for `hello`: a Welcome and the next few megabytes
   // of records, or a Welcome that cuts a tail off. Empty if this log cannot help the peer.
   [[nodiscard]] std::vector<Frame> frames_for(const Hello& hello, Term term_seen) const;
 
-  // The last run of records without a gap is first() to end(). Without one, end().lsn is 0.
+  // first() to end() is the last gapless run of records. If there is none, end().lsn is 0.
   [[nodiscard]] Lsn first() const { return first_; }
   [[nodiscard]] const Position& end() const { return end_; }
   [[nodiscard]] const TermHistory& terms() const { return terms_; }
@@ -52,7 +52,8 @@ class LogRescue {
   TermHistory terms_;
 };
 
-LogRescue::Log log_of(const Store& store);  // Refers to the store.
+// Returns the log of an open store, which must outlive the result.
+LogRescue::Log log_of(const Store& store);
 // Returns the log in the directory of a store. Changes no file, and works without the tables.
 LogRescue::Log log_in(const std::string& directory, ReadAt read_at = ::pread);
 

@@ -10,8 +10,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::uint64_t kWindowBytes = 8U << 20U;  // Sent and not received.
-constexpr std::uint64_t kPieceBytes = 1U << 20U;   // Of the log, about, a frame.
+constexpr std::uint64_t kWindowBytes = 8U << 20U;  // The limit of bytes in flight.
+constexpr std::uint64_t kPieceBytes = 1U << 20U;   // The approximate size of a Records frame.
 constexpr std::uint64_t kNearBytes = 1U << 20U;
 
 }  // namespace
@@ -25,7 +25,7 @@ LogStream::LogStream(const State& state, Term term, std::uint64_t seed,
       output_(parts.output),
       snapshot_(seed, snapshot_bytes_per_s) {}
 
-// ---------------------------------------------------------------- the beginning
+// ---------------------------------------------------------------- connecting
 
 void LogStream::begin(const Hello& hello, Lsn first_lsn, Instant now) {
   ++link_;
@@ -48,7 +48,7 @@ void LogStream::begin(const Hello& hello, Lsn first_lsn, Instant now) {
   request(ReadLog{next_, 1});
 }
 
-// The record behind the end of the standby's log says what must stand before it.
+// The record after the end of the standby's log names the chain that must precede it.
 void LogStream::compare_chain(ByteView next_record, Instant now) {
   const auto opened = open_record(next_record);
   stream_or_replace(opened && opened->previous_chain == chain_, now);
@@ -96,7 +96,7 @@ void LogStream::send_records() {
     std::vector<SharedText> records = log_.read(next_, kPieceBytes);
     if (records.empty()) {
       phase_ = Phase::catching_up;
-      // What the disk has not taken yet cannot be read back.
+      // A record that is not written yet cannot be read back.
       if (!is_reading_ && next_ <= quorum_.written()) request(ReadLog{next_, kPieceBytes});
       return;
     }
@@ -135,7 +135,7 @@ bool LogStream::is_near() const {
   return phase_ == Phase::streaming && has_acknowledged_ && unreceived_bytes_ <= kNearBytes;
 }
 
-// ---------------------------------------------------------------- what the shell reads
+// ---------------------------------------------------------------- read requests
 
 void LogStream::request(FeedRequest::What what) {
   ENSURE(!is_reading_, "one request at a time");
@@ -143,7 +143,7 @@ void LogStream::request(FeedRequest::What what) {
   output_.requests.push_back({link_, std::move(what)});
 }
 
-// A DropSnapshot stays: without it the shell would hold the snapshot for ever.
+// Keeps a DropSnapshot, because the shell would otherwise hold the snapshot forever.
 void LogStream::forget_requests() {
   is_reading_ = false;
   std::erase_if(output_.requests,
@@ -201,7 +201,7 @@ void LogStream::request_rows(Instant now) {
   if (const auto rows = snapshot_.next_request(now)) request(*rows);
 }
 
-// ---------------------------------------------------------------- what is kept
+// ---------------------------------------------------------------- retention
 
 void LogStream::expire(Instant now) {
   if (snapshot_.expire(now)) request(DropSnapshot{});

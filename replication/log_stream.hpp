@@ -1,8 +1,7 @@
-// LogStream: sends the log to the standby that is connected. It finds out where the standby's log
-// parts from ours, then sends the records behind that, or a snapshot if those are deleted or
-// unreadable. Records come from memory, or the shell reads them from the disk; about 8 MB are under
-// way at the most. Knows no time-outs, and not whether commits need the standby: see Feed and
-// CommitQuorum. Pure; owned by Feed, core thread.
+// LogStream: sends the log to the connected standby. It finds where the standby's log diverges from
+// ours, then sends the records after that point, or a snapshot if they are deleted or unreadable.
+// Records come from memory, or the shell reads them from disk. At most about 8 MB are in flight.
+// Timeouts belong to Feed, and commits to CommitQuorum. Pure; owned by Feed, core thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -24,10 +23,10 @@ class LogStream {
  public:
   enum class Phase : std::uint8_t {
     absent,       // No standby is connected.
-    probing,      // Its log is compared with ours.
-    snapshot,     // A full sync: it gets all tables.
-    catching_up,  // It gets records from the disk.
-    streaming,    // It gets records from memory.
+    probing,      // The standby's log is being compared with ours.
+    snapshot,     // The standby gets a full sync of all tables.
+    catching_up,  // The standby gets records from disk.
+    streaming,    // The standby gets records from memory.
   };
   struct Parts {
     const RecentLog& log;
@@ -35,28 +34,31 @@ class LogStream {
     FeedOutput& output;
   };
 
-  // `term`: this node leads in it. `seed`: the number of the first snapshot.
+  // `term` is the term in which this node leads, and `seed` the number of the first snapshot.
   LogStream(const State& state, Term term, std::uint64_t seed, std::uint64_t snapshot_bytes_per_s,
             const Parts& parts);
 
   // ---- The connection.
   void begin(const Hello& hello, Lsn first_lsn, Instant now);
   void end(Instant now);
-  // False: it cannot be true, and nothing has changed.
+  // Records the standby's progress. Returns false, and changes nothing, if the progress is
+  // impossible.
   [[nodiscard]] bool acknowledge(const Durable& durable);
   void acknowledge(const SnapshotTaken& taken) { snapshot_.acknowledge(taken); }
-  // Of an earlier connection: ignored. The error ends the connection.
+  // Handles the result of a read, unless it belongs to an earlier connection. After an error, the
+  // caller must close the connection.
   Result<void> on_response(FeedResponse&& response, Instant now);
 
-  // What may be sent now, and what has to be read for that.
+  // Sends as many records as the window allows, and requests those that are not in memory.
   void send_records();
+  // Requests the next piece of the snapshot, if one may be sent now.
   void request_rows(Instant now);
-  // While no standby is connected: lets go what is kept for its return.
+  // Releases the snapshot and log kept for an absent standby, once their time is up.
   void expire(Instant now);
-  // Of request_rows() or expire().
+  // Returns when request_rows() or expire() is next due, or never.
   [[nodiscard]] Instant next_due(Instant now) const;
 
-  // ---- How far it has come.
+  // ---- Progress.
   [[nodiscard]] Phase phase() const { return phase_; }
   [[nodiscard]] bool sends_log() const {
     return phase_ == Phase::catching_up || phase_ == Phase::streaming;
@@ -64,11 +66,13 @@ class LogStream {
   [[nodiscard]] bool has_sent_all() const {
     return phase_ == Phase::streaming && next_ > log_.end().lsn;
   }
-  // It follows, and has said so on this connection.
+  // Returns whether the standby gets records and has acknowledged on this connection.
   [[nodiscard]] bool is_followed() const { return sends_log() && has_acknowledged_; }
+  // Returns whether the standby has been sent everything and has received all but at most 1 MB.
   [[nodiscard]] bool is_near() const;
   [[nodiscard]] const Durable& acknowledged() const { return acknowledged_; }
-  // What is not received, as far as it is in memory.
+  // Returns the size of the records that the standby has not received. Unsent records count only if
+  // they are in memory.
   [[nodiscard]] std::uint64_t lag_bytes() const {
     return unreceived_bytes_ + log_.bytes_from(next_);
   }
@@ -97,17 +101,18 @@ class LogStream {
   FeedOutput& output_;
   Phase phase_ = Phase::absent;
 
-  std::uint64_t link_ = 0;                    // The number of the connection.
-  bool is_reading_ = false;                   // A request is under way.
-  std::uint64_t chain_ = 0;                   // At the end of the standby's log when it connected.
-  std::optional<SnapshotProgress> progress_;  // The standby has so much of a snapshot.
-  Lsn next_ = 0;                              // The next record to send.
-  std::deque<Sent> sent_;                     // And not received, frame by frame.
+  std::uint64_t link_ = 0;   // The number of the connection.
+  bool is_reading_ = false;  // A read request is outstanding.
+  std::uint64_t chain_ = 0;  // The chain at the end of the standby's log when it connected.
+  // The part of a snapshot that the standby already has.
+  std::optional<SnapshotProgress> progress_;
+  Lsn next_ = 0;           // The next record to send.
+  std::deque<Sent> sent_;  // The frames that the standby has not received yet.
   std::uint64_t unreceived_bytes_ = 0;
   Durable acknowledged_;
   bool has_acknowledged_ = false;
   SnapshotSender snapshot_;
-  Lsn resumes_at_ = UINT64_MAX;  // What a standby that is away had not received.
+  Lsn resumes_at_ = UINT64_MAX;  // The first record that the absent standby had not received.
   Lsn unreadable_at_ = 0;        // A standby that needs this record gets a snapshot. 0: none.
 };
 

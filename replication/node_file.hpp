@@ -1,7 +1,6 @@
-// NodeFile: node.state as this process wrote it last. When change() returns, the change is on the
-// disk, or it did not happen. The shell passes write_node_state(); the simulator passes a disk that
-// fails.
-// Owned by node; core thread.
+// NodeFile: the contents of node.state as this process last wrote them. The server passes
+// write_node_state() as the writer; the simulator passes a disk that can fail. Owned by Node; core
+// thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -19,6 +18,7 @@ class NodeFile {
   NodeFile(NodeState state, Write write) : state_(std::move(state)), write_(std::move(write)) {}
 
   [[nodiscard]] const NodeState& state() const { return state_; }
+  // Applies `how` and makes the result durable. If the write fails, state() stays unchanged.
   Result<void> change(const std::function<void(NodeState&)>& how) {
     NodeState next = state_;
     how(next);

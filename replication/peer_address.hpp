@@ -1,5 +1,4 @@
-// peer_address: an end of a connection as text, as the log and the errors show it.
-// Plain values; any thread.
+// peer_address: formats a TCP endpoint for logs and errors. Plain function; any thread.
 #pragma once
 
 #include <string>
@@ -8,7 +7,7 @@
 
 namespace tandemq {
 
-// "127.0.0.1:7400", "[::1]:7400".
+// Returns text such as "127.0.0.1:7400" or "[::1]:7400".
 std::string text_of(const asio::ip::tcp::endpoint& endpoint);
 
 }  // namespace tandemq

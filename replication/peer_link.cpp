@@ -28,21 +28,21 @@ using asio::ip::tcp;
 using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t kReadBytes = 262'144;
-constexpr std::size_t kEncryptBytes = 262'144;  // For one write; they stay in the CPU's cache.
+constexpr std::size_t kEncryptBytes = 262'144;  // The amount per write; it fits the CPU's cache.
 constexpr std::size_t kTlsRecordBytes = 16'384;
-constexpr Seconds kFlushTimeout = 1s;  // For what was sent before the end.
-// A peer that writes a snapshot may not read for a while, and whether that is too long is not
-// decided here: this only ends connections to a machine that is gone.
+constexpr Seconds kFlushTimeout = 1s;  // The time allowed for sending queued frames after closing.
+// A peer that is writing a snapshot may not read for a while, and Feed decides whether that is too
+// long. This timeout only ends connections to a machine that is gone.
 constexpr int kUserTimeoutFactor = 10;
 
-// Asio says a thing of its own for each way in which a peer may hang up.
+// Asio has a separate error code for each way in which a peer can hang up.
 bool is_hang_up(const asio::error_code& error) {
   return error == asio::error::eof || error == asio::error::connection_reset ||
          error == asio::error::broken_pipe;
 }
 
 void set_options(tcp::socket& socket, Milliseconds timeout) {
-  // A socket that is closed already takes none; then reading fails.
+  // Setting options fails only on a closed socket, and then reading fails too.
   asio::error_code ignored;
   socket.non_blocking(true, ignored);
   socket.set_option(tcp::no_delay(true), ignored);
@@ -62,12 +62,13 @@ std::string address_of(const tcp::socket& socket) {
 
 struct PeerLink::Wire : std::enable_shared_from_this<Wire> {
   enum class Phase : std::uint8_t {
-    created,    // start() has not been called.
-    securing,   // The handshake of TLS is under way.
-    speaking,   // The bytes of the channel go both ways.
-    flushing,   // What was sent still leaves; what comes is thrown away.
-    lingering,  // Our side is shut; what comes is thrown away until the peer closes too, so that it
-                // reads our last bytes and not a reset.
+    created,   // start() has not been called.
+    securing,  // The TLS handshake is in progress.
+    speaking,  // The channel's bytes flow in both directions.
+    flushing,  // Queued output is still sent; input is discarded.
+    // Our side is shut down. Input is discarded until the peer closes too, so that it reads our
+    // last bytes instead of a reset.
+    lingering,
     ended,
   };
 
@@ -102,24 +103,25 @@ struct PeerLink::Wire : std::enable_shared_from_this<Wire> {
 
   tcp::socket socket;
   std::shared_ptr<asio::ssl::context> tls_context;
-  std::string encrypted;  // By `tls`, and not in `sending` yet.
+  std::string encrypted;  // Output of `tls` that is not in `sending` yet.
   std::optional<PeerTls> tls;
   const Channel::Side side;
   Channel channel;
   const Milliseconds timeout;
   const std::string address;
-  asio::steady_timer timer;  // Of the handshake, then of the end.
+  asio::steady_timer timer;  // Limits the handshake, and later the final flush.
   Phase phase = Phase::created;
   bool opened = false;
   bool writing = false;
   bool flush_posted = false;
-  std::string write_error;             // Reading goes on: the peer may have said why.
-  std::shared_ptr<Handlers> handlers;  // Null: no listener any more.
-  std::string outgoing;                // Taken from the channel, where more gathers.
-  std::size_t taken = 0;               // The bytes of it that have gone to `sending`,
-  std::size_t written = 0;             // and to the kernel.
+  // Reading continues after it, because the peer may have sent the reason.
+  std::string write_error;
+  std::shared_ptr<Handlers> handlers;  // Null after the link has ended or was closed.
+  std::string outgoing;     // Output taken from the channel, which meanwhile collects more.
+  std::size_t taken = 0;    // The bytes of `outgoing` that were moved to `sending`.
+  std::size_t written = 0;  // The bytes of `outgoing` that the kernel has accepted.
   std::string sending_encrypted;
-  ByteView sending;  // On its way to the kernel: the rest of `outgoing`, or of the one above.
+  ByteView sending;  // The unwritten rest of `outgoing` or `sending_encrypted`.
   std::uint64_t sent_bytes = 0;
   std::uint64_t received_bytes = 0;
   Clock::time_point read_at = Clock::now();
@@ -151,7 +153,7 @@ void PeerLink::Wire::start(Handlers to) {
 }
 
 void PeerLink::Wire::close() {
-  // They may own the link, and go when all is done.
+  // The handlers may own the link, so destroy them last.
   const auto last = std::exchange(handlers, nullptr);
   switch (phase) {
     case Phase::created:
@@ -184,7 +186,7 @@ void PeerLink::Wire::secure() {
   flush();
 }
 
-// `then` is called unless the timer is set again.
+// Calls `then` after `time`, unless the timer is set again.
 void PeerLink::Wire::wait(Milliseconds time, void (Wire::*then)()) {
   timer.expires_after(time);
   timer.async_wait([self = shared_from_this(), then](const asio::error_code& error) {
@@ -219,7 +221,7 @@ void PeerLink::Wire::on_read(const asio::error_code& error, std::size_t size) {
   if (listens && !error) {
     const ByteView bytes(incoming.data(), size);
     tls ? decrypt(bytes) : on_plaintext(bytes);
-    read_at = Clock::now();  // The time that the frames took is not silence of the peer.
+    read_at = Clock::now();  // Time spent processing frames is not the peer's silence.
   } else if (listens) {
     end(describe_error(error), Phase::ended);
   } else if (error) {
@@ -244,7 +246,7 @@ void PeerLink::Wire::on_plaintext(ByteView bytes) {
   received_bytes += bytes.size();
   const Result<void> valid = channel.receive(bytes, [this](Frame&& frame) {
     report_open();
-    // They may close the link, drop it, or give it other ones.
+    // A handler may close or destroy the link, or replace the handlers.
     if (const auto to = handlers; to) to->frame(std::move(frame));
   });
   if (channel.is_open()) report_open();
@@ -263,7 +265,7 @@ void PeerLink::Wire::report_open() {
 
 // ---------------------------------------------------------------- output
 
-// Runs behind everything that the loop has found ready, so that it gathers a whole turn.
+// Flushes after all handlers that are ready, so that one write carries a whole turn's frames.
 void PeerLink::Wire::flush_later() {
   const bool has_output = !sending.empty() || !encrypted.empty() || taken < outgoing.size() ||
                           channel.output_size() > 0;
@@ -320,7 +322,7 @@ void PeerLink::Wire::on_written(const asio::error_code& error, std::size_t size)
   if (phase == Phase::ended) return;
   if (error) {
     write_error = describe_error(error);
-    asio::error_code ignored;  // Reading comes to its end in any case.
+    asio::error_code ignored;  // Reading will end in any case.
     socket.shutdown(tcp::socket::shutdown_both, ignored);
     return;
   }
@@ -333,7 +335,7 @@ void PeerLink::Wire::on_written(const asio::error_code& error, std::size_t size)
 
 // ---------------------------------------------------------------- end
 
-// As Channel begins its errors.
+// Names the peer as Channel's errors do.
 std::string PeerLink::Wire::the_peer() const {
   return opened ? "the peer " + tandemq::in_quotes(channel.peer()) : "the peer";
 }
@@ -348,7 +350,7 @@ std::string PeerLink::Wire::describe_error(const asio::error_code& error) const 
   return "the peer closed the connection before it had proved itself; its log may say why";
 }
 
-// `next` is how much is still done for what was sent.
+// With `next` set to `flushing`, queued output is still sent.
 void PeerLink::Wire::end(const std::string& why, Phase next) {
   const auto to = std::exchange(handlers, nullptr);
   next == Phase::flushing ? flush_and_end() : finish();
@@ -363,14 +365,14 @@ void PeerLink::Wire::flush_and_end() {
 
 void PeerLink::Wire::linger() {
   phase = Phase::lingering;
-  asio::error_code ignored;  // A peer that is gone is found by reading.
+  asio::error_code ignored;  // Reading detects a peer that is gone.
   socket.shutdown(tcp::socket::shutdown_send, ignored);
 }
 
 void PeerLink::Wire::finish() {
   phase = Phase::ended;
   timer.cancel();
-  asio::error_code ignored;  // Closing is all that can be done.
+  asio::error_code ignored;  // A failure to close cannot be handled.
   socket.close(ignored);
 }
 
@@ -400,7 +402,7 @@ void PeerLink::send(const Frame& frame) {
 }
 
 void PeerLink::close() {
-  const auto wire = wire_;  // The handlers may own this link, and go.
+  const auto wire = wire_;  // The handlers may own this link, and closing destroys them.
   wire->close();
 }
 
@@ -429,7 +431,7 @@ std::uint64_t PeerLink::received_bytes() const {
 }
 
 Milliseconds PeerLink::silence() const {
-  asio::error_code closed;  // Then nothing is unread.
+  asio::error_code closed;  // A closed socket has no unread bytes.
   if (wire_->socket.available(closed) > 0) return 0ms;
   return std::chrono::ceil<Milliseconds>(Clock::now() - wire_->read_at);
 }

@@ -1,8 +1,8 @@
-// PeerLink: the connection to the other node: a TCP socket, under TLS 1.3 when it has a TLS
-// context, and a Channel over it. It carries frames and says when it opened and why it ended; it
-// decides nothing, and never calls a handler after close(). PeerListener accepts them; PeerDialler
-// connects. After the destruction of one of the three, as after close() or cancel(), no handler is
-// called; this may happen within one of its handlers. Owned by node; one io_context, one thread.
+// PeerLink: a connection to another node. It is a Channel over a TCP socket, with TLS 1.3 if it is
+// given a TLS context. It carries frames, reports when it opens and why it ends, and decides
+// nothing. PeerListener accepts the sockets, and PeerDialler connects them. None of the three calls
+// a handler after close(), cancel() or its destruction, each of which may happen inside a handler.
+// Owned by the classes of src/pair; one io_context, one thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -21,46 +21,50 @@
 
 namespace tandemq {
 
-// With replication.tls.*: certificate and key of this node, and the authority that must have signed
-// the peer's; the error names the file. Else the secret encrypts. Null: replication.encrypt is off.
+// Returns the TLS context for links: with the certificates of replication.tls.* if they are set,
+// and otherwise with the secret as a pre-shared key. Returns null if there are no certificates and
+// replication.encrypt is off. The error names the setting or file.
 Result<std::shared_ptr<asio::ssl::context>> make_peer_context(const ReplicationConfig& config);
 
 class PeerLink {
  public:
   struct Handlers {
-    std::function<void()> opened;        // The peer has proved itself.
-    std::function<void(Frame&&)> frame;  // In the order in which they were sent.
-    // Not after close(). A sentence: its address, and what was wrong. `refused` is true if it never
-    // opened.
+    std::function<void()> opened;        // The peer has authenticated itself.
+    std::function<void(Frame&&)> frame;  // Gets the frames in the order of sending.
+    // The link has ended other than by close(). `why` names the peer's address and the cause.
+    // `refused` is true if the link never opened.
     std::function<void(const std::string& why, bool refused)> closed;
   };
 
-  // `socket` is connected. The handshake must be over within `timeout`.
+  // `socket` must be connected. The handshake must finish within `timeout`.
   PeerLink(asio::ip::tcp::socket socket, std::shared_ptr<asio::ssl::context> tls,
            Channel::Side side, const Channel::Identity& us, Milliseconds timeout);
-  ~PeerLink();  // As close().
+  ~PeerLink();  // Calls close().
   PeerLink(const PeerLink&) = delete;
   PeerLink& operator=(const PeerLink&) = delete;
 
   void start(Handlers handlers);
-  // What follows belongs to another protocol; may be called by a handler. Nothing after close().
+  // Replaces the handlers, also from within a handler. Does nothing after close().
   void set_handlers(Handlers handlers);
-  // Only when open. Frames of one turn leave in one write.
+  // Queues `frame`. Requires is_open(). The frames of one turn of the event loop share one write.
   void send(const Frame& frame);
-  // What was sent leaves first, as far as the peer takes it within a second.
+  // Closes the link. Queued frames are still sent, for up to a second.
   void close();
 
   [[nodiscard]] bool is_open() const;
-  [[nodiscard]] std::size_t unsent_bytes() const;    // Given to send() and not to the kernel.
-  [[nodiscard]] const std::string& peer() const;     // Its node id.
-  [[nodiscard]] const std::string& address() const;  // "127.0.0.1:7400".
-  [[nodiscard]] std::uint64_t sent_bytes() const;    // Since the start.
+  // Returns the bytes passed to send() but not yet to the kernel.
+  [[nodiscard]] std::size_t unsent_bytes() const;
+  [[nodiscard]] const std::string& peer() const;  // Returns the peer's node.id.
+  // Returns the peer's address, such as "127.0.0.1:7400".
+  [[nodiscard]] const std::string& address() const;
+  // Return the totals since start(), without TLS overhead.
+  [[nodiscard]] std::uint64_t sent_bytes() const;
   [[nodiscard]] std::uint64_t received_bytes() const;
-  // The time since the last bytes were processed, a whole frame or not; 0 while any are unread.
+  // Returns the time since any bytes were last processed, or 0 while unread bytes are waiting.
   [[nodiscard]] Milliseconds silence() const;
 
  private:
-  struct Wire;  // Lives until its last bytes are sent.
+  struct Wire;  // Outlives the link until its last bytes are sent.
   std::shared_ptr<Wire> wire_;
 };
 
@@ -70,7 +74,7 @@ class PeerListener {
   ~PeerListener();
   PeerListener(const PeerListener&) = delete;
   PeerListener& operator=(const PeerListener&) = delete;
-  // "host:port", as replication.listen; port 0: any. The error is for the operator.
+  // Listens on "host:port"; port 0 picks a free one. The error is for the operator.
   Result<void> open(const std::string& address);
   void close();
   [[nodiscard]] std::uint16_t port() const;
@@ -91,9 +95,9 @@ class PeerDialler {
   void dial(const std::string& address, Milliseconds timeout,
             std::function<void(Result<asio::ip::tcp::socket>)> done);
   void cancel();
-  // Of the last dial that failed: each address refused it, so no process listens there.
+  // Returns whether every address refused the last failed dial, so that no process listens there.
   [[nodiscard]] bool was_refused() const;
-  // The name that was dialled last has this address.
+  // Returns whether the most recently resolved name has this address.
   [[nodiscard]] bool has_resolved_to(const asio::ip::address& address) const;
 
  private:

@@ -17,7 +17,7 @@ namespace tandemq {
 
 using asio::ip::tcp;
 
-// One dial after the other. Each step has a number; what comes of an older step is not for us.
+// Runs one dial at a time. Steps are numbered, so that the results of older steps are ignored.
 struct PeerDialler::Call : std::enable_shared_from_this<Call> {
   using Done = std::function<void(Result<tcp::socket>)>;
 
@@ -36,14 +36,14 @@ struct PeerDialler::Call : std::enable_shared_from_this<Call> {
   asio::io_context& io;
   tcp::resolver resolver;
   tcp::socket socket;
-  asio::steady_timer timer;  // Of the step.
+  asio::steady_timer timer;  // Limits the current step.
   std::uint64_t step = 0;
-  std::string address;  // What was dialled.
+  std::string address;  // The "host:port" being dialled.
   std::chrono::steady_clock::time_point deadline;
-  std::vector<tcp::endpoint> endpoints;  // Not tried yet, the next one last.
-  std::vector<asio::ip::address> known;  // Of the last name that had any.
-  std::string failures;                  // Of what was tried.
-  bool refused = false;                  // All of it.
+  std::vector<tcp::endpoint> endpoints;  // The untried endpoints; the next one is at the back.
+  std::vector<asio::ip::address> known;  // The addresses of the last name that resolved.
+  std::string failures;                  // The errors of the attempts so far.
+  bool refused = false;                  // Every attempt was refused.
   Done done;
 };
 
@@ -64,8 +64,8 @@ void PeerDialler::Call::dial(const std::string& to, Milliseconds timeout, Done t
 
 void PeerDialler::Call::cancel() {
   ++step;
-  const Done last = std::exchange(done, nullptr);  // It may own us, and go when all is done.
-  asio::error_code ignored;                        // Closing is all that can be done.
+  const Done last = std::exchange(done, nullptr);  // It may own this object, so destroy it last.
+  asio::error_code ignored;                        // A failure to close cannot be handled.
   socket.close(ignored);
   resolver.cancel();
   timer.cancel();
@@ -135,7 +135,7 @@ void PeerDialler::Call::try_next(const std::string& what, const asio::error_code
 void PeerDialler::Call::finish(Result<tcp::socket> result) {
   ++step;
   timer.cancel();
-  asio::error_code ignored;  // Of an attempt that has come to nothing.
+  asio::error_code ignored;  // The socket belongs to a failed attempt, if it is still open.
   socket.close(ignored);
   const Done last = std::exchange(done, nullptr);
   last(std::move(result));
@@ -161,7 +161,7 @@ void PeerDialler::dial(const std::string& address, Milliseconds timeout,
 }
 
 void PeerDialler::cancel() {
-  const auto call = call_;  // What is called when it is done may own us, and go.
+  const auto call = call_;  // The callback may own this object, and cancelling destroys it.
   call->cancel();
 }
 

@@ -19,7 +19,7 @@ namespace {
 using asio::ip::tcp;
 
 constexpr int kBacklog = 16;                   // There is one other node.
-constexpr Milliseconds kNoFilesPause = 100ms;  // Until a descriptor may be free again.
+constexpr Milliseconds kNoFilesPause = 100ms;  // The pause after running out of descriptors.
 
 bool is_missing_family(const asio::error_code& error) {
   return error == asio::error::address_family_not_supported || error.value() == EADDRNOTAVAIL;
@@ -61,7 +61,7 @@ asio::error_code listen(tcp::acceptor& acceptor, const tcp::endpoint& endpoint) 
 
 }  // namespace
 
-// One for each address of the name. Lives while an acceptor waits.
+// One socket for each address of the name. Pending waits keep this object alive.
 struct PeerListener::ListenSockets : std::enable_shared_from_this<ListenSockets> {
   struct ListenSocket {
     explicit ListenSocket(asio::io_context& context) : acceptor(context), pause(context) {}
@@ -80,7 +80,7 @@ struct PeerListener::ListenSockets : std::enable_shared_from_this<ListenSockets>
 
   asio::io_context& io;
   const std::function<void(tcp::socket)> accepted;
-  std::list<ListenSocket> all;  // Referred to while they wait.
+  std::list<ListenSocket> all;  // A list, because pending waits refer to the elements.
 };
 
 Result<void> PeerListener::ListenSockets::open(const std::string& address) {
@@ -111,7 +111,7 @@ Result<void> PeerListener::ListenSockets::open(const std::string& address) {
 
 void PeerListener::ListenSockets::close() {
   for (ListenSocket& one : all) {
-    asio::error_code ignored;  // Closing is all that can be done.
+    asio::error_code ignored;  // A failure to close cannot be handled.
     one.acceptor.close(ignored);
     one.pause.cancel();
   }
@@ -144,7 +144,7 @@ void PeerListener::ListenSockets::accept(ListenSocket& one) {
   tcp::socket socket(io);
   socket.assign(protocol, descriptor, error);
   wait(one);
-  accepted(std::move(socket));  // May close us.
+  accepted(std::move(socket));  // The callback may close the listener.
 }
 
 PeerListener::PeerListener(asio::io_context& io, std::function<void(tcp::socket)> accepted)
@@ -163,7 +163,7 @@ void PeerListener::close() {
 }
 
 std::uint16_t PeerListener::port() const {
-  asio::error_code error;  // Port 0: it is not open.
+  asio::error_code error;  // A closed socket gives port 0.
   if (sockets_->all.empty()) return 0;
   return sockets_->all.front().acceptor.local_endpoint(error).port();
 }

@@ -44,7 +44,7 @@ Result<void> load(SSL_CTX* context, const ReplicationConfig& config) {
   const TlsFile cert = file_of(kCert, config.tls_cert);
   if (auto used = use_certificate(context, cert, file_of(kKey, config.tls_key)); !used) return used;
   X509* const certificate = SSL_CTX_get0_certificate(context);
-  // The peer would refuse it too, but say so in its own log only.
+  // The peer would reject the certificate too, but only its own log would say why.
   if (const std::string why = certificate_date_error(certificate); !why.empty())
     return failure("{}: the certificate {}", cert.name, why);
   if (auto checked = check_purposes(certificate, cert.name); !checked) return checked;
@@ -64,10 +64,10 @@ std::string certificate_failure(long verified) {
   }
 }
 
-// Without certificates.
+// Explains a TLS error on a node without certificates.
 std::string secret_failure(int reason, const std::string& text) {
   switch (reason) {
-    case SSL_R_CERTIFICATE_VERIFY_FAILED:  // It has shown one.
+    case SSL_R_CERTIFICATE_VERIFY_FAILED:  // The peer has sent a certificate.
     case SSL_AD_REASON_OFFSET + SSL_AD_CERTIFICATE_REQUIRED:
       return fmt::format("has certificates, {}, and this node has none", kCert);
     case SSL_R_WRONG_VERSION_NUMBER:

@@ -1,6 +1,5 @@
-// peer_link_tls: what is TLS alone about a PeerLink: its context (make_peer_context, declared in
-// peer_link.hpp), the connection, and what its errors mean to an operator.
-// The thread of the link.
+// peer_link_tls: the TLS layer of a PeerLink: the connection, and the translation of its errors for
+// the operator. The source file also defines make_peer_context(). Owned by PeerLink, on its thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -16,9 +15,9 @@
 
 namespace tandemq {
 
-// One TLS connection between buffers; it touches no socket. Unlike Asio's stream, it lets one
-// system call carry many records of 16 KB. Each error goes on behind "the peer ", and ends the
-// connection.
+// A TLS connection over memory buffers; it touches no socket. Unlike Asio's stream, it lets one
+// system call carry many 16 KB records. Every error ends the connection, and its text is worded to
+// follow "the peer ".
 class PeerTls {
  public:
   // Encrypted bytes, including those of the handshake and alerts, are appended to `output`.
@@ -27,22 +26,24 @@ class PeerTls {
   PeerTls(const PeerTls&) = delete;
   PeerTls& operator=(const PeerTls&) = delete;
 
-  // Bytes from the socket. They must stay valid until handshake() or read() has asked for more.
+  // Provides bytes from the socket. They must stay valid until handshake() or read() needs more.
   void set_input(ByteView input) { input_ = input; }
-  Result<bool> handshake();                      // False: it needs more input.
-  Result<std::size_t> read(std::span<char> to);  // 0: it needs more input.
-  // Only while is_open(). False: the peer is in the middle of a handshake message, or TLS has
-  // failed.
+  // Advances the handshake. Returns true when it is complete, and false if it needs more input.
+  Result<bool> handshake();
+  // Decrypts into `to`. Returns the number of bytes, or 0 if it needs more input.
+  Result<std::size_t> read(std::span<char> to);
+  // Encrypts `bytes` to the output. Requires is_open(). Returns false if TLS has failed, or the
+  // peer is in the middle of a handshake message.
   [[nodiscard]] bool write(ByteView bytes);
 
-  // The handshake is done, and nothing has failed since.
+  // Returns whether the handshake is complete and nothing has failed since.
   [[nodiscard]] bool is_open() const { return is_open_; }
-  // A secret that only both ends of this connection know: "tls-exporter" of RFC 9266.
+  // Returns the "tls-exporter" channel binding (RFC 9266), which only the two ends know.
   [[nodiscard]] std::string binding() const;
 
  private:
   struct Buffers;                  // The BIO.
-  Result<void> check(int result);  // Takes the result of an unsuccessful call.
+  Result<void> check(int result);  // Evaluates a failed call. Succeeds if it only needs more input.
 
   std::unique_ptr<SSL, void (*)(SSL*)> connection_;
   ByteView input_;

@@ -30,15 +30,15 @@ constexpr std::size_t kKeyBytesMax = 4 + 65'535;  // u32 session | filter.
 constexpr std::size_t kSaltBytesMax = 64;
 constexpr std::size_t kDigestBytesMax = 1U << 20U;
 constexpr std::size_t kObservedBytesMax = 1U << 20U;
-constexpr std::size_t kTermBytesMin = 10;    // Of an entry of the history.
+constexpr std::size_t kTermBytesMin = 10;    // One entry of the history.
 constexpr std::size_t kStepBytesMin = 5;     // Four texts and a flag.
-constexpr std::size_t kClientBytesMin = 14;  // Number, flag, two ends of IPv4.
-// Room that is taken before the entries have been read: a count costs its sender nothing.
+constexpr std::size_t kClientBytesMin = 14;  // A number, a flag and two IPv4 endpoints.
+// The most entries to reserve in advance. A count costs its sender nothing, so it is not trusted.
 constexpr std::uint64_t kReservedMax = 1'024;
 
 constexpr auto kLastTable = static_cast<Table>(kTableCount - 1);
 
-// One visit() a kind lists its fields once, for both directions: `Out` writes them, `In` reads.
+// visit() lists the fields of each frame once, for both directions: `Out` writes and `In` reads.
 class Out {
  public:
   explicit Out(Writer& writer) : writer_(writer) {}
@@ -129,7 +129,7 @@ class In {
   void closed(const char* field, std::vector<std::uint64_t>& value);
   void steps(const char* field, std::vector<BridgeProbes::Step>& value);
 
-  // The first field that did not fit; null: none.
+  // Returns the name of the first invalid field, or null.
   [[nodiscard]] const char* wrong() const { return wrong_; }
 
  private:
@@ -162,7 +162,7 @@ void In::progress(const char* field, std::optional<SnapshotProgress>& value) {
   if (present) visit_progress(*this, value.emplace());
 }
 
-// What is older than the newest kTermsKept is forgotten (term_history.hpp).
+// Sends only the newest kTermsKept terms.
 void Out::history(const char* field, const TermHistory& value) {
   const std::size_t count = std::min(value.size(), kTermsKept);
   writer_.varint(count);
@@ -194,7 +194,7 @@ void Out::records(const char*, const std::vector<SharedText>& value) {
 
 void In::records(const char* field, std::vector<SharedText>& value) {
   const std::uint64_t count = reader_.varint();
-  if (count > reader_.size()) reader_.fail();  // Each takes a byte at least.
+  if (count > reader_.size()) reader_.fail();  // Each record takes at least one byte.
   if (reader_.ok()) value.reserve(static_cast<std::size_t>(std::min(count, kReservedMax)));
   for (std::uint64_t i = 0; reader_.ok() && i < count; ++i)
     value.emplace_back(std::string(reader_.varint_bytes()));
@@ -211,7 +211,7 @@ void Out::rows(const char* field, const std::vector<std::pair<std::string, std::
 
 void In::rows(const char* field, std::vector<std::pair<std::string, std::string>>& value) {
   const std::uint64_t count = reader_.varint();
-  if (count > reader_.size() / 2) reader_.fail();  // Two lengths each at least.
+  if (count > reader_.size() / 2) reader_.fail();  // Each row has at least two length bytes.
   if (reader_.ok()) value.reserve(static_cast<std::size_t>(std::min(count, kReservedMax)));
   for (std::uint64_t i = 0; reader_.ok() && i < count; ++i) {
     std::string key;
@@ -290,7 +290,7 @@ void In::steps(const char* field, std::vector<BridgeProbes::Step>& value) {
   note(field);
 }
 
-// What a primary shares while both run, and what either says of itself.
+// Visits the frames that carry state outside the log.
 template <class F, class M>
 void visit_unlogged(F& f, M& m) {
   using T = std::remove_const_t<M>;
@@ -324,7 +324,7 @@ void visit_unlogged(F& f, M& m) {
   }
 }
 
-// The bindings let no field be forgotten.
+// Structured bindings turn a forgotten field into a compile error.
 template <class F, class M>
 void visit(F& f, M& m) {
   using T = std::remove_const_t<M>;

@@ -1,6 +1,6 @@
-// RecentLog: where this node's log ends, and its last records in memory. A standby that keeps up
-// gets its records from here, not from the disk. Holds up to 32 MB, and always the last record.
-// Pure; owned by Feed, core thread.
+// RecentLog: the end position of this node's log, and a cache of its last records. A standby that
+// keeps up gets its records from here instead of the disk. It holds up to 32 MB, and always the
+// last record. Pure; owned by Feed, core thread.
 #pragma once
 
 #include "journal/record.hpp"
@@ -21,31 +21,30 @@ class RecentLog {
   void shrink(std::uint64_t bytes_max, Lsn needed_from);
 
   [[nodiscard]] const Position& end() const { return end_; }
-  // The oldest record in memory. If there is none: the next one of the log.
+  // Returns the oldest record in memory, or the LSN of the next record if there is none.
   [[nodiscard]] Lsn first() const { return end_.lsn + 1 - records_.size(); }
-  // The records from `from` on until they have `bytes_max`, at least one. None: `from` is not in
-  // memory.
+  // Returns records starting at `from`, until their total size reaches `bytes_max`. Returns none if
+  // `from` is not in memory.
   [[nodiscard]] std::vector<SharedText> read(Lsn from, std::uint64_t bytes_max) const;
-  // Of a record in memory.
+  // Returns when the record was appended. It must be in memory.
   [[nodiscard]] Instant appended_at(Lsn lsn) const { return records_[lsn - first()].at; }
-  // Of those from `from` on that are in memory.
+  // Returns the total size of the records in memory from `from` on.
   [[nodiscard]] std::uint64_t bytes_from(Lsn from) const;
-  // The last record for which those from `from` on, as far as they are in memory, have no more than
-  // `bytes`.
+  // Returns the last record up to which the records in memory from `from` on total at most `bytes`.
   [[nodiscard]] Lsn last_within(Lsn from, std::uint64_t bytes) const;
 
  private:
   struct Recent {
     SharedText bytes;
     Instant at;
-    std::uint64_t bytes_before = 0;  // Of all records that were appended before.
+    std::uint64_t bytes_before = 0;  // The total size of all records appended before this one.
   };
 
   const bool keeps_records_;
   Position end_;
   std::deque<Recent> records_;  // The back is at end_.
   std::uint64_t bytes_ = 0;
-  std::uint64_t appended_bytes_ = 0;  // Of all records that were appended here.
+  std::uint64_t appended_bytes_ = 0;  // The total size of all records ever appended.
 };
 
 }  // namespace tandemq

@@ -15,7 +15,7 @@ namespace tandemq {
 namespace {
 
 struct Key {
-  std::string identity;  // Says which secret it is, and nothing about it.
+  std::string identity;  // Identifies the secret without revealing it.
   std::string bytes;
 };
 using Keys = std::vector<Key>;
@@ -36,17 +36,17 @@ const Keys& keys_of(const SSL* connection) {
   return keys == nullptr ? none : *keys;
 }
 
-// An end that verifies the other one takes sessions of its own context only.
+// With peer verification on, OpenSSL accepts only sessions that have this context ID.
 constexpr std::array<unsigned char, 1> kContext = {1};
 
-// Null: OpenSSL has no memory.
+// Returns null if OpenSSL is out of memory.
 SSL_SESSION* session_of(SSL* connection, const Key& key) {
   SSL_SESSION* const session = make_psk_session(connection, key.bytes);
   if (session != nullptr) SSL_SESSION_set1_id_context(session, kContext.data(), kContext.size());
   return session;
 }
 
-// `digest` is that of a cipher that the server has asked for. Ours is the only one.
+// `digest` belongs to the cipher that the server has requested. Only one cipher is enabled.
 int show_key(SSL* connection, const EVP_MD* /*digest*/, const unsigned char** identity,
              std::size_t* size, SSL_SESSION** session) {
   const Keys& keys = keys_of(connection);
@@ -76,7 +76,7 @@ void use_secrets(SSL_CTX* context) {
   ENSURE(done, "OpenSSL 3 has TLS 1.3 and its mandatory cipher");
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(context, 0);
-  // A server that shows a certificate does not know the secret.
+  // Reject a server that presents a certificate, because it does not know the secret.
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
   SSL_CTX_set_psk_use_session_callback(context, show_key);
   SSL_CTX_set_psk_find_session_callback(context, find_key);

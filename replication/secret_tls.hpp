@@ -1,7 +1,7 @@
-// secret_tls: TLS 1.3 between two ends that share a secret and have no certificates. The secret
-// gives an external pre-shared key (RFC 8446, section 2.2) and is never sent; each connection has a
-// Diffie-Hellman exchange too, so what was recorded stays secret when the secret gets known later.
-// The link between the nodes and `tandemqctl pair` use it. Plain functions; any thread.
+// secret_tls: TLS 1.3 between two ends that share a secret and have no certificates. An external
+// pre-shared key (RFC 8446, section 2.2) is derived from the secret, which is never sent. Each
+// connection also does a Diffie-Hellman exchange, for forward secrecy. PeerLink and `tandemqctl
+// pair` use it. Plain functions; any thread.
 #pragma once
 
 #include <string>
@@ -11,9 +11,10 @@
 
 namespace tandemq {
 
-// For both ends. Each connection then needs set_tls_secrets().
+// Configures a client's or server's context for pre-shared keys. Each connection then needs
+// set_tls_secrets().
 void use_secrets(SSL_CTX* context);
-// Before the handshake. A client shows the first one; a server takes any.
+// Sets the secrets before the handshake. A client offers the first one; a server accepts any.
 void set_tls_secrets(SSL* connection, const std::vector<std::string>& secrets);
 
 }  // namespace tandemq

@@ -10,13 +10,14 @@
 namespace tandemq {
 namespace {
 
-// A slow line moves a frame in less than the follower waits for the next one.
+// Small enough to cross a slow link before the follower times out.
 constexpr std::uint64_t kSitePieceBytes = 64U << 10U;
-constexpr std::uint64_t kSiteWindowBytes = 4U << 20U;  // Sent and not received.
-constexpr std::size_t kSitePieces = 64;                // Of a snapshot, sent and not taken.
+constexpr std::uint64_t kSiteWindowBytes = 4U << 20U;  // The limit of bytes in flight.
+constexpr std::size_t kSitePieces = 64;                // The limit of snapshot pieces in flight.
 constexpr Milliseconds kSitePingEvery = 200ms;
 constexpr Milliseconds kSiteTimeout = 10s;
-constexpr Milliseconds kSiteRetention = 10min;  // After the link was lost: log and snapshot.
+// The time that log and snapshot are kept for an absent follower.
+constexpr Milliseconds kSiteRetention = 10min;
 
 }  // namespace
 
@@ -62,7 +63,8 @@ void SiteFeed::begin(const Hello& hello) {
   drop_snapshot();
 }
 
-// Whether the log up to the follower's end is the same here: a record names the chain before it.
+// Returns whether our log equals the follower's up to its end. Each record names the chain before
+// it.
 Result<bool> SiteFeed::continues(const Hello& hello) const {
   // After a snapshot no record is needed for the comparison; it might be an unreadable one.
   if (hello.end.lsn > 0 && hello.end == snapshot_.at) return true;
@@ -122,7 +124,7 @@ void SiteFeed::on(const Durable& durable) {
   if (asked_to_lead_) updates_.push_back({{}, status_.received});
   if (status_.in_sync || status_.received < in_sync_at_) return;
   status_.in_sync = true;
-  pinged_at_ = Instant{};  // It learns that at once.
+  pinged_at_ = Instant{};  // Tell the follower at once.
 }
 
 void SiteFeed::on(const HandOver& message) {
@@ -140,10 +142,10 @@ void SiteFeed::send(const HandOver& message) {
   if (asked_to_lead_) frames_.emplace_back(message);
 }
 
-// ---------------------------------------------------------------- what it gets
+// ---------------------------------------------------------------- sending
 
 void SiteFeed::advance(Lsn committed, Instant now) {
-  // What the disk has not taken yet cannot be read back.
+  // A record that is not written yet cannot be read back.
   committed_ = std::max(committed_, std::min(committed, store_.last_lsn()));
   if (status_.connected && now - status_.last_frame_at >= kSiteTimeout)
     return hang_up(fmt::format("it has not answered for {} s", kSiteTimeout / 1s));
@@ -222,7 +224,7 @@ void SiteFeed::drop_snapshot() {
   if (std::exchange(snapshot_open_, false)) source_.read({0, DropSnapshot{}});
 }
 
-// ---------------------------------------------------------------- what it needs
+// ---------------------------------------------------------------- retention and lag
 
 Lsn SiteFeed::needed_from() const {
   if (status_.newer_term != 0) return UINT64_MAX;

@@ -1,11 +1,10 @@
-// SiteFeed: sends the log to a follower at another site. It reads records and snapshots from the
-// store, on a thread that the core never waits for. Only committed records are sent, so a follower
-// never has a record that the pair takes back. No commit waits for a follower.
+// SiteFeed: sends the log to one follower at another site. It reads records and snapshots from the
+// Store, on a thread that the core never waits for. Only committed records are sent, so a follower
+// never has a record that the pair later discards. No commit waits for a follower.
 //
-// It speaks the protocol of a standby, and core/standby is the other side. A request for the lead
-// is passed on to SiteHandover. There is one for each follower. It outlives the link for ten
-// minutes, so that a full sync goes on where the link broke. Never reads a clock. Pure over the
-// Store; one thread.
+// It uses the same protocol as Feed, with core/standby on the other side, and passes a request for
+// the lead to SiteHandover. It outlives the link by ten minutes, so that an interrupted full sync
+// can resume. It reads no clock. Owned by SiteLogSender; one thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -25,27 +24,29 @@ namespace tandemq {
 
 class SiteFeed {
  public:
-  // The term that this node leads in, and those before it.
+  // The term in which this node leads, and the earlier terms.
   struct Lead {
     Term term;
     TermHistory terms;
-    std::uint64_t seed = 0;                   // Of the numbers of snapshots.
+    std::uint64_t seed = 0;                   // The base for the numbers of snapshots.
     std::uint64_t full_sync_bytes_per_s = 0;  // 0: no limit.
   };
   struct Status {
     bool connected = false;
-    // It has received everything that was committed when it connected, so it may be promoted.
+    // The follower has received everything that was committed when it connected, so it may be
+    // promoted.
     bool in_sync = false;
     bool takes_snapshot = false;
-    Lsn received = 0;              // The end of its log, as far as it has said.
-    Instant last_frame_at;         // Zero: never.
-    std::uint64_t newer_term = 0;  // It leads in this one: an operator has promoted it. 0: no.
+    Lsn received = 0;       // The end of the follower's log, as last reported.
+    Instant last_frame_at;  // Zero: never.
+    // The newer term in which the follower leads after a promotion. 0: none.
+    std::uint64_t newer_term = 0;
   };
 
-  struct Lag {  // What is committed and not there.
+  struct Lag {  // The committed records that the follower has not received.
     std::uint64_t records = 0;
-    std::uint64_t bytes = 0;  // About.
-    Milliseconds age{};       // The age of the oldest of them.
+    std::uint64_t bytes = 0;  // An estimate.
+    Milliseconds age{};       // The age of the oldest such record.
   };
 
   SiteFeed(const Store& store, Lead lead);
@@ -53,26 +54,28 @@ class SiteFeed {
   void connected(const Hello& hello, Lsn committed, Instant now);
   void on_frame(const Frame& frame, Instant now);
   void disconnected(Instant now);
-  // Now and then, and when more is committed: sends what the follower can take.
+  // Sends as much as the follower can accept, and handles timeouts. Call it periodically, and when
+  // more is committed.
   void advance(Lsn committed, Instant now);
 
-  // Sends a message of SiteHandover, unless the link on which the follower has asked is gone.
+  // Sends a message from SiteHandover, unless the link on which the follower asked is gone.
   void send(const HandOver& message);
 
   [[nodiscard]] std::vector<HandoverUpdate> take_updates() { return std::exchange(updates_, {}); }
   [[nodiscard]] std::vector<Frame> take_frames() { return std::exchange(frames_, {}); }
-  // The link is to be closed, after the frames: why, for the log.
+  // Returns the reason to close the link after sending the frames, if there is one.
   [[nodiscard]] std::optional<std::string> take_hang_up() {
     return std::exchange(hang_up_, std::nullopt);
   }
 
   [[nodiscard]] const Status& status() const { return status_; }
-  [[nodiscard]] Lag lag(Instant now) const;  // Reads a record.
-  // The first record that is needed. The log is kept up to replication.log_keep_bytes plus an
-  // allowance.
+  // Returns the follower's lag. Reads one record from the Store.
+  [[nodiscard]] Lag lag(Instant now) const;
+  // Returns the first record that the follower still needs. The log is kept for it up to
+  // replication.log_keep_bytes plus log_allowance().
   [[nodiscard]] Lsn needed_from() const;
   [[nodiscard]] std::uint64_t log_allowance() const { return holds_log_ ? snapshot_.bytes : 0; }
-  // Nothing is kept for it any more.
+  // Returns whether the follower has been away for so long that nothing is kept for it.
   [[nodiscard]] bool is_forgotten(Instant now) const;
 
  private:
@@ -100,25 +103,26 @@ class SiteFeed {
   Status status_;
   Phase phase_ = Phase::absent;
   Lsn committed_ = 0;
-  Lsn in_sync_at_ = 0;  // What was committed when it connected.
+  Lsn in_sync_at_ = 0;  // The commit position when the follower connected.
 
   Lsn next_ = 0;           // The next record to send.
   Lsn unreadable_at_ = 0;  // A follower that needs this record gets a snapshot. 0: none.
-  std::deque<Sent> sent_;  // And not received, frame by frame.
+  std::deque<Sent> sent_;  // The frames that the follower has not received yet.
   std::uint64_t unreceived_bytes_ = 0;
   Instant pinged_at_;
   std::uint64_t pings_ = 0;
   Instant absent_since_;
 
-  SnapshotBegin snapshot_;      // The last one.
-  bool snapshot_open_ = false;  // A snapshot is held for it.
+  SnapshotBegin snapshot_;      // The most recent snapshot.
+  bool snapshot_open_ = false;  // source_ holds an open snapshot.
   bool snapshot_sent_ = false;
-  bool holds_log_ = false;            // What is behind the snapshot is still needed.
-  std::deque<std::uint64_t> pieces_;  // Rows up to the end of each piece that is not taken.
+  bool holds_log_ = false;  // The log after the snapshot is still needed.
+  // The cumulative row count at the end of each unacknowledged piece.
+  std::deque<std::uint64_t> pieces_;
   std::uint64_t snapshot_rows_ = 0;
   Instant snapshot_next_at_;
 
-  bool asked_to_lead_ = false;  // On the present link.
+  bool asked_to_lead_ = false;  // The follower has asked for the lead on the current link.
   std::vector<HandoverUpdate> updates_;
   std::vector<Frame> frames_;
   std::optional<std::string> hang_up_;

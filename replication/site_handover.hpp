@@ -46,11 +46,12 @@ class SiteHandover {
     std::string step_down;  // The reason to restart as a follower. Empty: there is none.
   };
 
-  // `switchover` is the one by which the runner makes clients wait.
+  // `switchover` must be the one that the runner consults to make clients wait.
   SiteHandover(Switchover& switchover, NodeFile& file) : switchover_(switchover), file_(file) {}
 
   void on_update(const std::string& node, const HandoverUpdate& update, Instant now);
-  // Call it after on_update() when all changes are sealed, and periodically while is_under_way().
+  // Advances the handover. Call it after on_update() when all changes are sealed, and periodically
+  // while is_under_way().
   void poll(const View& view);
   [[nodiscard]] Output take_output() { return std::exchange(output_, {}); }
 
@@ -67,7 +68,7 @@ class SiteHandover {
   Switchover& switchover_;
   NodeFile& file_;
   std::string successor_;       // The node that is to lead. Empty: no handover is under way.
-  HandoverUpdate last_update_;  // The last news of that node.
+  HandoverUpdate last_update_;  // The last update from that node.
   Instant deadline_;
   bool has_stepped_down_ = false;
   Output output_;

@@ -18,7 +18,7 @@ Table after(Table table) {
   return next < kTableCount ? static_cast<Table>(next) : Table::meta;
 }
 
-// Whether rows of `table` may follow those of `before`.
+// Returns whether rows of `table` may follow those of `before`.
 bool in_order(Table before, Table table) {
   return table < Table::count && table != Table::meta && table >= before;
 }

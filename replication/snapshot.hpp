@@ -1,7 +1,7 @@
-// Snapshot: all tables of a snapshot as pieces that fit a frame, for a standby that is too far
-// behind for the log. SnapshotSource cuts them, SnapshotTarget puts them into an empty store. The
-// row of meta comes last, so a store without it is not whole. Pure over the Store contract; one
-// thread each.
+// snapshot: transfers all tables to a standby that is too far behind for the log. SnapshotSource
+// cuts them into pieces that fit a frame, and SnapshotTarget writes the pieces to an empty store.
+// The meta row comes last, so a store without it is incomplete. Both use only the Store interface.
+// Owned by FeedSource and SnapshotReceiver; one thread each.
 #pragma once
 
 #include "base/result.hpp"
@@ -18,23 +18,27 @@ namespace tandemq {
 
 class SnapshotSource {
  public:
-  // The tables of the snapshot must hold something: an Error says that they do not.
+  // Opens `view` as the snapshot with this number. Fails if the tables were never written or the
+  // meta row is unreadable.
   static Result<SnapshotSource> open(std::uint64_t snapshot, std::unique_ptr<TableSnapshot> view);
 
-  // What begins the snapshot, or goes on behind `progress`.
+  // Returns the frame that starts or resumes the transfer.
   [[nodiscard]] SnapshotBegin begin() const;
-  // False: the progress is not of this snapshot; it must start again.
+  // Rewinds to `progress`. Returns false if that is not the end of a piece of this snapshot; the
+  // transfer must then start over.
   bool resume(const SnapshotProgress& progress);
-  // About `bytes_max` of rows of one table, one row at least. Nothing: that was all.
+  // Returns about `bytes_max` of rows from one table, at least one row. Returns nothing after the
+  // last piece, and fails on a read error.
   Result<std::optional<SnapshotRows>> next(std::uint64_t bytes_max);
-  [[nodiscard]] SnapshotEnd end() const;  // After all.
+  // Returns the final frame. Call it only after the last piece.
+  [[nodiscard]] SnapshotEnd end() const;
   [[nodiscard]] const Position& at() const { return at_; }
 
  private:
-  // The end of a piece, where a target may go on.
+  // The end of a piece, where a transfer can resume.
   struct Mark {
     Table table{};
-    std::uint64_t key = 0;  // Its checksum.
+    std::uint64_t key = 0;  // The checksum of the last key.
     std::uint64_t rows = 0;
     std::uint64_t checksum = 0;
   };
@@ -50,26 +54,27 @@ class SnapshotSource {
   Position at_;
   bool resumed_ = false;
 
-  // How far it has come.
+  // The read position.
   bool at_end_ = false;
   Table table_;
-  std::string last_key_;  // Of that table.
+  std::string last_key_;  // The last key read from table_.
   std::uint64_t rows_ = 0;
   std::uint64_t checksum_ = 0;
-  std::vector<Mark> marks_;  // Of every piece so far: 32 bytes for one of 256K.
+  std::vector<Mark> marks_;  // One mark of 32 bytes for each piece so far.
 };
 
 class SnapshotTarget {
  public:
-  // `store` holds nothing, or, if the snapshot is resumed, what was taken of it: that is read. A
-  // read error is returned by the next call.
+  // `store` must be empty or, if the snapshot is resumed, hold the rows stored so far, which are
+  // read here. The next call returns any read error.
   SnapshotTarget(Store& store, const SnapshotBegin& begin);
 
-  // In one write. An error: the rows are not in order, or are no rows. Nothing of them was written.
+  // Stores one piece in a single write. Fails, and writes nothing, if the rows are invalid or out
+  // of order.
   Result<void> write(const SnapshotRows& rows);
-  // Writes the row of meta and syncs. An error: rows are missing, or the checksum differs.
+  // Writes the meta row and syncs. Fails if rows are missing or the checksum differs.
   Result<void> finish(const SnapshotEnd& end);
-  // What is in the store; without the row of meta, which waits for the end.
+  // Returns the progress, without the meta row, which only finish() writes.
   [[nodiscard]] SnapshotProgress progress() const;
 
  private:
@@ -81,7 +86,7 @@ class SnapshotTarget {
   SnapshotBegin begin_;
   Result<void> readable_;
   Table table_;
-  std::string last_key_;  // Of that table.
+  std::string last_key_;  // The last key written to table_.
   std::uint64_t rows_ = 0;
   std::uint64_t checksum_ = 0;
   std::optional<TableRow> meta_;

@@ -7,7 +7,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::uint64_t kSnapshotPieceBytes = 256U << 10U;
-constexpr std::size_t kSnapshotPiecesMax = 16;  // Sent, and not acknowledged.
+constexpr std::size_t kSnapshotPiecesMax = 16;  // The limit of unacknowledged pieces.
 constexpr Milliseconds kSnapshotHeld = 60s;
 constexpr Milliseconds kLogHeld = 10min;
 

@@ -1,7 +1,7 @@
-// SnapshotSender: a full sync of the standby: which snapshot it gets, how much of that was sent,
-// and when the next rows may follow (replication.full_sync_bytes_per_s). After the connection was
-// lost, the snapshot is held for a minute so that the sync can go on, and the log behind it for
-// ten. Pure; owned by LogStream, core thread.
+// SnapshotSender: tracks and paces a full sync of the standby: which snapshot it gets, how much has
+// been sent, and when the next rows may follow (replication.full_sync_bytes_per_s). After a lost
+// connection, the snapshot is kept for one minute so that the sync can resume, and the log after it
+// for ten. Pure; owned by LogStream, core thread.
 #pragma once
 
 #include "replication/feed_output.hpp"
@@ -16,35 +16,38 @@ class SnapshotSender {
  public:
   struct Sent {
     SnapshotBegin snapshot;
-    std::uint64_t rows = 0;   // With those that an earlier connection has brought.
-    std::uint64_t bytes = 0;  // Of this connection.
+    std::uint64_t rows = 0;   // Includes the rows sent on earlier connections.
+    std::uint64_t bytes = 0;  // Counts only this connection.
     Instant began_at;
   };
 
-  // `number`: of the first snapshot; the next ones count up.
+  // `number` is the number of the first snapshot; later ones count up from it.
   SnapshotSender(std::uint64_t number, std::uint64_t bytes_per_s);
 
-  // Begins a snapshot, or goes on if `progress` is of the one that is held.
+  // Returns the request that opens a new snapshot, or resumes the held one if `progress` refers to
+  // it.
   [[nodiscard]] OpenSnapshot begin(const std::optional<SnapshotProgress>& progress, Instant now);
   void opened(const SnapshotBegin& begin, std::uint64_t rows_before);
-  // At most 16 pieces are under way. None: not now.
+  // Returns the request for the next piece. Returns nothing if all is sent, 16 pieces are in
+  // flight, or the rate limit applies.
   [[nodiscard]] std::optional<ReadSnapshot> next_request(Instant now) const;
   [[nodiscard]] Instant next_rows_at() const { return next_rows_at_; }
   void sent(const SnapshotRows& rows, Instant now);
   void sent_all() { sent_all_ = true; }
   void acknowledge(const SnapshotTaken& taken);
 
-  // The standby needs no snapshot any more. True: the shell is to drop the one that it holds.
+  // Ends the full sync. Returns true if the shell holds a snapshot, which it must now drop.
   [[nodiscard]] bool release();
-  // It has the log behind the snapshot, too.
+  // Records that the log after the snapshot has been sent too.
   void caught_up() { log_allowance_ = 0; }
   void disconnected(Instant now) { disconnected_at_ = now; }
-  // While no standby is connected. True: the shell is to drop the snapshot.
+  // Applies the time limits while no standby is connected. Returns true if the shell must drop the
+  // snapshot.
   [[nodiscard]] bool expire(Instant now);
   [[nodiscard]] Instant expires_at() const;
 
   [[nodiscard]] const Sent& progress() const { return sent_; }
-  // The log behind the snapshot is kept, also while no standby is connected.
+  // Returns whether the log after the snapshot must be kept, even while no standby is connected.
   [[nodiscard]] bool keeps_log() const { return is_open_ || sent_all_; }
   [[nodiscard]] Lsn log_needed_from() const { return sent_.snapshot.at.lsn + 1; }
   // See Feed::log_allowance().
@@ -54,7 +57,8 @@ class SnapshotSender {
   const std::uint64_t bytes_per_s_;  // 0: no limit.
   std::uint64_t next_number_;
   Sent sent_;
-  std::deque<std::uint64_t> pieces_;  // Rows up to the end of each piece that is under way.
+  // The cumulative row count at the end of each piece in flight.
+  std::deque<std::uint64_t> pieces_;
   Instant next_rows_at_;
   bool is_open_ = false;  // The shell holds a snapshot, or is about to.
   bool sent_all_ = false;

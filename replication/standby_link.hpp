@@ -1,7 +1,7 @@
-// StandbyLink: what a primary knows of its connection to the standby: the standby's Hello, when it
-// last sent something, and which Pings it has answered. Each answer is a promise: the standby does
-// not claim the lead for heartbeat.timeout_ms from the moment that the Ping was sent.
-// Pure; owned by Feed, core thread.
+// StandbyLink: the primary's record of its connection to the standby: the standby's Hello, the time
+// of its last frame, and the Pings it has replied to. Each reply is a promise that the standby will
+// not claim the lead for heartbeat.timeout_ms from the time that the Ping was sent. Pure; owned by
+// Feed, core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -19,16 +19,19 @@ class StandbyLink {
 
   void begin(const Hello& hello, Instant now);
   void received_frame(Instant now) { last_frame_at_ = now; }
+  // Returns the next Ping, and records it as sent at `now`.
   [[nodiscard]] Ping ping(Lsn committed, bool in_sync, Instant now);
-  // Whether a Ping with this number, or a higher one, was sent on this connection.
+  // Returns whether a Ping with this number, or a higher one, was sent on this connection.
   [[nodiscard]] bool has_sent(std::uint64_t number) const { return number <= pings_; }
-  void on_ping_response(std::uint64_t number);  // With all Pings before it.
+  // Records the reply to this Ping and to all earlier ones.
+  void on_ping_response(std::uint64_t number);
 
   [[nodiscard]] Instant next_ping_at() const { return pinged_at_ + ping_interval_; }
-  // These are of the last connection if there is none.
+  // While no standby is connected, these describe the last connection.
   [[nodiscard]] const Hello& hello() const { return hello_; }
   [[nodiscard]] Instant last_frame_at() const { return last_frame_at_; }
-  [[nodiscard]] Instant promised_at() const { return promised_at_; }  // Zero: never.
+  // Returns when the last Ping that got a reply was sent, or zero.
+  [[nodiscard]] Instant promised_at() const { return promised_at_; }
 
  private:
   struct Sent {
@@ -40,7 +43,7 @@ class StandbyLink {
   Hello hello_;
   Instant last_frame_at_;
   Instant pinged_at_;
-  std::uint64_t pings_ = 0;  // Of this connection.
+  std::uint64_t pings_ = 0;  // The number of Pings sent on this connection.
   std::deque<Sent> pending_pings_;
   Instant promised_at_;
 };

@@ -25,7 +25,7 @@ Result<void> StandbyReplay::apply(SharedText&& bytes) {
   if (record->position.term < end_.term || leader_ < record->position.term)
     return failure("record {} has an impossible term", lsn);
   for (const Mutation& mutation : record->mutations) {
-    // A whole log has none; and a standby should not end because of it.
+    // An intact log has no invalid mutations, but one must not crash the standby.
     if (const std::string_view why = state_.validation_error(mutation); !why.empty())
       return failure("record {} does not fit this State: {}", lsn, why);
     state_.apply(mutation);

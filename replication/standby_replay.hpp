@@ -1,8 +1,8 @@
-// StandbyReplay: the standby's side of replication: it takes the primary's records one behind the
-// other, and nothing else. Each must follow by lsn, chain and term (invariant I6); what it says is
-// applied to the State at once, which stays warm, and given out to be appended; and how far that
-// has come is acknowledged. What is not the next record of this log ends the link and changes
-// nothing. Never cuts the log, never decides which node leads. Pure; core thread.
+// StandbyReplay: the standby's side of replication. It accepts the primary's records strictly in
+// order: each must continue the log by LSN, chain and term (invariant I6). It applies each record
+// to the State at once, so that the standby is ready to lead, and hands it out to be appended. Any
+// other record is an error that ends the link. It never cuts the log or decides which node leads.
+// Pure; owned by Standby, core thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -18,26 +18,29 @@ namespace tandemq {
 
 class StandbyReplay {
  public:
-  // The State stands at `end`, all of which is on the disk.
+  // The State is at `end`, and the log is on disk up to there.
   StandbyReplay(State& state, const Position& end);
 
-  // A primary of `term` is going to send what is behind the end.
+  // Prepares for records from the primary of `term`.
   void begin(Term term) { leader_ = term; }
-  // The error is for the log. Records before the one that is wrong are applied.
+  // Validates and applies the records. The error is for the log; records before the invalid one
+  // stay applied.
   Result<void> receive(Records&& records);
-  // That of the same part here; it is an error if it is of another position. If it is not the same
-  // as the primary's, this State is not what the log says.
+  // Returns this node's digest of the same part as `theirs`. Fails if `theirs` is for another log
+  // position. If the digests differ, this State does not match the log.
   [[nodiscard]] Result<StateDigest> matching_digest(const StateDigest& theirs) const;
   void receive(const Ping& ping);
+  // Records how far this node has written and flushed its log.
   void local(Lsn written, Lsn flushed);
 
-  // To be appended, in order.
+  // Returns the applied records, which the caller must append in order.
   [[nodiscard]] std::vector<Record> take_records() { return std::exchange(records_, {}); }
   [[nodiscard]] Durable progress() const { return progress_; }
   [[nodiscard]] const Position& end() const { return end_; }
-  // What no primary will ever take back: the tables may hold it.
+  // Returns the last record that is committed and written here. No primary will ever discard it, so
+  // the tables may hold it.
   [[nodiscard]] Lsn settled() const;
-  // An output waits for the disk.
+  // Returns whether the primary has asked for a flush.
   [[nodiscard]] bool wants_flush() const { return wants_flush_; }
 
  private:
@@ -46,7 +49,7 @@ class StandbyReplay {
   State& state_;
   Position end_;
   Term leader_;
-  Lsn committed_;  // As the primary says.
+  Lsn committed_;  // The commit position that the primary has reported.
   Durable progress_;
   bool wants_flush_ = false;
   std::vector<Record> records_;

@@ -1,5 +1,5 @@
-// StandbyStatus: what a standby knows of its own data and of the primary. See Standby::status().
-// Plain values.
+// StandbyStatus: a standby's view of its own data and of the primary, as returned by
+// Standby::status(). Plain values; any thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -8,12 +8,12 @@
 namespace tandemq {
 
 struct StandbyStatus {
-  Position end;           // Of its log.
-  bool greeting = false;  // It has sent a Hello that is not answered yet.
-  bool in_sync = false;   // The last primary has said so last.
-  bool differs = false;   // Its State is not what the log says: it needs a full sync.
-  Instant last_frame_at;  // The last frame of a primary. Zero: none yet.
-  bool flushed = true;    // All of its log is on its disk.
+  Position end;           // The end of the standby's log.
+  bool greeting = false;  // The standby is waiting for the response to its Hello.
+  bool in_sync = false;   // The most recent primary last reported the standby as in sync.
+  bool differs = false;   // The State does not match the log, so a full sync is needed.
+  Instant last_frame_at;  // The time of the last frame from a primary. Zero: none yet.
+  bool flushed = true;    // The whole log is flushed to disk.
 };
 
 }  // namespace tandemq

@@ -1,7 +1,7 @@
-// Switchover: the primary hands the lead to its standby because an operator wants it. No new work
-// begins, what is under way is acknowledged, then the standby is offered the lead. From the offer
-// on this node seals no record: the new primary continues the log behind the last one.
-// Pure; owned by Feed, core thread.
+// Switchover: the state of a planned handover from the primary to its standby. New work waits,
+// pending work is acknowledged, and then the standby is offered the lead. From the offer on, this
+// node seals no record, because the new primary continues the log after the last one. Pure; owned
+// by Feed, core thread.
 #pragma once
 
 #include "replication/protocol.hpp"
@@ -17,31 +17,32 @@ class Switchover {
   enum class Phase : std::uint8_t {
     none,
     draining,  // New work waits; the standby gets the rest of the log.
-    drained,   // It has every record. See Feed::switchover_phase().
-    offered,   // It may lead from now on; whether it does is unknown until it answers.
-    accepted,  // It leads.
+    drained,   // The standby has every record. Only Feed::switchover_phase() returns this.
+    offered,   // The standby may lead from now on. Only its response shows whether it does.
+    accepted,  // The standby leads.
   };
 
   void begin(Instant now);
   void offer() { phase_ = Phase::offered; }
-  // False: it answers an offer that was not made.
+  // Handles a message from the standby. Returns false if it is not valid in this phase.
   [[nodiscard]] bool receive(const HandOver& message);
-  // The standby is lost, or too slow. An offer stands: the standby may have accepted it.
+  // Reports that the standby is lost or too slow. This cancels draining, but not an offer, which
+  // the standby may have accepted.
   void fail(const std::string& why);
 
   [[nodiscard]] Phase phase() const { return phase_; }
   [[nodiscard]] bool is_under_way() const { return phase_ != Phase::none; }
-  // This node may be the primary no more, so all work waits.
+  // Returns whether this node may no longer be the primary, so that all work must wait.
   [[nodiscard]] bool has_offered_lead() const {
     return phase_ == Phase::offered || phase_ == Phase::accepted;
   }
   [[nodiscard]] Instant began_at() const { return began_at_; }
-  // Of `accepted`: the new primary's first record.
+  // Returns the position of the new primary's first record. Valid only in the phase `accepted`.
   [[nodiscard]] const Position& successor_begin() const { return successor_begin_; }
 
-  // Whether the standby's operator has asked for a switchover.
+  // Returns true once for each time that the standby has asked for the lead.
   [[nodiscard]] bool take_request() { return std::exchange(is_requested_, false); }
-  // A sentence: why the switchover has failed, or may have.
+  // Returns, once, the message that says why the switchover has failed or may have failed.
   [[nodiscard]] std::optional<std::string> take_failure() {
     return std::exchange(failure_, std::nullopt);
   }

@@ -10,7 +10,7 @@ TermHistory whole(const TermHistory& history, const Position& end) {
   return {{end.term, 1}};
 }
 
-// Of the term at `index`: its last record.
+// Returns the last record of the term at `index`.
 Lsn last_of(const TermHistory& history, std::size_t index, const Position& end) {
   if (index + 1 == history.size()) return end.lsn;
   return std::min(end.lsn, history[index + 1].first - 1);

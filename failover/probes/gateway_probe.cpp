@@ -14,9 +14,9 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kPacketMax = 512;  // A reply with its header; a longer one is none.
+constexpr std::size_t kPacketMax = 512;  // Large enough for any valid reply with its IP header.
 
-// -1: errno says why.
+// Returns the descriptor, or -1 with errno set.
 int open_socket(EchoFamily family) {
   const int domain = family == EchoFamily::v4 ? AF_INET : AF_INET6;
   const int protocol = family == EchoFamily::v4 ? int{IPPROTO_ICMP} : int{IPPROTO_ICMPV6};
@@ -75,12 +75,12 @@ Result<void> GatewayProbe::open(PingSocket& ping) {
 void GatewayProbe::stop() {
   stopped_ = true;
   timer_.cancel();
-  asio::error_code ignored;  // Closing is all that can be done.
+  asio::error_code ignored;  // A failure to close cannot be handled.
   for (PingSocket& ping : sockets_)
     if (ping.socket) ping.socket->close(ignored);
 }
 
-// ---------------------------------------------------------------- ask
+// ---------------------------------------------------------------- sending
 
 void GatewayProbe::schedule_pings() {
   timer_.expires_after(config_.interval);
@@ -92,7 +92,7 @@ void GatewayProbe::schedule_pings() {
   });
 }
 
-// What cannot be sent is not answered: an unreachable network is one that is silent.
+// Send errors are ignored: an unreachable network looks the same as a silent one.
 void GatewayProbe::send_pings() {
   sent_.push_back({++number_, callbacks_.now()});
   if (sent_.size() > kSentKept) sent_.pop_front();
@@ -111,7 +111,7 @@ bool GatewayProbe::responds() const {
 }
 
 void GatewayProbe::log_change() {
-  // At the start the first answer is on its way.
+  // Right after the start, the first reply may still be in transit.
   if (number_ * config_.interval <= config_.gap || responds() == logged_responding_) return;
   logged_responding_ = !logged_responding_;
   callbacks_.warn(logged_responding_
@@ -119,7 +119,7 @@ void GatewayProbe::log_change() {
                       : "no gateway answers (failover.gateway): this node may be cut off");
 }
 
-// ---------------------------------------------------------------- hear
+// ---------------------------------------------------------------- receiving
 
 void GatewayProbe::receive(PingSocket& ping) {
   ping.socket->async_wait(asio::posix::stream_descriptor::wait_read,

@@ -31,22 +31,24 @@ class GatewayProbe {
     std::vector<std::string> gateways;
     Milliseconds interval{};
     Milliseconds gap{};       // See GatewayRecord.
-    std::uint64_t nonce = 0;  // Random.
+    std::uint64_t nonce = 0;  // A random value that identifies this probe's pings.
   };
 
   struct Callbacks {
     std::function<Instant()> now;
-    std::function<void(const std::string&)> warn;  // None answers any more, or one does again.
+    // Called when the gateways stop or resume responding.
+    std::function<void(const std::string&)> warn;
   };
 
   GatewayProbe(asio::io_context& io, Config config, Callbacks callbacks);
 
-  // The error is for the operator, and says what to allow.
+  // Opens the sockets and starts pinging. The error tells the operator which permission is missing.
   Result<void> start();
   void stop();
 
   [[nodiscard]] const GatewayRecord& record() const { return record_; }
-  [[nodiscard]] bool responds() const;  // Without a gap until now.
+  // Returns whether a gateway has responded recently, within the allowed gap.
+  [[nodiscard]] bool responds() const;
 
  private:
   static constexpr std::size_t kSentKept = 64;
@@ -54,7 +56,7 @@ class GatewayProbe {
     std::uint64_t number = 0;
     Instant at;
   };
-  // Of one family; none of its gateways: no socket.
+  // The socket for one address family. It is not opened if no gateway has that family.
   struct PingSocket {
     std::optional<asio::posix::stream_descriptor> socket;
     EchoFamily family{};
@@ -77,8 +79,8 @@ class GatewayProbe {
                                      PingSocket{{}, EchoFamily::v6}};
   asio::steady_timer timer_;
   std::uint64_t number_ = 0;
-  std::deque<Sent> sent_;          // The last ones.
-  bool logged_responding_ = true;  // What the log says.
+  std::deque<Sent> sent_;          // The most recent pings.
+  bool logged_responding_ = true;  // The state that was last logged.
   bool stopped_ = false;
 };
 

@@ -2,7 +2,7 @@
 
 namespace tandemq {
 
-// A late answer to an older request fills no gap: the time for that is over.
+// A late reply to an older ping does not close a gap.
 void GatewayRecord::on_response(Instant sent_at) {
   if (sent_at <= responded_at_) return;
   if (since_.is_never() || sent_at - responded_at_ > gap_) since_ = sent_at;

@@ -11,13 +11,16 @@ namespace tandemq {
 
 class GatewayRecord {
  public:
-  // Between two requests that were answered there may be so much.
+  // `gap` is the longest time between two answered pings that still counts as uninterrupted.
   explicit GatewayRecord(Milliseconds gap) : gap_(gap) {}
 
+  // Records a reply to the ping that was sent at `sent_at`.
   void on_response(Instant sent_at);
 
-  [[nodiscard]] Instant responded_at() const { return responded_at_; }  // Zero: never.
-  [[nodiscard]] Instant since() const { return since_; }                // Without a gap.
+  // Returns when the last answered ping was sent, or zero if none was answered.
+  [[nodiscard]] Instant responded_at() const { return responded_at_; }
+  // Returns since when the gateways have responded without a gap, or never.
+  [[nodiscard]] Instant since() const { return since_; }
 
  private:
   const Milliseconds gap_;

@@ -42,7 +42,8 @@ Result<Heartbeat::Receipt> Heartbeat::on_datagram(ByteView bytes, Instant now) {
   const bool known = peer_ && peer_->number.incarnation == frame->number.incarnation;
   if (known && frame->number.sequence <= peer_->number.sequence) return Receipt{};
   const Number& replies_to = frame->replies_to;
-  // Of a new process only what answers as much as the last one did: it may have been recorded.
+  // A datagram from a new incarnation may be a recording. It counts only if it replies to a
+  // datagram at least as recent as the last one that got a reply.
   const bool is_ours =
       replies_to.incarnation == us_.incarnation && replies_to.sequence <= sequence_;
   if (!is_ours || (!known && replies_to.sequence < std::max<std::uint64_t>(1, replied_to_))) {

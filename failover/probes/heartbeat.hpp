@@ -1,15 +1,15 @@
-// Heartbeat: one node's side of the protocol on the second path. It numbers its datagrams, answers
-// the peer's, and detects replays. Sequence numbers rise within one incarnation of the peer. A
-// datagram counts only if it answers this node's current incarnation. A restarted process is
-// therefore accepted after its first answer.
+// This directory observes the network, so that a node can tell a dead peer from a broken link:
+// heartbeats on a second path, and pings to gateways. Each probe is split into a pure part, which
+// the simulator also runs, and a socket. None of them decides anything.
 //
-// It keeps two times. received_at: a datagram arrived from the peer, so the peer is running.
-// round_trip_at: this node sent a datagram that the peer answered, so both directions worked then
-// or later. Delays in the network or in a queue do not advance round_trip_at.
+// Heartbeat is one node's side of the protocol on the second path. It numbers its datagrams,
+// replies to the peer's, and detects replays. Sequence numbers rise within one incarnation of the
+// peer. A datagram counts only if it replies to this node's current incarnation, so a restarted
+// process is accepted after its first reply.
 //
-// A primary that has lost its standby asks it to write down that it is outdated, once for each
-// loss; the number of the loss comes back when that is on the disk (README.md, "Without a
-// witness"). Knows no socket and no clock. Pure; owned by heartbeat_socket, or by the simulator.
+// A primary that has lost its standby asks it, once for each loss, to record that it is outdated.
+// The standby returns the number of the loss when that is durable (README.md, "Without a witness").
+// Pure; owned by HeartbeatSocket or the simulator, core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -25,14 +25,14 @@
 
 namespace tandemq {
 
-// What a node says of itself.
+// The state that a node reports in its heartbeats.
 struct Beat {
-  Term term;  // In which it leads, or the highest that it has seen.
+  Term term;  // The term in which the node leads, or the highest that it has seen.
   bool leads = false;
   bool in_sync = false;
   bool outdated = false;
-  // Of a primary: the number of the loss after which its standby is to note that it is outdated.
-  // 0: it need not.
+  // On a primary: the number of the loss for which the standby must record that it is outdated. 0:
+  // no request.
   std::uint64_t outdate_request = 0;
   bool operator==(const Beat&) const = default;
 };
@@ -42,35 +42,39 @@ class Heartbeat {
   struct Identity {
     std::uint64_t cluster = 0;
     std::uint64_t node = 0;
-    std::uint64_t incarnation = 0;  // Not 0.
+    std::uint64_t incarnation = 0;  // Must not be 0.
   };
   struct Receipt {
-    bool counts = false;       // It is a valid heartbeat; peer() has its content.
-    bool needs_reply = false;  // Its sender waits for an answer, to be believed.
+    bool counts = false;       // The datagram is a valid heartbeat, and peer() returns it.
+    bool needs_reply = false;  // The sender needs a reply before its datagrams can count.
   };
   static constexpr std::size_t kSentKept = 256;
 
   Heartbeat(std::string_view secret, Identity us) : us_(us) { set_secrets({std::string(secret)}); }
 
-  // Takes what is signed with any of them, and signs with that of the peer's last datagram.
+  // Sets the accepted secrets. Datagrams are signed with the one that the peer used last.
   void set_secrets(const std::vector<std::string>& secrets);
 
-  // The next datagram.
+  // Returns the next datagram to send.
   std::string beat(const Beat& own_state, Instant now);
-  // The error is for the log: a sender that does not belong to this pair. What is late counts for
-  // nothing.
+  // Processes a received datagram. Late and replayed ones do not count. Fails, with a message for
+  // the log, if the datagram is malformed or its sender does not belong to this pair.
   Result<Receipt> on_datagram(ByteView bytes, Instant now);
 
-  // The last that counted; null: none yet.
+  // Returns the last valid heartbeat, or null if there is none yet.
   [[nodiscard]] const HeartbeatFrame* peer() const { return peer_ ? &*peer_ : nullptr; }
+  // Returns when the last valid heartbeat arrived, which proves that the peer was running.
   [[nodiscard]] Instant received_at() const { return received_at_; }
+  // Returns when the last datagram that got a reply was sent: both directions worked then or later.
+  // Delays in the network or in a queue do not advance this time.
   [[nodiscard]] Instant round_trip_at() const { return round_trip_at_; }
 
-  // ---- Of a standby: whether the primary of `term` wants it to note that it is outdated, and that
-  // this is on the disk.
+  // On a standby: returns whether the primary of `term` has an unconfirmed request to record that
+  // this node is outdated.
   [[nodiscard]] bool is_outdate_requested(Term term) const;
+  // Confirms that request in the following datagrams. Call it once the record is durable.
   void confirm_outdated();
-  // ---- Of a primary: the standby has noted that, after the loss of this number.
+  // On a primary: returns whether the standby has confirmed the request for this loss.
   [[nodiscard]] bool has_confirmed_outdated(std::uint64_t loss) const;
 
  private:
@@ -86,11 +90,11 @@ class Heartbeat {
   std::size_t signs_with_ = 0;
   const Identity us_;
   std::uint64_t sequence_ = 0;
-  std::deque<Sent> sent_;         // The last ones.
-  std::uint64_t replied_to_ = 0;  // Our highest sequence that was answered.
+  std::deque<Sent> sent_;         // The most recent datagrams.
+  std::uint64_t replied_to_ = 0;  // Our highest sequence number that got a reply.
   std::optional<HeartbeatFrame> peer_;
-  std::optional<Number> unconfirmed_;  // It waits for an answer.
-  Number confirmed_;                   // The sequence is the number of the loss.
+  std::optional<Number> unconfirmed_;  // A datagram of the peer that needs a reply.
+  Number confirmed_;  // The last confirmed request. Its `sequence` is the number of the loss.
   Instant received_at_;
   Instant round_trip_at_;
 };

@@ -2,13 +2,13 @@
 //
 //   8 bytes "TQBEAT" 0 version | u64 cluster | u64 node | u64 incarnation | u64 sequence
 //   | u64 incarnation, u64 sequence of the datagram it answers | u64 counter, u64 node of a term
-//   | u8 flags | u64 asks | u64 noted | 32 bytes tag
+//   | u8 flags | u64 outdate_request | u64 outdate_ack | 32 bytes tag
 //
 //   cluster  checksum of cluster.id       flags  1 leads, 2 in sync, 4 outdated
 //   tag      HMAC-SHA256(key, all before); key = HMAC-SHA256(secret, "tandemq heartbeat")
 //
-// Numbers are big-endian. The tag proves the sender, not the time: heartbeat.hpp judges that.
-// Pure values.
+// Numbers are big-endian. The tag proves the sender, not the time: Heartbeat detects replays. Pure
+// values; any thread.
 #pragma once
 
 #include "access/digest.hpp"
@@ -27,33 +27,34 @@ inline constexpr std::uint8_t kHeartbeatVersion = 1;
 inline constexpr std::size_t kHeartbeatSize = 8 + 8 * 8 + 1 + 2 * 8 + kSha256Size;
 
 struct HeartbeatFrame {
-  // A datagram of any sender; incarnation 0: none.
+  // The identity of a datagram. Incarnation 0 means none.
   struct Number {
-    std::uint64_t incarnation = 0;  // Random, of the process.
-    std::uint64_t sequence = 0;     // From 1, and rising.
+    std::uint64_t incarnation = 0;  // A random number that identifies the sending process.
+    std::uint64_t sequence = 0;     // Counts up from 1.
     bool operator==(const Number&) const = default;
   };
 
   std::uint64_t cluster = 0;
-  std::uint64_t node = 0;  // As in a Term.
+  std::uint64_t node = 0;  // The sender's number, as in a Term.
   Number number;
-  Number replies_to;  // The last one that the sender has taken.
-  Term term;          // In which it leads, or the highest that it has seen.
+  Number replies_to;  // The last datagram that the sender has received.
+  Term term;          // The term in which the sender leads, or the highest that it has seen.
   bool leads = false;
   bool in_sync = false;
   bool outdated = false;
   std::uint64_t outdate_request = 0;  // See Beat.
-  std::uint64_t outdate_ack = 0;      // The same of the node whose datagram it answers.
+  // The last outdate_request of the recipient that the sender has confirmed.
+  std::uint64_t outdate_ack = 0;
   bool operator==(const HeartbeatFrame&) const = default;
 };
 
-// Signs and checks under the key that follows from the secret of the cluster.
+// Signs and verifies datagrams with a key that is derived from the cluster's secret.
 class HeartbeatCodec {
  public:
   explicit HeartbeatCodec(std::string_view secret);
 
   [[nodiscard]] std::string encode(const HeartbeatFrame& frame);
-  // The error says what is wrong with the bytes, or that the secret is another one.
+  // Verifies and parses a datagram. Fails if it is malformed or signed with another secret.
   [[nodiscard]] Result<HeartbeatFrame> decode(ByteView bytes);
 
  private:

@@ -44,7 +44,7 @@ Result<void> HeartbeatSocket::start() {
 
 void HeartbeatSocket::stop() {
   stopped_ = true;
-  asio::error_code ignored;  // Closing is all that can be done.
+  asio::error_code ignored;  // A failure to close cannot be handled.
   socket_.close(ignored);
   resolver_.cancel();
   timer_.cancel();
@@ -56,7 +56,7 @@ std::uint16_t HeartbeatSocket::port() const {
   return error ? std::uint16_t{0} : endpoint.port();
 }
 
-// ---------------------------------------------------------------- say
+// ---------------------------------------------------------------- sending
 
 void HeartbeatSocket::send_if_changed() {
   if (!stopped_ && peer_ && callbacks_.own_state() != last_sent_) send();
@@ -74,7 +74,7 @@ void HeartbeatSocket::send_later() {
 void HeartbeatSocket::send() {
   if (!peer_) return resolve();
   last_sent_ = callbacks_.own_state();
-  asio::error_code lost;  // As a datagram may be on its way.
+  asio::error_code lost;  // Ignored, like a datagram that is lost in transit.
   socket_.send_to(asio::buffer(heartbeat_.beat(last_sent_, callbacks_.now())), *peer_, 0, lost);
 }
 
@@ -105,7 +105,7 @@ void HeartbeatSocket::resolve() {
       });
 }
 
-// ---------------------------------------------------------------- hear
+// ---------------------------------------------------------------- receiving
 
 void HeartbeatSocket::receive() {
   socket_.async_receive_from(asio::buffer(input_), sender_,

@@ -31,18 +31,18 @@ class HeartbeatSocket {
   struct Callbacks {
     std::function<Instant()> now;
     std::function<Beat()> own_state;
-    std::function<void()> received;  // From the peer; see heartbeat().
+    std::function<void()> received;  // Called after each valid heartbeat; see heartbeat().
     std::function<void(const std::string&)> warn;
   };
 
   HeartbeatSocket(asio::io_context& io, Config config, Heartbeat heartbeat, Callbacks callbacks);
 
-  // The error is for the operator.
+  // Binds the socket and starts sending. The error is for the operator.
   Result<void> start();
   void stop();
-  // Says what has changed since it was said last, if anything has.
+  // Sends a heartbeat if this node's state differs from the one that was sent last.
   void send_if_changed();
-  // Says it now, as an answer.
+  // Sends a heartbeat now, or first resolves the peer's name.
   void send();
 
   [[nodiscard]] Heartbeat& heartbeat() { return heartbeat_; }
@@ -62,12 +62,13 @@ class HeartbeatSocket {
   asio::ip::udp::socket socket_;
   asio::ip::udp::resolver resolver_;
   asio::steady_timer timer_;
-  std::optional<asio::ip::udp::endpoint> peer_;  // Nothing: its name has no address yet.
+  std::optional<asio::ip::udp::endpoint> peer_;  // Empty until the peer's name is resolved.
   bool resolving_ = false;
   bool stopped_ = false;
   Beat last_sent_;
   asio::ip::udp::endpoint sender_;
-  std::array<char, 2 * kHeartbeatSize> input_{};  // A longer datagram is cut, and refused.
+  // A longer datagram is truncated, and then rejected.
+  std::array<char, 2 * kHeartbeatSize> input_{};
   std::string warned_;
   Instant warned_at_;
 };

@@ -17,7 +17,7 @@ std::uint16_t internet_checksum(ByteView bytes) {
   return static_cast<std::uint16_t>(~sum);
 }
 
-// Version and size of the header stand in its first byte.
+// The first byte of an IP header holds its version and its length.
 ByteView without_ip_header(ByteView packet) {
   const auto first = packet.empty() ? 0U : static_cast<std::uint8_t>(packet.front());
   if (first >> 4U != 4) return packet;
@@ -49,7 +49,7 @@ std::optional<std::uint64_t> read_echo_reply(EchoFamily family, std::uint64_t no
   Reader reader(is_v4 ? without_ip_header(packet) : packet);
   const std::uint8_t type = reader.u8();
   const std::uint8_t code = reader.u8();
-  reader.bytes(6);  // What the kernel has checked, and may have changed.
+  reader.bytes(6);  // Checksum, identifier and sequence, which the kernel may have rewritten.
   const std::uint64_t theirs = reader.u64();
   const std::uint64_t number = reader.u64();
   const bool answers = type == (is_v4 ? kReply4 : kReply6) && code == 0 && theirs == nonce;

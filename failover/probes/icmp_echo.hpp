@@ -3,7 +3,7 @@
 //
 //   u8 type | u8 code 0 | u16 checksum | u16 identifier | u16 sequence | u64 nonce | u64 number
 //
-// Pure bytes.
+// Pure functions; any thread.
 #pragma once
 
 #include "base/wire.hpp"
@@ -19,10 +19,10 @@ enum class EchoFamily : std::uint8_t { v4, v6 };
 
 inline constexpr std::size_t kEchoSize = 8 + 2 * 8;
 
-// The checksum of IPv6 is the kernel's work.
+// Returns an echo request. For IPv6, the kernel fills in the checksum.
 std::string echo_request(EchoFamily family, std::uint64_t nonce, std::uint64_t number);
-// The number that it answers; nothing: it is something else. A raw socket of IPv4 puts the header
-// of the packet before it.
+// Returns the number of the request that `packet` replies to, or nothing if it is not a reply with
+// this nonce. Skips the IP header that a raw IPv4 socket prepends.
 std::optional<std::uint64_t> read_echo_reply(EchoFamily family, std::uint64_t nonce,
                                              ByteView packet);
 

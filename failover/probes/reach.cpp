@@ -21,7 +21,7 @@ Reach reach_of(const Facts& facts, const Settings& settings, Instant now) {
   return gateway_responds(facts, settings, now) ? Reach::gateway : Reach::carrier;
 }
 
-// A process that stood still has missed answers: it listens again first.
+// A paused process has missed the gateways' replies, so it first listens for a full timeout.
 bool lacks_reach(const Facts& facts, const Settings& settings, Instant now) {
   const Reach reach = reach_of(facts, settings, now);
   if (reach == Reach::carrier)

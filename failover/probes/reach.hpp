@@ -17,26 +17,26 @@ namespace tandemq::failover {
 enum class Reach : std::uint8_t {
   none,     // The interface has no carrier: no cable, or a switch that is off.
   lost,     // The virtual address is gone from the primary, or keepalived does not run here.
-  carrier,  // Both are there. No gateway answers, or none is configured.
-  gateway,  // A gateway answers.
+  carrier,  // Carrier and address are fine, but no gateway responds or none is configured.
+  gateway,  // A gateway responds.
 };
 
-// Keepalived gives the address up at once when the carrier is lost. A plug that is only touched is
-// back sooner than clients after a switchover.
+// The grace period for a lost carrier, although keepalived drops the address at once. A briefly
+// loose plug is back sooner than clients would be after a switchover.
 inline constexpr Milliseconds kCarrierGone = 200ms;
-// keepalived is without the address for 1.2 s when it is restarted, and for 0.2 s when one of its
-// processes has died; a switchover takes 0.2 s.
+// The grace period for a lost address. keepalived drops it for 1.2 s when it restarts, and for 0.2
+// s when one of its processes dies. A switchover takes 0.2 s.
 inline constexpr Milliseconds kAddressGone = 400ms;
-// After a restart a switch may forward to one node sooner than to the other. The lead should not
-// move for that, so a standby counts a gateway only after it has answered for this long without a
-// gap. A needless move costs clients 0.2 s, waiting for a gateway that has just come back all of
-// it.
+// After a network switch restarts, it may forward to one node sooner than to the other. The lead
+// should not move for that, so a standby counts a gateway only after it has responded for this long
+// without a gap. A needless move costs clients 0.2 s; a needed one is delayed by up to this time.
 inline constexpr Milliseconds kSteadyTime = 1s;
 
 Reach reach_of(const Facts& facts, const Settings& settings, Instant now);
-// Of a primary: less than there could be.
+// Returns whether a primary's Reach is below the best that its configuration allows.
 bool lacks_reach(const Facts& facts, const Settings& settings, Instant now);
-// Of a standby: clients reach it better than a primary that said `theirs`, a name_of(Reach).
+// Returns whether clients reach this standby better than a primary that has reported `theirs`, a
+// name_of(Reach).
 bool reaches_more(const Facts& facts, const Settings& settings, std::string_view theirs,
                   Instant now);
 std::string_view name_of(Reach reach);

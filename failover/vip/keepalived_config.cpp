@@ -105,7 +105,7 @@ std::string directories_of(const KeepalivedConfig& config) {
   return role == claim ? role : fmt::format("{} {}", role, claim);
 }
 
-// What is a word to keepalived: no end of it, no quote, no comment.
+// Returns whether keepalived reads `text` as one word, without quotes or comments.
 bool is_word(std::string_view text) {
   if (text.empty()) return false;
   return text.find_first_of(" \t\r\n\"'{}!#\\") == std::string_view::npos;
@@ -115,7 +115,7 @@ bool is_v6(const std::string& address) {
   return address.find(':') != std::string::npos;
 }
 
-// Of one family, one a line.
+// Returns the virtual addresses of one family, one on each line.
 std::string vips_of(const KeepalivedConfig& config, bool v6) {
   std::string text;
   for (const std::string& address : vip_addresses(config.vip))

@@ -9,9 +9,9 @@
 namespace tandemq::doctor {
 namespace {
 
-constexpr std::size_t kDepthMax = 8;  // Of blocks; keepalived has three.
+constexpr std::size_t kDepthMax = 8;  // The deepest nesting of blocks; keepalived needs three.
 
-// The words of a line, and those of the block behind it.
+// The words of one line, and the block that follows them.
 struct Statement {
   std::vector<std::string> words;
   std::vector<Statement> block;
@@ -21,7 +21,7 @@ class Scanner {
  public:
   explicit Scanner(std::string_view text) : rest_(text) {}
 
-  // Up to the end of the block, or of the text.
+  // Parses statements up to the end of the block or of the text.
   std::vector<Statement> block(std::size_t depth) {
     std::vector<Statement> all;
     Statement one;
@@ -51,7 +51,7 @@ class Scanner {
  private:
   static bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\r'; }
 
-  // A brace may stand on a line of its own.
+  // Skips to an opening brace that is on the following line.
   void open_below(const Statement& one) {
     if (one.words.empty()) return;
     const std::size_t next = rest_.find_first_not_of(" \t\r\n");
@@ -78,7 +78,7 @@ class Scanner {
   std::string_view rest_;
 };
 
-// "weight 0 reverse", somewhere in the words.
+// Finds a weight such as "weight 0 reverse" anywhere in `words`.
 std::optional<TrackWeight> weight_in(const std::vector<std::string>& words) {
   for (std::size_t i = 0; i + 1 < words.size(); ++i) {
     if (words[i] != "weight") continue;

@@ -1,6 +1,6 @@
-// KeepalivedFile: what a keepalived.conf says of the things that tandemq depends on: files that are
-// tracked, and instances with their addresses. It understands blocks, words, quotes and comments,
-// and passes over all else. Pure.
+// KeepalivedFile: the parts of a keepalived.conf that tandemq depends on: the tracked files, and
+// the instances with their addresses. The parser understands blocks, words, quotes and comments,
+// and skips everything else. Pure values; any thread.
 #pragma once
 
 #include <optional>
@@ -10,12 +10,14 @@
 
 namespace tandemq::doctor {
 
-inline constexpr const char* kOwnKeepalivedFile = "/etc/tandemq/keepalived.conf";  // tandemq-vip
+// The file that the service tandemq-vip uses.
+inline constexpr const char* kOwnKeepalivedFile = "/etc/tandemq/keepalived.conf";
 inline constexpr const char* kSystemKeepalivedFile = "/etc/keepalived/keepalived.conf";
 
-// How a number in a file changes a priority. `reverse` with a weight of 0: 1 is good, 0 is a fault.
+// The effect of a tracked file's number on the priority. With `reverse` and weight 0, 1 means
+// healthy and 0 means a fault.
 struct TrackWeight {
-  int weight = 1;  // As keepalived has it where nothing is said.
+  int weight = 1;  // keepalived's default.
   bool reverse = false;
   bool operator==(const TrackWeight&) const = default;
 };
@@ -25,16 +27,16 @@ struct KeepalivedFile {
     std::string name;
     std::string file;
     TrackWeight weight;
-    bool init_file = false;  // keepalived writes into it when it starts.
+    bool init_file = false;  // keepalived writes the file when it starts.
   };
   struct Tracked {
-    std::string name;                   // Of a TrackFile.
-    std::optional<TrackWeight> weight;  // In place of the TrackFile's.
+    std::string name;                   // The name of a TrackFile.
+    std::optional<TrackWeight> weight;  // Overrides the TrackFile's weight.
   };
   struct Instance {
     std::string name;
     std::vector<Tracked> tracked;
-    std::vector<std::string> addresses;  // With their prefixes, as they stand there.
+    std::vector<std::string> addresses;  // The addresses as written, with their prefixes.
     bool nopreempt = false;
     std::string interface;
     std::string source;  // unicast_src_ip
@@ -44,8 +46,9 @@ struct KeepalivedFile {
   std::vector<TrackFile> track_files;
   std::vector<Instance> instances;
   std::string startup_script;
-  bool includes = false;       // Other files may say more.
-  bool has_variables = false;  // Or conditions, or sequences: words may stand for others.
+  bool includes = false;  // The file includes other files, which are not read.
+  // The file uses variables, conditions or sequences, which are not expanded.
+  bool has_variables = false;
 };
 
 KeepalivedFile read_keepalived_file(std::string_view text);

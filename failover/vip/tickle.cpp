@@ -6,7 +6,7 @@ namespace {
 constexpr std::size_t kChecksumAt = 16;
 constexpr std::uint8_t kWordsOfHeader = 5U << 4U;
 constexpr std::uint8_t kAckFlag = 0x10;
-constexpr std::uint32_t kTcp = 6;  // The protocol's number.
+constexpr std::uint32_t kTcp = 6;  // The IP protocol number.
 
 using Segment = std::array<std::uint8_t, kTcpHeaderBytes>;
 
@@ -15,7 +15,7 @@ void put(Segment& segment, std::size_t at, std::uint32_t value, std::size_t size
     segment[at + i] = static_cast<std::uint8_t>(value >> 8U * (size - 1 - i));
 }
 
-// The sum of 16-bit numbers; all sizes here are even.
+// Adds up 16-bit words. `size` must be even.
 template <class Bytes>
 std::uint32_t sum_of(const Bytes& bytes, std::size_t size) {
   std::uint32_t sum = 0;
@@ -24,8 +24,8 @@ std::uint32_t sum_of(const Bytes& bytes, std::size_t size) {
   return sum;
 }
 
-// Over the pseudo-header too: RFC 9293 3.1, RFC 8200 8.1; its length has 32 bits for IPv6, and
-// below 65,536 they sum up as 16 do.
+// Includes the pseudo-header (RFC 9293 3.1, RFC 8200 8.1). Its length field has 32 bits in IPv6,
+// but below 65,536 that gives the same sum as 16 bits.
 std::uint32_t checksum_of(const FourTuple& client, const Segment& segment) {
   const std::size_t size = client.ours.address.size();
   std::uint32_t sum = sum_of(client.ours.address.bytes, size) +

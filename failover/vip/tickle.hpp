@@ -14,8 +14,9 @@ namespace tandemq::failover {
 
 inline constexpr std::size_t kTcpHeaderBytes = 20;
 
-// From our end to theirs, without an IP header. `sequence` is a guess: one that fits the
-// connection by chance is believed and not answered, so each try has another.
+// Returns a bare ACK from our endpoint to the client's, without an IP header. `sequence` is a
+// guess. If it happens to fit the connection, the client does not reply, so use a different one for
+// each attempt.
 std::array<std::uint8_t, kTcpHeaderBytes> ack_segment(const FourTuple& client,
                                                       std::uint32_t sequence);
 

@@ -18,17 +18,17 @@ namespace tandemq::failover {
 namespace {
 
 constexpr Milliseconds kAddressEvery = 20ms;
-constexpr Seconds kAddressMax = 30s;  // Then no client is woken.
+constexpr Seconds kAddressMax = 30s;  // The longest wait for the virtual IP.
 // Neighbours need a moment to learn that the address has moved. Earlier replies go to the old
 // machine, and a client's kernel replies at most twice a second.
 constexpr Milliseconds kSettle = 40ms;
-constexpr Milliseconds kRounds[] = {600ms, 2'000ms};  // And again.
-// 100,000 a second: a burst that a network card and our own core thread do not feel.
+constexpr Milliseconds kRounds[] = {600ms, 2'000ms};  // The pauses before the repeats.
+// 100,000 segments per second, which burdens neither a network card nor the core thread.
 constexpr std::size_t kBurst = 500;
 constexpr Milliseconds kBurstEvery = 5ms;
 constexpr std::uint32_t kOtherSequence = 0x5A5A5A5B;
 
-// The kernel would give it a copy of every TCP segment that comes; the filter takes none.
+// A raw socket would receive a copy of every incoming TCP segment, so a filter drops them all.
 int open_raw(int family) {
   const int socket =
       ::socket(family, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, static_cast<int>(IPPROTO_TCP));
@@ -78,7 +78,7 @@ void Tickler::later(Milliseconds pause, void (Tickler::*step)()) {
   });
 }
 
-// Without a virtual address: of those that are here already.
+// Without vip.address, keeps only the clients whose address is already on this machine.
 void Tickler::await_address() {
   // Binding alone would not tell: net.ipv4.ip_nonlocal_bind lets it succeed everywhere.
   const auto here = interface_addresses().value_or(std::vector<InterfaceAddress>());
@@ -109,7 +109,7 @@ int Tickler::socket_of(const FourTuple& client) {
   return socket.number();
 }
 
-// A client that cannot be reached is passed over; a full queue is waited for.
+// Skips unreachable clients, and waits when the send queue is full.
 void Tickler::send_some() {
   for (std::size_t i = 0; i < kBurst && next_ < clients_.size(); ++i, ++next_) {
     const FourTuple& client = clients_[next_];

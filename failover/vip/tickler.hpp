@@ -25,22 +25,23 @@ class Tickler {
  public:
   using Log = std::function<void(const std::string&)>;
 
-  // `vip`: as vip.address has it; only its clients are woken. Empty: all whose address is here.
+  // `vip` is vip.address; only clients of those addresses are woken. If it is empty, the clients of
+  // every address on this machine are woken.
   Tickler(asio::io_context& io, const std::string& vip, Log log);
 
-  // Whether this process may send such segments; the error says what it lacks.
+  // Checks that this process may send raw TCP segments. The error says what is missing.
   static Result<void> check();
-  // The listeners are open. A second call ends the first.
+  // Starts waking `clients`, and cancels an earlier call. Call it once the listeners are open.
   void tickle(std::vector<FourTuple> clients);
   void stop();
-  // Segments, since the start.
+  // Returns the total number of segments sent.
   [[nodiscard]] std::uint64_t sent() const { return sent_; }
 
  private:
   void later(Milliseconds pause, void (Tickler::*step)());
   void await_address();
   void send_some();
-  // Bound to that address; -1: none can be had.
+  // Returns a raw socket that is bound to our address of the connection, or -1.
   int socket_of(const FourTuple& client);
 
   asio::steady_timer timer_;
@@ -49,7 +50,7 @@ class Tickler {
   std::vector<FourTuple> clients_;
   std::map<IpAddress, Descriptor> sockets_;
   std::chrono::steady_clock::time_point deadline_;
-  std::size_t next_ = 0;  // Of clients_.
+  std::size_t next_ = 0;  // The index of the next client in clients_.
   std::size_t round_ = 0;
   std::uint32_t sequence_ = 0;
   std::uint64_t sent_ = 0;

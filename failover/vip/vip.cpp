@@ -155,7 +155,7 @@ void leave_address(const VipConfig& config) {
   };
   while (!is_gone() && std::chrono::steady_clock::now() < until)
     std::this_thread::sleep_for(kLeavePollInterval);
-  static_cast<void>(vip->set_role(false));  // The next start says what is wrong with the file.
+  static_cast<void>(vip->set_role(false));  // The next start reports any error.
 }
 
 }  // namespace tandemq

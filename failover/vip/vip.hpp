@@ -21,7 +21,7 @@ struct Config;
 struct VipConfig {
   std::string role_file;   // Empty: keepalived is not used.
   std::string claim_file;  // Empty: a stale primary is not outbid.
-  std::string address;     // As vip.address has it. Empty: it is not looked for.
+  std::string address;     // vip.address. Empty: the address is not monitored.
 };
 
 VipConfig vip_config_of(const Config& config);
@@ -32,26 +32,27 @@ std::string vrrp_sockets();
 
 class Vip {
  public:
-  // Checks the settings and writes both files. If the role file says 1, from an earlier run, that
-  // stays, and the claim file says -50; otherwise both say 0. An error names the key and says what
-  // to do.
+  // Checks the settings and writes both files. If an earlier run left 1 in the role file, that
+  // stays and the claim file gets -50. Otherwise both get 0. The error names the setting and the
+  // remedy.
   static Result<Vip> open(const VipConfig& config);
 
-  // Written at each call, also without a change, so that a deleted file comes back with the next
-  // one.
+  // Write the role file and the claim file, even if unchanged, so that a deleted file is restored.
   Result<void> set_role(bool may_hold);
   Result<void> set_claim(int claim);
 
-  // The role file said 1 when this was opened.
+  // Returns whether the role file contained 1 at open().
   [[nodiscard]] bool was_held() const { return was_held_; }
   struct Presence {
-    bool any = false;  // One of the virtual addresses is on this machine, its interface up or down.
-    bool all = false;  // All are.
-    bool carrier = true;     // Of the interfaces in their network.
-    bool keepalived = true;  // It runs here, so the addresses may come.
+    // At least one virtual address is on this machine, even if its interface is down.
+    bool any = false;
+    bool all = false;  // All virtual addresses are on this machine.
+    // An interface in their network has a carrier, or there is no such interface.
+    bool carrier = true;
+    bool keepalived = true;  // keepalived runs here, or is not used.
   };
-  // Empty without vip.address, and if the addresses cannot be read. Under systemd this needs
-  // AF_NETLINK.
+  // Inspects the machine's interfaces. Returns nothing if vip.address is not set or the addresses
+  // cannot be read. Under systemd this needs AF_NETLINK.
   [[nodiscard]] std::optional<Presence> observe() const;
 
  private:
@@ -63,8 +64,8 @@ class Vip {
   bool was_held_ = false;
 };
 
-// At the end of the process: waits until the other node has taken the address, at most for
-// VipBid::kYieldTime, and then writes 0. Does nothing if the role file says 0 already.
+// Blocks until the other node has taken the address, at most for VipBid::kYieldTime, and then
+// writes 0 to the role file. Does nothing unless that file contains 1. Call it at process exit.
 void leave_address(const VipConfig& config);
 
 }  // namespace tandemq

@@ -7,8 +7,8 @@ void VipBid::begin(bool held, Instant now) {
   began_at_ = now;
 }
 
-// A new primary claims until the other node follows it: that one may hang and keep the address, and
-// with equal bids one late advertisement would give it back.
+// A new primary outbids the other node until that one follows it. The other node may hang and keep
+// the address, and with equal bids one late advertisement would move the address back.
 void VipBid::on_role_changed(Role role) {
   const bool serves = traits_of(role).may_hold_vip;
   const bool begins = role == Role::promoting || (serves && !serves_);
@@ -22,7 +22,7 @@ void VipBid::stop(bool heir) {
   serves_ = claims_ = false;
 }
 
-// One that is about to lead keeps the address.
+// A node that is about to lead keeps the address.
 void VipBid::on_presence(std::optional<bool> here, Instant now) {
   if (!claims_ && (here == false || now - began_at_ >= kYieldTime)) yields_ = false;
 }

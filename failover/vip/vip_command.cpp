@@ -34,14 +34,14 @@ bool VipCommand::is_busy() const {
   return command_.is_running() || retry_ != nullptr;
 }
 
-// The next one begins before the end of this one is reported, so that the callback sees that more
-// follows.
+// Starts the next command before it reports the end of this one, so that the callback sees
+// is_busy().
 void VipCommand::start(Verb verb) {
   std::vector<std::string> words = words_;
   words.emplace_back(name_of(verb));
   words.insert(words.end(), addresses_.begin(), addresses_.end());
   command_.run(words, timeout_, [this, verb](const CommandExit& end) {
-    const Ended ended = ended_;  // It may let go of us.
+    const Ended ended = ended_;  // The callback may destroy this object.
     if (const auto next = std::exchange(next_, std::nullopt)) {
       start(*next);
     } else if (verb == Verb::take && !end.succeeded) {
@@ -55,7 +55,7 @@ void VipCommand::repeat_take() {
   pause_ = std::clamp(2 * pause_, kTakePauseMin, kTakePauseMax);
   retry_ = std::make_shared<asio::steady_timer>(io_, pause_);
   retry_->async_wait([this, timer = std::weak_ptr(retry_)](const asio::error_code&) {
-    if (timer.expired()) return;  // Also if the handler was queued already.
+    if (timer.expired()) return;  // Cancelled, perhaps after this handler was queued.
     retry_ = nullptr;
     start(Verb::take);
   });

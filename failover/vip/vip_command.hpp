@@ -1,9 +1,9 @@
-// VipCommand: runs vip.command as COMMAND take ADDRESS... when this node gets the virtual IP and
-// COMMAND release ADDRESS... when it gives it up: for clouds, where gratuitous ARP moves no
-// address. One after the other; of requests made meanwhile only the last one counts, so the command
-// must be idempotent. A `take` that fails is repeated until it succeeds or run() is called again,
-// with pauses that double from 0.25 s to 8 s. It logs nothing: VirtualIp does, from `ended`.
-// Owned by VirtualIp; one io_context, one thread.
+// VipCommand: runs `COMMAND take ADDRESS...` when this node gets the virtual IP, and `COMMAND
+// release ADDRESS...` when it gives it up. This is for clouds, where gratuitous ARP cannot move an
+// address. One command runs at a time, and only the last request made meanwhile is kept, so the
+// command must be idempotent. A failed `take` is retried until it succeeds or run() is called
+// again, with pauses that double from 0.25 s to 8 s. Owned by VirtualIp, which logs the results;
+// one io_context, one thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -25,15 +25,15 @@ class VipCommand {
  public:
   enum class Verb : std::uint8_t { take, release };
   using Ended = std::function<void(Verb, const CommandExit&)>;
-  // A cloud's interface answers within seconds, or not at all.
+  // A cloud API responds within seconds or not at all.
   static constexpr Milliseconds kTimeout = 10s;
 
-  // `words` are those of parse_command(vip.command).
+  // `words` is the result of parse_command(vip.command).
   VipCommand(asio::io_context& io, std::vector<std::string> words,
              std::vector<std::string> addresses, Ended ended, Milliseconds timeout = kTimeout);
 
   void run(Verb verb);
-  // Something runs or waits.
+  // Returns whether a command is running or a retry is pending.
   [[nodiscard]] bool is_busy() const;
 
  private:
@@ -51,6 +51,6 @@ class VipCommand {
   ExternalCommand command_;
 };
 
-const char* name_of(VipCommand::Verb verb);  // "take", "release"
+const char* name_of(VipCommand::Verb verb);  // Returns "take" or "release".
 
 }  // namespace tandemq

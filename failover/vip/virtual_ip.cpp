@@ -11,9 +11,9 @@ namespace tandemq::failover {
 namespace {
 
 constexpr Milliseconds kAddressPollInterval = 100ms;
-constexpr Milliseconds kAddressTimeout = 5s;  // To a node that serves; it takes 0.2 s.
+constexpr Milliseconds kAddressTimeout = 5s;  // The address normally arrives within 0.2 s.
 constexpr std::uint32_t kUnexpectedPolls = 20;
-constexpr std::uint32_t kMissingPolls = 50;  // keepalived takes it within 0.2 s.
+constexpr std::uint32_t kMissingPolls = 50;  // keepalived normally needs 0.2 s.
 
 std::vector<std::string> bare(std::vector<std::string> addresses) {
   for (std::string& one : addresses) one = without_prefix(one);
@@ -71,9 +71,10 @@ void VirtualIp::write_files() {
     callbacks_.log({Severity::error, "failover: " + written.error().text});
 }
 
-// ---------------------------------------------------------------- whether it is here
+// ---------------------------------------------------------------- monitoring
 
-// A keepalived that runs may still not bring it, for example if it does not read vip.role_file.
+// A running keepalived may still fail to add the address, for example if it does not read
+// vip.role_file.
 bool VirtualIp::has_or_gets_address(const std::optional<Vip::Presence>& presence, Instant now) {
   if (!bid_.serves()) serves_since_ = now;
   came_ = bid_.serves() && (came_ || here_ == true);
@@ -84,7 +85,7 @@ bool VirtualIp::has_or_gets_address(const std::optional<Vip::Presence>& presence
   return presence->keepalived && !never_came_;
 }
 
-// A keepalived that was killed leaves it where it was.
+// A killed keepalived leaves the address where it was.
 void VirtualIp::watch() {
   const Instant now = callbacks_.now();
   if (!files_ || (!bid_.yields() && now - polled_at_ < kAddressPollInterval)) return;

@@ -1,7 +1,10 @@
-// VirtualIp: the virtual IP as far as this node moves it. It writes the role of the node into the
-// files that keepalived reads, runs vip.command where keepalived cannot work, and watches whether
-// the address is on this machine while the node serves.
-// Owned by PairService; the core's io_context and thread.
+// This directory makes clients reach the node that leads. tandemq never adds or removes an address
+// itself: it writes two files, and keepalived moves the virtual IP. The address therefore follows
+// the role and never decides it.
+//
+// VirtualIp writes this node's role to those files, runs vip.command where keepalived cannot work,
+// and monitors whether the address is on this machine. Owned by PairService; the core's io_context
+// and thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -29,28 +32,31 @@ class VirtualIp {
     std::function<void(const LogLine&)> log;
   };
 
-  // `command`: the words of vip.command; see parse_command().
+  // `command` is vip.command as split by parse_command().
   VirtualIp(asio::io_context& io, VipConfig config, const std::vector<std::string>& command,
             Callbacks callbacks);
 
-  // The error is for the operator.
+  // Checks the settings and writes both files. The error is for the operator.
   Result<void> open();
-  // The role has changed. Writes both files again, so that a deleted file comes back.
+  // Updates the bid for `role`, rewrites both files, and runs vip.command if needed.
   void on_role_changed(Role role);
   // Writes the role file again, unchanged. Call it only after open() has succeeded.
   Result<void> write_role() { return files_->set_role(bid_.may_hold()); }
-  // Looks for the address, ten times a second; call it more often.
+  // Checks where the address is, at most ten times a second except while yielding. Call it more
+  // often than that.
   void watch();
-  // The run of this node is over, and its clients are gone. `heir`: see VipBid::stop().
+  // Gives up the address at the end of this run, once the clients are gone. For `heir`, see
+  // VipBid::stop().
   void release(bool heir);
 
-  // Whether vip.address is on this machine. Empty: that cannot be seen.
+  // Returns whether vip.address is on this machine, or nothing if that is unknown.
   [[nodiscard]] std::optional<bool> is_here() const { return here_; }
-  // Whether it has come since this node serves. Empty: it may come yet.
+  // Returns whether the address has arrived since this node began to serve, or nothing if it may
+  // still arrive.
   [[nodiscard]] std::optional<bool> came() const {
     return came_ || never_came_ ? std::optional(came_) : std::nullopt;
   }
-  // Whether the last vip.command was a `take` that failed.
+  // Returns whether the last vip.command was a `take` that failed.
   [[nodiscard]] bool take_fails() const { return take_fails_; }
   // See Facts.
   [[nodiscard]] Instant carrier_gone_at() const { return carrier_gone_at_; }
@@ -73,11 +79,13 @@ class VirtualIp {
   Instant carrier_gone_at_ = Instant::never();
   Instant address_gone_at_ = Instant::never();
   Instant serves_since_;
-  bool came_ = false;  // Since then.
+  bool came_ = false;  // The address has arrived since serves_since_.
   bool never_came_ = false;
   bool take_fails_ = false;
-  std::uint32_t unexpected_ = 0;  // Consecutive looks that found it on a node that does not serve.
-  std::uint32_t missing_ = 0;     // The same that did not find it on one that does.
+  // Consecutive polls that found the address although this node may not hold it.
+  std::uint32_t unexpected_ = 0;
+  // Consecutive polls that missed the address although this node serves.
+  std::uint32_t missing_ = 0;
 };
 
 }  // namespace tandemq::failover

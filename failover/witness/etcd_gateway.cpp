@@ -17,13 +17,14 @@ using Reply = tl::expected<Json, EtcdRefusal>;
 
 constexpr int kOk = 200;
 constexpr int kUnauthorised = 401;
-constexpr std::size_t kReasonMax = 200;  // Bytes of what a server says is wrong.
+// The maximum length of a server's error message, in bytes.
+constexpr std::size_t kReasonMax = 200;
 
 tl::unexpected<EtcdRefusal> refusal(std::string why, bool needs_token = false, bool full = false) {
   return tl::unexpected<EtcdRefusal>(EtcdRefusal{std::move(why), needs_token, full});
 }
 
-// Null if there is none of that type.
+// Returns the member `name`, or null if it is missing or has another type.
 const Json* find(const Json& object, const char* name, Json::value_t type) {
   if (!object.is_object()) return nullptr;
   const auto found = object.find(name);
@@ -40,7 +41,7 @@ std::uint64_t revision_in(const Json& object, const char* name) {
   return parse_number<std::uint64_t>(string_in(object, name)).value_or(0);
 }
 
-// What the server says is wrong, fit for a log.
+// Returns the server's error message, shortened and made printable for the log.
 std::string reason_in(const Json& json, const std::string& body) {
   std::string reason = string_in(json, "message");
   if (reason.empty()) reason = string_in(json, "error");
@@ -51,12 +52,12 @@ std::string reason_in(const Json& json, const std::string& body) {
   return reason;
 }
 
-// The object of an answer that etcd has given.
+// Returns the JSON body, if this is a successful response from etcd.
 Reply parse_reply(const HttpResponse& reply) {
   Json json = parse_json(reply.body).value_or(Json());
   if (reply.status != kOk) {
     const std::string reason = reason_in(json, reply.body);
-    // A token is also refused when users or rights have changed since it was given.
+    // etcd also rejects a token if users or permissions have changed since it was issued.
     const bool token = reply.status == kUnauthorised ||
                        reason.find("revision of auth store is old") != std::string::npos;
     const bool full = reason.find("database space exceeded") != std::string::npos;
@@ -70,8 +71,8 @@ Reply parse_reply(const HttpResponse& reply) {
 
 constexpr const char* kNotUnderstood = "its response is not in etcd's format";
 
-// What stands there is known by the revision of the record that holds, and by which of the two keys
-// exist; WitnessEntry::revision is both in one number.
+// The stored state is identified by the revision of the effective record and by which of the two
+// keys exist. WitnessEntry::revision packs both into one number.
 enum class Keys : std::uint8_t { both, primary, heir };
 constexpr std::uint64_t kKeysBits = 2;
 
@@ -103,7 +104,7 @@ tl::expected<Value, EtcdRefusal> parse_range(const Json& response, const std::st
   return Value{revision, std::move(*text)};
 }
 
-// Of the last two responses of a transaction, which read both keys.
+// Parses the last two responses of a transaction, which read both keys.
 Outcome parse_entry(const Json& responses, const std::string& key, bool conflict) {
   const std::size_t count = responses.size();
   if (count < 2) return refusal(kNotUnderstood);
@@ -147,7 +148,7 @@ Json exists(const std::string& key) {
       {"key", encode_base64(key)}, {"target", "VERSION"}, {"result", "GREATER"}, {"version", "0"}};
 }
 
-// What has to hold so that nothing has changed since.
+// Returns the comparisons that hold only if nothing has changed since `revision`.
 Json unchanged_since(const std::string& key, std::uint64_t revision) {
   const std::uint64_t mod_revision = revision >> kKeysBits;
   const auto keys = static_cast<Keys>(revision & ((1U << kKeysBits) - 1));
@@ -229,7 +230,8 @@ tl::expected<std::string, EtcdRefusal> parse_token(const HttpResponse& reply) {
   const std::string token = string_in(*json, "token");
   const bool plain =
       std::all_of(token.begin(), token.end(), [](char c) { return c > ' ' && c <= '~'; });
-  if (token.empty() || !plain) return refusal("it returned no token");  // It becomes a header.
+  // The token is sent in an HTTP header.
+  if (token.empty() || !plain) return refusal("it returned no token");
   return token;
 }
 

@@ -1,8 +1,8 @@
-// etcd_gateway: the requests that the witness sends to etcd's v3 JSON gateway, and what their
-// answers mean. The record is one key, that of its heir another one behind it,
-// "/tandemq/CLUSTER/heir". Keys and values are base64 there, numbers of 64 bits are text, and what
-// is zero or empty is left out. An answer without etcd's own header is refused: a proxy may have
-// sent it. Plain functions; any thread.
+// etcd_gateway: builds the witness's requests to etcd's v3 JSON gateway, and parses the responses.
+// The record is stored under one key, and the heir's record under "/tandemq/CLUSTER/heir". The
+// gateway encodes keys and values in base64 and 64-bit numbers as strings, and omits zero and empty
+// fields. A response without etcd's own header is rejected, because a proxy may have sent it. Plain
+// functions; any thread.
 #pragma once
 
 #include "failover/witness/witness.hpp"
@@ -14,29 +14,30 @@
 
 namespace tandemq {
 
-// "/tandemq/CLUSTER".
+// Returns "/tandemq/CLUSTER".
 std::string witness_key(const std::string& cluster);
 
 HttpRequest read_request(const std::string& key);
-// Writes if nothing has changed since `expected_revision`, and reads otherwise, in one transaction.
+// Returns a transaction that writes `record` if nothing has changed since `expected_revision`, and
+// otherwise reads both keys.
 HttpRequest swap_request(const std::string& key, std::uint64_t expected_revision,
                          const WitnessRecord& record);
-// The same, but only deletes, which etcd also does when its database has reached its quota.
+// Like swap_request(), but deletes one key. etcd accepts that even when its database is full.
 HttpRequest delete_request(const std::string& key, std::uint64_t expected_revision,
                            WitnessKey removed);
 HttpRequest authenticate_request(const std::string& user, const std::string& password);
 
-// The server did not carry out the request, or is not etcd. Another endpoint may succeed.
+// The server did not execute the request, or is not etcd. Another endpoint may succeed.
 struct EtcdRefusal {
   std::string why;
-  bool needs_token = false;  // Another token may do.
-  bool full = false;         // It writes nothing, nor will another one of its cluster.
+  bool needs_token = false;  // A new token may help.
+  bool full = false;         // The etcd cluster accepts no writes, on any endpoint.
 };
 
-// Unknown is an answer too: what stands there is no record.
+// Parses the response to read_request(). A value that is not a valid record gives WitnessUnknown.
 tl::expected<WitnessOutcome, EtcdRefusal> parse_read(const HttpResponse& reply,
                                                      const std::string& key);
-// Without a record: something was to be struck out.
+// Parses the response to swap_request(), or to delete_request() if `record` is empty.
 tl::expected<WitnessOutcome, EtcdRefusal> parse_change(const HttpResponse& reply,
                                                        const std::string& key,
                                                        const std::optional<WitnessRecord>& record);

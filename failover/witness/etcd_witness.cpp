@@ -21,22 +21,23 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::size_t kWaitingMax = 64;  // Requests; a node has one or two.
+constexpr std::size_t kWaitingMax = 64;  // The limit of queued requests; a node needs one or two.
 
 struct Job {
-  std::optional<std::uint64_t> expected_revision;  // Nothing: a read.
-  std::optional<WitnessRecord> record;             // To write; nothing: `struck` is struck out.
+  std::optional<std::uint64_t> expected_revision;  // Empty: the job is a read.
+  std::optional<WitnessRecord> record;  // The record to write. Empty: delete the key `removed`.
   WitnessKey removed{};
   Witness::Callback callback;
   Clock::time_point deadline;
-  std::size_t tried = 0;  // Endpoints.
-  bool sent = false;      // A swap that was, may have been done already.
-  bool repeated = false;  // On a new connection to the endpoint that gave up the old one.
+  std::size_t tried = 0;  // The number of endpoints that have failed.
+  bool sent = false;      // The request was sent before, so a swap may already have been applied.
+  // The request was retried because the endpoint had closed the old connection.
+  bool repeated = false;
   bool token_renewed = false;
-  std::string failures;  // Of the endpoints that were tried.
+  std::string failures;  // The errors of the endpoints that were tried.
 };
 
-// One job after the other; the first one of `jobs` is under way.
+// Runs one job at a time. The first of jobs_ is in progress.
 class EtcdQueue : public std::enable_shared_from_this<EtcdQueue> {
  public:
   EtcdQueue(asio::io_context& io, EtcdWitnessConfig config, std::vector<HttpClient> endpoints)
@@ -68,7 +69,7 @@ class EtcdQueue : public std::enable_shared_from_this<EtcdQueue> {
   const EtcdWitnessConfig config_;
   const std::string key_;
   std::vector<HttpClient> endpoints_;
-  std::size_t current_ = 0;  // The one that answered last.
+  std::size_t current_ = 0;  // The current endpoint, initially the one that responded last.
   std::string token_;        // Empty: none yet, or not needed.
   std::deque<Job> jobs_;
 };
@@ -112,7 +113,7 @@ void EtcdQueue::try_endpoint() {
   send();
 }
 
-// The last endpoint to be tried has all the time that is left.
+// The last endpoint to be tried gets all the remaining time.
 void EtcdQueue::post(const HttpRequest& request, const std::string& token,
                      void (EtcdQueue::*then)(const Reply&)) {
   const Job& job = jobs_.front();
@@ -150,18 +151,18 @@ void EtcdQueue::on_reply(const Reply& reply) {
   if (!reply) return refuse({reply.error().reason});
   auto outcome =
       job.expected_revision ? parse_change(*reply, key_, job.record) : parse_read(*reply, key_);
-  // What another endpoint was asked before may still be done.
+  // A swap that was sent earlier may still be applied, so only a first attempt has failed for sure.
   if (!outcome && outcome.error().full)
     return finish(WitnessUnknown{outcome.error().why, 0, first});
   if (!outcome) return refuse(outcome.error());
-  // What stands there is ours: an endpoint that did not say so has done it.
+  // The stored record is ours, so an earlier attempt was applied and its response was lost.
   const auto* const conflict = std::get_if<WitnessConflict>(&*outcome);
   if (!first && conflict != nullptr && job.record && conflict->entry.record == job.record)
     return finish(WitnessDone{conflict->entry});
   finish(std::move(*outcome));
 }
 
-// A server that was restarted has given up the connection; that says nothing about the server.
+// Retries once if a reused connection was closed: a restarted server may be healthy again.
 bool EtcdQueue::repeat(const Reply& reply) {
   Job& job = jobs_.front();
   if (reply || !reply.error().stale_connection || std::exchange(job.repeated, true)) return false;
@@ -184,7 +185,7 @@ void EtcdQueue::refuse(const EtcdRefusal& refusal) {
 }
 
 void EtcdQueue::finish(WitnessOutcome outcome) {
-  const auto self = shared_from_this();  // The callback may let go of us.
+  const auto self = shared_from_this();  // The callback may destroy the witness.
   const Witness::Callback callback = std::move(jobs_.front().callback);
   jobs_.pop_front();
   const bool more = !jobs_.empty();

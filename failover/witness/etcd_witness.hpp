@@ -24,19 +24,20 @@ struct Config;
 struct EtcdWitnessConfig {
   std::vector<std::string> urls;  // "http://HOST:PORT" or "https://HOST:PORT", at least one.
   std::string cluster;
-  std::string user;      // Empty: etcd asks for none.
-  std::string password;  // The text itself.
-  std::string ca;        // PEM; empty: the authorities that this machine trusts.
-  std::string cert;      // PEM, both or none.
+  std::string user;      // Empty: etcd requires no authentication.
+  std::string password;  // The password itself, not a file name.
+  std::string ca;        // A PEM file. Empty: the system's trusted authorities.
+  std::string cert;      // A PEM file. Set both `cert` and `key`, or neither.
   std::string key;
-  Milliseconds timeout = 800ms;           // Of a request, all in all.
-  Milliseconds endpoint_timeout = 250ms;  // Of one endpoint, while there is another to try.
+  Milliseconds timeout = 800ms;  // The limit for a whole request, across all endpoints.
+  // The limit for one endpoint, unless it is the last to try.
+  Milliseconds endpoint_timeout = 250ms;
 };
 
-// The error names what is wrong with the configuration; etcd itself is not asked yet.
+// Creates the witness without contacting etcd. Fails if the configuration is invalid.
 Result<std::unique_ptr<Witness>> make_etcd_witness(asio::io_context& io,
                                                    const EtcdWitnessConfig& config);
-// The same from the settings witness.*. Null: they name none.
+// Creates the witness from the witness.* settings. Returns null if witness.etcd is not set.
 Result<std::unique_ptr<Witness>> make_witness(asio::io_context& io, const Config& config,
                                               Milliseconds timeout = EtcdWitnessConfig().timeout);
 

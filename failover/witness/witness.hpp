@@ -1,10 +1,14 @@
-// Witness: the third party that decides what two nodes cannot decide alone (I4, I5). It holds one
-// record, changed only by compare-and-swap on its revision. Every read is linearizable. A full
-// witness refuses writes but still deletes. Each record is therefore stored together with the
-// heir's record (heir_of()), and deleting one of the two is also a change. Never throws or blocks.
-// Owned by PairService; core thread. Each callback runs once on that thread, never within read() or
-// swap(). To stop the witness, destroy it; a callback may do so. Pending callbacks are then
-// dropped, but a swap that was sent may still take effect.
+// This directory lets a third party decide what two nodes cannot decide alone (invariants I4, I5).
+// All decisions are compare-and-swaps on one record, so safety depends on no clock. The protocol is
+// pure and modelled in failover/model; only EtcdWitness does I/O.
+//
+// Witness is the interface to that record. Every read is linearizable. A full witness refuses
+// writes but still deletes. Each record is therefore stored together with the record of its heir,
+// the node that would lead next (heir_of()), and deleting one of the two is also a change.
+//
+// Owned by PairService; core thread. Never throws or blocks. Each callback runs once on that
+// thread, never within the call that passed it. To stop the witness, destroy it; a callback may do
+// so. Pending callbacks are then dropped, but a swap that was sent may still take effect.
 #pragma once
 
 #include "failover/witness/witness_record.hpp"
@@ -17,31 +21,33 @@
 
 namespace tandemq {
 
-// What stands there. A key that does not exist has no record and revision 0.
+// The stored state. A key that does not exist has no record and revision 0.
 struct WitnessEntry {
   std::optional<WitnessRecord> record;
   std::uint64_t revision = 0;
   bool operator==(const WitnessEntry&) const = default;
 };
 
-// A read: that stands there. A swap: our record stands there.
+// The request has succeeded, and `entry` is the stored state after it.
 struct WitnessDone {
   WitnessEntry entry;
 };
 
-// Our record does not stand there, but this one. Another node has written it.
+// The swap has failed because the revision has changed. `entry` is the stored state.
 struct WitnessConflict {
   WitnessEntry entry;
 };
 
-// No valid answer in time. A swap is then neither done nor not done, and it may still arrive later,
-// even after a read that did not show it. What ends the doubt is the next swap that is done, or a
-// record that is ours: it leaves the late one no revision to meet.
+// No valid response arrived in time. A swap may have been applied, and may still be applied later,
+// even after a read that did not show it. Only a later successful swap, or seeing our own record,
+// ends the doubt: the late swap's revision can then no longer match.
 struct WitnessUnknown {
   std::string why;
-  // Of data there that are not a record, for the operator that replaces them; otherwise 0.
+  // The revision of a stored value that is not a valid record, so that an operator can replace it.
+  // Otherwise 0.
   std::uint64_t damaged_revision = 0;
-  bool full = false;  // It takes no writes. This swap is not done, and never will be.
+  // The witness accepts no writes. This swap was not applied, and never will be.
+  bool full = false;
 };
 
 using WitnessOutcome = std::variant<WitnessDone, WitnessConflict, WitnessUnknown>;
@@ -51,12 +57,13 @@ class Witness {
   using Callback = std::function<void(WitnessOutcome)>;
 
   virtual ~Witness() = default;
-  // Done or unknown.
+  // Reads the record. The outcome is WitnessDone or WitnessUnknown.
   virtual void read(Callback callback) = 0;
-  // Writes `record` if the key stands at `expected_revision`; 0: if it does not exist.
+  // Writes `record` if the revision is `expected_revision`. 0 expects that there is no record.
   virtual void swap(std::uint64_t expected_revision, const WitnessRecord& record,
                     Callback callback) = 0;
-  // Without the heir the primary is listed alone; without the primary the heir's record holds.
+  // Deletes one key on the same condition. Without the heir's key the primary is listed alone.
+  // Without the primary's key the heir's record applies.
   virtual void remove_key(std::uint64_t expected_revision, WitnessKey removed,
                           Callback callback) = 0;
 };

@@ -12,8 +12,9 @@ bool lists(const WitnessRecord& record, const std::string& node) {
                      [&](const WitnessMember& member) { return member.node == node; });
 }
 
-// A node whose data were replaced, by nothing or by a backup, is listed under its old name. Only
-// the term of its own last claim may be one that it had no time to write down.
+// A node whose data were wiped or restored from a backup is still listed under its name, so it must
+// also know the record's term. Only the term of its own last claim may be missing, because it may
+// have died before recording that.
 bool knows_term_of(const WitnessRecord& record, const Eligibility& eligibility, bool own) {
   if (record.term <= eligibility.term_seen) return true;
   return own && eligibility.term_seen != Term{} &&
@@ -47,7 +48,7 @@ WitnessFacts witness_facts(const WitnessProtocol& protocol, const Eligibility& e
   const std::string& us = protocol.us().node;
   seen.left_out = !lists(*record, us);
   seen.released = record->released;
-  // It has released its leadership, unless no other node could take it.
+  // A released lead is no longer this node's, unless no other node is listed.
   seen.own = record->primary == us && (!record->released || record->insync.size() == 1);
   seen.unchanged_since = protocol.unchanged_since();
   seen.newer = !knows_term_of(*record, eligibility, record->primary == us);

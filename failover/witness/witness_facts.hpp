@@ -1,4 +1,5 @@
-// Witnessed: what the witness's record means for this node, as facts for classify(). Pure values.
+// WitnessFacts: the meaning of the witness's record for this node, as input for classify(). Pure
+// values; built by PairController on the core thread.
 #pragma once
 
 #include "failover/eligibility.hpp"
@@ -9,22 +10,23 @@
 namespace tandemq::failover {
 
 struct WitnessFacts {
-  bool responds = false;   // It has answered a moment ago.
-  bool may_claim = false;  // This node may lead by the record.
-  bool left_out = false;   // The primary has gone on without this node.
-  bool newer = false;      // The record is of a term that the data here are too old for.
-  bool own = false;        // This node led last and may go on, or replaces a damaged peer.
+  bool responds = false;   // The witness has responded recently, and its record is usable.
+  bool may_claim = false;  // The record allows this node to claim the lead.
+  bool left_out = false;   // The primary has continued without this node.
+  bool newer = false;      // The record's term is too new for this node's data.
+  bool own = false;        // This node led last and may continue, or replaces a damaged peer.
   bool released = false;   // The primary has stepped down.
   bool superseded = false;
-  bool full = false;                           // It takes no writes.
-  Instant unchanged_since = Instant::never();  // The record has been the same.
-  Instant renewed_at;                          // Of a leader: its last renewal was sent.
+  bool full = false;  // The witness accepts no writes.
+  // The time since which this node has seen the same revision.
+  Instant unchanged_since = Instant::never();
+  Instant renewed_at;  // On a leader: the time at which its last successful renewal was sent.
 };
 
 WitnessFacts witness_facts(const WitnessProtocol& protocol, const Eligibility& eligibility,
                            std::uint64_t term_number, Instant now);
 
-// With a term above all that this node knows.
+// Returns this node's claim, for a term above every term that it knows of.
 WitnessProtocol::Claim claim_of(const WitnessProtocol& protocol, const Eligibility& eligibility,
                                 std::uint64_t term_number);
 

@@ -36,7 +36,7 @@ void WitnessProtocol::Request::send(Witness& witness, Witness::Callback callback
   witness.swap(*expects, record, std::move(callback));
 }
 
-// ---------------------------------------------------------------- what is wanted
+// ---------------------------------------------------------------- goals
 
 void WitnessProtocol::begin(Goal goal, Verdict verdict) {
   ++goal_number_;
@@ -55,7 +55,7 @@ void WitnessProtocol::claim(const Claim& claim) {
   begin(Goal::claim, Verdict::pending);
   claim_ = claim;
   ours_ = claim.term;
-  if (claim.offered) knows_entry_ = false;  // It may have been listed a moment ago.
+  if (claim.offered) knows_entry_ = false;  // This node may have been listed only a moment ago.
 }
 
 void WitnessProtocol::hold() {
@@ -94,7 +94,7 @@ void WitnessProtocol::refuse(std::string why) {
   why_ = std::move(why);
 }
 
-// ---------------------------------------------------------------- what is asked
+// ---------------------------------------------------------------- requests
 
 Result<WitnessRecord> WitnessProtocol::claimed(const Claim& claim) const {
   if (!entry_.record) return failure(kNoRecord);
@@ -144,7 +144,8 @@ std::optional<WitnessProtocol::Request> WitnessProtocol::due(Instant now) {
   const bool has_news = urgent_ || !held_.settled || entry_.record != held_;
   if (!watches && has_news && (urgent_ || !full_)) return swap(now);
   if (now - proven_at_ < kProveInterval || !entry_.record) return read(now);
-  // A swap that no revision allows: it reads, and is refused by a witness that takes no writes.
+  // Test for writability with a swap that matches no revision. It only reads, but a full witness
+  // rejects it.
   read(now);
   last_request_.writes = true;
   proven_at_ = now;
@@ -165,7 +166,7 @@ std::optional<WitnessProtocol::Request> WitnessProtocol::swap(Instant now) {
   if (!record) {
     if (verdict_ == Verdict::pending) refuse(record.error().text);
     error_ = record.error().text;
-    // Whether the record is back, or another node has written one.
+    // Read again, to see whether the record is back or another node has written one.
     return goal_ == Goal::claim ? std::nullopt : read(now);
   }
   last_request_.waits = last_request_.swaps = true;
@@ -181,7 +182,7 @@ std::optional<WitnessProtocol::Request> WitnessProtocol::swap(Instant now) {
   return Request{over_damage ? damaged_revision_ : entry_.revision, std::move(*record), removed};
 }
 
-// ---------------------------------------------------------------- what is answered
+// ---------------------------------------------------------------- responses
 
 bool WitnessProtocol::is_ours() const {
   return entry_.record && entry_.record->term == ours_ && entry_.record->primary == us_.node;
@@ -223,7 +224,7 @@ void WitnessProtocol::on_outcome(const WitnessOutcome& outcome, Instant now) {
     if (unknown->full) return on_full();
     error_ = unknown->why;
     damaged_revision_ = unknown->damaged_revision;
-    if (damaged_revision_ != 0) knows_entry_ = true;  // That there is none.
+    if (damaged_revision_ != 0) knows_entry_ = true;  // It is known that there is no valid record.
     again_at_ = now + kUnknownRetryDelay;
     const bool offered = goal_ == Goal::claim && claim_.offered && first_swap_at_.ms == 0;
     if (offered && verdict_ == Verdict::pending) refuse("it does not answer: " + unknown->why);
@@ -262,14 +263,14 @@ void WitnessProtocol::hold_since(Instant sent_at) {
   held_ = *entry_.record;
 }
 
-// Of a wish of a leader the next swap finds out what it means; if the witness is full there may be
-// none, for the heir is struck out but once.
+// For a leader's goals, the next swap resolves the conflict. At a full witness there may be no next
+// swap, because the heir's key can be deleted only once.
 void WitnessProtocol::on_conflict() {
   if (verdict_ != Verdict::pending || last_request_.goal_number != goal_number_) return;
   const bool is_alone =
       goal_ == Goal::alone && full_ && is_ours() && entry_.record->insync.size() == 1;
   if (goal_ != Goal::claim && !is_alone) return;
-  if (is_ours()) {  // An answer of it was lost.
+  if (is_ours()) {  // An earlier swap succeeded, and its response was lost.
     verdict_ = Verdict::done;
     hold_since(first_swap_at_);
   } else if (!claim_.peer_dead && !claim_.forced) {

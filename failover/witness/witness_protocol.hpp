@@ -1,10 +1,10 @@
-// WitnessProtocol: turns this node's goal into requests to the witness, and evaluates the answers.
-// One request is in flight at a time. A swap with an unknown outcome is retried until one
-// completes, because a read cannot settle it (see WitnessUnknown). Deadlines count from the sending
-// of a request, so they never end earlier at the witness than on this node.
-// etcd keeps every revision, so a leader writes only in three cases: the record has changed, a
-// witness restored from a backup has lost it, or the standby is missing and a renewal is due.
-// It sends nothing and reads no clock. Owned by WitnessRequests; core thread.
+// WitnessProtocol: turns this node's goal into requests to the witness, and evaluates the
+// responses. One request is in flight at a time. A swap with an unknown outcome is retried until
+// one completes, because a read cannot settle it (see WitnessUnknown). Deadlines count from the
+// sending of a request, so they never end earlier at the witness than on this node. etcd keeps
+// every revision, so a leader writes only in three cases: the record has changed, a witness
+// restored from a backup has lost it, or the standby is missing and a renewal is due. It sends
+// nothing and reads no clock. Owned by WitnessRequests; core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -19,7 +19,8 @@ namespace tandemq::failover {
 
 // A primary may serve for this long after it has sent its last renewal.
 inline constexpr Milliseconds kRenewalValidity = 800ms;
-// A standby must see the record unchanged for this long before it claims: longer than that.
+// A standby must see the record unchanged for this long before it claims. This exceeds
+// kRenewalValidity.
 inline constexpr Milliseconds kClaimDelay = 900ms;
 
 inline constexpr const char* kForeignRecord =
@@ -30,32 +31,33 @@ inline constexpr const char* kForeignRecord =
 class WitnessProtocol {
  public:
   enum class Goal : std::uint8_t {
-    watch,      // To know what stands there.
-    claim,      // To lead, in a new term.
-    hold,       // The record of its leadership, as it is.
-    admit,      // Its standby in sync.
-    alone,      // Only this node listed.
-    release,    // To be waited for no more.
-    establish,  // A record where there is none that is of use.
-    adopt,      // The first record of a primary that has led without the witness.
+    watch,      // Keep reading the record.
+    claim,      // Lead in a new term.
+    hold,       // Keep and renew this leader's record.
+    admit,      // List the standby as in sync.
+    alone,      // List only this node.
+    release,    // Give up the lead, so that the standby need not wait.
+    establish,  // Write a record where there is no usable one.
+    adopt,      // Write the first record of a primary that has led without the witness.
   };
   enum class Verdict : std::uint8_t { pending, done, refused };
-  // Nothing expected: a read.
+  // A request to the witness. Without `expects`, it is a read.
   struct Request {
     std::optional<std::uint64_t> expects;
     WitnessRecord record;
-    std::optional<WitnessKey> removed;  // Instead of a record.
+    std::optional<WitnessKey> removed;  // If set, this key is deleted and `record` is not written.
 
     void send(Witness& witness, Witness::Callback callback) const;
   };
   struct Claim {
     Term term;
-    bool forced = false;     // The operator answers for what may be missing.
-    bool pair_here = false;  // See claim() of witness_record.hpp.
-    bool peer_dead = false;  // A renewal that is seen now is older than its end.
+    bool forced = false;     // The operator accepts that messages may be missing.
+    bool pair_here = false;  // See claim() in witness_record.hpp.
+    // The peer is known to have stopped, so a renewal that appears now is an old one.
+    bool peer_dead = false;
     // The primary of this term has offered the lead. It is alive, and serves no clients in this
     // term until it learns that no claim was made. So the record is read first. If that read gets
-    // no answer, no claim is made.
+    // no response, no claim is made.
     std::optional<Term> offered = std::nullopt;
     // The peer is damaged, and this node has all that was acknowledged up to this term. So a record
     // that is no newer need not list this node.
@@ -65,54 +67,58 @@ class WitnessProtocol {
 
   WitnessProtocol(WitnessMember us, ReplicationMode mode) : us_(std::move(us)), mode_(mode) {}
 
-  // ---- What is wanted. A new wish ends the last one; a request under way is waited for.
+  // ---- Goals; see Goal. A new goal replaces the last one, but waits for a request in flight.
   void watch();
   void claim(const Claim& claim);
-  void hold();  // What was claimed.
-  // A leader that is listed alone cannot be cut off before it asks for this.
+  void hold();
+  // A leader that is listed alone needs no renewals, so the renewal period starts with this call.
   void admit(const WitnessMember& standby, Instant now);
   void alone();
   void release();
-  // Whatever stands there: of a leader the record of its term, otherwise the first one of a
-  // cluster.
+  // Writes `record` whatever is stored: a leader's record of its term, or a cluster's first one.
   void establish(const WitnessRecord& record);
-  // Replaces only an older record that names this node or `standby` as the primary. Any other one
-  // is reported as error() until it is gone.
+  // Replaces only an older record that names this node or `standby` as the primary. Any other
+  // record is reported by error() until it is gone.
   void adopt(const WitnessRecord& record, const std::string& standby);
-  // While the witness is not in use, a missing or old record is no trouble.
+  // Sets whether a missing or old record is an error. It is not while the witness is suspended.
   void set_needs_record(bool needs) { needs_record_ = needs; }
-  // See misses_peer(): a leader renews, another node asks often.
+  // Sets whether a leader renews the record and a standby reads it often; see misses_peer().
   void set_urgent(bool urgent) { urgent_ = urgent; }
-  // The highest term that this node has seen. An older record is not what stood there last.
+  // Raises the highest term that this node has seen. An older record counts as stale.
   void set_seen(Term term) { seen_ = std::max(seen_, term); }
 
-  // ---- The shell: sends this, if there is something, and brings its outcome.
+  // ---- I/O.
+  // Returns the request to send now, if any. Pass its outcome to on_outcome().
   std::optional<Request> due(Instant now);
   void on_outcome(const WitnessOutcome& outcome, Instant now);
 
-  // ---- What follows.
+  // ---- State.
   [[nodiscard]] const WitnessMember& us() const { return us_; }
-  [[nodiscard]] Term ours() const { return ours_; }  // Of the last claim.
+  // Returns the term of the last claim.
+  [[nodiscard]] Term ours() const { return ours_; }
   [[nodiscard]] Goal goal() const { return goal_; }
-  [[nodiscard]] Verdict verdict() const { return verdict_; }     // Of the wish.
-  [[nodiscard]] const std::string& why() const { return why_; }  // It was refused.
-  // The last that was seen; nothing is known before the first answer.
+  // Returns the state of the current goal.
+  [[nodiscard]] Verdict verdict() const { return verdict_; }
+  // Returns the reason why the goal was refused.
+  [[nodiscard]] const std::string& why() const { return why_; }
+  // Returns whether entry() is known. It is not before the first response.
   [[nodiscard]] bool knows_entry() const { return knows_entry_; }
   [[nodiscard]] const WitnessEntry& entry() const { return entry_; }
   [[nodiscard]] Instant unchanged_since() const { return unchanged_since_; }
-  [[nodiscard]] Instant responded_at() const { return responded_at_; }  // Zero: never.
-  // When the last swap of this term that was done was sent. Zero: none.
+  // Returns the time of the last valid response, or zero.
+  [[nodiscard]] Instant responded_at() const { return responded_at_; }
+  // Returns when the last successful swap of this term was sent, or zero.
   [[nodiscard]] Instant renewed_at() const { return renewed_at_; }
-  // Another node leads there, in a newer term.
+  // Returns whether the record has a newer term than this node's last claim.
   [[nodiscard]] bool superseded() const;
-  // It takes no writes, as far as is known. A renewal is then an answer that shows this node
-  // leading.
+  // Returns whether the witness was last found to refuse writes. A read that shows this node
+  // leading then counts as a renewal.
   [[nodiscard]] bool full() const { return full_; }
-  // Why it does not answer, or what stands there is of no use; empty: all is well.
+  // Returns why the witness does not respond or its record is unusable. Empty if all is well.
   [[nodiscard]] const std::string& error() const { return error_; }
-  // The same; or, if it answers, that it takes no writes.
+  // Returns error() or, if that is empty and the witness is full, a message about that.
   [[nodiscard]] const std::string& warning() const;
-  // The record by which this node would lead; the error says why it may not.
+  // Returns the record that `claim` would write. The error says why this node may not lead.
   [[nodiscard]] Result<WitnessRecord> claimed(const Claim& claim) const;
 
  private:
@@ -134,18 +140,18 @@ class WitnessProtocol {
   Verdict verdict_ = Verdict::done;
   std::string why_;
   Claim claim_;
-  Term ours_;  // Of the last claim, done or not.
+  Term ours_;  // The term of the last claim, whether or not it succeeded.
   WitnessMember standby_;
-  WitnessRecord record_;  // To establish.
-  WitnessRecord
-      held_;  // Of a leader: what it has written last, which no other node can have changed.
+  WitnessRecord record_;  // The record for Goal::establish and Goal::adopt.
+  // The record that this leader wrote last. Only a newer term can replace it.
+  WitnessRecord held_;
   Term seen_;
-  struct SentRequest {  // The last one.
+  struct SentRequest {
     Instant sent_at;
-    bool waits = false;  // For its answer.
+    bool waits = false;  // The response is outstanding.
     bool swaps = false;
-    bool writes = false;  // The same, and not to strike out.
-    Term seen;            // seen_ was this.
+    bool writes = false;  // The request writes, rather than reads or deletes.
+    Term seen;            // The highest term known when the request was sent.
     std::uint64_t goal_number = 0;
   };
   SentRequest last_request_;
@@ -161,11 +167,12 @@ class WitnessProtocol {
   bool needs_record_ = true;
   bool urgent_ = false;
   bool full_ = false;
-  bool reads_next_ = false;  // A read is next.
-  Instant proven_at_;        // Whether it takes writes was asked.
+  bool reads_next_ = false;  // The next request is a read.
+  Instant proven_at_;        // The time of the last test whether the witness accepts writes.
   std::uint64_t goal_number_ = 0;
-  Instant first_swap_at_;  // The first swap for it was sent. Zero: none was.
-  Instant again_at_;       // Not sooner.
+  // The time at which the first swap for this goal was sent. Zero: none was.
+  Instant first_swap_at_;
+  Instant again_at_;  // The earliest time for the next request.
 };
 
 }  // namespace tandemq::failover

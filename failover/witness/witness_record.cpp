@@ -21,7 +21,7 @@ constexpr std::array<std::string_view, 4> kModes = {"async", "received", "writte
 
 // ---------------------------------------------------------------- text
 
-// Reads the fields of objects and notes the first that is not as it should be.
+// Reads the fields of JSON objects, and remembers the first one that is missing or invalid.
 class Fields {
  public:
   const Json& child(const Json& object, const char* name, Json::value_t type) {
@@ -80,7 +80,7 @@ WitnessRecord parse_fields(Fields& fields, const Json& json) {
   return record;
 }
 
-// The primary, or the primary and another node.
+// Returns whether the record lists the primary first, and at most one other node.
 bool is_pair(const WitnessRecord& record) {
   const auto& insync = record.insync;
   if (insync.empty() || insync.size() > kMembersMax || insync[0].node != record.primary)
@@ -96,7 +96,7 @@ std::string damaged_text(const std::string& what) {
 
 // ---------------------------------------------------------------- rules
 
-// Of the log that the member had acknowledged, is all there?
+// Fails if the listed node may have lost acknowledged records through a restart or a reboot.
 Result<void> check_kept(const WitnessRecord& record, const WitnessMember& listed,
                         const WitnessMember& us) {
   const bool was_standby = listed.node != record.primary || !record.settled;

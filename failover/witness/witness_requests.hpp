@@ -62,8 +62,8 @@ class WitnessRequests {
   void resume() { protocol_.set_needs_record(true); }
   // Returns the request to send now, if any. Pass its outcome to on_response().
   std::optional<WitnessProtocol::Request> due(const Facts& facts, Instant now);
-  // Returns a line for the log when trouble begins or ends, and when a witness that is in trouble
-  // stops or starts to respond.
+  // Handles the outcome of a request. Returns a log line when an error begins or ends, and when a
+  // failing witness stops or starts to respond.
   std::optional<LogLine> on_response(const WitnessOutcome& outcome, Instant now);
   // Returns each decision once; its purpose is `none` if there is no new one. After a refused
   // admission, call admit() again.
@@ -96,7 +96,7 @@ class WitnessRequests {
   bool admits_ = false;  // A standby awaits its admission.
   bool releases_ = false;
   bool needs_fence_ = false;
-  bool had_error_ = false;  // The last line in the log reported trouble.
+  bool had_error_ = false;  // The last log line reported an error.
   bool responded_ = false;  // The last request got a valid response.
 };
 
