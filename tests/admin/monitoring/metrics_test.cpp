@@ -113,7 +113,7 @@ TEST_CASE("TLS and WebSocket have figures where a listener has them") {
   CHECK_FALSE(samples(node_with(core)).contains("tandemq_tls_handshakes_total{result=\"full\"}"));
   core.net = {{true, true, false}, {1, 2, 3, 4, 5, 6, 7}, {{"mqtts://a", 24h}, {"mqtts://b", -5s}}};
   const auto seen = samples(node_with(core));
-  CHECK(seen.at("tandemq_websocket_upgrades_total{result=\"done\"}") == 4);
+  CHECK(seen.at("tandemq_websocket_upgrades_total{result=\"accepted\"}") == 4);
   CHECK(seen.at("tandemq_websocket_upgrades_total{result=\"refused\"}") == 5);
   CHECK(seen.at("tandemq_tls_handshakes_total{result=\"full\"}") == 1);
   CHECK(seen.at("tandemq_tls_handshakes_total{result=\"resumed\"}") == 2);
@@ -128,7 +128,7 @@ TEST_CASE("refused connections to listeners for proxies are counted by reason") 
   CHECK_FALSE(samples(node_with(core)).contains(refused + "\"header\"}"));
   core.net = {{false, false, true}, {1, 2, 3, 4, 5, 6, 7}, {}};
   const auto seen = samples(node_with(core));
-  CHECK(seen.at(refused + "\"stranger\"}") == 6);
+  CHECK(seen.at(refused + "\"untrusted\"}") == 6);
   CHECK(seen.at(refused + "\"header\"}") == 7);
 }
 
