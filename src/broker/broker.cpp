@@ -35,11 +35,11 @@ namespace {
 
 using mqtt::ReasonCode;
 
-// Timers of one tick, and deliveries of the sessions that they end: about a millisecond. The rest
-// stays due, since a million sessions may expire together.
+// The timers of one tick plus the deliveries of the sessions that they end, which take about a
+// millisecond. The rest stays due, because a million sessions may expire together.
 constexpr std::size_t kTickWork = 1'000;
-constexpr std::size_t kChangeWork = 8;          // Extra, for a timer that has changed something.
-constexpr std::size_t kTickBytes = 16U << 20U;  // Of its record.
+constexpr std::size_t kChangeWork = 8;          // The extra cost of a timer that changes something.
+constexpr std::size_t kTickBytes = 16U << 20U;  // The record size at which a tick stops.
 
 // One overload for each event of an open connection.
 struct OnEvent {
@@ -66,7 +66,7 @@ struct OnEvent {
       return close(step, connection, event.error.why);
     }
     if (connection.phase == ConnectionPhase::opened) {
-      // A CONNECT with a known version is answered in that version.
+      // A CONNECT with a known version is refused in that version.
       if (!event.error.connect_version) return close(step, connection, event.error.why);
       connection.version = *event.error.connect_version;
       connection.phase = ConnectionPhase::verifying;
@@ -116,7 +116,7 @@ void publish_dead_letter(Step& step, DropReason reason, const Message& dropped) 
   message.expires_at = Instant::never();
   message.topic = fmt::format("{}/{}/{}", step.context.policy.config.mqtt.dead_letter_topic,
                               name(reason), dropped.topic);
-  // The topic of a refused message may be none, or be too long with ours before it.
+  // The topic of a refused message may be invalid, or too long with the prefix.
   const TopicLimits limits{UINT32_MAX, UINT16_MAX};
   if (is_valid_name(message.topic, limits)) route(step, publication);
 }
@@ -269,8 +269,8 @@ void Broker::reload(const Config& config, std::shared_ptr<const Access> access, 
                     Effects& effects) {
   revoke_all_routes(context_);
   context_.policy = BrokerPolicy(config, std::move(access));
-  context_.backpressure.room_made = true;  // Publishers that wait may not have to any more.
-  context_.logins.throttle = {};           // Logins that were wrong may be right now.
+  context_.backpressure.room_made = true;  // Blocked publishers may no longer need to wait.
+  context_.logins.throttle = {};           // Logins that were wrong may be correct now.
   recount_clients(context_);
   Step step(context_, now, effects);
   context_.clients.connections.for_each([&](Connection& one) {

@@ -1,8 +1,12 @@
-// Broker: MQTT itself, on one node. step() takes an event and the time, decides on the State and
-// the connections, and yields effects: mutations, applied and recorded at once, and outputs, which
-// the caller lets out when the record is committed. No socket, clock, thread, disk or randomness:
-// the same events give the same effects. The rules are in the files beside this one, a file for
-// each subject. This class owns the BrokerContext that they share. Owned by the role object; core
+// This directory implements MQTT on one node as a deterministic state machine. It uses no socket,
+// clock, thread, disk or randomness, so the same events always give the same effects, and tests and
+// the simulator can run the real code. The rules are free functions, one file per subject: clients/
+// handles connections and sessions, messages/ publishing and delivery, bridging/ other sites,
+// sparkplug/ Sparkplug B, and telemetry/ the records for operators.
+//
+// Broker is the entry point, and owns the BrokerContext that the rules share. step() takes an event
+// and the time, and produces effects: mutations, which are applied and recorded at once, and
+// outputs, which the caller releases when the record is committed. Owned by the role object; core
 // thread.
 #pragma once
 
@@ -27,43 +31,45 @@ class Broker {
  public:
   Broker(State& state, const Config& config, std::shared_ptr<const Access> access);
 
-  // Begins to serve the State. Clients that were connected have just lost their connections.
+  // Starts serving the State. Clients that it shows as connected count as just disconnected.
   void start(Instant now, Effects& effects);
+  // Handles one event, and adds the resulting mutations and outputs to `effects`.
   void step(Event&& event, Instant now, Effects& effects);
-  // Runs timers that are due by `now`, and continues the OngoingWork; a part of both, so that
-  // events are served in between. To be called at next_due() or earlier.
+  // Runs some of the timers that are due by `now` and part of the OngoingWork, so that events are
+  // served in between. Call it at next_due() or earlier.
   void tick(Instant now, Effects& effects);
+  // Returns when tick() next has work, which is a time in the past if work is waiting.
   [[nodiscard]] Instant next_due() const;
-  // Whether a step has run out of time (OngoingWork::slice_is_over). Then tick() only continues it,
-  // and further events of clients have to wait.
+  // Returns whether a step has run out of time (OngoingWork::slice_is_over). If so, tick() only
+  // continues that step, and further client events have to wait.
   [[nodiscard]] bool has_deferred() const { return !context_.ongoing.deferred.empty(); }
-  // Tries blocked publishers again. To be called after each batch.
+  // Retries blocked publishers and resets the per-batch counts. Call it after each batch.
   void retry_blocked(Instant now, Effects& effects);
 
-  // The answer to Effects::body_requests of this number, see broker/messages/fetch.hpp.
+  // Accepts the result of the body request with this number, see broker/messages/fetch.hpp.
   void bodies_read(std::uint64_t request, const std::vector<MessageRef>& bodies,
                    const std::vector<MessageId>& failed, Instant now, Effects& effects);
 
-  // Whether the disk has no room for anything new (store.low_bytes).
+  // Sets whether the disk is too full to store anything new (store.low_bytes).
   void set_disk_low(bool low);
 
-  // The memory that the process uses, and the most that it may use, see
-  // broker/messages/memory_pressure.hpp. True if the pressure has changed.
+  // Updates the memory pressure from the process's resident size and its limit, and returns whether
+  // the pressure has changed. See broker/messages/memory_pressure.hpp.
   bool check_memory(std::uint64_t resident_bytes, std::uint64_t max_bytes, Instant now,
                     Effects& effects);
 
-  // The node is about to stop serving. Closes all connections, after a DISCONNECT if there is a
-  // Server Reference (0x9C) or the client always_retries() (0x8B). Wills are not published, because
-  // the sessions continue on the other node or after a restart.
+  // Closes all connections before the node stops serving. Sends DISCONNECT first if there is a
+  // Server Reference (0x9C) or the client always_retries() (0x8B). Publishes no wills, because the
+  // sessions continue on the other node or after a restart.
   void disconnect_clients(Instant now, Effects& effects);
 
-  // Replaces the configuration; `config` is the whole tree. It applies to new connections, packets
-  // and subscriptions. Those that were accepted before stay.
+  // Replaces the whole configuration. It applies to new connections, packets and subscriptions;
+  // those that were accepted earlier stay.
   void reload(const Config& config, std::shared_ptr<const Access> access, Instant now,
               Effects& effects);
 
-  // For administration, which reads everything and makes changes through the rules
-  // (broker/operate.hpp).
+  // These give access to admin commands, which read everything and make changes only through the
+  // rules (broker/operate.hpp).
   [[nodiscard]] const State& state() const { return context_.state; }
   [[nodiscard]] const BrokerContext& context() const { return context_; }
   [[nodiscard]] BrokerContext& context() { return context_; }

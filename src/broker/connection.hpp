@@ -1,6 +1,6 @@
-// Connection: the volatile side of a client, from accept to close; nothing of it outlives the
-// process. Connections is the table of all, found by id without hashing, and by session.
-// Owned by the broker's BrokerContext; core thread.
+// Connection is the volatile state of a client from accept to close; none of it outlives the
+// process. Connections is the table of all of them, indexed by id without hashing and by session.
+// Owned by BrokerContext; core thread.
 #pragma once
 
 #include "access/login_throttle.hpp"
@@ -29,115 +29,119 @@ namespace tandemq {
 
 enum class ConnectionPhase : std::uint8_t {
   opened,          // The next packet must be CONNECT [MQTT-3.1.0-1].
-  queued,          // Its CONNECT waits for earlier ones; what follows is parked.
-  verifying,       // Its login waits for a check; what follows is parked.
-  authenticating,  // Enhanced authentication of a CONNECT (4.12).
+  queued,          // The CONNECT waits for earlier ones; later packets are parked.
+  verifying,       // The login waits for a check; later packets are parked.
+  authenticating,  // Enhanced authentication of the CONNECT is running (4.12).
   ready,           // CONNACK with success was sent.
   closing,         // Close was sent; further packets are ignored.
 };
 
-// Messages that a client has published and receives itself, in the current second.
+// Counts the messages that a client publishes and receives itself, in the current second.
 struct Echo {
-  static constexpr std::uint64_t kLoopRate = 50;  // A second, with a payload that came before.
+  // The repeated payloads per second that indicate a loop.
+  static constexpr std::uint64_t kLoopRate = 50;
 
-  std::array<std::uint32_t, 8> digests{};  // Of the last payloads that differ.
+  std::array<std::uint32_t, 8> digests{};  // The hashes of the latest distinct payloads.
   std::size_t next = 0;
   std::uint64_t count = 0;
   Instant since;
 };
 
-// What only some logins have.
+// The login data that only some connections have.
 struct LoginDetails {
   std::vector<std::string> roles;
-  std::string auth_method;                       // Of the CONNECT; empty: none.
-  Instant ends_at = Instant::never();            // When its token expires.
-  std::unique_ptr<ScramServer> scram = nullptr;  // During an exchange.
-  std::uint32_t authentications = 0;             // Exchanges begun; makes each nonce differ.
+  std::string auth_method;             // The Authentication Method of the CONNECT, or empty.
+  Instant ends_at = Instant::never();  // The time when the token expires.
+  std::unique_ptr<ScramServer> scram = nullptr;  // The running AUTH exchange (4.12), or null.
+  std::uint32_t authentications = 0;  // The exchanges started, which makes each nonce unique.
 };
 inline const LoginDetails kNoLoginDetails;
 
-// Pauses for limits.message_rate and byte_rate.
+// The pauses imposed by limits.message_rate and byte_rate.
 struct Pauses {
   std::uint32_t count = 0;
   Milliseconds total{};
-  Instant until;  // The end of the last one.
+  Instant until;  // The end of the last pause.
 };
 
-// What only some clients do.
+// The state that only some connections need.
 struct ConnectionExtras {
   Echo echo;
   Pauses pauses;
   mqtt::InboundAliases aliases;
-  std::uint64_t received_qos2 = 0;  // PUBLISH packets.
-  RingEvidence ring_in;             // From the messages that an untrusted bridge sends.
+  std::uint64_t received_qos2 = 0;  // The number of accepted QoS 2 messages.
+  RingEvidence ring_in;             // The evidence from the messages of an untrusted bridge.
 };
 inline const ConnectionExtras kNoExtras;
 
-// Most connections are idle: what few of them need is behind a pointer.
+// Most connections are idle, so the fields that few of them need are behind pointers. Packets are
+// "parked" when they have been received but must wait, see broker/messages/block.hpp.
 struct Connection {
   ConnectionId id{};
   ConnectionPhase phase = ConnectionPhase::opened;
   mqtt::Version version = mqtt::Version::v311;
-  bool bridge : 1 = false;               // It claims to be one, and gets that protocol behaviour.
-  bool trusted_bridge : 1 = false;       // It also has the right, see broker/clients/trust.hpp.
-  bool is_tandemq_bridge : 1 = false;    // A bridge that another tandemq has dialled.
-  bool sink : 1 = false;                 // To a database: its client id says so.
-  bool identified : 1 = false;           // It gets the identity of its messages.
-  bool problem_information : 1 = false;  // It gets Reason Strings [MQTT-3.1.2-29].
-  bool sends_aliases : 1 = false;        // The first use of one makes a packet larger.
-  bool sending : 1 = false;              // It is in OngoingWork::sending,
-  bool subscribing : 1 = false;          // and in OngoingWork::subscribing.
-  bool block_timer : 1 = false;          // A timer is set that looks at waits_since.
-  bool cancelled_will : 1 = false;       // One connection cancels one waiting will.
-  bool is_awaited_host : 1 = false;      // See claim_host_priority().
-  // A bridge of a tandemq was refused for lack of room. It sends that message again on its next
-  // connection, so later ones must not overtake it.
+  bool bridge : 1 = false;               // The client claims to be a bridge, and is treated as one.
+  bool trusted_bridge : 1 = false;       // The claim is trusted, see broker/clients/trust.hpp.
+  bool is_tandemq_bridge : 1 = false;    // The client is the bridge of another tandemq.
+  bool sink : 1 = false;                 // The client id is that of a database sink.
+  bool identified : 1 = false;           // The client gets the identity of each message.
+  bool problem_information : 1 = false;  // The client gets Reason Strings [MQTT-3.1.2-29].
+  bool sends_aliases : 1 = false;        // Topic Aliases are sent; a first use enlarges a packet.
+  bool sending : 1 = false;              // The connection is in OngoingWork::sending.
+  bool subscribing : 1 = false;          // The connection is in OngoingWork::subscribing.
+  bool block_timer : 1 = false;          // A timer is set that checks waits_since.
+  bool cancelled_will : 1 = false;       // cancel_waiting_will() has run, which it may do once.
+  bool is_awaited_host : 1 = false;      // The login has priority, see claim_host_priority().
+  // The client is a tandemq bridge whose message was refused for lack of room. It resends that
+  // message on its next connection, so later ones are refused too and cannot overtake it.
   bool is_backed_off : 1 = false;
-  std::uint8_t quick_follow_ups : 2 = 0;  // Packets in a row that have followed an answer closely.
-  bool is_gathered : 1 = false;  // Its last output that waited for a record, see Step::gathers.
-  bool blocked : 1 = false;      // Its publisher waits for room in a queue,
-  bool read_paused : 1 = false;  // and nothing is read from it: too much is parked.
-  bool will_set : 1 = false;     // State holds a will of this connection.
-  bool page_sent : 1 = true;     // The last page of retained messages is with the kernel.
-  bool held : 1 = false;         // Not read from for lack of memory.
-  bool hung_up : 1 = false;      // Its client, before its CONNECT was answered.
-  bool refused : 1 = false;      // Its refusal waits; further packets are ignored.
-  bool fetching : 1 = false;     // It is in OngoingWork::fetching or fetch_retry.
-  mqtt::QoS plain_qos : 2 = mqtt::QoS::at_most_once;  // See plain_count.
-  CommitLevel held_level{};                           // Of held_until.
-  CommitLevel ack{};               // Of its PUBACKs and PUBRECs, unless its topic has a rule.
-  AdmissionResult admission{};     // See Admission.
-  std::uint8_t plain_count = 0;    // Plain messages of one QoS in a row, see FastRoutes,
-  std::uint8_t plain_second = 0;   // and the low bits of their second.
-  std::uint8_t last_ack_lsn = 0;   // The low bits of the record of its last PUBACK or PUBREC.
-  std::uint16_t keep_alive_s = 0;  // In force: that of the broker if it has set one.
-  std::uint16_t receive_maximum = 65'535;      // Of the client.
-  std::uint32_t packet_size_max = UINT32_MAX;  // Maximum Packet Size of the client, bytes.
+  // The packets in a row that closely followed an acknowledgement.
+  std::uint8_t quick_follow_ups : 2 = 0;
+  // The value of Step::gathers at the last output that waited for a record.
+  bool is_gathered : 1 = false;
+  bool blocked : 1 = false;      // The publisher waits for room in a queue or on the disk.
+  bool read_paused : 1 = false;  // Reading is paused because too much is parked.
+  bool will_set : 1 = false;     // The State holds a will of this connection.
+  bool page_sent : 1 = true;     // The last page of retained messages has reached the kernel.
+  bool held : 1 = false;         // Reading is paused because memory is short.
+  bool hung_up : 1 = false;      // The client closed its side before CONNACK.
+  bool refused : 1 = false;      // A refusal is being delayed; further packets are ignored.
+  bool fetching : 1 = false;     // The connection is in OngoingWork::fetching or fetch_retry.
+  mqtt::QoS plain_qos : 2 = mqtt::QoS::at_most_once;  // The QoS of plain_count.
+  CommitLevel held_level{};  // The commit level that held_until must reach.
+  CommitLevel ack{};         // The level of PUBACK and PUBREC, unless the topic has a rule.
+  AdmissionResult admission{};
+  std::uint8_t plain_count = 0;    // The plain messages of one QoS in a row, see FastRoutes.
+  std::uint8_t plain_second = 0;   // The low bits of the second that plain_count covers.
+  std::uint8_t last_ack_lsn = 0;   // The low bits of the LSN of the last PUBACK or PUBREC.
+  std::uint16_t keep_alive_s = 0;  // The effective Keep Alive, which the broker may have set.
+  std::uint16_t receive_maximum = 65'535;      // The client's Receive Maximum.
+  std::uint32_t packet_size_max = UINT32_MAX;  // The client's Maximum Packet Size in bytes.
   std::uint32_t session_expiry_s = 0;
-  // The low bits of received_bytes at the last look of apply_memory_pressure().
+  // The low bits of received_bytes when apply_memory_pressure() last measured it.
   std::uint32_t measured_bytes = 0;
   SessionId session = SessionId::none;
-  std::uint16_t max_topic_alias = 0;  // As CONNACK has named it.
-  std::uint16_t outstanding = 0;      // Deliveries in flight on this connection.
-  std::uint16_t incoming = 0;  // QoS 2 messages received on this connection and not released.
-  std::uint16_t resent = 0;    // Deliveries of the window that this connection has been sent.
-  Lsn held_until = 0;          // Outputs for it wait for this record; later ones queue behind.
+  std::uint16_t max_topic_alias = 0;  // The Topic Alias Maximum announced in CONNACK.
+  std::uint16_t outstanding = 0;      // The deliveries in flight on this connection.
+  std::uint16_t incoming = 0;         // The unreleased QoS 2 messages received on this connection.
+  std::uint16_t resent = 0;           // The session's in-flight deliveries sent on this connection.
+  Lsn held_until = 0;                 // The record that outputs wait for; later ones queue behind.
   Instant received_at;
-  // Since when its login waits for a check, and later the packet that is parked first for room in a
-  // queue. Never: neither waits.
+  // The time since which the login has waited for a check or, after CONNACK, the first parked
+  // packet for room in a queue. It is never() if neither waits.
   Instant waits_since = Instant::never();
-  std::uint64_t received_count = 0;  // PUBLISH packets.
+  std::uint64_t received_count = 0;  // The number of PUBLISH packets received.
   std::uint64_t sent_count = 0;
-  const LimitsConfig* limits = nullptr;  // Of its listener, in BrokerPolicy::limits.
-  std::uint64_t received_bytes = 0;      // Payload of the PUBLISH packets from it,
-  std::uint64_t sent_bytes = 0;          // and to it.
+  const LimitsConfig* limits = nullptr;  // The listener's entry in BrokerPolicy::limits.
+  std::uint64_t received_bytes = 0;      // The payload bytes of PUBLISH packets received.
+  std::uint64_t sent_bytes = 0;          // The payload bytes of PUBLISH packets sent.
   std::unique_ptr<Origin> origin;
   std::string client_id;
   std::string user_name;
-  std::unique_ptr<mqtt::Connect> connect;              // While verifying or authenticating.
-  std::unique_ptr<std::deque<mqtt::Packet>> parked;    // Null if nothing is.
-  std::unique_ptr<LoginDetails> login;                 // Null: see login_details().
-  std::unique_ptr<ConnectionExtras> allocated_extras;  // Null: see extras().
+  std::unique_ptr<mqtt::Connect> connect;              // The CONNECT, until it is accepted.
+  std::unique_ptr<std::deque<mqtt::Packet>> parked;    // The parked packets, or null.
+  std::unique_ptr<LoginDetails> login;                 // May be null; read with login_details().
+  std::unique_ptr<ConnectionExtras> allocated_extras;  // May be null; read with extras().
 
   [[nodiscard]] bool is_v5() const { return version == mqtt::Version::v5; }
   [[nodiscard]] const LoginDetails& login_details() const {
@@ -161,7 +165,7 @@ class Connections {
  public:
   Connection& open(ConnectionId id);
   void close(ConnectionId id);
-  // Null if it was closed.
+  // Returns the connection, or null if it has been closed.
   [[nodiscard]] const Connection* find(ConnectionId id) const {
     const std::size_t sink = connection_sink(id);
     const std::size_t slot = connection_slot(id);
@@ -173,17 +177,19 @@ class Connections {
     return const_cast<Connection*>(std::as_const(*this).find(id));
   }
 
-  // The connection that serves a session; null if it is offline.
+  // Returns the connection that serves the session, or null if its client is offline.
   [[nodiscard]] Connection* of(SessionId session);
   [[nodiscard]] const Connection* of(SessionId session) const;
-  void bind(SessionId session, Connection* connection);  // Null: the session is offline.
+  // Sets the connection that serves the session; null marks its client as offline.
+  void bind(SessionId session, Connection* connection);
 
   void for_each(const std::function<void(Connection&)>& visit);
   void for_each(const std::function<void(const Connection&)>& visit) const;
   [[nodiscard]] std::size_t size() const { return size_; }
 
  private:
-  std::vector<std::vector<std::unique_ptr<Connection>>> slots_;  // By sink, then slot.
+  // Indexed by output sink, then by slot.
+  std::vector<std::vector<std::unique_ptr<Connection>>> slots_;
   std::vector<Connection*> by_session_;
   std::size_t size_ = 0;
 };

@@ -1,6 +1,7 @@
-// BrokerContext: all that the rules of the broker work on, in groups of what changes together. The
-// State is replicated, and only Step::apply() changes it. Everything else ends with the process.
-// What each message needs comes first in its group. Owned by Broker; core thread.
+// BrokerContext holds everything that the broker's rules work on, grouped by what changes together.
+// The State is replicated, and only Step::apply() changes it. Everything else ends with the
+// process. Within each group, the fields that every message needs come first. Owned by Broker; core
+// thread.
 #pragma once
 
 #include "base/shared_text.hpp"
@@ -46,95 +47,97 @@
 
 namespace tandemq {
 
-// What a timer is about; its handler checks whether it still holds.
+// The subject of a timer. Its handler checks whether the deadline still applies.
 struct Due {
   enum class Kind : std::uint8_t {
     connect_timeout,  // A connection must have sent CONNECT by now.
     keep_alive,       // A connection must have sent something.
     login,            // A held login is tried again, or the token of a connection expires.
     blocked,          // A publisher waits for room in a queue.
-    refusal,          // The answer to a wrong login has waited long enough; name says why.
+    refusal,          // The delay before refusing a wrong login has passed; `name` is the cause.
     session,          // A session may have expired.
     will,             // The will of a client may be due.
     retained,         // A retained message may have expired.
-    sys,              // $SYS topics are published.
-    resumption,       // The next page of StateResumption.
+    sys,              // The $SYS topics are due to be published.
+    resumption,       // The next page of StateResumption is due.
     connects,         // CONNECTs wait in the ConnectQueue.
-    share,            // Absent members of a shared group may hold messages; name is its filter.
+    share,            // Offline members of a shared group may hold messages; `name` is the filter.
     routes,           // The lease of all FastRoutes ends.
     sparkplug,        // A Sparkplug host catches up, or notes for hosts expire.
   };
   Kind kind{};
-  std::uint64_t subject = 0;  // Connection or session.
-  SharedText name;            // Client id of a will, topic of a retained message.
+  std::uint64_t subject = 0;  // The id of a connection or a session.
+  SharedText name;  // The client id of a will, the topic of a retained message, or see Kind.
 
   auto operator<=>(const Due&) const = default;
 };
 
-// The clients that are connected, and those that want to be.
+// The clients that are connected or connecting.
 struct Clients {
   explicit Clients(const ListenerLimits& limits) : admission(limits) {}
 
   Connections connections;
   Admission admission;
   ConnectQueue connect_queue;
-  std::vector<ConnectionId> accepted;  // In this batch, for the log.
+  std::vector<ConnectionId> accepted;  // The clients accepted in this batch, for logging.
 };
 
-// Working memory of route(), and what it remembers from message to message.
+// The working memory of route(), and its state between messages.
 struct Routing {
   Matches matches;
   TargetList targets;
-  bool qos_raised = false;  // Of a target: a bridge with queue.qos0.
-  std::vector<std::pair<DropReason, MessageRef>> dead_letters;     // Published after the step.
-  std::unordered_map<std::uint64_t, std::uint32_t> share_cursors;  // Round robin, by group key.
+  bool qos_raised = false;  // Whether the QoS of a bridge among the targets was raised to 1.
+  // Dropped messages to publish after the step.
+  std::vector<std::pair<DropReason, MessageRef>> dead_letters;
+  // The round-robin position of each shared group.
+  std::unordered_map<std::uint64_t, std::uint32_t> share_cursors;
   FastRoutes fast;
 };
 
-// What is short (disk, memory, room in queues), and the publishers that wait for it.
+// The resources that are short (disk, memory, queue space), and the publishers that wait for them.
 struct Backpressure {
-  bool disk_low = false;   // Nothing new is taken that has to be stored.
-  bool room_made = false;  // A queue has shrunk since `blocked` were tried last.
+  bool disk_low = false;   // Whether new data that must be stored are refused.
+  bool room_made = false;  // Whether a queue has shrunk since `blocked` was last retried.
   MemoryPressure memory;
-  std::vector<ConnectionId> held;     // Not read from for lack of memory.
-  std::vector<ConnectionId> blocked;  // They wait for a full queue, the first one longest.
+  std::vector<ConnectionId> held;     // The connections that are paused for lack of memory.
+  std::vector<ConnectionId> blocked;  // The publishers that wait for room, oldest first.
 };
 
-// Timers, and the times that they are set by.
+// The timers, and the deadlines that they depend on.
 struct Deadlines {
   Timers<Due> timers;
-  std::map<Due, Instant> watched;  // When the earliest timer of Step::watch() is set.
+  std::map<Due, Instant> watched;  // The time of the earliest timer of each Step::watch().
   Instant wills_wait_until;        // The end of mqtt.will_grace_s, see broker/clients/will.hpp.
   WaitingWills waiting_wills;
 };
 
 // Work that is too long for one step. Each tick does another page of it.
 struct OngoingWork {
-  std::deque<ConnectionId> sending;                 // Clients with more messages to get.
-  LeavingSessions leaving;                          // Sessions that end or change hands.
-  std::map<ConnectionId, Subscribing> subscribing;  // Packets with very many filters.
-  std::optional<StateResumption> resumption;        // After a start or a promotion.
+  std::deque<ConnectionId> sending;  // The clients with more messages to receive.
+  LeavingSessions leaving;           // The sessions that are ending or handing over messages.
+  std::map<ConnectionId, Subscribing> subscribing;  // The packets with very many filters.
+  std::optional<StateResumption> resumption;        // Set after a start or a promotion, until done.
   struct Fetch {
     ConnectionId connection{};
     std::uint64_t request = 0;
   };
-  std::vector<Fetch> fetching;   // Clients whose messages are read from disk.
-  std::uint64_t next_fetch = 1;  // Number of the next request for bodies.
+  std::vector<Fetch> fetching;   // The clients whose messages are being read from disk.
+  std::uint64_t next_fetch = 1;  // The number of the next body request.
   struct FetchRetry {
-    std::vector<ConnectionId> connections;  // Clients with a message that could not be read.
-    Instant at;                             // The next attempt; the last one if no client waits.
-    Milliseconds delay{};                   // The backoff that led to `at`.
+    std::vector<ConnectionId> connections;  // The clients with an unreadable message.
+    Instant at;            // The time of the next attempt, or of the last one if no client waits.
+    Milliseconds delay{};  // The backoff that led to `at`.
   };
   FetchRetry fetch_retry;
-  // The rest of steps that have run out of time, in order. See Step::run_or_defer().
+  // The remaining work of steps that ran out of time, in order. See Step::run_or_defer().
   std::deque<std::function<void(Step&)>> deferred;
-  // Set by the caller of Broker. Whether it needs its thread back; null: it never does.
+  // An optional callback from the owner of Broker that returns whether it needs its thread back.
   std::function<bool()> slice_is_over;
-  // The same. Events that came after this time may still wait for their step.
+  // The time after which received events may still be waiting for their step. The owner sets it.
   Instant events_until = Instant::never();
 };
 
-// What operators see of the broker.
+// The records that operators can see.
 struct Telemetry {
   Counters counters;
   Trace trace;
@@ -148,7 +151,7 @@ struct Telemetry {
   Unmatched unmatched;
   ClientNotes notes;
   SysState sys;
-  Instant started_at;  // Zero until the first step.
+  Instant started_at;  // The time of Broker::start(), or zero before it.
 };
 
 struct BrokerContext {

@@ -1,5 +1,5 @@
-// Event: what may happen to the broker, the only input of Broker::step(). Made by the shells (net,
-// admin, the password workers), carried to the core thread through its mailbox. Plain values.
+// An Event is the only input of Broker::step(). The network threads, the admin server and the
+// password workers create events and post them to the mailbox of the core thread. Plain values.
 #pragma once
 
 #include "access/access.hpp"
@@ -21,22 +21,23 @@
 
 namespace tandemq {
 
-// Where a connection comes from.
+// The source of a connection.
 struct Origin {
-  std::string address;                // "192.0.2.7:50123", for the log and `clients list`.
-  SharedText listener;                // Its URL.
-  bool loopback : 1 = false;          // The listener is bound to a loopback address.
-  bool foreign_page : 1 = false;      // A web page of another host, which no `origin` allows.
-  bool admin : 1 = false;             // A client inside this process: of tandemqctl, or a bridge.
-  bool bridge : 1 = false;            // The latter.
-  bool fast_path : 1 = false;         // Its hub can forward from it and to it, see FastRoute.
-  std::uint16_t listener_number = 0;  // See ListenerConfig; 0: of none.
-  std::chrono::duration<std::uint32_t, std::milli> waited{};  // From accept to Opened.
+  std::string address;        // "192.0.2.7:50123", for the log and `clients list`.
+  SharedText listener;        // The URL of the listener.
+  bool loopback : 1 = false;  // The listener is bound to a loopback address.
+  // The client is a web page of another host that no `origin` allows.
+  bool foreign_page : 1 = false;
+  bool admin : 1 = false;      // The client is inside this process: tandemqctl's, or a bridge.
+  bool bridge : 1 = false;     // The client is a bridge of this broker.
+  bool fast_path : 1 = false;  // Its hub can forward messages from and to it, see FastRoute.
+  std::uint16_t listener_number = 0;  // The number in ListenerConfig, or 0 without a listener.
+  std::chrono::duration<std::uint32_t, std::milli> waited{};  // The time from accept to Opened.
   Instant opened_at;                                          // Set by the broker.
-  // The user name in the certificate of the client; empty: it has none. Null: this listener takes
-  // no user names from certificates.
+  // The user name in the client's certificate, or empty if it has none. Null if this listener does
+  // not take user names from certificates.
   SharedString certificate_user;
-  // From the shell's random source: for an assigned client id and for SCRAM's nonce.
+  // Random bytes from the creator of the event, for an assigned client id and the SCRAM nonce.
   std::array<std::uint8_t, 16> entropy{};
 };
 static_assert(sizeof(Origin) <= 80, "an idle connection stays within its budget");
@@ -47,14 +48,14 @@ struct Opened {
   std::unique_ptr<Origin> origin;
 };
 
-// One whole packet.
+// A complete packet was received.
 struct Received {
-  // With a constructor, the room for the largest packet is not zeroed for each small one.
+  // The constructor avoids zeroing the space of the largest packet type for each small packet.
   explicit Received(ConnectionId from = {}) : connection(from) {}
   Received(ConnectionId from, mqtt::Packet whole) : connection(from), packet(std::move(whole)) {}
 
   ConnectionId connection{};
-  mqtt::Packet packet = mqtt::Ping{};  // What is decoded takes its place; this costs nothing.
+  mqtt::Packet packet = mqtt::Ping{};  // The cheapest default; the decoder overwrites it.
 };
 
 // A part of a large packet was received.
@@ -62,50 +63,51 @@ struct Receiving {
   ConnectionId connection{};
 };
 
-// What the first bytes of a connection look like.
+// The protocol that the first bytes of a connection appear to be.
 enum class WireProtocol : std::uint8_t { mqtt, tls, http };
 
-// Bytes that are not a valid packet. The connection is not read from any more.
+// Bytes were received that are not a valid packet. The connection is no longer read.
 struct Malformed {
   ConnectionId connection{};
   mqtt::DecodeError error;
   WireProtocol protocol = WireProtocol::mqtt;
 };
 
-// A connection ended in TLS or WebSocket, before MQTT. It was never Opened. For the operator.
+// A connection failed in the TLS or WebSocket handshake, so it was never Opened. The broker only
+// reports it to the operator.
 struct HandshakeFailed {
   enum class Kind : std::uint8_t {
-    no_tls,              // It speaks without TLS on a port that takes only TLS.
-    no_websocket,        // It speaks plain MQTT on a port for WebSocket.
-    server_certificate,  // It does not accept our certificate.
-    client_certificate,  // Its own certificate is missing or not valid.
-    tls_mismatch,        // No common version or cipher.
+    no_tls,              // The client does not use TLS on a port that requires it.
+    no_websocket,        // The client sends plain MQTT to a WebSocket port.
+    server_certificate,  // The client does not accept our certificate.
+    client_certificate,  // The client's certificate is missing or invalid.
+    tls_mismatch,        // There is no common TLS version or cipher.
     other,
   };
   ConnectionId connection{};
   Kind kind{};
   std::string address;
-  std::string listener;  // Its URL.
-  std::string text;      // A clause.
+  std::string listener;  // The URL of the listener.
+  std::string text;      // A clause that describes the failure.
 };
 
-// The connection has ended: by the client, by the network, or after a Close of the broker. Always
-// the last event of its id.
+// The connection was ended by the client, the network or a Close from the broker. Always the last
+// event of its id.
 struct Closed {
   ConnectionId connection{};
   std::string cause;
 };
 
-// The client has closed its side before its CONNECT was answered; all its packets were received. If
-// this is known before its CONNECT is handled, this event precedes it.
+// The client closed its side before CONNACK, and all its packets have been received. If that is
+// known before its CONNECT is handled, this event comes first.
 struct HungUp {
   ConnectionId connection{};
 };
 
-// QoS 0 deliveries that did not fit the connection's outbox.
+// QoS 0 deliveries were dropped because the connection's outbox was full.
 struct OutboxDropped {
   ConnectionId connection{};
-  std::string topic;  // Of the last one.
+  std::string topic;  // The topic of the last dropped message.
   std::uint32_t count = 0;
 };
 
@@ -114,37 +116,37 @@ struct OutboxOverflowed {
   ConnectionId connection{};
 };
 
-// Answer to NotifyWhenSent; one each.
+// The reply to one NotifyWhenSent.
 struct SentAll {
   ConnectionId connection{};
 };
 
-// Answer to a check in Effects::checks, even if the connection was closed meanwhile.
+// The result of a check in Effects::checks. It arrives even if the connection has been closed.
 struct PasswordChecked {
   ConnectionId connection{};
   CheckResult result;
 };
 
-// The connection is not read from for this time, because it publishes more than it may.
+// Reading from the connection is paused for this time, because it exceeds a rate limit.
 struct Throttled {
   ConnectionId connection{};
   Milliseconds pause{};
-  bool by_bytes = false;  // limits.byte_rate; else limits.message_rate.
+  bool by_bytes = false;  // Whether the limit is limits.byte_rate, not limits.message_rate.
 };
 
-// Messages of this connection that its hub has forwarded along a route.
+// The hub of this connection has forwarded messages from it along a route.
 struct Forwarded {
   ConnectionId connection{};
   RouteRef route;
   std::uint32_t count = 0;
-  std::uint64_t bytes = 0;  // Of their payloads.
+  std::uint64_t bytes = 0;  // The total size of their payloads.
 };
 
-// A PUBLISH of QoS 1 or 2 to a topic with a route. Its hub has built the message.
+// A QoS 1 or 2 PUBLISH to a topic with a route was received, and the hub has built its message.
 struct ReceivedOnRoute {
   ConnectionId connection{};
-  RouteRef route;                    // It may have been revoked since.
-  std::shared_ptr<Message> message;  // The only reference.
+  RouteRef route;                    // The route, which may have been revoked since.
+  std::shared_ptr<Message> message;  // The only reference to the message.
   std::uint16_t packet_id = 0;
 };
 

@@ -17,7 +17,7 @@ namespace {
 using mqtt::PacketType;
 using mqtt::ReasonCode;
 
-// One overload a packet type, for a connection that has been accepted.
+// One overload per packet type, for a connection that has been accepted.
 struct Ready {
   Step& step;
   Connection& connection;
@@ -47,7 +47,7 @@ struct Ready {
   }
 };
 
-// A packet of a client whose CONNECT was not answered yet.
+// Handles a packet from a client that has not received CONNACK yet.
 void handle_connecting(Step& step, Connection& connection, mqtt::Packet&& packet) {
   if (connection.phase != ConnectionPhase::authenticating) {
     if (connection.parked == nullptr && std::holds_alternative<mqtt::Disconnect>(packet))

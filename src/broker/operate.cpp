@@ -67,7 +67,8 @@ void prepare_session(Step& step, const std::string& client_id,
   const bool is_new = session == nullptr;
   const SessionId id = is_new ? step.state.free_session_id() : session->id;
   if (is_new) step.apply(SessionOpened{id, client_id, {}, kNeverExpires, step.now, true});
-  const auto filters = step.state.session(id)->filters;  // A copy: they change meanwhile.
+  // A copy, because the loop removes filters.
+  const auto filters = step.state.session(id)->filters;
   for (const std::string& filter : filters) {
     const auto same = [&](const mqtt::SubscribeEntry& one) { return one.filter == filter; };
     if (!filter.starts_with(client_id + "/") &&

@@ -1,6 +1,6 @@
-// Outputs: what a step of the broker sends to connections. The gate holds them until their record
-// is committed; then they go to the sink (net thread, admin server) that owns the connection, which
-// carries them out in order. Plain values; move only.
+// Outputs are the actions that a step of the broker sends to connections. The gate holds them until
+// their record is committed. Then they go to the output sink (network thread or admin server) that
+// owns the connection, which executes them in order. Plain, move-only values.
 #pragma once
 
 #include "access/access.hpp"
@@ -19,12 +19,12 @@
 
 namespace tandemq {
 
-// Forward a message. A topic alias is chosen by the sink, when it is sure that the packet is sent.
+// Sends a message. The sink chooses the Topic Alias once it is certain that the packet is sent.
 struct Deliver {
   static constexpr std::uint32_t kNoExpiry = UINT32_MAX;
 
-  std::uint32_t body = 0;              // Index in Outputs::bodies.
-  std::uint32_t expiry_s = kNoExpiry;  // What is left of the Message Expiry Interval.
+  std::uint32_t body = 0;              // The index in Outputs::bodies.
+  std::uint32_t expiry_s = kNoExpiry;  // The remaining Message Expiry Interval.
   std::uint16_t packet_id = 0;
   mqtt::QoS qos{};
   bool retain = false;
@@ -36,27 +36,27 @@ struct Deliver {
 // or CONNACK.
 struct Accepted {
   mqtt::Version version{};
-  std::uint16_t max_topic_alias = 0;  // Ours towards the client.
-  bool logged_in = true;              // False: the login continues with AUTH.
-  std::uint16_t inflight_max = 0;     // Messages that may be unacknowledged by the client.
+  std::uint16_t max_topic_alias = 0;  // The highest alias that the broker may send.
+  bool logged_in = true;              // False if the login continues with AUTH.
+  std::uint16_t inflight_max = 0;     // The most messages that the client may leave unacknowledged.
 };
 
 // Any packet that is neither a forwarded message nor an Ack.
 using OtherPacket = std::unique_ptr<mqtt::Packet>;
 
-// Stop or resume reading from the connection, for example while its publisher waits for room in a
-// queue.
+// Pauses or resumes reading from the connection, for example while its publisher waits for room in
+// a queue.
 struct ReadFrom {
   bool enabled = true;
 };
 
-// Answer with the event SentAll when everything put out before is with the kernel: the broker waits
-// for this before it continues a long answer (retained messages). One at a time.
+// Requests the event SentAll when all earlier outputs have reached the kernel. The broker waits for
+// it between pages of retained messages. Only one request may be pending.
 struct NotifyWhenSent {};
 
-// Send what was put out before, then close.
+// Sends all earlier outputs, then closes the connection.
 struct Close {
-  std::string cause;  // For the log.
+  std::string cause;  // A clause for the log.
 };
 
 // A RouteRef lets the hub forward further messages of the connection itself.
@@ -65,7 +65,7 @@ using OutputAction = std::variant<Deliver, mqtt::Ack, OtherPacket, Accepted, Rea
 
 struct Output {
   Output() = default;
-  // Makes the action in its place: moving a variant costs more than making one.
+  // Constructs the action in place, because moving a variant costs more than constructing one.
   template <class Action>
   Output(ConnectionId to, Action&& value)
       : connection(to),
@@ -77,7 +77,7 @@ struct Output {
 
 struct Outputs {
   std::vector<Output> list;
-  std::vector<MessageRef> bodies;  // One reference a message, however many receivers it has.
+  std::vector<MessageRef> bodies;  // One reference per message, however many receivers it has.
 
   [[nodiscard]] bool empty() const { return list.empty(); }
   void clear() { list.clear(), bodies.clear(); }

@@ -1,5 +1,6 @@
-// BrokerPolicy: the configuration, and all that the broker derives from it. A reload replaces it as
-// a whole; until then all but `denied` is read only. Owned by BrokerContext; core thread.
+// BrokerPolicy holds the configuration and everything that the broker derives from it. A reload
+// replaces it as a whole; in between, all fields except `denied` are read-only. Owned by
+// BrokerContext; core thread.
 #pragma once
 
 #include "access/access.hpp"
@@ -22,7 +23,7 @@
 
 namespace tandemq {
 
-// A setting that rules can change for single topics. The first rule that matches counts, in the
+// A setting that rules can override for particular topics. The first matching rule wins, in the
 // order in which they were added.
 template <class Value>
 class TopicChoice {
@@ -42,14 +43,14 @@ class TopicChoice {
     return hits.read == RuleHits::kNoLine ? otherwise : values_[hits.read];
   }
 
-  RuleTree tree_;  // Its lines are indices of values_.
+  RuleTree tree_;  // Its line numbers are indices into values_.
   std::vector<Value> values_;
 };
 
-// What the acknowledgement of a PUBLISH waits for. A rule for its topic comes first, then one for
-// its user, its listener and the node. Of several rules for topics the first that matches counts.
-// It is about PUBACK and PUBREC; a PUBCOMP ends a handshake that a failover must not repeat, so it
-// waits at least for the level of the node.
+// Chooses the commit level that the PUBACK or PUBREC of a message waits for. The first matching
+// rule for its topic has priority, then a rule for its user, its listener, and the node's level. A
+// PUBCOMP ends a handshake that a failover must not repeat, so it waits for at least the node's
+// level.
 class AckPolicy {
  public:
   enum class By : std::uint8_t { node, listener, user };
@@ -60,13 +61,13 @@ class AckPolicy {
 
   explicit AckPolicy(const Config& config);
 
-  // Of a client, whatever it publishes to. `listener` is its URL.
+  // Returns a client's level for topics without a rule, and its source. `listener` is a URL.
   [[nodiscard]] Choice of_client(std::string_view listener, std::string_view user) const;
-  // Of a message, whose client has this level.
+  // Returns the level of the first rule that matches the topic, or else `of_client`.
   [[nodiscard]] CommitLevel of_topic(std::string_view topic, CommitLevel of_client) const {
     return of_topics_.find(topic, of_client);
   }
-  // Whether a rule exempts the message from the commit window.
+  // Returns whether a rule exempts the message from the commit window.
   [[nodiscard]] bool is_immediate(std::string_view topic, std::string_view user) const {
     return immediate_topics_.find(topic, false) || immediate_users_.contains(user);
   }
@@ -82,8 +83,8 @@ class AckPolicy {
   TopicChoice<bool> immediate_topics_;
 };
 
-// What to do with a message when the queue of a receiver is full: a rule for its topic (queue_full)
-// comes before the one for all (limits.queue_full).
+// Chooses what happens to a message when a receiver's queue is full. A rule for its topic
+// (queue_full) overrides the default (limits.queue_full).
 class QueueFullPolicy {
  public:
   explicit QueueFullPolicy(const Config& config) : usual_(config.limits.queue_full) {
@@ -109,12 +110,12 @@ struct BrokerPolicy {
         config(config_) {}
 
   std::shared_ptr<const Access> access;
-  DeniedSubscriptions denied;  // By `access`.
-  CommitLevel level;           // Of everything without a rule of its own.
+  DeniedSubscriptions denied;  // The subscriptions that `access` denies.
+  CommitLevel level;           // The level for everything without a rule of its own.
   AckPolicy ack;
   CommitWindow window;
   QueueFullPolicy queue_full;
-  ListenerLimits limits;  // A connection refers to those of its listener.
+  ListenerLimits limits;  // Each connection points to its listener's entry.
   Config config;
 };
 

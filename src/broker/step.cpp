@@ -14,8 +14,9 @@
 namespace tandemq {
 namespace {
 
-// Messages, retained ones and wills are in the log only because something durable needs them; all
-// else is as durable as its session.
+// Returns whether the mutation belongs in the log. Messages, retained messages and wills always do,
+// because they are only stored when something persistent needs them. The rest depends on its
+// session.
 bool is_persistent(const State& state, const Mutation& mutation) {
   return std::visit(
       [&state](const auto& m) {
@@ -38,7 +39,7 @@ bool waits_for_commit(const Message& message, mqtt::QoS delivery_qos) {
   return delivery_qos != mqtt::QoS::at_most_once || message.qos == mqtt::QoS::exactly_once;
 }
 
-// Field by field: a temporary would be written and read back in pieces that do not fit.
+// Assigns each field, because a temporary would be written and read back in mismatched sizes.
 inline void fill(HistoryEvent& event, Instant at, MessageId message, HistoryText text,
                  std::uint32_t lsn, SessionId session, std::uint32_t number, HistoryKind kind,
                  std::uint8_t detail, mqtt::QoS qos) {
@@ -92,7 +93,8 @@ Outputs& Step::outputs_for(Connection& connection, CommitLevel level) {
 }
 
 void Step::send_packet(Connection& connection, mqtt::Packet packet) {
-  // [MQTT-3.1.2-24, -25]: what is too large for the client is discarded as if it had been sent.
+  // [MQTT-3.1.2-24, -25]: a packet that is too large for the client is discarded as if it had been
+  // sent.
   const bool limited = connection.packet_size_max != UINT32_MAX;
   if (limited && mqtt::encoded_size(packet, connection.version) > connection.packet_size_max)
     return;
@@ -170,7 +172,7 @@ void Step::record_event(HistoryKind kind, SessionId session, mqtt::ReasonCode re
   const auto detail = static_cast<std::uint8_t>(reason);
   fill(context.telemetry.history.append(), now, {}, kept, lsn(), session, 0, kind, detail, {});
   if (kind > HistoryKind::ended || session == SessionId::none) return;
-  const bool is_text = kind != HistoryKind::ended;  // Else it names the client.
+  const bool is_text = kind != HistoryKind::ended;  // The text of `ended` is the client id.
   context.telemetry.notes.connections.add(state.session(session)->client_id, now, kind, detail,
                                           is_text ? text : std::string_view());
 }
@@ -213,7 +215,7 @@ void Step::note_drop(DropReason reason, std::uint32_t count, std::string_view cl
   HistoryEvent& last = context.telemetry.history.last();
   if (session != nullptr && last.kind == HistoryKind::dropped && last.session == session->id &&
       last.at == now && last.detail == detail) {
-    // Of many in a row, as when a queue is purged, one event: they would drive out all others.
+    // Many drops in a row, as in a purge, share one event so that they do not evict all others.
     last.number += count;
   } else if (session != nullptr) {
     const HistoryText text = context.telemetry.history.put_text(topic);

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::size_t kInflightShown = 10;
 
-// Is equal for a row of the ring and a row of the log that are about the same event.
+// The key is equal for a row of the ring and a row of the log that are about the same event.
 using Key = std::tuple<Lsn, HistoryKind, std::uint32_t>;
 
 Key key_of(const HistoryRow& row) {
@@ -35,7 +35,7 @@ Key key_of(const HistoryRow& row) {
   }
 }
 
-// Gives the row what its twin in the log knows, and takes the twin out.
+// Completes the row from its duplicate in the log, and removes the duplicate.
 void merge_duplicates(HistoryRow& row, std::multimap<Key, HistoryRow>& log) {
   const Key key = key_of(row);
   const std::uint64_t count = row.kind == HistoryKind::dropped ? std::uint64_t{row.number} + 1 : 1;
@@ -128,7 +128,8 @@ std::vector<SharedWith> shared_with(const State& state, const Session& session) 
   return all;
 }
 
-// Without a topic it looks at the first filters, and at topics whose publishers were held up.
+// Returns the blocked topics that the session subscribes to. Without a topic it checks the first
+// filters, and the topics of blocked publishers.
 std::vector<BlockedTopic> blocked_topics(const BrokerContext& context, const Session& session,
                                          const std::string& topic) {
   constexpr std::size_t kFilters = 20;

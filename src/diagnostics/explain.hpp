@@ -1,6 +1,6 @@
-// Explain: why a client has or has not got its messages, in rows and sentences that a person can
-// act on. snapshot_client() looks at the broker, in a bounded time; all else works on values and
-// may run on any thread. Nothing here changes anything.
+// Explains why a client has or has not received its messages, as rows of events and notes that a
+// person can act on. snapshot_client() reads the broker on the core thread, in bounded time. All
+// other functions work on values and may run on any thread. Nothing here changes the broker.
 #pragma once
 
 #include "broker/telemetry/history.hpp"
@@ -20,8 +20,8 @@ namespace tandemq {
 // A shared subscription, and the other clients of its group.
 struct SharedWith {
   std::string filter;
-  std::vector<std::string> clients;  // At most ten.
-  std::size_t count = 0;             // Of all.
+  std::vector<std::string> clients;  // At most ten of the other clients.
+  std::size_t count = 0;             // The number of all other clients.
 };
 
 // A topic that cannot be published to, and the clients whose full queues are the cause.
@@ -34,68 +34,71 @@ struct BlockedTopic {
 struct ClientSnapshot {
   std::string client_id;
   Instant now;
-  std::optional<SessionReport> session;  // Nothing: it has none.
-  std::optional<ClientReport> client;    // Nothing: it is not connected.
-  std::vector<DeliveryReport> inflight;  // The oldest.
-  std::optional<DeliveryReport> oldest;  // That waits.
+  std::optional<SessionReport> session;  // Unset if the client has no session.
+  std::optional<ClientReport> client;    // Unset if the client is not connected.
+  std::vector<DeliveryReport> inflight;  // The oldest messages in flight.
+  std::optional<DeliveryReport> oldest;  // The oldest queued message.
   bool oldest_on_disk = false;
   bool oldest_fills_outbox = false;
-  std::uint32_t receive_maximum = 0;  // Of the connection.
+  std::uint32_t receive_maximum = 0;  // The client's Receive Maximum.
   std::uint32_t inflight_max = 0;     // limits.max_inflight
-  std::uint32_t outstanding = 0;      // In flight on this connection.
-  std::optional<QueueReport> queue;   // Nothing: it is less than half full.
-  std::vector<Problem> problems;      // With this client.
-  std::vector<std::string> held_by;   // Clients whose full queues keep it from publishing.
-  std::string blocked_topic;          // Of the message that waits for them.
-  std::vector<BlockedTopic> stopped;  // Of those that it subscribes to.
-  std::vector<SharedWith> shared;     // With at least one other client.
-  std::string similar;                // A client whose id is nearly the same; of an unknown one.
+  std::uint32_t outstanding = 0;      // The messages in flight on this connection.
+  std::optional<QueueReport> queue;   // Unset if the queue is less than half full.
+  std::vector<Problem> problems;      // The problems whose subject is this client.
+  std::vector<std::string> held_by;   // The clients whose full queues keep it from publishing.
+  std::string blocked_topic;          // The topic of the message that waits for them.
+  std::vector<BlockedTopic> stopped;  // The blocked topics that it subscribes to.
+  std::vector<SharedWith> shared;     // The groups with at least one other client.
+  std::string similar;                // For an unknown client, a known one with nearly the same id.
   bool queue_qos0 = false;
   bool disk_low = false;
-  std::optional<bool> may_receive;            // The topic that was asked for; nothing: none was.
-  std::vector<HistoryRow> connection_events;  // When it came, went and was refused; oldest first.
-  HistoryCursor cursor;                       // For the next History::page().
+  std::optional<bool> may_receive;  // Whether it may read the queried topic, if there is one.
+  std::vector<HistoryRow> connection_events;  // The client's ConnectionHistory, oldest first.
+  HistoryCursor cursor;                       // The cursor for the next History::page().
   Lsn next_lsn = 0;
   SessionId session_id{};
 };
 
-// `topic` empty: none in particular.
+// Returns the current state of the client. `topic` is the topic of interest, or empty.
 ClientSnapshot snapshot_client(const BrokerContext& context, const std::string& client_id,
                                const std::string& topic, Instant now);
 
-// Merges both, oldest first. An event that is in both gives one row, with the lsn of the log.
-// `ring` is newest first, as History returns it. Acknowledgements get the topic of what they
-// acknowledge.
+// Merges the events from History (`ring`, newest first) and from the log, and returns them oldest
+// first. An event that is in both gives one row, with the LSN from the log. Acknowledgements get
+// the topic of the message that they acknowledge.
 std::vector<HistoryRow> merge(std::vector<HistoryRow> ring, const std::deque<HistoryRow>& log);
 
-// Merges the visits into the rows. A visit that is already there gives no second row.
+// Merges events from the ConnectionHistory into the rows by time, without duplicates.
 std::vector<HistoryRow> merge_connection_events(std::vector<HistoryRow> rows,
                                                 std::vector<HistoryRow> events);
 
-// Whether a row about messages is about this topic; all others are about every topic.
+// Returns false if the row is about a message on another topic. Other rows concern every topic.
 bool concerns(const HistoryRow& row, std::string_view topic);
 
-// The row's number, detail and text in words, as far as its columns lack them; may be empty.
+// Returns the row's details in words, as far as its columns do not show them. May be empty.
 std::string detail_of(const HistoryRow& row);
-bool is_about_message(HistoryKind kind);  // Its text is a topic.
+// Returns whether events of this kind are about a message, so that their text is a topic.
+bool is_about_message(HistoryKind kind);
 
-// What follows: sentences. `show` makes a time readable.
+// A function that formats a time for the notes below.
 using ShowTime = std::string (*)(std::int64_t ms);
+// Returns notes for the operator about the client's connection, problems, lost messages and queue.
 std::vector<std::string> explain_client(const ClientSnapshot& snapshot,
                                         const std::vector<HistoryRow>& rows, ShowTime show);
+// Returns a note that names the full queue that blocks the publishers of a topic.
 std::string describe_blocked_topic(const BlockedTopic& stopped);
 struct NearFilter {
   std::string filter;
   NearMiss miss{};
 };
-// Whether its subscriptions, those whose filters match, let a message of the topic through. `near`:
-// those that nearly match.
+// Returns notes on whether the client's subscriptions let messages of the topic through. `matching`
+// are those whose filters match, and `near` the filters that nearly match.
 std::vector<std::string> explain_subscriptions(const ClientSnapshot& snapshot,
                                                const std::string& topic,
                                                const std::vector<SubscriptionReport>& matching,
                                                const std::vector<NearFilter>& near = {});
-// The last message of the topic is older than all subscriptions that match, so it is not sent.
-// Nothing if the topic is stopped: then that is why no newer one comes.
+// Returns a note if the last message of the topic was published before all matching subscriptions
+// were made. Returns nothing if the topic is blocked, because that explains why no newer one comes.
 std::optional<std::string> explain_late_subscription(
     const ClientSnapshot& snapshot, const std::vector<HistoryRow>& rows, const std::string& topic,
     const std::vector<SubscriptionReport>& matching, Instant published_at, ShowTime show);

@@ -1,4 +1,4 @@
-// The sentences of explain.hpp.
+// Writes the notes that explain.hpp declares.
 #include "diagnostics/explain.hpp"
 
 #include "base/shell_word.hpp"
@@ -89,7 +89,7 @@ std::string describe_presence(const ClientSnapshot& snapshot, const std::vector<
                      expires.is_never() ? "." : fmt::format(" until {}.", show(expires.ms)));
 }
 
-// Of a client that is back: why it has missed messages.
+// Returns why a client that has reconnected has missed messages, if its session was not kept.
 std::optional<std::string> explain_missed_messages(const ClientSnapshot& snapshot,
                                                    const std::vector<HistoryRow>& rows,
                                                    ShowTime show) {
@@ -104,7 +104,7 @@ std::optional<std::string> explain_missed_messages(const ClientSnapshot& snapsho
       show(ended->at.ms), show(snapshot.client->connected_at.ms), kKeepSession);
 }
 
-// "a, b and 3 more"
+// Returns a text such as "'a', 'b', 'c' and 3 more".
 std::string list_members(const SharedWith& shared) {
   constexpr std::size_t kNamed = 3;
   std::string text;
@@ -333,7 +333,7 @@ std::optional<std::string> explain_late_subscription(
   if (published_at.ms == 0 || matching.empty()) return std::nullopt;
   for (const BlockedTopic& stopped : snapshot.stopped)
     if (stopped.topic == topic) return std::nullopt;
-  Instant first = Instant::never();  // Subscription; its row names the filter.
+  Instant first = Instant::never();  // The time of the earliest matching subscription.
   for (const SubscriptionReport& one : matching) {
     const auto row = std::find_if(rows.begin(), rows.end(), [&](const HistoryRow& candidate) {
       return candidate.kind == HistoryKind::subscribed && candidate.text == one.filter;

@@ -62,13 +62,13 @@ SessionReport report_session(const Session& session) {
 // Includes the filters, because the caller may search them (admin/handlers/client_filter.hpp).
 std::size_t weight_of_session(const Session& session, std::size_t more_bytes) {
   constexpr std::size_t kBytesPerFilter = 64;
-  constexpr std::size_t kSearchSpeed = 8;  // Times faster than a copy.
+  constexpr std::size_t kSearchSpeed = 8;  // A search is this many times faster than a copy.
   return page_weight(session.client_id.size() + session.user_name.size() + more_bytes +
                      session.filters.size() * kBytesPerFilter +
                      session.filter_bytes / kSearchSpeed);
 }
 
-// Calls visit(session) -> the page_weight() of the rows that it added, for one page.
+// Calls visit(session) for one page. It returns the page_weight() of the rows that it has added.
 template <class Visit>
 void walk_sessions(const BrokerContext& context, SessionCursor& cursor, Visit visit) {
   const std::size_t end = context.state.session_slots();
@@ -81,7 +81,7 @@ void walk_sessions(const BrokerContext& context, SessionCursor& cursor, Visit vi
   cursor.done = cursor.next >= end;
 }
 
-// True if all filters of the session fitted into the page. `weight` is that of `out`.
+// Returns whether all filters of the session fit into the page. `weight` is the weight of `out`.
 bool append_filters(const BrokerContext& context, const Session& session, std::string& after,
                     std::vector<SubscriptionReport>& out, std::size_t& weight) {
   const Connection* connection = context.clients.connections.of(session.id);

@@ -1,6 +1,10 @@
-// Inspect: what an operator may see of a running broker, as plain values that another thread can
-// turn into text. Nothing here changes anything. Long lists come in pages. A page looks at a
-// bounded number of items, so that a million sessions do not hold up the core thread.
+// This directory answers operators' questions about a running broker. It reads the BrokerContext
+// and never changes the State, and it is separate from src/broker so that serving clients does not
+// depend on it. Reading happens on the core thread, so each call examines a bounded number of items
+// and long lists come in pages.
+//
+// This file copies the state of the broker, its clients and its sessions into plain reports that
+// another thread can format. Each list function returns one page and advances its cursor.
 #pragma once
 
 #include "access/password_file.hpp"
@@ -19,8 +23,8 @@
 
 namespace tandemq {
 
-inline constexpr std::size_t kPageRows = 1'000;     // The most that a page holds.
-inline constexpr std::size_t kPageVisits = 10'000;  // The most that it looks at.
+inline constexpr std::size_t kPageRows = 1'000;     // The most rows in a page.
+inline constexpr std::size_t kPageVisits = 10'000;  // The most items examined for a page.
 
 // Returns the number of rows that a row with texts of this size counts for, so that a page holds
 // about 1 MB at most.
@@ -35,36 +39,38 @@ struct StatusReport {
   std::uint32_t connections_max = 0;
   std::size_t sessions = 0;
   std::size_t subscriptions = 0;
-  std::size_t filters = 0;  // Distinct ones.
+  std::size_t filters = 0;  // The number of distinct filters.
   std::size_t subscription_bytes = 0;
   std::size_t retained_count = 0;
   std::uint64_t retained_bytes = 0;
   std::size_t wills = 0;
-  std::size_t messages_stored = 0;  // Bodies that the log still holds.
+  std::size_t messages_stored = 0;  // The message bodies that the log still holds.
   std::uint64_t queued_count = 0;
   std::size_t deepest_queue = 0;
   std::uint64_t inflight_count = 0;
   std::size_t publishers_blocked = 0;
-  CommitLevel level{};                        // At which the node acknowledges.
-  std::vector<std::string> ack_rules;         // What does so at another one.
+  CommitLevel level{};                        // The level at which the node acknowledges.
+  std::vector<std::string> ack_rules;         // The listeners and rules with their own level.
   QueueFull queue_full{};                     // limits.queue_full,
-  std::vector<std::string> queue_full_rules;  // and what differs from it.
-  std::array<std::size_t, QueueLevels::kPercent.size()> queue_levels{};  // See its counts().
+  std::vector<std::string> queue_full_rules;  // The rules for particular topics.
+  // See QueueLevels::counts().
+  std::array<std::size_t, QueueLevels::kPercent.size()> queue_levels{};
   std::vector<QueueReport> fullest_queues;
   std::uint64_t dropped = 0;
-  std::array<std::uint64_t, static_cast<std::size_t>(DropReason::count)> drops{};  // By reason.
+  // The dropped messages by reason.
+  std::array<std::uint64_t, static_cast<std::size_t>(DropReason::count)> drops{};
   Counters counters;
-  std::size_t logins_waiting = 0;  // For a check,
-  Milliseconds login_wait{};       // and how long one of them does by now.
-  std::size_t logins_known = 0;    // Right ones that need no hash.
+  std::size_t logins_waiting = 0;  // The logins that wait for a check.
+  Milliseconds login_wait{};       // The longest current wait for a check.
+  std::size_t logins_known = 0;    // The correct logins that need no hash.
   PasswordWork password_work;
   std::size_t hash_threads = 0;
   std::optional<RepeatedLogin> repeated_login;
   std::array<std::uint64_t, kLimits> limit_hits{};
-  Pressure pressure{};  // Of the memory.
+  Pressure pressure{};  // The memory pressure.
   std::size_t publishers_held = 0;
-  Problems::Counts problems{};       // By kind: open ones,
-  Problems::Counts problems_seen{};  // and what was seen since the start.
+  Problems::Counts problems{};       // The open problems by kind.
+  Problems::Counts problems_seen{};  // The observations since the start, by kind.
   std::uint64_t memory_max_bytes = 0;
 };
 StatusReport inspect_status(const BrokerContext& context, Instant now);
@@ -77,21 +83,21 @@ struct ClientReport {
   std::string listener;
   std::string_view protocol;  // "3.1", "3.1.1" or "5.0"
   Instant connected_at;
-  Instant received_at;  // The last packet of it.
+  Instant received_at;  // The time of the client's last packet.
   std::uint16_t keep_alive_s = 0;
   std::uint32_t session_expiry_s = 0;
-  bool blocked = false;  // It waits for room in the queue of another client.
+  bool blocked = false;  // Whether it waits for room in the queue of another client.
   std::size_t inflight_count = 0;
   std::size_t queued_count = 0;
   std::uint64_t queued_bytes = 0;
   std::size_t subscriptions = 0;
   AckPolicy::Choice ack;
-  std::uint64_t received_count = 0;  // PUBLISH packets on this connection.
+  std::uint64_t received_count = 0;  // The PUBLISH packets on this connection.
   std::uint64_t sent_count = 0;
-  bool held = false;                  // Not read from for lack of memory.
-  std::uint32_t throttled_count = 0;  // Pauses for limits.message_rate and byte_rate.
+  bool held = false;                  // Whether reading is paused for lack of memory.
+  std::uint32_t throttled_count = 0;  // The pauses for limits.message_rate and byte_rate.
   Milliseconds throttled_for{};
-  std::string will_topic;  // Empty: it has left no will.
+  std::string will_topic;  // Empty if the client has no will.
 };
 
 // A session, connected or not.
@@ -99,19 +105,19 @@ struct SessionReport {
   std::string client_id;
   std::string user_name;
   bool connected = false;
-  bool persistent = false;  // It outlives its connection.
+  bool persistent = false;  // Whether the session outlives its connection.
   std::uint32_t expiry_s = 0;
   Instant opened_at;
-  Instant suspended_at;  // Never while it is connected.
-  Instant expires_at;    // When it expires unless its client reconnects; never: it does not expire.
+  Instant suspended_at;  // Never while the client is connected.
+  Instant expires_at;    // The time when it expires unless its client reconnects, or never.
   std::size_t inflight_count = 0;
   std::size_t queued_count = 0;
   std::uint64_t queued_bytes = 0;
   std::size_t subscriptions = 0;
-  std::size_t incoming_count = 0;  // QoS 2 messages taken and not released.
+  std::size_t incoming_count = 0;  // The QoS 2 messages received and not yet released.
 };
 
-// The place of a walk over the sessions, in the order of their ids.
+// The position of a walk over the sessions, in the order of their ids.
 struct SessionCursor {
   std::uint32_t next = 0;
   bool done = false;
@@ -128,37 +134,37 @@ struct SubscriptionReport {
   std::string filter;
   std::uint32_t identifier = 0;
   SubscriptionOptions options;
-  bool granted = true;  // By the rules in force; else it delivers nothing.
+  bool granted = true;  // Whether the access rules grant it; if not, it delivers nothing.
 };
 struct SubscriptionCursor {
   SessionCursor session;
-  std::string after;  // Within the session: the filter that was the last.
+  std::string after;  // The last filter listed within the session.
 };
 std::vector<SubscriptionReport> list_subscriptions(const BrokerContext& context,
                                                    SubscriptionCursor& cursor);
-// Those of one client; `cursor.after` moves, and `cursor.session.done` when it has no more.
+// Returns the next page of one client's subscriptions. Sets `cursor.session.done` after the last.
 std::vector<SubscriptionReport> list_subscriptions_of(const BrokerContext& context,
                                                       std::string_view client_id,
                                                       SubscriptionCursor& cursor);
 
-// The retained messages that the filter matches, in the order of their topics.
+// Returns the next page of retained messages that the filter matches, ordered by topic.
 std::vector<MessageRef> list_retained(const BrokerContext& context, std::string_view filter,
                                       TopicCursor& cursor);
 
-// One delivery that a session waits for or has in flight.
+// A delivery that is queued for a session or in flight to it.
 struct DeliveryReport {
   std::uint64_t sequence = 0;
   DeliveryPhase phase = DeliveryPhase::queued;
   std::uint16_t packet_id = 0;
   mqtt::QoS qos{};
-  MessageId id{};      // None once released, and of a message that is not in the log.
-  MessageRef message;  // Null once released, and while it is on disk only.
+  MessageId id{};      // None once released, or if the message is not in the log.
+  MessageRef message;  // Null once released, or while the body is only on disk.
 };
-// Oldest first, from the `skip`-th on, at most `limit` and a page.
+// Returns up to `limit` deliveries and at most a page, oldest first, after skipping `skip`.
 std::vector<DeliveryReport> peek_queue(const Session& session, std::size_t skip, std::size_t limit);
 
-// The records of dropped messages from `since` on, at most a page; `since` moves behind them.
-// `client_id` empty: of all.
+// Returns at most a page of drop records from sequence number `since` on, and moves `since` past
+// them. An empty `client_id` selects all clients.
 std::vector<Drop> list_drops(const BrokerContext& context, std::string_view client_id,
                              std::uint64_t& since);
 

@@ -9,7 +9,7 @@
 namespace tandemq {
 namespace {
 
-// The topic of a message that the record stores before this mutation; empty if it does not.
+// Returns the topic of a message that the record stores before mutation `i`, or an empty text.
 std::string topic_before(const OpenedRecord& record, std::size_t i, MessageId id) {
   while (i-- > 0) {
     const auto* stored = std::get_if<MessageStored>(&record.mutations[i]);
@@ -21,7 +21,7 @@ std::string topic_before(const OpenedRecord& record, std::size_t i, MessageId id
 
 }  // namespace
 
-// One overload a kind of mutation; `m` is of the client's session.
+// One overload per kind of mutation. Each ignores the sessions of other clients.
 struct LogTrail::OnMutation {
   LogTrail& trail;
   const OpenedRecord& record;
@@ -114,7 +114,7 @@ struct LogTrail::OnMutation {
     if (is_ours(m.session)) trail.add(record, HistoryKind::pubrel_in).number = m.packet_id;
   }
   template <class Other>
-  void operator()(const Other&) const {}  // Of no session.
+  void operator()(const Other&) const {}  // These belong to no session.
 
   [[nodiscard]] bool is_ours(SessionId session) const {
     return session == trail.session_ && session != SessionId::none;
@@ -144,7 +144,7 @@ void LogTrail::add(const OpenedRecord& record, HistoryKind kind, std::uint16_t p
   row.qos = pending.qos;
 }
 
-// What was taken for the client's, because it has the same session id, was of an earlier session.
+// Discards rows that were attributed to the client by session id but belong to an earlier session.
 void LogTrail::begin(SessionId session) {
   if (assumed_) rows_.clear();
   assumed_ = false;

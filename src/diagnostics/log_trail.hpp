@@ -1,6 +1,6 @@
-// LogTrail: what the log says of one client, as rows of its history. It gets records in order, from
-// any point on. It does not know what was queued before, and does not guess. Owned by one question;
-// the thread that reads the log for it.
+// LogTrail extracts the history of one client from the write-ahead log. It reads records in order,
+// starting at any point. It does not know what was queued before that point, and does not guess.
+// Owned by one `explain` query, and used on the thread that reads the log for it.
 #pragma once
 
 #include "broker/telemetry/history.hpp"
@@ -16,19 +16,21 @@ namespace tandemq {
 
 class LogTrail {
  public:
-  // `session` is the one that the client has now, none if it has none. Keeps the last `rows_max`.
+  // `session` is the client's current session, or none. Only the last `rows_max` rows are kept.
   LogTrail(std::string client_id, SessionId session, std::size_t rows_max)
       : client_id_(std::move(client_id)), session_(session), rows_max_(rows_max) {}
 
+  // Adds a row for each mutation of the record that concerns the client.
   void add_record(const OpenedRecord& record);
-  [[nodiscard]] const std::deque<HistoryRow>& rows() const { return rows_; }  // Oldest first.
+  // Returns the rows, oldest first.
+  [[nodiscard]] const std::deque<HistoryRow>& rows() const { return rows_; }
 
  private:
   struct OnMutation;
   // A message on its way to the client.
   struct PendingMessage {
     MessageId message{};
-    std::string topic;  // Empty: not known.
+    std::string topic;  // Empty if unknown.
     mqtt::QoS qos{};
     bool known = false;
     bool released = false;
@@ -43,10 +45,10 @@ class LogTrail {
 
   std::string client_id_;
   SessionId session_;
-  bool assumed_ = true;  // The log has not said yet that the session is the client's.
+  bool assumed_ = true;  // Whether the log has yet to confirm that the session is the client's.
   std::size_t rows_max_;
   std::deque<HistoryRow> rows_;
-  bool whole_ = false;                                // All that is queued is in queue_.
+  bool whole_ = false;                                // Whether queue_ has all queued messages.
   std::map<std::uint64_t, PendingMessage> queue_;     // By sequence.
   std::map<std::uint16_t, PendingMessage> inflight_;  // By packet id.
 };

@@ -19,8 +19,8 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kQueuesMax = 100;  // Full ones, of a look.
-constexpr std::size_t kBlockedMax = 50;  // Publishers, of a look.
+constexpr std::size_t kQueuesMax = 100;  // The most full queues per poll.
+constexpr std::size_t kBlockedMax = 50;  // The most blocked publishers per poll.
 constexpr std::size_t kSessionsMax = 1'000;
 constexpr std::size_t kWatchedSessionsMax = 1'000;
 constexpr std::size_t kObservationCost = 20 * SearchBudget::kItem;  // One Problems::record().
@@ -40,7 +40,7 @@ std::string_view loss_of(const QueueReport& report) {
   return "; the oldest ones are lost";
 }
 
-// "; plc-b and 2 more cannot publish"
+// Returns a text such as "; plc-b and 2 more cannot publish".
 std::string describe_publishers(const std::set<std::string_view>& publishers) {
   if (publishers.empty()) return {};
   const std::size_t others = publishers.size() - 1;
@@ -52,8 +52,8 @@ std::string limit_text(const BrokerContext& context, Limit limit) {
   std::string text(key(limit));
   const ConfigOption* option = find_option(text);
   const std::string value = option == nullptr ? "0" : value_of(context.policy.config, *option);
-  return value == "0" ? text
-                      : fmt::format("{} = {}", text, value);  // 0: the listener has one of its own.
+  // With 0, the listener has its own limit.
+  return value == "0" ? text : fmt::format("{} = {}", text, value);
 }
 
 void check_limit_hits(BrokerContext& context, Instant now) {
@@ -86,7 +86,7 @@ void check_limit_hits(BrokerContext& context, Instant now) {
   }
 }
 
-// Before the limit is reached.
+// Warns before limits.max_connections is reached.
 void check_connection_count(BrokerContext& context, Instant now) {
   constexpr std::uint64_t kManyPercent = 85;  // As in the doctor and the alerts.
   const std::uint64_t used = context.clients.admission.clients();
@@ -122,7 +122,7 @@ void resolve_queue_problems(BrokerContext& context, Instant now) {
   }
 }
 
-// The session of the client of a drop; null: it has none.
+// Returns the session of the drop's client, or null if it has none.
 const Session* session_of_drop(const State& state, const Drop& drop) {
   const Session* then = state.session(drop.session);
   const bool is_same = then != nullptr && excerpt(then->client_id) == drop.client_id;
@@ -293,7 +293,7 @@ std::size_t ProblemWatch::check_queues(BrokerContext& context, BlockedPublishers
   return budget.spent();
 }
 
-// Drops has the single messages. Here the problem is reported for the client that can solve it.
+// Turns the new records of Drops into problems of the clients that can fix them.
 std::size_t ProblemWatch::check_drops(BrokerContext& context, BlockedPublishers& blocked,
                                       Instant now) {
   const std::deque<Drop>& drops = context.telemetry.drops.latest();
@@ -316,7 +316,7 @@ std::size_t ProblemWatch::check_drops(BrokerContext& context, BlockedPublishers&
       problems.record({ProblemKind::bad_topic, drop->client_id, {}, drop->topic, {}, drop->count},
                       now);
     const Session* session = session_of_drop(context.state, *drop);
-    // Of a publisher that was refused; a receiver that is full has no other one.
+    // The drop names a refused publisher, unless that client's own queue is full.
     if (drop->reason == DropReason::queue_full && asked++ < kBlockedMax)
       if (session == nullptr || !is_full(context, *session, 1))
         record_blocked_publisher(context, blocked, drop->client_id, drop->topic, budget, now);
@@ -335,7 +335,7 @@ std::size_t ProblemWatch::check_drops(BrokerContext& context, BlockedPublishers&
   return budget.spent();
 }
 
-// A client that is connected and has not confirmed its oldest message for a while.
+// Reports connected clients that have not acknowledged their oldest message for a while.
 void ProblemWatch::check_unacknowledged(BrokerContext& context, Instant now) {
   const std::size_t end = context.state.session_slots();
   if (next_session_ >= end) next_session_ = 0;
@@ -369,7 +369,7 @@ void ProblemWatch::check_unacknowledged(BrokerContext& context, Instant now) {
 bool subscribes_to(const Session& session, std::string_view topic) {
   return std::any_of(session.filters.begin(), session.filters.end(), [&](const std::string& one) {
     const std::string_view filter = without_share(one);
-    // Spares the search of a long filter. The longest one that matches "/" is "+/+/#".
+    // Avoids matching a long filter. The longest one that matches "/" is "+/+/#".
     return filter.size() <= 2 * topic.size() + 3 && matches(filter, topic);
   });
 }

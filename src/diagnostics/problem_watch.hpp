@@ -1,8 +1,8 @@
-// ProblemWatch: the problems that no single packet shows: full queues and the publishers that wait
-// for them, messages that were dropped, limits, clients that confirm nothing, topics that nearly
-// match a subscription. It looks at the BrokerContext about every half a second, a bounded part of
-// it each time, so that messages pay nothing. The bounds count bytes as well as items, because
-// clients choose the size of their names. Owned by the node; core thread.
+// ProblemWatch finds the problems that no single packet reveals: full queues and the publishers
+// that they block, dropped messages, limits, clients that acknowledge nothing, and topics that
+// nearly match a subscription. It polls a bounded part of the BrokerContext about twice a second,
+// so that messages pay nothing. The bounds count bytes as well as items, because clients choose the
+// length of their names. Owned by the node; core thread.
 #pragma once
 
 #include "base/ids.hpp"
@@ -25,7 +25,8 @@ namespace tandemq {
 class SearchBudget {
  public:
   static constexpr std::size_t kFull = 1'000'000;
-  static constexpr std::size_t kItem = 100;  // To visit a session, a filter or a node of an index.
+  // The cost of visiting a session, a filter or an index node.
+  static constexpr std::size_t kItem = 100;
 
   void spend(std::size_t work) { spent_ += work; }
   [[nodiscard]] bool is_spent() const { return spent_ >= kFull; }
@@ -39,43 +40,44 @@ class ProblemWatch {
  public:
   static constexpr Seconds kUnacknowledgedMax = 60s;
 
-  // Returns the work of its searches, in the unit of SearchBudget.
+  // Runs all checks and records what they find. Returns the work done, in the unit of SearchBudget.
   std::size_t poll(BrokerContext& context, Instant now);
 
  private:
-  // Publishers, by full receiver. The names are valid during one poll().
+  // The blocked publishers of each full receiver. The names are valid during one poll().
   using BlockedPublishers = std::map<SessionId, std::set<std::string_view>>;
-  // The publisher cannot publish to the topic now, because of full receivers.
+  // Records a problem if full receivers keep the publisher from publishing to the topic.
   static void record_blocked_publisher(BrokerContext& context, BlockedPublishers& blocked,
                                        std::string_view publisher, std::string_view topic,
                                        SearchBudget& budget, Instant now);
-  // Those with a result return their work.
+  // The checks with a result return the work that they have done.
   std::size_t check_queues(BrokerContext& context, BlockedPublishers& blocked, Instant now);
   std::size_t check_drops(BrokerContext& context, BlockedPublishers& blocked, Instant now);
   void check_unacknowledged(BrokerContext& context, Instant now);
   std::size_t check_near_misses(BrokerContext& context, Instant now);
 
-  std::uint64_t next_drop_ = 1;  // Its sequence.
+  std::uint64_t next_drop_ = 1;  // The sequence number of the next drop to check.
   struct OldestInflight {
-    std::uint64_t sequence = 0;  // Of the oldest delivery in flight,
-    Instant since;               // when it was seen first.
+    std::uint64_t sequence = 0;  // The sequence number of the oldest delivery in flight.
+    Instant since;               // The time when it was first seen.
   };
   std::map<SessionId, OldestInflight> oldest_inflight_;
   std::size_t next_session_ = 0;
-  std::vector<std::string> topics_;  // That are compared with all subscriptions,
-  std::size_t topic_session_ = 0;    // from this session on.
+  std::vector<std::string> topics_;  // The topics being compared with all subscriptions.
+  std::size_t topic_session_ = 0;    // The next session to compare them with.
   SparkplugWatch sparkplug_;
 };
 
-// The clients whose full queues stop the publishers of this topic, by `block` or `reject`. The
-// first client id is whole, the others are excerpts.
+// Returns the clients whose full queues stop the publishers of this topic under the policy `block`
+// or `reject`. The first client id is complete, and the others are excerpts.
 std::vector<std::string> full_receivers(const BrokerContext& context, std::string_view topic);
-// The same as sessions. Adds the work to `budget`; the result is complete even if that is spent.
+// Returns the sessions of full_receivers(). Adds the work to `budget`, but the result is complete
+// even if that is spent.
 std::vector<const Session*> full_sessions(const BrokerContext& context, std::string_view topic,
                                           SearchBudget& budget);
-// Whether one of its subscriptions matches the topic.
+// Returns whether one of the session's subscriptions matches the topic.
 bool subscribes_to(const Session& session, std::string_view topic);
-// The topic of the message with which a publisher waits; empty: it does not.
+// Returns the topic of the message on which a publisher is blocked, or an empty text.
 std::string_view blocked_topic(const Connection& connection);
 
 }  // namespace tandemq

@@ -12,7 +12,7 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kEntriesOfPage = 1'000;
-constexpr std::size_t kFiltersExamined = 16;  // Of one session. A node has about three.
+constexpr std::size_t kFiltersExamined = 16;  // The limit per session. A node has about three.
 constexpr std::size_t kMissingNamed = 10;
 
 // A host behind a bridge keeps its STATE when the bridge reconnects, so the client id counts too.
@@ -65,7 +65,7 @@ std::string_view awaited_state(const BrokerContext& context, const Connection& c
   return awaited;
 }
 
-// The rule of each kind says how many sightings make a problem.
+// The rule of each kind says how many observations make a problem.
 void record_or_resolve(BrokerContext& context, bool is_present, const ProblemObservation& observed,
                        Instant now) {
   Problems& problems = context.telemetry.notes.problems;

@@ -1,5 +1,5 @@
-// What the operator sees of the SparkplugView: the rows of `tandemqctl sparkplug`, the result of a
-// takeover, and the problems that no single message shows. Core thread.
+// Presents the SparkplugView to the operator: the rows of `tandemqctl sparkplug`, the result of a
+// takeover, and the problems that no single message reveals. Core thread.
 #pragma once
 
 #include "broker/context.hpp"
@@ -27,23 +27,23 @@ struct SparkplugReport {
 };
 
 struct SparkplugCursor {
-  std::string node;    // The last one listed; empty before the first page.
-  std::string device;  // The last one listed of that node.
+  std::string node;    // The last node listed, or empty before the first page.
+  std::string device;  // The last device listed for that node.
   bool done = false;
 };
 
 // Returns the next page: first the hosts, then each node followed by its devices.
 std::vector<SparkplugReport> list_sparkplug(const BrokerContext& context, SparkplugCursor& cursor);
 
-// "212 of 214 nodes are back and known to scada; missing: plant/oven-2, plant/press-7."
-// Empty if no node lost its connection in the takeover.
+// Returns a text such as "212 of 214 nodes are back and known to scada; missing: plant/oven-2,
+// plant/press-7.", or an empty one if no node lost its connection in the takeover.
 std::string takeover_summary(const SparkplugView& view);
 
-// Owned by ProblemWatch.
+// Finds problems with Sparkplug hosts and nodes. Owned by ProblemWatch.
 class SparkplugWatch {
  public:
-  // To be called about twice a second. Checks all hosts and the next 1,000 nodes. If the view is
-  // full, it removes those of the nodes that are gone.
+  // Checks all hosts and the next 1,000 nodes. If the view is full, removes those of the nodes that
+  // are gone. Call it about twice a second.
   void poll(BrokerContext& context, Instant now);
 
  private:

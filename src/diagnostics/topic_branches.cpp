@@ -12,7 +12,7 @@ namespace {
 
 using Branches = std::map<std::string, TopicBranch, std::less<>>;
 
-// The topic as far as the level below the branch; `start` is where that level begins.
+// Returns the topic up to the end of the level that begins at `start`.
 std::string_view next_level(std::string_view topic, std::size_t start) {
   return topic.substr(0, topic.find('/', start));
 }
@@ -27,11 +27,11 @@ TopicBranch& obtain(Branches& branches, std::string_view level, std::string_view
   return found->second;
 }
 
-// Adds the first `limit` branches. The tree has a topic beside all below it, so one search is
+// Adds the first `limit` branches. The tree keeps a topic next to those below it, so one search is
 // enough for each branch. Long names with the same excerpt are one branch.
 void add_retained(const TopicTree& tree, std::string_view start, std::size_t limit,
                   Branches& branches) {
-  constexpr std::size_t kLevelBytesMin = 64;  // Kept of a name, however long `start` is.
+  constexpr std::size_t kLevelBytesMin = 64;  // The bytes kept of a name, however long `start` is.
   const std::size_t bytes_max = std::max(kExcerptMax, start.size() + kLevelBytesMin);
   const std::string filter = std::string(start) + "#";
   std::vector<TopicTree::Found> found;
@@ -49,7 +49,7 @@ void add_retained(const TopicTree& tree, std::string_view start, std::size_t lim
     TopicBranch& branch = obtain(branches, level, is_cut ? std::string_view(level) : topic);
     branch.retained = branch.retained || topic == whole;
     if (topic == level) continue;  // The next one may be below it.
-    // Behind all below it: '/' is the first of all characters, and UTF-8 has no byte 0xFF.
+    // Skips all topics below it: '/' sorts before all other characters, and UTF-8 has no byte 0xFF.
     cursor.from =
         is_cut ? level.substr(0, level.size() - kExcerptEnd.size()) + '\xFF' : level + '\x01';
     cursor.done = false;

@@ -1,5 +1,5 @@
-// topic_branches: the topics directly below a branch, for `tandemqctl topics list` and the console:
-// a person finds the way among a million topics level by level. Pure function; core thread.
+// Lists the topics directly below a branch for `tandemqctl topics list` and the console, so that a
+// person can browse a million topics level by level. Core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -14,16 +14,16 @@
 namespace tandemq {
 
 struct TopicBranch {
-  std::string topic;           // From the first level on: "plant/line1".
-  bool retained = false;       // A retained message has this very topic.
-  bool has_more = false;       // There are topics below it.
-  std::uint64_t messages = 0;  // From clients, to it and below it, since the counting began;
-  std::uint64_t bytes = 0;     // their payload.
-  Instant last;                // Of the last one; zero if there was none.
+  std::string topic;           // The full path, such as "plant/line1".
+  bool retained = false;       // Whether exactly this topic has a retained message.
+  bool has_more = false;       // Whether there are topics below it.
+  std::uint64_t messages = 0;  // The messages received on it and below it since counting began.
+  std::uint64_t bytes = 0;     // The payload bytes of those messages.
+  Instant last;                // The time of the last message, or zero.
 };
 
-// In the order of their names, `limit` at the most. `branch` is empty for the first level. Those
-// with a retained message are found without looking at what is below them.
+// Returns up to `limit` children of `branch`, ordered by name. An empty `branch` means the first
+// level. Branches with retained messages are found without scanning the topics below them.
 std::vector<TopicBranch> list_branches(const BrokerContext& context, std::string_view branch,
                                        std::size_t limit);
 

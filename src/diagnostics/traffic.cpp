@@ -7,7 +7,7 @@
 namespace tandemq {
 
 std::vector<TrafficReport> list_traffic(const BrokerContext& context, SessionCursor& cursor) {
-  constexpr std::size_t kCopyCost = kPageVisits / kPageRows;  // A row is worth so many visits.
+  constexpr std::size_t kCopyCost = kPageVisits / kPageRows;  // The cost of a row, in visits.
   std::vector<TrafficReport> reports;
   const std::size_t end = context.state.session_slots();
   for (std::size_t visits = 0; visits < kPageVisits && cursor.next < end; ++visits) {

@@ -5,7 +5,8 @@ namespace tandemq {
 void supersede_retained(Step& step, const Session& bridge, const Message& message) {
   constexpr std::size_t kTopicsMax = 100'000;
   constexpr std::size_t kTopicBytesMax = 256;
-  constexpr std::size_t kReachMax = 20'000;  // From the end of the queue: removal moves the rest.
+  // The furthest distance from the end of the queue, because a removal moves the rest.
+  constexpr std::size_t kReachMax = 20'000;
   auto& waiting = step.context.sites.waiting_retained;
   if (bridge.connected() || message.topic.size() > kTopicBytesMax) return;
   if (waiting.size() >= kTopicsMax) waiting.erase(waiting.begin());

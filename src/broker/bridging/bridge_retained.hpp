@@ -1,14 +1,15 @@
-// Retained messages of QoS 0 that leave by a bridge of this broker. They are carried with QoS 1, so
-// that the other site ends with the right value although the link was down or slow. While the link
-// is down, only the latest one of a topic waits.
+// Rules for retained QoS 0 messages that leave over a bridge of this broker. They are sent with QoS
+// 1, so that the other site ends up with the right value even if the link was down or slow. While
+// the link is down, only the latest message of each topic stays queued. Core thread.
 #pragma once
 
 #include "broker/step.hpp"
 
 namespace tandemq {
 
-// To be called before such a message is assigned to the bridge. Removes the earlier message of its
-// topic from the queue. The index is in memory and bounded, so some earlier ones are sent, too.
+// Removes the earlier retained message of this topic from the queue of a disconnected bridge. Call
+// it before `message` is assigned to the bridge. The index is bounded and only in memory, so some
+// earlier messages are still sent.
 void supersede_retained(Step& step, const Session& bridge, const Message& message);
 
 }  // namespace tandemq

@@ -29,7 +29,7 @@ void seed_bridge(Step& step, std::string_view client_id, const std::string& filt
     queued.session = session->id;
     queued.sequence = session->outgoing.next_sequence();
     queued.message = message->id;
-    queued.qos = mqtt::QoS::at_least_once;  // One of QoS 0 would not wait.
+    queued.qos = mqtt::QoS::at_least_once;  // A QoS 0 message would not be queued.
     queued.retain = true;
     step.apply(queued);
   }

@@ -1,7 +1,7 @@
-// bridge_seed: the retained messages of topics that a bridge begins to carry both ways, or that the
-// other site may have lost with its session. MQTT does not say which of two is newer, so none
-// replaces another one: a topic that both sites have keeps its message on each side until the next
-// publication.
+// Seeding sends existing retained messages to another site when a bridge starts to carry their
+// topics in both directions, or when that site may have lost them with its session. MQTT does not
+// say which of two messages is newer, so neither replaces the other: if both sites have a topic,
+// each keeps its own message until the next publication. The caller owns the Seeding; core thread.
 #pragma once
 
 #include "broker/step.hpp"
@@ -15,14 +15,16 @@
 namespace tandemq {
 
 struct Seeding {
-  std::set<std::string> remote_topics;  // The topics that the other site has, by their names here.
-  std::set<std::string> common_topics{};  // The result: those that this one has, too.
+  // The topics that the other site has, under their local names.
+  std::set<std::string> remote_topics;
+  std::set<std::string> common_topics{};  // The result: the topics that both sites have.
   // The retained messages in the queue of the bridge. Unset before the first page.
   std::optional<std::unordered_set<MessageId>> queued{};
 };
 
-// Queues those that the other site lacks, a page at a time; the cursor says when all were looked
-// at. Not those that wait already, and not those that came from there.
+// Queues the next page of retained messages that match `filter` and that the other site lacks.
+// Skips messages that are already queued or that came from that site. `cursor.done` is set after
+// the last page.
 void seed_bridge(Step& step, std::string_view client_id, const std::string& filter,
                  TopicCursor& cursor, Seeding& seeding);
 

@@ -1,5 +1,6 @@
-// demand: which subscriptions of this broker a bridge repeats at the other site for its lines with
-// `demand`: all but those of our own bridges, and those that another site has made on demand.
+// Finds the local subscriptions that a bridge repeats at the other site for its `demand` rules.
+// These are all subscriptions except those of our own bridges and those that another site has made
+// on demand. Core thread.
 #pragma once
 
 #include "broker/step.hpp"
@@ -15,10 +16,10 @@ void note_demand(const Step& step, SessionId session, const std::string& filter)
 
 struct DemandCursor {
   std::size_t session = 0;
-  std::string filter;  // The last one that was looked at in that session.
+  std::string filter;  // The last filter that was scanned in that session.
   bool done = false;
 };
-// The filters of the next page of subscriptions: about a millisecond.
+// Returns the filters of the next page of subscriptions. A page takes about a millisecond.
 std::vector<std::string> scan_demand(const State& state, DemandCursor& cursor);
 
 }  // namespace tandemq

@@ -30,7 +30,7 @@ std::string refused_session_of(std::string_view bridge) {
 
 void keep_refused(Step& step, const Session& bridge, const Delivery& delivery,
                   std::string_view cause) {
-  if (delivery.message_id() == MessageId::none) return;  // PUBREC has given it away.
+  if (delivery.message_id() == MessageId::none) return;  // PUBREC has released the body.
   const std::string topic = delivery.message() ? delivery.message()->topic : "";
   step.record_problem({ProblemKind::not_bridged, bridge.client_id, {}, cause, topic});
   const std::string client_id = refused_session_of(bridge.client_id);

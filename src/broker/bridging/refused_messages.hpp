@@ -1,7 +1,8 @@
-// refused_messages: messages that the other site of a bridge has refused, or that no line carries
-// any more. They wait in a session of their own, `$bridge/NAME/refused`, until an operator sends
-// them again or deletes them, and do not stop the messages behind them. A message moves in one
-// record. The session has the same limits as the queue of its bridge; then the oldest ones go.
+// Keeps the messages that the other site of a bridge has refused, or that no topic rule matches any
+// more. They wait in a separate session, `$bridge/NAME/refused`, until an operator retries or
+// deletes them, so they do not block later messages. A message moves between the sessions in a
+// single record. The session has the queue limits of its bridge, and drops its oldest messages when
+// it is full. Core thread.
 #pragma once
 
 #include "broker/step.hpp"
@@ -12,19 +13,24 @@
 
 namespace tandemq {
 
-std::string refused_session_of(std::string_view bridge);  // Client ids.
+// Returns the client id of the session that keeps the refused messages of the bridge with this
+// client id.
+std::string refused_session_of(std::string_view bridge);
 
-// `delivery` is in flight to `bridge`, and stays so. `cause`: a clause.
+// Adds `delivery`, which stays in flight to `bridge`, to the refused messages and reports a
+// problem. `cause` is a clause for the operator.
 void keep_refused(Step& step, const Session& bridge, const Delivery& delivery,
                   std::string_view cause);
-// Reports messages that the link of a bridge has dropped. `cause`: a clause.
+// Counts `count` messages that the link of a bridge has dropped, and reports a problem. `cause` is
+// a clause for the operator.
 void note_not_carried(Step& step, const std::string& bridge, const std::string& topic,
                       std::string_view cause, std::uint32_t count);
-// Reports a problem if the bridge keeps refused messages: only an operator sends them again.
+// Reports a problem while the bridge keeps refused messages, because only an operator can retry
+// them. Resolves the problem when there are none.
 void report_refused(BrokerContext& context, const std::string& bridge, Instant now);
 [[nodiscard]] std::size_t count_refused(const State& state, const std::string& bridge);
-// Moves a page of them behind the queue of the bridge, the oldest first, and returns their number.
-// It stops when the queue is half full, so that new messages still have room.
+// Moves a page of refused messages, oldest first, to the end of the bridge's queue and returns
+// their number. Stops when the queue is half full, so that new messages still have room.
 std::size_t retry_refused(Step& step, const std::string& bridge);
 
 }  // namespace tandemq

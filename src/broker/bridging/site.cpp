@@ -18,10 +18,11 @@
 namespace tandemq {
 namespace {
 
-// Messages of QoS 0 that are not in the log pass by at once, or are lost with their path.
+// QoS 0 messages that are not in the log are forwarded at once, or are lost with their path.
 constexpr std::size_t kPassingMax = 65'536;
 constexpr Milliseconds kPassingAgeMax = 10min;
-constexpr std::size_t kDigestedBytes = 65'536;  // Of a payload: a large one must not stop the core.
+// The payload bytes hashed, so that a large message does not stall the core.
+constexpr std::size_t kDigestedBytes = 65'536;
 
 constexpr std::string_view kNoWait =
     "it is retained, but cannot wait because the disk is nearly full, so the other site keeps the "
@@ -44,7 +45,7 @@ SiteDigest digest_of(std::string_view identity, const mqtt::Publish& packet) {
   Writer writer(bytes);
   writer.varint_bytes(identity);
   writer.varint_bytes(packet.topic);
-  // Of QoS 0 it may have missed a client that is away, and not have been retained.
+  // A QoS 0 copy may have missed an offline client, and may not have been retained.
   writer.u8(packet.qos == mqtt::QoS::at_most_once ? 0 : 1);
   writer.u8(packet.retain ? 1 : 0);
   writer.varint(packet.payload.size());
@@ -64,13 +65,13 @@ bool is_untrusted_bridge(const Target& target) {
   return connection != nullptr && connection->bridge && !connection->trusted_bridge;
 }
 
-// The key in Sites::untrusted_loops.
+// Returns the key in Sites::untrusted_loops.
 std::uint64_t content_for(const Target& target, std::uint64_t content) {
   return content + index(target.session_id);
 }
 
 std::uint64_t next_unlogged_number(Sites& sites) {
-  constexpr std::uint64_t kUnlogged = 1ULL << 63U;  // Above those of the log.
+  constexpr std::uint64_t kUnlogged = 1ULL << 63U;  // Above all message ids in the log.
   return kUnlogged + ++sites.unlogged;
 }
 
@@ -81,8 +82,8 @@ void note_repeated(Step& step, const Connection& connection, const std::string& 
   if (connection.origin->bridge) ++step.context.sites.repeated[connection.client_id];
 }
 
-// All copies of a message that is not in the log leave in one step, so a look at the last message
-// is enough.
+// Returns the identity number. All copies of a message that is not in the log leave in one step, so
+// remembering the last message is enough.
 std::uint64_t id_of(BrokerContext& context, const MessageRef& message) {
   Sites& sites = context.sites;
   if (message->id != MessageId::none) return number(message->id);
@@ -106,7 +107,8 @@ bool is_sendable_via(std::string_view via) {
   return via.size() + kAround <= mqtt::kIdentitySizeMax && is_mqtt_utf8(via);
 }
 
-// The other site may have an older message already, under the former name of this one.
+// Returns the value of tandemq-via. The other site may already have an older message under the
+// former name of this site, so such a message lists both names.
 std::string via_of(BrokerContext& context, const MessageRef& message) {
   const Sites& sites = context.sites;
   if (message->via && is_sendable_via(*message->via))
@@ -128,13 +130,13 @@ bool claims_bridge(const mqtt::Connect& packet) {
 
 void release_old_packet_ids(Step& step, const Connection& connection, const mqtt::Connect& packet) {
   if (!connection.origin->bridge || !claims(packet, mqtt::kNewSessionProperty)) return;
-  // A copy: each mutation removes one.
+  // Iterates over a copy, because each mutation removes an element.
   const auto incoming = step.state.session(connection.session)->incoming;
   for (const IncomingPublish& one : incoming)
     step.apply(IncomingReleased{connection.session, one.packet_id});
 }
 
-// In the log, so that both nodes have the same one.
+// The name is in the log, so that both nodes have the same one.
 void name_site(Step& step, const std::array<std::uint8_t, 16>& entropy) {
   if (!step.state.site()) step.apply(SiteNamed{random_site_name(entropy)});
   step.context.sites.own = format_hex(step.state.site()->name, kSiteNameDigits);
@@ -189,7 +191,7 @@ void note_departure(Step& step, const Message& message, SessionId publisher) {
 
 Arrival arrive(Step& step, Connection& connection, const mqtt::Publish& packet) {
   const auto& list = packet.properties.list();
-  // The last one: a client there may have set another one itself.
+  // Uses the last property, because a client at the other site may have set one itself.
   const auto found = std::find_if(list.rbegin(), list.rend(), is_via);
   const auto via = found == list.rend() ? std::nullopt : mqtt::parse_via(found->value);
   if (!via) {

@@ -1,15 +1,18 @@
-// Site: rules for messages from and to other sites, over a bridge of either side. Each site accepts
-// a message once, by the path on which it arrives first (mqtt/via.hpp).
+// This directory has the broker's rules for messages that cross a bridge, whichever side has opened
+// it. The links themselves are elsewhere (src/bridge, src/net). The decisions are made here so that
+// they are in the same log record as the message, and so survive a failover. Each site accepts a
+// message once, over the path on which it arrives first (mqtt/via.hpp). Core thread.
 //
-// Only a trusted bridge (broker/clients/trust.hpp) can affect the messages of others. A message
-// from an untrusted one gets a new identity and time here. It keeps its list of sites, which can
-// stop only that message itself, so it never circulates. A ring without MQTT 5 that leaves by an
-// untrusted bridge is cut by withholding messages from that bridge alone.
+// Only a trusted bridge (broker/clients/trust.hpp) can affect the messages of other clients. A
+// message from an untrusted bridge gets a new identity and time here. It keeps its list of sites,
+// which can only stop that same message, so it never circulates. A ring without MQTT 5 that leaves
+// over an untrusted bridge is cut by withholding messages from that bridge alone.
 //
-// The window has 1,000,000 messages and 7 days: as many as a bridge queues by default, so that an
-// interrupted path delivers nothing twice when it works again. Each takes 24 to 32 bytes. A message
-// that arrives later is accepted again, because twice is better than never. QoS 0 is the exception
-// to both: its window is small, and SiteOrder drops what another path has overtaken on its topic.
+// The window for detecting duplicates covers 1,000,000 messages and 7 days. That is as much as a
+// bridge queues by default, so an interrupted path delivers nothing twice when it recovers. Each
+// entry takes 24 to 32 bytes. A message that arrives later is accepted again, because a duplicate
+// is better than a loss. QoS 0 is the exception to both rules: its window is small, and SiteOrder
+// drops a message that another path has overtaken on its topic.
 #pragma once
 
 #include "base/time.hpp"
@@ -38,68 +41,72 @@ struct Session;
 inline constexpr std::size_t kSiteMessagesMax = 1'000'000;
 inline constexpr Milliseconds kSiteMessageAgeMax = Days(7);
 
-// What is remembered between steps. Owned by BrokerContext; core thread.
+// The bridging state that is kept between steps. Owned by BrokerContext; core thread.
 struct Sites {
   std::string own;        // State::site() as text; empty while the site has no name.
-  SiteMessages unstored;  // Received ones that are not in the log,
-  SiteMessages passing;   // and those of them with QoS 0.
+  SiteMessages unstored;  // The digests of received QoS 1 and 2 messages that are not in the log.
+  SiteMessages passing;   // The digests of received QoS 0 messages that are not in the log.
   SiteOrder order;
-  SiteLoops loops;                // Messages without tandemq-via that leave by trusted bridges,
-  SiteLoops untrusted_loops;      // and by each of the other bridges.
-  RingEvidence ring;              // From all trusted bridges.
-  MessageRef last_unlogged;       // The last message to a bridge that is not in the log,
-  std::uint64_t last_number = 0;  // and its number.
-  std::uint64_t unlogged = 0;     // Such messages so far.
-  // Messages that a bridge of this broker has brought again, by its client id.
+  SiteLoops loops;                // The messages that have left over trusted bridges.
+  SiteLoops untrusted_loops;      // The messages that have left over each untrusted bridge.
+  RingEvidence ring;              // The evidence from all trusted bridges.
+  MessageRef last_unlogged;       // The last message to a bridge that is not in the log.
+  std::uint64_t last_number = 0;  // The identity number of last_unlogged.
+  std::uint64_t unlogged = 0;     // The count of identity numbers given to unlogged messages.
+  // The number of duplicates that each bridge of this broker has brought, by client id.
   std::map<std::string, std::uint64_t, std::less<>> repeated;
   struct Waiting {
     std::uint64_t sequence = 0;
     MessageId message = MessageId::none;
   };
-  // By bridge and topic; see broker/bridging/bridge_retained.hpp.
+  // The latest queued retained message by bridge and topic, see
+  // broker/bridging/bridge_retained.hpp.
   std::map<std::pair<SessionId, std::string>, Waiting> waiting_retained;
   // An optional callback for new subscriptions, see broker/bridging/demand.hpp.
   std::function<void(const std::string& filter)> demanded;
 };
 
-// The client says with MQTT 5 that it is a bridge.
+// Returns whether the CONNECT has the user property by which a tandemq bridge identifies itself.
 bool claims_bridge(const mqtt::Connect& packet);
-// A bridge of this broker says that the other site has lost its session: the packet ids of QoS 2
-// messages from there are free again. Only now, because the earlier connection has ended: the
-// broker may have taken messages from it until then.
+// Releases the packet ids of incoming QoS 2 messages if a bridge of this broker reports in its
+// CONNECT that the other site has lost its session. This cannot be done sooner, because the broker
+// may accept messages from the earlier connection until it ends.
 void release_old_packet_ids(Step& step, const Connection& connection, const mqtt::Connect& packet);
-// Gives this broker a name among the sites, if it has none.
+// Gives this site a random name if it has none, and sets Sites::own.
 void name_site(Step& step, const std::array<std::uint8_t, 16>& entropy);
-// Gives the site a new name, if it has one. Data that were restored or copied need that: the
-// original may still run, and each would take the messages of the other one for its own. With
-// `keeps_older` stored messages keep their identity, which is right if the original has them, too.
+// Gives the site a new name if it already has one. Restored or copied data need this: the original
+// may still be running, and each site would mistake the other's messages for its own. With
+// `keeps_older`, stored messages keep their identity, which is right if the original has them too.
 void rename_site(Step& step, const std::array<std::uint8_t, 16>& entropy, bool keeps_older = true);
 
-// What the broker learns from a PUBLISH of a bridge.
+// The result of examining a PUBLISH from a bridge.
 struct Arrival {
-  std::shared_ptr<const std::string> via;  // Null: the sender does not support it.
-  std::optional<SiteDigest> digest;        // Unset: the message is not remembered.
-  bool repeated = false;                   // It was received before, and is only acknowledged.
+  std::shared_ptr<const std::string> via;  // The value of tandemq-via, or null if it has none.
+  std::optional<SiteDigest> digest;        // The digest to remember the message by, if any.
+  bool repeated = false;                   // Whether it must only be acknowledged, not routed.
 };
+// Examines a PUBLISH from a bridge. Detects and counts duplicates, messages that have returned over
+// a ring, and QoS 0 messages that another path has overtaken.
 Arrival arrive(Step& step, Connection& connection, const mqtt::Publish& packet);
-// Returns forwarded_properties() without tandemq-via. A broker of another make would pass a forged
-// one on to a site that believes it.
+// Returns forwarded_properties() without tandemq-via. Other broker products would pass a forged
+// property on to a site that trusts it.
 std::string forwarded_without_via(const mqtt::Properties& properties);
 
-// The message was taken. The digest is in the log if the message is.
+// Remembers the digest of an accepted message. The digest is written to the log if the message is.
 void remember_site_message(Step& step, const SiteDigest& digest, const Message& message,
                            SessionId publisher);
 
-// For a message that a bridge has brought without a tandemq-via: removes the untrusted bridges from
-// Routing::targets through which it goes round a ring, and returns their sessions.
+// Removes from Routing::targets the untrusted bridges through which this message is circling a
+// ring, and returns their sessions. Call it for a message that a bridge has brought without
+// tandemq-via.
 std::vector<const Session*> withhold_from_rings(Step& step, const Message& message,
                                                 const Connection& publisher);
 // Remembers a message if a bridge is among its Routing::targets, because it may come back.
 void note_departure(Step& step, const Message& message, SessionId publisher);
 
-// The ID in tandemq-via. A message that is not in the log gets another one with each call.
+// Returns the ID for tandemq-via. A message that is not in the log gets a new one with each call.
 std::uint64_t identity_number(Sites& sites, const Message& message);
-// A copy for a bridge, with the property.
+// Returns a copy of the message with the tandemq-via property, for sending to a bridge.
 MessageRef with_via(BrokerContext& context, const MessageRef& message);
 
 }  // namespace tandemq

@@ -4,10 +4,11 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kDepartureSlots = 8'192;
-constexpr Milliseconds kRingRoundMax = 10s;  // Of a ring of slow links.
+constexpr Milliseconds kRingRoundMax = 10s;  // The longest round trip in a ring of slow links.
 constexpr Milliseconds kUsualRound = 1s;
-constexpr std::uint32_t kArrivalsPerWindow = 200;  // Arrivals.
-constexpr std::uint32_t kChanceRounds = 2;  // Two devices with one value do not keep in step.
+constexpr std::uint32_t kArrivalsPerWindow = 200;
+// Two devices that send the same value do not stay in step.
+constexpr std::uint32_t kChanceRounds = 2;
 constexpr Milliseconds kRingRemembered = 10min;
 
 void count_arrival(RingEvidence& evidence, std::uint64_t content, bool goes_round, Instant now) {
@@ -38,7 +39,7 @@ void SiteLoops::record_departure(std::uint64_t content, SessionId from, SessionI
   }
 }
 
-// Closed connections stay in the table until it is full. A ring then gives its evidence again.
+// Closed connections stay in the table until it is full. A ring is then detected anew.
 RingEvidence& SiteLoops::between(ConnectionId from, ConnectionId to) {
   constexpr std::size_t kPairsMax = 32'768;
   if (between_.size() >= kPairsMax) between_.clear();
@@ -57,7 +58,7 @@ bool SiteLoops::should_drop(std::uint64_t content, SessionId from, Instant now,
   if (returns && left->back == SessionId::none) left->back = from;
   count_arrival(evidence, content, returns && left->back == from && ++left->rounds > kChanceRounds,
                 now);
-  // Once there is a ring, what was published at the other side goes round, too.
+  // Once a ring is known, messages published at the other side are assumed to circle too.
   const bool again = returns || (may_be_ours && now - left->at <= kUsualRound);
   if (now >= evidence.drops_until || !again) return false;
   evidence.drops_until = now + kRingRemembered;

@@ -1,11 +1,10 @@
-// SiteLoops: finds messages that return over a ring of bridges in which one broker does not use
-// MQTT 5. They lose their tandemq-via there, so they look new in each round, and only topic and
-// payload are left to compare. A message goes round if it keeps arriving from a bridge after it has
-// left by another one, while its first publisher is silent. If that is a quarter of the messages
-// without the property, there is a ring. Then what returns is dropped, until nothing does for a
-// while. A device at another site that repeats a value from here looks the same, but it goes on
-// when nothing leaves any more, which ends the dropping.
-// Owned by the broker's BrokerContext; core thread.
+// SiteLoops detects messages that return over a ring of bridges in which one broker does not use
+// MQTT 5. They lose their tandemq-via there and look new in each round, so only topic and payload
+// can be compared. A message is circling if it keeps arriving from one bridge after leaving over
+// another, while its first publisher is silent. If a quarter of the messages without the property
+// do so, there is a ring, and returning messages are dropped until none has returned for a while. A
+// device at another site that repeats a value from here looks the same, but it continues when
+// nothing leaves any more, which ends the dropping. Owned by BrokerContext; core thread.
 #pragma once
 
 #include "base/ids.hpp"
@@ -22,7 +21,7 @@ namespace tandemq {
 // The evidence for a ring. Trusted bridges share one. An untrusted bridge has its own, so that it
 // cannot cause messages between others to be dropped.
 struct RingEvidence {
-  std::uint64_t looping_content = 0;  // The last content that went round.
+  std::uint64_t looping_content = 0;  // The checksum of the last message that was circling.
   std::uint32_t arrivals = 0;
   std::uint32_t returns = 0;
   Instant drops_until{};
@@ -30,10 +29,11 @@ struct RingEvidence {
 
 class SiteLoops {
  public:
-  // A message leaves over a bridge. `content`: a checksum of topic and payload. `from`: the session
-  // that has published it. `to`: that of the bridge; none: several.
+  // Records that a message leaves over a bridge. `content` is a checksum of topic and payload,
+  // `from` the publisher's session, and `to` the bridge's session, or none if there are several.
   void record_departure(std::uint64_t content, SessionId from, SessionId to, Instant now);
-  // A message without the property arrives from a bridge. True: drop it.
+  // Adds a message that arrives from a bridge without tandemq-via to the evidence, and returns
+  // whether to drop it.
   bool should_drop(std::uint64_t content, SessionId from, Instant now, RingEvidence& evidence);
   // Returns the evidence from the messages that one connection publishes and another receives.
   // The reference is valid until the next call.
@@ -42,16 +42,17 @@ class SiteLoops {
  private:
   struct Departure {
     std::uint64_t content = 0;
-    Instant at;                        // The last time.
-    SessionId from{};                  // The first publisher,
-    SessionId to{};                    // and where its message went.
-    SessionId back = SessionId::none;  // The first bridge that has returned it,
-    std::uint32_t rounds = 0;          // and how often since `from` has published it.
+    Instant at;                        // The time of the last departure.
+    SessionId from{};                  // The first publisher.
+    SessionId to{};                    // The bridge that its message left over.
+    SessionId back = SessionId::none;  // The first bridge that has returned it.
+    std::uint32_t rounds = 0;          // The returns since `from` last published it.
   };
 
-  Departure* find(std::uint64_t content, Instant now);  // Null: it has not left lately.
+  // Returns the departure with this content, or null if there was none recently.
+  Departure* find(std::uint64_t content, Instant now);
 
-  std::vector<Departure> departures_;  // By content; a later one takes the place of another.
+  std::vector<Departure> departures_;  // A hash table in which a collision overwrites the entry.
   std::map<std::pair<ConnectionId, ConnectionId>, RingEvidence> between_;
 };
 

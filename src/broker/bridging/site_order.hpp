@@ -1,7 +1,7 @@
-// SiteOrder: the latest message of QoS 0 that was taken of each topic of each other site. If an
-// earlier one comes by another path, it may be a copy that the window of digests has forgotten.
-// QoS 0 is at most once, so it is dropped. A single path is never affected.
-// Owned by the broker's BrokerContext; core thread.
+// SiteOrder remembers the latest QoS 0 message that was accepted for each topic of each other site.
+// An earlier message that arrives over another path may be a duplicate that the window of digests
+// has forgotten. QoS 0 means at most once, so it is dropped. A single path is never affected. Owned
+// by BrokerContext; core thread.
 #pragma once
 
 #include "base/ids.hpp"
@@ -15,21 +15,24 @@ namespace tandemq {
 
 class SiteOrder {
  public:
-  // `via`: its tandemq-via. `path`: the session of the bridge that has brought it.
+  // Records an accepted message. `via` is its tandemq-via, and `path` the session of the bridge
+  // that brought it.
   void record(std::string_view via, std::string_view topic, SessionId path, Instant now);
+  // Returns whether this message or a later one of its site and topic has recently come over
+  // another path.
   [[nodiscard]] bool is_late(std::string_view via, std::string_view topic, SessionId path,
                              Instant now) const;
 
  private:
   struct Latest {
-    std::uint64_t key = 0;  // Of site and topic.
+    std::uint64_t key = 0;  // A checksum of site and topic.
     std::int64_t published_ms = 0;
     std::uint64_t id = 0;
     Instant taken_at;
     SessionId path{};
   };
 
-  std::vector<Latest> latest_;  // By key; a later one takes the place of another.
+  std::vector<Latest> latest_;  // A hash table in which a collision overwrites the entry.
 };
 
 }  // namespace tandemq

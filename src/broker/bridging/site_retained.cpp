@@ -11,7 +11,7 @@ namespace {
 
 constexpr Milliseconds kClockAheadMax = 10s;
 
-// When and where a message was published. Both sites order these alike.
+// The time and site of a publication. Both sites order these in the same way.
 using RetainedStamp = std::pair<std::int64_t, std::string_view>;
 
 RetainedStamp stamp_of(const Sites& sites, const Message& message) {

@@ -13,9 +13,9 @@ namespace {
 
 using mqtt::ReasonCode;
 
-constexpr Milliseconds kBudgetKept = 1s;  // In which a budget is full again.
+constexpr Milliseconds kBudgetKept = 1s;  // The time in which a rate budget refills.
 
-constexpr std::uint64_t kWillShare = 8;  // Of memory.max_bytes.
+constexpr std::uint64_t kWillShare = 8;  // Wills may use this fraction of memory.max_bytes.
 constexpr std::string_view kFull = "limits.max_connections is reached";
 constexpr std::string_view kTooMany = "limits.connections_per_address is reached";
 constexpr std::string_view kTooOften = "limits.connect_rate_per_address is reached";
@@ -128,7 +128,7 @@ void Admission::leave(const std::string& user, std::uint16_t listener) {
 
 namespace {
 
-// Whether limits.max_connections of the node and of the listener leave room.
+// Returns whether limits.max_connections of the node and of the listener leave room.
 bool has_connection_slot(const Step& step, const Connection& connection) {
   const Connection* earlier = step.connection_of(connection.client_id);
   const auto has_slot_at = [&](std::uint16_t listener) {
@@ -146,7 +146,7 @@ void refuse_at_max_connections(Step& step, Connection& connection) {
   refuse(step, connection, ReasonCode::quota_exceeded, kFull);
 }
 
-// The address has too many connections. The client may still replace its earlier one.
+// Admits a connection from an address with too many, if it replaces the client's earlier one.
 void replace_at_address(Step& step, Connection& connection) {
   const Connection* earlier = step.connection_of(connection.client_id);
   const std::string& address = connection.origin->address;

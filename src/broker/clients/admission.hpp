@@ -1,10 +1,11 @@
-// Admission: the limits on connections, clients, persistent sessions and wills, and on new clients
-// when memory is short. The class counts, the functions below it decide about a connection.
+// Admission enforces the limits on connections, clients, persistent sessions and wills, and refuses
+// new clients when memory is short. The class keeps the counts, and the functions below it decide
+// about a connection.
 //
-// An address is an IPv4 address or an IPv6 network of 64 bits, since one customer has all of that;
-// of a client behind a proxy it is the client's own, if the proxy names it. Nothing is counted that
-// no limit asks for. An address without a connection is forgotten a second later, when its budget
-// is full again, or earlier if there are many. Part of Clients; core thread.
+// An address is an IPv4 address or an IPv6 /64 network, because one customer owns such a network.
+// For a client behind a proxy it is the client's own address, if the proxy reports it. Only counts
+// that a limit needs are kept. An address without connections is forgotten after a second, when its
+// rate budget is full again, or sooner if there are many. Part of Clients; core thread.
 #pragma once
 
 #include "base/ip_address.hpp"
@@ -27,38 +28,40 @@ class Step;
 struct BrokerContext;
 struct Connection;
 
-// How a new connection is treated.
+// The decision about a new connection.
 enum class AdmissionResult : std::uint8_t {
-  uncounted,  // No limit needs the count, or it has no IP address.
+  uncounted,  // No limit needs the count, or the client has no IP address.
   admitted,
-  too_many,  // Refused when it sends its CONNECT; so is the next one.
+  too_many,  // This and too_often are refused when the CONNECT arrives.
   too_often,
-  closed_at_once,  // Closed at once: too many wait for their refusal.
+  closed_at_once,  // Too many connections of the address already await their refusal.
 };
 
 class Admission {
  public:
-  // Connections of an address that may wait for their refusal. Further ones are closed at once.
+  // The most connections of one address that may await their refusal. Further ones are closed at
+  // once.
   static constexpr std::uint32_t kRefusalsMax = 8;
-  static constexpr std::size_t kIdleMax = 65'536;  // Addresses without a connection.
+  static constexpr std::size_t kIdleMax = 65'536;  // The most addresses kept without a connection.
 
   explicit Admission(const ListenerLimits& limits) { set_limits(limits); }
-  // Resets all counts. The caller counts its connections and clients again.
+  // Applies new limits and resets all counts. The caller must count its connections and clients
+  // again.
   void set_limits(const ListenerLimits& limits);
 
   struct Opened {
     AdmissionResult result{};
-    bool closed_at_once = false;  // With too_many and too_often.
+    bool closed_at_once = false;  // Only set with too_many or too_often.
   };
-  // Counts a new connection. `limits` are those of its listener.
+  // Counts a new connection and returns the decision. `limits` are those of its listener.
   Opened open(std::string_view address, const LimitsConfig& limits, Instant now);
   void close(std::string_view address, AdmissionResult was, Instant now);
-  // Counts a connection again after set_limits(), and returns how it is treated now.
+  // Counts a connection again after set_limits(), and returns its new status.
   [[nodiscard]] AdmissionResult count(std::string_view address, AdmissionResult was);
-  // A connection that was too_many replaces another one of its address, and becomes welcome.
+  // Admits a connection that was too_many, because it replaces another one from its address.
   void replace(std::string_view address);
 
-  // Clients whose CONNECT was accepted. Listener 0: all.
+  // Returns the number of accepted clients on this listener, or on all if `listener` is 0.
   [[nodiscard]] std::uint32_t clients(std::uint16_t listener = 0) const {
     return listener < clients_.size() ? clients_[listener] : 0;
   }
@@ -74,8 +77,8 @@ class Admission {
     [[nodiscard]] bool is_idle() const { return connections == 0 && refused == 0; }
 
     std::uint32_t connections = 0;
-    std::uint32_t refused = 0;  // They wait for their refusal.
-    bool queued = false;        // In idle_.
+    std::uint32_t refused = 0;  // The connections that await their refusal.
+    bool queued = false;        // Whether the address is in idle_.
     RateBudget budget;
   };
   void forget(Instant now);
@@ -83,30 +86,33 @@ class Admission {
   std::uint32_t rate_ = 0;  // limits.connect_rate_per_address
   bool counts_addresses_ = false;
   bool counts_users_ = false;
-  std::map<IpAddress, Address> addresses_;          // Ordered: no choice of addresses slows it.
-  std::deque<std::pair<IpAddress, Instant>> idle_;  // Without a connection since then.
+  // Ordered, so that no choice of addresses can slow it down.
+  std::map<IpAddress, Address> addresses_;
+  std::deque<std::pair<IpAddress, Instant>> idle_;  // Each address with the time it became idle.
   std::map<std::string, std::uint32_t> users_;
-  std::vector<std::uint32_t> clients_;  // By listener; the first is all.
+  std::vector<std::uint32_t> clients_;  // The clients by listener; element 0 is the total.
 };
 
-// All but the limit on users apply before a password is checked: a name alone proves nothing. A
-// client that is connected already gives up that connection, so it gets in when the broker is full.
+// All limits except those per user apply before the password is checked, because a user name alone
+// proves nothing. A client that is already connected replaces its connection, so it gets in even
+// when the broker is full.
 
-// A connection was opened. It is closed at once if many of its address are being refused already.
+// Counts a new connection. Closes it at once if many from its address are already being refused.
 void admit(Step& step, Connection& connection);
-// The connection has sent its CONNECT. False: it was refused.
+// Checks the connection limits when the CONNECT arrives. Returns false after refusing the client.
 bool may_connect(Step& step, Connection& connection);
-// The client has logged in. False: it was refused.
+// Checks the limits again after the login, with the one per user. Returns false after refusing the
+// client.
 bool may_log_in(Step& step, Connection& connection);
-// Whether the limits allow its persistent session and its will. False: it was refused.
+// Checks the limits on persistent sessions and wills. Returns false after refusing the client.
 bool may_store_session(Step& step, Connection& connection, const mqtt::Connect& packet);
-// From enter() to leave() the connection counts as a client.
+// Counts the connection as a client, until leave() is called.
 void enter(BrokerContext& context, const Connection& connection);
 void leave(BrokerContext& context, const Connection& connection);
-// The connection is closed.
+// Removes a closed connection from the counts and from Backpressure::held.
 void forget(Step& step, const Connection& connection);
 
-// The limits have changed: counts all connections and clients again.
+// Counts all connections and clients again after the limits have changed.
 void recount_clients(BrokerContext& context);
 
 }  // namespace tandemq

@@ -13,7 +13,7 @@ namespace {
 using mqtt::PropertyId;
 using mqtt::ReasonCode;
 
-// The server's half of the SCRAM nonce.
+// Returns the server's half of the SCRAM nonce.
 std::string nonce_of(Connection& connection) {
   constexpr std::string_view kLetters =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
@@ -86,7 +86,7 @@ void begin_authentication(Step& step, Connection& connection) {
 
 void authenticate(Step& step, Connection& connection, const mqtt::Auth& packet) {
   const std::string* method = packet.properties.text(PropertyId::authentication_method);
-  // [MQTT-4.12.0-6], [MQTT-4.12.0-7] and 3.15.2.2.2: never without, never another method.
+  // AUTH must repeat the method of the CONNECT: [MQTT-4.12.0-6], [MQTT-4.12.0-7], 3.15.2.2.2.
   const std::string& expected = connection.login_details().auth_method;
   if (expected.empty() || method == nullptr || *method != expected)
     return refuse(step, connection, ReasonCode::protocol_error,

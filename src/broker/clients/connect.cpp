@@ -38,7 +38,8 @@ using mqtt::PropertyId;
 using mqtt::ReasonCode;
 using mqtt::Version;
 
-// 32 hexadecimal digits in the usual groups, after a prefix that marks it as chosen by the broker.
+// Returns 32 hexadecimal digits in the usual groups, after a prefix that marks it as chosen by the
+// broker.
 std::string assigned_client_id(const Origin& origin) {
   std::string id = "auto-";
   for (std::size_t i = 0; i < origin.entropy.size(); ++i) {
@@ -60,15 +61,15 @@ bool is_version_allowed(const MqttVersions& allowed, Version version) {
   return version == Version::v5 ? allowed.v5 : version == Version::v31 ? allowed.v31 : allowed.v311;
 }
 
-// What the client asks for, within the limits of the broker.
+// Copies the settings that the client asks for to the connection, within the broker's limits.
 void apply_settings(const BrokerContext& context, Connection& connection,
                     const mqtt::Connect& packet) {
   const LimitsConfig& limits = context.policy.config.limits;
   const auto number = [&](PropertyId id, std::uint32_t absent) {
     return packet.properties.number(id).value_or(absent);
   };
-  // The bridges of Mosquitto 2.0 do not send an expiry with 5.0 either. They ask for a session that
-  // lasts, and would lose what is published while the link is down.
+  // The bridges of Mosquitto 2.0 do not send an expiry with 5.0 either. They want a persistent
+  // session, and would lose what is published while the link is down.
   const bool can_send_expiry = connection.is_v5() && !connection.bridge;
   const std::uint32_t default_expiry_s = packet.clean_start || can_send_expiry ? 0
                                          : limits.session_expiry_v3_s == 0
@@ -89,7 +90,7 @@ void apply_settings(const BrokerContext& context, Connection& connection,
     connection.keep_alive_s = limits.max_keepalive_s;
 }
 
-// Whether the session or the will of this client id belongs to another user.
+// Returns whether the session or the will of this client id belongs to another user.
 bool is_of_other_user(const Step& step, const Connection& connection) {
   if (!step.context.policy.config.auth.sessions_by_user || connection.origin->admin) return false;
   const auto differs = [&](const std::string& owner) {
@@ -101,7 +102,7 @@ bool is_of_other_user(const Step& step, const Connection& connection) {
          (will != step.state.wills().end() && differs(will->second.will.user_name));
 }
 
-// The session's earlier connection, if it has one, ends [MQTT-3.1.4-3].
+// Ends the session's earlier connection, if it has one [MQTT-3.1.4-3].
 void end_earlier_connection(Step& step, const Connection& connection) {
   Connection* earlier = step.connection_of(connection.client_id);
   if (earlier == nullptr) return;
@@ -114,7 +115,7 @@ void end_earlier_connection(Step& step, const Connection& connection) {
 }
 
 // Ends the earlier connection, and the session if the client wants a new one [MQTT-3.1.2-4] or if
-// it has expired. False: the session takes more than this step to end.
+// it has expired. Returns false if the session takes more than this step to end.
 bool end_previous_session(Step& step, Connection& connection, bool clean_start) {
   end_earlier_connection(step, connection);
   const Session* session = step.state.find_session(connection.client_id);
@@ -124,7 +125,7 @@ bool end_previous_session(Step& step, Connection& connection, bool clean_start) 
   return !ends || end_session(step, session->id, DropReason::session_ended);
 }
 
-// True if the client had a session, which continues.
+// Opens or resumes the session. Returns true if it was resumed.
 bool open_session(Step& step, Connection& connection) {
   // A waiting will is not sent if the session continues [MQTT-3.1.3-9].
   if (step.state.wills().contains(connection.client_id)) clear_will(step, connection.client_id);
@@ -148,12 +149,12 @@ bool open_session(Step& step, Connection& connection) {
   return session != nullptr;
 }
 
-// MQTT 3 cannot name the will as the reason of a refusal, so the client would try again for ever.
+// MQTT 3 cannot name the will as the reason of a refusal, so the client would try again forever.
 bool drops_will(const Step& step, const Connection& connection) {
   return !connection.is_v5() && step.context.policy.config.mqtt.refused_publish == "acknowledge";
 }
 
-// False: the connection was refused.
+// Removes a will that is not allowed, or refuses the connection and returns false.
 bool check_will(Step& step, Connection& connection, mqtt::Connect& packet) {
   const std::string& topic = packet.will->topic;
   const ReasonCode problem = will_error(step.context, *connection.limits, *packet.will);
@@ -179,7 +180,7 @@ bool check_will(Step& step, Connection& connection, mqtt::Connect& packet) {
   return true;
 }
 
-// Only what differs from the defaults of the specification.
+// Returns only the properties that differ from the defaults of the specification.
 mqtt::Properties connack_properties(const Step& step, const Connection& connection,
                                     const mqtt::Connect& packet, std::string_view data) {
   const LimitsConfig& limits = *connection.limits;
@@ -259,7 +260,7 @@ void accept(Step& step, Connection& connection, std::string_view data) {
   std::unique_ptr<mqtt::Connect> packet = std::move(connection.connect);
   mqtt::Connack connack;
   if (connection.is_v5()) connack.properties = connack_properties(step, connection, *packet, data);
-  // [MQTT-3.1.2-24]: a client that cannot receive the answer gets nothing.
+  // [MQTT-3.1.2-24]: a client that cannot receive the CONNACK gets nothing.
   if (mqtt::encoded_size(connack, connection.version) > connection.packet_size_max)
     return close(step, connection, "its Maximum Packet Size is too small for CONNACK");
 
@@ -318,7 +319,7 @@ void accept(Step& step, Connection& connection, std::string_view data) {
   pump(step, connection);
   continue_retained(step, connection);
   if (present) schedule_reclaims(step, connection.session);
-  unblock(step, connection);  // It need not have waited for the CONNACK [MQTT-3.1.4-5].
+  unblock(step, connection);  // Handles packets that were sent before the CONNACK [MQTT-3.1.4-5].
 }
 
 }  // namespace tandemq

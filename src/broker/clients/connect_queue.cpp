@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kConnectsAtOnce = 64;  // About 5 ms.
 constexpr std::string_view kGone = "its client disconnected before its CONNECT was processed";
 
-// Whether the client has sent anything behind its CONNECT that needs a session.
+// Returns whether the client has sent anything after its CONNECT that needs a session.
 bool has_left_work(const Connection& connection) {
   const auto is_work = [](const mqtt::Packet& packet) {
     return !std::holds_alternative<mqtt::Disconnect>(packet) &&
@@ -27,7 +27,7 @@ void serve(Step& step, Connection& connection) {
   if (connection.hung_up && !has_left_work(connection))
     return close(step, connection, std::string(kGone));
   const std::unique_ptr<mqtt::Connect> packet = std::move(connection.connect);
-  // The broker has caused the wait, so the client's time begins now.
+  // The broker has caused the wait, so the client's timeout starts again.
   step.context.deadlines.timers.set(step.now + step.context.policy.config.limits.connect_timeout,
                                     {Due::Kind::connect_timeout, number(connection.id), {}});
   connect(step, connection, std::move(*packet));

@@ -1,8 +1,8 @@
-// ConnectQueue: the order in which CONNECTs are served when many arrive at once, as after a
-// failover. A number of them is served in each batch, so that connected clients are served in
-// between. Clients whose sessions have subscriptions come first. A client that has hung up while it
-// waited is not served, unless it has left messages, and it takes over no other connection. Part of
-// Clients; core thread.
+// ConnectQueue orders CONNECTs when many arrive at once, as after a failover. Each batch serves a
+// limited number, so that connected clients are served in between. Clients whose sessions have
+// subscriptions come first. A client that closed its connection while waiting is only served if it
+// has sent further packets, and it never takes over another connection. Part of Clients; core
+// thread.
 #pragma once
 
 #include "base/ids.hpp"
@@ -19,18 +19,18 @@ struct Connection;
 struct ConnectQueue {
   [[nodiscard]] bool empty() const { return subscribers.empty() && others.empty(); }
 
-  std::size_t served = 0;  // In this batch.
+  std::size_t served = 0;  // The CONNECTs served in this batch.
   std::deque<ConnectionId> subscribers;
   std::deque<ConnectionId> others;
 };
 
-// The first packet of a connection. Serves it now, or puts it into the queue.
+// Serves the CONNECT of a new connection now, or queues it.
 void receive_connect(Step& step, Connection& connection, mqtt::Connect packet);
-// Serves the next ones of the queue.
+// Serves the next queued CONNECTs, and sets a timer if more remain.
 void serve_connects(Step& step);
-// The client has closed its side before its CONNECT was answered.
+// Records that the client closed its side before CONNACK, and ends a login that is now pointless.
 void hang_up(Step& step, Connection& connection);
-// Whether it has done so without a DISCONNECT.
+// Returns whether the client closed its side before CONNACK without sending DISCONNECT.
 [[nodiscard]] bool has_given_up(const Connection& connection);
 
 }  // namespace tandemq

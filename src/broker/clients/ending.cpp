@@ -39,14 +39,14 @@ void finish(Step& step, const Session& session, DropReason reason) {
   end_will_delay(step, client_id);
 }
 
-// True when the session has ended.
+// Does one page of the work. Returns true when the session has ended.
 bool end_page(Step& step, SessionId id, Ending& ending) {
   const Session& session = *step.state.session(id);
   std::size_t work = kEndedAtOnce;
   const auto is_large = [&session, &work] {
     return session.outgoing.size() + kFilterWork * session.filters.size() > work;
   };
-  // First its subscriptions, so that it gets no new messages.
+  // Removes its subscriptions first, so that it gets no new messages.
   for (; is_large() && !session.filters.empty(); work -= kFilterWork) {
     if (work < kFilterWork) return false;
     step.apply(Unsubscribed{id, std::string(*session.filters.begin())});
@@ -67,7 +67,8 @@ bool end_session(Step& step, SessionId id, DropReason reason) {
   if (in_progress.contains(id)) return false;
   Ending ending{reason, hand_over_of(*step.state.session(id), Leaving::permanently), {}};
   if (end_page(step, id, ending)) return true;
-  step.apply(SessionSuspended{id, 0, step.now});  // So it ends even if this process stops first.
+  // An expiry of 0 ends the session even if this process stops first.
+  step.apply(SessionSuspended{id, 0, step.now});
   in_progress.emplace(id, std::move(ending));
   return false;
 }

@@ -1,5 +1,5 @@
-// The end of a session. One with many subscriptions or messages ends in pages, one a tick, so that
-// clients are served in between. Until then, its client cannot have another one.
+// Ends sessions. A session with many subscriptions or messages ends in pages, one per tick, so that
+// other clients are served in between. Its client gets a new session only afterwards. Core thread.
 #pragma once
 
 #include "base/ids.hpp"
@@ -19,32 +19,32 @@ namespace tandemq {
 class Step;
 struct Connection;
 
-// A session that ends.
+// The state of a session that is being ended.
 struct Ending {
   DropReason reason{};
   SharedHandOver shared;
-  // Connections that get a new session afterwards, with their last Authentication Data.
+  // The connections that wait for a new session, each with its last Authentication Data.
   std::vector<std::pair<ConnectionId, std::string>> successors;
 };
 
-// Work that is left for sessions without a connection. Part of OngoingWork; core thread.
+// The remaining work for sessions without a connection. Part of OngoingWork; core thread.
 struct LeavingSessions {
   [[nodiscard]] bool empty() const { return waiting.empty() && ending.empty(); }
 
-  std::map<SessionId, SharedHandOver> waiting;  // Their clients may come back.
+  std::map<SessionId, SharedHandOver> waiting;  // The sessions whose clients may return.
   std::map<SessionId, Ending> ending;
 };
 
-// Ends a session that has no connection. Its messages of shared subscriptions go to other members,
-// all others are counted as dropped. If its will is waiting, it is published at the end
-// [MQTT-3.1.3-9]. False: the session takes more than this step to end.
+// Ends a session that has no connection. Its messages from shared subscriptions go to other
+// members, and all others are counted as dropped. A delayed will is published at the end
+// [MQTT-3.1.3-9]. Returns false if the work continues in later ticks.
 bool end_session(Step& step, SessionId session, DropReason reason);
-// The same, however long it takes.
+// Ends a session like end_session(), but within this step, however long that takes.
 void end_session_at_once(Step& step, SessionId session, DropReason reason);
-// Accepts the CONNECT when this session has ended.
+// Holds a CONNECT, and accepts it when `session` has ended.
 void await_end(Step& step, SessionId session, Connection& connection,
                std::unique_ptr<mqtt::Connect> packet, std::string_view data);
-// Ends the next page. Called once a tick.
+// Does the next page of work for one ending session. Called once per tick.
 void continue_ending(Step& step);
 
 }  // namespace tandemq

@@ -28,7 +28,7 @@ using mqtt::ReasonCode;
 constexpr Seconds kLoginCheckInterval = 1h;
 constexpr Milliseconds kKeepAliveRetry = 50ms;
 
-// [MQTT-3.1.2-22]: one and a half times the Keep Alive without a packet.
+// Disconnects a client that was silent for one and a half times its Keep Alive [MQTT-3.1.2-22].
 void check_keep_alive(Step& step, Connection& connection, const Due& due) {
   if (connection.phase != ConnectionPhase::ready) return;
   check_bridge_claim(step, connection);

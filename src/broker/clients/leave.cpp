@@ -21,7 +21,7 @@ using mqtt::ReasonCode;
 
 namespace {
 
-// The answer of auth.http_url goes only to the log, because it may reveal which users exist.
+// The response from auth.http_url goes only to the log, because it may reveal which users exist.
 std::string_view reason_for_client(std::string_view cause) {
   return cause.starts_with("auth.http_url") ? std::string_view(kWrongPassword) : cause;
 }
@@ -41,7 +41,7 @@ bool always_retries(const Connection& connection) {
 
 void disconnect(Step& step, Connection& connection, const mqtt::Disconnect& packet) {
   if (const auto expiry_s = packet.properties.number(PropertyId::session_expiry_interval)) {
-    // [MQTT-3.1.2-23]: what was zero must stay zero.
+    // [MQTT-3.1.2-23]: an expiry of zero must stay zero.
     if (connection.session_expiry_s == 0 && *expiry_s != 0)
       return refuse(step, connection, ReasonCode::protocol_error,
                     "DISCONNECT cannot set a Session Expiry Interval if it was 0 in CONNECT");
@@ -60,7 +60,7 @@ void refuse(Step& step, Connection& connection, ReasonCode reason, std::string_v
   if (!accepted) ++step.context.telemetry.counters.connections_refused;
   note_refusal(step, connection, reason, cause);
   if (!accepted && connection.phase != ConnectionPhase::opened) {
-    // Of a bad packet behind the CONNECT: its reasons belong in DISCONNECT (3.2.2.2).
+    // A bad packet after the CONNECT can have a reason that only DISCONNECT allows (3.2.2.2).
     if (!mqtt::allowed_in(reason, mqtt::PacketType::connack)) reason = ReasonCode::protocol_error;
     step.record_event(HistoryKind::refused, SessionId::none, reason, connection.client_id);
     step.context.telemetry.notes.connections.add(connection.client_id, step.now,
@@ -85,7 +85,7 @@ void refuse(Step& step, Connection& connection, ReasonCode reason, std::string_v
 void send_disconnect(Step& step, Connection& connection, ReasonCode reason,
                      std::string_view cause) {
   if (withholds_disconnect(connection, reason)) return;
-  // Of a second CONNECT that is wrong in itself: its reasons belong in CONNACK (3.14.2.1).
+  // An invalid second CONNECT can have a reason that only CONNACK allows (3.14.2.1).
   if (!mqtt::allowed_in(reason, mqtt::PacketType::disconnect)) reason = ReasonCode::protocol_error;
   mqtt::Properties properties = step.reason_string(connection, cause);
   const std::string& reference = step.context.policy.config.mqtt.server_reference;

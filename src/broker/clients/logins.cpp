@@ -72,7 +72,7 @@ namespace {
 
 using mqtt::ReasonCode;
 
-constexpr Seconds kLoginWaitMax = 25s;  // Less than the patience of most clients, 30 s.
+constexpr Seconds kLoginWaitMax = 25s;  // Less than the timeout of most clients, 30 s.
 constexpr Seconds kHoldMax = 20s;       // Leaves time for the last attempt to end before that.
 constexpr Milliseconds kRetryMin = 1s;
 constexpr Milliseconds kRetryMax = 4s;
@@ -100,7 +100,7 @@ Login decide(const Step& step, const Connection& connection) {
   return step.context.policy.access->decide_login(request);
 }
 
-// `user` is the one whose password is tried; empty: that of a token, which cannot be guessed.
+// `user` is the user whose password is tried. It is empty for a token, which cannot be guessed.
 LoginThrottle::Guess guess_of(Step& step, const Connection& connection, std::string_view user) {
   const mqtt::Connect* packet = connection.connect.get();
   // An id that the broker assigns differs each time.
@@ -111,7 +111,7 @@ LoginThrottle::Guess guess_of(Step& step, const Connection& connection, std::str
           session != nullptr && (user.empty() || session->user_name == user)};
 }
 
-// The connection, if it still waits for its login.
+// Returns the connection if it still waits for its login, or else null.
 Connection* waiting_connection(const Step& step, ConnectionId id) {
   Connection* connection = step.context.clients.connections.find(id);
   const bool waits = connection != nullptr && connection->phase == ConnectionPhase::verifying;
@@ -133,7 +133,7 @@ void note_repeated(Step& step, const Connection& connection, const LoginDigest& 
   step.context.telemetry.audit.report(std::move(event));
 }
 
-// True: the login needed no check, and is answered.
+// Accepts or refuses a login that needs no check, and returns whether it did.
 bool respond_at_once(Step& step, Connection& connection, const Login& login) {
   BrokerContext& context = step.context;
   if (login.kind == Login::Kind::granted) {
@@ -206,8 +206,8 @@ void enqueue_login(Step& step, Connection& connection, const Login& login) {
     refuse_busy(step, connection);
 }
 
-// A check under way frees its place in the brake if its password is right. Returns one that `guess`
-// can wait for, or null.
+// Returns a running check that `guess` can wait for, or null. Such a check frees its slot in the
+// throttle if its password is correct.
 LoginCheck* check_ahead_of(Logins& logins, const LoginThrottle::Guess& guess) {
   constexpr std::size_t kBehindMax = 64;
   if (logins.throttle.has_failed(guess)) return nullptr;
@@ -256,7 +256,7 @@ void begin_checks(Step& step) {
   }
 }
 
-// Returns how long the answer has to wait. `connection` is null if it was closed.
+// Returns how long to delay the refusal. `connection` is null if it was closed.
 Milliseconds count_wrong_guess(Step& step, const LoginThrottle::Attempt& attempt,
                                const Connection* connection) {
   const Milliseconds pause =
@@ -298,8 +298,8 @@ ReasonCode failed_login_reason(const Connection& connection) {
              : ReasonCode::not_authorized;  // [MQTT-4.12.0-4]
 }
 
-// Refuses after a pause. So a client that guesses one password after the other takes one place at a
-// time, and leaves the others to its neighbours.
+// Refuses after a delay. A client that guesses passwords in sequence then occupies one slot of the
+// throttle at a time, and leaves the others to clients at the same address.
 void refuse_after(Step& step, Connection& connection, Milliseconds pause,
                   const std::string& cause) {
   if (pause == 0ms || connection.phase == ConnectionPhase::ready)
@@ -381,7 +381,7 @@ std::optional<LoginThrottle::Attempt> admit_guess(Step& step, Connection& connec
   return attempt;
 }
 
-// Each user name makes up for one wrong guess, once.
+// The first success of each user name cancels one wrong guess.
 void scram_succeeded(Step& step, const LoginThrottle::Attempt& attempt, std::string_view user) {
   LoginMemory& memory = step.context.logins.known;
   if (memory.put(memory.digest_of({"scram", user}), true))

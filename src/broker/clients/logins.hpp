@@ -1,7 +1,7 @@
-// Logins: the credentials in a CONNECT or an AUTH. A login that was checked before
-// (access/login_memory.hpp) is answered at once. All others wait for their check in a fair order
-// (access/login_queue.hpp), and new guesses go through the brake (access/login_throttle.hpp).
-// Owned by BrokerContext; core thread.
+// Logins checks the credentials in a CONNECT or AUTH. A login that was checked before
+// (access/login_memory.hpp) is decided at once. All others wait for their check in a fair order
+// (access/login_queue.hpp), and new guesses are rate limited (access/login_throttle.hpp). Owned by
+// BrokerContext; core thread.
 #pragma once
 
 #include "access/login_memory.hpp"
@@ -26,28 +26,30 @@ struct Connection;
 struct Due;
 struct PasswordChecked;
 
-// Under way to a password worker or to auth.http_url.
+// A check that a password worker or auth.http_url is performing.
 struct LoginCheck {
   ConnectionId connection{};
   LoginDigest digest{};
-  std::optional<LoginThrottle::Attempt> attempt;  // None: it was verified before.
-  std::shared_ptr<const Access> access;           // What it is checked against.
-  // They log in anew when this check ends: the same login on other connections, and logins from the
-  // same address for which the brake has no place meanwhile.
+  std::optional<LoginThrottle::Attempt> attempt;  // Unset if the login was checked before.
+  std::shared_ptr<const Access> access;           // The settings that it is checked against.
+  // The connections that retry their login when this check ends: those with the same credentials,
+  // and those from the same address that the throttle cannot admit until then.
   std::vector<ConnectionId> behind;
 };
 
-// Those that one kind of worker checks.
+// The waiting and running checks of one kind of worker.
 struct LoginPool {
   LoginQueue waiting;
   std::vector<LoginCheck> checks;
   std::size_t checks_max = 2;
 
-  [[nodiscard]] LoginCheck* find(const LoginDigest& digest);  // Null: it is not under way.
+  // Returns the running check with this digest, or null.
+  [[nodiscard]] LoginCheck* find(const LoginDigest& digest);
+  // Removes and returns the running check of this connection, if there is one.
   [[nodiscard]] std::optional<LoginCheck> take(ConnectionId connection);
 };
 
-// The same wrong password again, as a device with an old one sends it.
+// A wrong password that is sent repeatedly, as by a device with outdated credentials.
 struct RepeatedLogin {
   LoginDigest digest{};
   std::string client_id;
@@ -62,47 +64,52 @@ class RepeatedLogins {
   static constexpr std::size_t kKept = 32;
   static constexpr Seconds kRecent = 60s;
 
-  // How often it was tried, with this time.
+  // Records an attempt, and returns how often this login has been tried, including this time.
   std::uint64_t add(RepeatedLogin&& login);
-  // The one that was tried most often, and within the last minute; null: there is none.
+  // Returns the most often repeated login among those tried in the last minute, or null.
   [[nodiscard]] const RepeatedLogin* worst(Instant now) const;
 
  private:
   std::vector<RepeatedLogin> logins_;
 };
 
-// What is remembered between steps.
+// The login state that is kept between steps.
 struct Logins {
-  LoginPool hashes;   // Passwords and tokens.
-  LoginPool remote;   // Those that auth.http_url decides.
-  LoginMemory known;  // Those that were checked before.
-  LoginQueue held;    // Logins that could not be checked, until their next attempt.
+  LoginPool hashes;   // The checks of passwords and tokens.
+  LoginPool remote;   // The checks by auth.http_url.
+  LoginMemory known;  // The results of earlier checks.
+  LoginQueue held;    // The logins that could not be checked and await a retry.
   LoginThrottle throttle;
   RepeatedLogins repeated;
-  Milliseconds clock_ahead{};  // Step::now before the wall clock, by which tokens expire.
+  Milliseconds clock_ahead{};  // Step::now minus the wall clock, by which tokens expire.
 
-  void remove(ConnectionId connection);  // It was closed.
+  // Removes a closed connection from all queues.
+  void remove(ConnectionId connection);
+  // Returns the number of logins that wait for a check or a retry.
   [[nodiscard]] std::size_t waiting() const;
-  [[nodiscard]] Milliseconds longest_wait(Instant now) const;  // Of the one that waits longest.
+  // Returns how long the oldest queued login has waited, or zero if there is none.
+  [[nodiscard]] Milliseconds longest_wait(Instant now) const;
 };
 
-// The CONNECT waits in connection.connect.
+// Decides the login of the CONNECT in connection.connect, or queues it for a check.
 void log_in(Step& step, Connection& connection);
-// The result of a check. If the connection was closed meanwhile, the result still helps the next
-// try.
+// Handles the result of a check. It is remembered for the next attempt even if the connection has
+// been closed.
 void login_checked(Step& step, PasswordChecked&& checked);
-// Timers: a held login has its next attempt; a login may have waited too long for a check; the
-// answer to a wrong guess is due.
+// Retries a held login when its timer fires.
 void retry_login(Step& step, Connection& connection);
+// Refuses a login that has waited too long for its check, or sets the timer again.
 void check_login_wait(Step& step, Connection& connection, const Due& due);
+// Refuses a wrong login whose delay has passed.
 void send_delayed_refusal(Step& step, Connection& connection, const Due& due);
 
-// Whether the password of `user` may be tried. None: no, and the connection was refused.
+// Asks the throttle whether the password of `user` may be tried. If not, refuses the connection and
+// returns nothing.
 std::optional<LoginThrottle::Attempt> admit_guess(Step& step, Connection& connection,
                                                   std::string_view user);
-// For SCRAM, whose exchange checks itself.
+// Reports a successful SCRAM exchange to the throttle.
 void scram_succeeded(Step& step, const LoginThrottle::Attempt& attempt, std::string_view user);
-// Without a pass nothing was guessed.
+// Counts a failed SCRAM exchange and refuses the client. Without `attempt` it is not a guess.
 void scram_failed(Step& step, Connection& connection,
                   const std::optional<LoginThrottle::Attempt>& attempt);
 

@@ -51,7 +51,7 @@ void resume_will(Step& step, const std::string& client_id) {
   const auto found = step.state.wills().find(client_id);
   if (found == step.state.wills().end() || step.connection_of(client_id) != nullptr) return;
   const StoredWill& stored = found->second;
-  // A session that was not durable has ended with the process, and the delay with it.
+  // A session that was not persistent has ended with the process, and its Will Delay with it.
   const bool has_session = step.state.find_session(client_id) != nullptr;
   const Instant delayed = has_session ? step.now + Seconds(stored.will.delay_s) : step.now;
   schedule_will(step, client_id,
@@ -59,7 +59,7 @@ void resume_will(Step& step, const std::string& client_id) {
                          step.context.deadlines.wills_wait_until));
 }
 
-// Each does as much as the budget allows, and reduces it.
+// The next three functions each do as much work as the budget allows.
 void resume_wills(Step& step, StateResumption& resumption, std::size_t& budget) {
   std::vector<std::string> clients;
   auto will = step.state.wills().lower_bound(resumption.will_from);
@@ -67,7 +67,7 @@ void resume_wills(Step& step, StateResumption& resumption, std::size_t& budget) 
     clients.push_back(will->first);
   resumption.wills_done = will == step.state.wills().end();
   if (!resumption.wills_done) resumption.will_from = will->first;
-  // From each page on, so that the wills of many clients do not fall due at the same moment.
+  // The grace period restarts with each page, so that many wills do not fall due at once.
   if (!clients.empty())
     step.context.deadlines.wills_wait_until = step.now + step.context.policy.config.mqtt.will_grace;
   for (const std::string& client_id : clients)
@@ -98,7 +98,8 @@ void resume_retained(Step& step, StateResumption& resumption, std::size_t budget
 }  // namespace
 
 void resume_state(Step& step) {
-  if (step.state.site()) name_site(step, {});  // Retained messages need the name before a bridge.
+  // Retained messages need the name before any bridge connects.
+  if (step.state.site()) name_site(step, {});
   resume_sparkplug(step);
   begin_waiting_wills(step);
   step.context.ongoing.resumption.emplace();

@@ -1,8 +1,9 @@
-// A State that was recovered or taken over is resumed. All its clients have lost their connections
-// just now: their sessions are suspended, their wills wait for mqtt.will_grace_s, and what expires
-// gets its timer. This goes in pages, so that a broker of a million sessions serves at once. A
-// client that connects meanwhile comes first. Data that no client could have stored, such as from
-// an edited backup, are removed on the way, and reported as ProblemKind::invalid_data. Core thread.
+// Resumes a State after a restart or a takeover. All its clients have just lost their connections,
+// so their sessions are suspended, their wills wait for mqtt.will_grace_s, and everything that
+// expires gets a timer. The work is done in pages, so that a broker with a million sessions serves
+// at once, and a client that connects meanwhile is resumed first. Data that no client could have
+// stored, such as from an edited backup, are removed and reported as ProblemKind::invalid_data.
+// Core thread.
 #pragma once
 
 #include "topic/topic_tree.hpp"
@@ -15,19 +16,19 @@ namespace tandemq {
 
 class Step;
 
-// The progress of this.
+// The progress of the resumption. Part of OngoingWork.
 struct StateResumption {
   bool wills_done = false;
-  std::string will_from;    // Client id of the next will.
+  std::string will_from;    // The client id of the next will.
   std::size_t session = 0;  // The next session.
   TopicCursor retained;
 };
 
-// Does the first page.
+// Starts the resumption and does its first page.
 void resume_state(Step& step);
 // Does the next page, and sets the timer for the one after it.
 void resume_page(Step& step);
-// Does what is left for this client, before it is served.
+// Resumes the will and the session of this client ahead of their turn, before it is served.
 void resume_client(Step& step, std::string_view client_id);
 
 }  // namespace tandemq

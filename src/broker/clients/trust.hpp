@@ -1,13 +1,12 @@
-// trust: which clients are trusted as bridges or sinks (auth.trust).
+// Decides which clients are trusted as bridges or sinks (auth.trust). Core thread.
 //
-// Any client may claim to be a bridge, and gets the protocol behaviour of one. The claim affects
-// only the messages that this client sends or receives. Only a trusted bridge can affect those of
-// others, see broker/bridging/site.hpp. The right belongs to the connection, so nothing of it is
+// Any client may claim to be a bridge, and then gets the protocol behaviour of one. The claim
+// affects only the messages that this client sends or receives. Only a trusted bridge can affect
+// those of others, see broker/bridging/site.hpp. Trust belongs to the connection, so it is not
 // stored.
 //
-// A session with a $sink/ id has larger queue limits, so only a proven sink may open or resume one.
-// The session keeps these limits while its client is away, whatever a reload changes.
-// Core thread.
+// A session with a $sink/ id has larger queue limits, so only a verified sink may open or resume
+// one. The session keeps these limits while its client is offline, whatever a reload changes.
 #pragma once
 
 #include "broker/step.hpp"
@@ -16,8 +15,8 @@
 
 namespace tandemq {
 
-// Sets Connection::trusted_bridge by the settings in force, and reports a claim without the right
-// as a problem. Call it after the login, after a reload, and periodically so that the problem stays
+// Sets Connection::trusted_bridge from the current settings, and reports an untrusted bridge as a
+// problem. Call it after the login, after a reload, and periodically so that the problem stays
 // listed. Does nothing for other clients.
 void check_bridge_claim(Step& step, Connection& connection);
 

@@ -109,7 +109,7 @@ void drop_waiting(Step& step, const std::string& topic, bool retain, Fate fate) 
   }
 }
 
-// Subscribers get a will that may not be retained.
+// Clears the retain flag of a will that exceeds the retained limits. Subscribers still get it.
 void keep_to_limits(Step& step, const std::string& client_id, Message& will) {
   if (!will.retain || will.payload.empty()) return;
   const auto limit = exceeded_retained_limit(step.context, will.topic, will.size());
@@ -158,7 +158,7 @@ void end_will_delay(Step& step, std::string_view client_id) {
                 std::min(found->second.at, step.context.deadlines.wills_wait_until));
 }
 
-// In one step, because a client that returns at once must find its will in the index.
+// Runs in one step, because a client that returns at once must find its will in the index.
 void begin_waiting_wills(Step& step) {
   std::vector<std::string> hosts;
   for (const auto& [client_id, stored] : step.state.wills()) {
@@ -177,7 +177,7 @@ void cancel_waiting_will(Step& step, Connection& connection, const mqtt::Will* w
   connection.cancelled_will = true;
   const auto own = step.state.wills().find(connection.client_id);
   if (own != step.state.wills().end() && is_waiting(step.context, own->second.will)) {
-    // A Sparkplug node is back only with its will topic.
+    // A Sparkplug node only counts as returned if it has the same will topic.
     const Message& message = *own->second.will.message;
     if (parse_sparkplug(message.topic).type == SparkplugTopic::Type::ndeath &&
         (will == nullptr || will->topic != message.topic))

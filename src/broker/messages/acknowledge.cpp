@@ -27,7 +27,7 @@ std::string_view why_of(const mqtt::Ack& packet) {
 }
 
 void send_pubrel(Step& step, Connection& connection, std::uint16_t packet_id) {
-  step.gathers = connection.is_gathered;  // As the PUBLISH.
+  step.gathers = connection.is_gathered;  // Waits like its PUBLISH.
   step.send(connection, mqtt::Ack{PacketType::pubrel, packet_id, {}, {}});
   step.gathers = false;
 }
@@ -52,7 +52,7 @@ void acknowledge(Step& step, Connection& connection, const mqtt::Ack& packet) {
                     packet.packet_id, delivery.message_id());
   if (!i) {
     // The broker has finished this handshake. A PUBREC still gets its PUBREL, so that the client
-    // can finish it, too. Other packets need no answer.
+    // can finish it, too. Other packets need no reply.
     if (kind_of(packet) != AckKind::pubrec) return;
     step.wait_for_log(connection);
     return send_pubrel(step, connection, packet.packet_id);

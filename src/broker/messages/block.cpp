@@ -14,7 +14,7 @@ constexpr std::size_t kParkedBytes = 65'536;
 
 bool is_much_parked(const Connection& connection) {
   if (!connection.parked) return false;
-  // Without the message that has no room, however large it is.
+  // The message that has no room does not count, however large it is.
   const std::size_t first = connection.blocked ? 1 : 0;
   if (connection.parked->size() > first + kParkedMax) return true;
   std::size_t bytes = 0;
@@ -108,7 +108,7 @@ void unblock(Step& step, Connection& connection) {
 }
 
 void retry_blocked(Step& step) {
-  if (!step.context.ongoing.deferred.empty()) return;  // The previous attempts may be among it.
+  if (!step.context.ongoing.deferred.empty()) return;  // Earlier retries may still be deferred.
   if (!std::exchange(step.context.backpressure.room_made, false)) return;
   for (const ConnectionId id : std::exchange(step.context.backpressure.blocked, {}))
     step.run_or_defer([id](Step& later) { retry_publisher(later, id); });

@@ -1,26 +1,26 @@
-// Blocked publishers wait for room in a full queue or on the disk. Their messages are parked and
-// handled in order later; their other packets are served. While a login is checked, or a SUBSCRIBE
-// with very many filters is under way, all packets of the client are parked.
+// A blocked publisher waits for room in a full queue or on the disk. Its messages are parked, which
+// means kept in its Connection and handled in order later, while its other packets are served. All
+// packets of a client are parked while its login is checked or its SUBSCRIBE with very many filters
+// is in progress. Core thread.
 #pragma once
 
 #include "broker/step.hpp"
 
 namespace tandemq {
 
-// Parks a packet that has no room. It is tried again when a queue has shrunk.
+// Parks a packet for which there is no room, and blocks its publisher until a queue has shrunk.
 void block(Step& step, Connection& connection, mqtt::Packet packet);
-// Whether a packet must wait behind parked ones: a PUBLISH of a blocked publisher, so that messages
-// stay in order [MQTT-4.6.0-5], and a PUBREL whose PUBLISH is parked.
+// Returns whether a packet must wait behind parked ones: a PUBLISH of a blocked publisher, so that
+// messages stay in order [MQTT-4.6.0-5], and a PUBREL whose PUBLISH is parked.
 bool must_wait(const Connection& connection, const mqtt::Packet& packet);
-// Parks a packet behind another one. When much is parked, the broker stops reading from the
-// connection.
+// Parks a packet behind the others. Pauses reading from the connection if too much is parked.
 void park(Step& step, Connection& connection, mqtt::Packet packet);
 // Handles the parked packets, until one has to wait again.
 void unblock(Step& step, Connection& connection);
-// Tries blocked publishers again, first come first served, if a queue has shrunk.
+// Retries blocked publishers in order of arrival, if a queue has shrunk.
 void retry_blocked(Step& step);
-// The connection ends. Its parked messages of QoS 0 are counted as dropped. Others were never
-// acknowledged, so they stay with the client.
+// Discards the parked packets of a connection that ends. A blocked publisher's QoS 0 messages are
+// counted as dropped. The others were never acknowledged, so the client still has them.
 void forget_parked(Step& step, Connection& connection);
 
 }  // namespace tandemq

@@ -16,21 +16,21 @@
 namespace tandemq {
 namespace {
 
-// The most that one client is sent in a step, and all clients in a tick: less than a millisecond.
+// The most that one client is sent per step, and all clients per tick, in under a millisecond.
 constexpr std::size_t kPageMessages = 100;  // As many as limits.max_inflight has by default.
 constexpr std::uint64_t kPageBytes = 1U << 20U;
 constexpr std::size_t kTickMessages = 1'000;
-constexpr std::size_t kChecksPerMessage = 8;  // Members that are checked in the time of a message.
+constexpr std::size_t kChecksPerMessage = 8;  // The member checks that cost as much as one message.
 
 struct Page {
   explicit Page(const Step& turn_) : step(turn_), checked_before(turn_.members_checked) {}
 
   const Step& step;
-  const std::size_t checked_before;  // Of shared groups, see pass_on().
-  std::size_t messages = 0;          // Sent or dropped.
+  const std::size_t checked_before;  // The group members checked before this page, see pass_on().
+  std::size_t messages = 0;          // The messages sent or dropped.
   std::uint64_t bytes = 0;
 
-  // In messages.
+  // Returns the work done so far, in messages.
   [[nodiscard]] std::size_t work() const {
     return messages + (step.members_checked - checked_before) / kChecksPerMessage;
   }
@@ -41,7 +41,7 @@ struct Page {
   }
 };
 
-// [MQTT-3.3.2-6] the interval sent is what is left of it.
+// Returns the remaining Message Expiry Interval [MQTT-3.3.2-6].
 std::uint32_t expiry_left_s(const Message& message, Instant now) {
   if (message.expires_at.is_never()) return Deliver::kNoExpiry;
   const Milliseconds left = std::max(message.expires_at - now, 0ms);
@@ -59,7 +59,7 @@ Deliver delivery_of(const Delivery& delivery, Instant now, bool dup) {
   return out;
 }
 
-// The mutation that queues the message for the session, without a packet id yet.
+// Returns the mutation that queues the message for the session, without a packet id yet.
 Queued queued_of(const Session& session, const MessageRef& message, const Assignment& assignment) {
   Queued queued;
   queued.session = session.id;
@@ -97,13 +97,14 @@ bool would_fill_bridge(const BrokerContext& context, const Connection& connectio
          connection.outstanding * message_size >= context.policy.config.limits.outbox_bytes;
 }
 
-// Whether there is something to send or to send again, and room for it.
+// Returns whether there is something to send or to send again, and room for it.
 bool can_send_next(const Step& step, const Connection& connection, const Outgoing& outgoing) {
   return connection.resent < outgoing.size() && connection.outstanding < send_window(connection) &&
          !would_fill_outbox(step.context, connection, outgoing[connection.resent]);
 }
 
-// [MQTT-4.4.0-1]: what an earlier connection left in flight, in its order, with its packet ids.
+// Resends what an earlier connection left in flight, in order and with the same packet ids
+// [MQTT-4.4.0-1].
 void resend(Step& step, Connection& connection, Page& page) {
   const Outgoing& outgoing = step.state.session(connection.session)->outgoing;
   while (page.has_room() && connection.resent < outgoing.inflight_count() &&
@@ -185,8 +186,8 @@ std::size_t send_page(Step& step, Connection& connection) {
 }  // namespace
 
 std::uint32_t inflight_max(const Connection& connection) {
-  constexpr std::uint32_t kMosquittoMax = 20;  // max_inflight_messages, unless it is set.
-  constexpr std::uint32_t kSinkMin = 1'000;    // One commit of a database takes many.
+  constexpr std::uint32_t kMosquittoMax = 20;  // Mosquitto's default max_inflight_messages.
+  constexpr std::uint32_t kSinkMin = 1'000;    // A database commits many messages at once.
   // Half of all packet ids. Where nearly all are in use, the search for a free one takes so long
   // that other clients wait.
   constexpr std::uint32_t kMost = 32'768;

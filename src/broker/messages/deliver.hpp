@@ -1,5 +1,5 @@
-// Delivery: from the queue of a session to its connection, as far as the receiver's window allows
-// (4.9 Flow Control), and again after a reconnect (4.4).
+// Delivers messages from the queue of a session to its connection, as far as the receiver's window
+// allows (4.9 Flow Control), and resends them after a reconnect (4.4). Core thread.
 #pragma once
 
 #include "broker/step.hpp"
@@ -9,7 +9,7 @@
 
 namespace tandemq {
 
-// A message for one session: sent at once if its connection has room, else queued.
+// The options with which one session receives a message.
 struct Assignment {
   mqtt::QoS qos{};
   bool retain = false;
@@ -22,53 +22,55 @@ inline SubscriptionIds subscription_ids_of(const Subscription& subscription) {
                                       : SubscriptionIds{subscription.identifier};
 }
 
-// Something else must refer to the message in the log already, because one that is too large for
-// its client is dropped here.
+// Sends the message to the session at once if its window has room, and otherwise queues it. QoS 0
+// is only queued if mqtt.queue_qos0 is set. A message that is too large for the client is dropped
+// here, so something else must already refer to it in the log.
 void assign(Step& step, const Session& session, const MessageRef& message, Assignment&& assignment);
-// The same for a caller that knows the connection of the session; null: none.
+// Does the same for a caller that knows the session's connection, which is null if it is offline.
 void assign(Step& step, const Session& session, Connection* connection, const MessageRef& message,
             Assignment&& assignment);
 
-// Sends what the window has room for: first what an earlier connection left unacknowledged, then
-// the queue. Of a large window, this step sends only the first page.
+// Sends as many messages as the window allows: first those that an earlier connection left
+// unacknowledged, then queued ones. This step sends at most one page.
 void pump(Step& step, Connection& connection);
-// Sends the next page to each client that has more to get. Called once a tick.
+// Sends the next page to clients that have more to receive. Called once per tick.
 void continue_sending(Step& step);
 
-// limits.max_inflight, and at most 20 for a bridge with MQTT 3. Such a bridge has no Receive
-// Maximum: Mosquitto 2.0 acknowledges and loses what is over its limit, and 2.1 disconnects. A sink
-// gets as many as it asks for, up to 1,000.
+// Returns the broker's limit on messages in flight to this client, normally limits.max_inflight. An
+// MQTT 3 bridge gets at most 20, because it has no Receive Maximum: Mosquitto 2.0 acknowledges and
+// loses messages over its limit, and 2.1 disconnects. A sink gets at least 1,000.
 std::uint32_t inflight_max(const Connection& connection);
-// The same, or the Receive Maximum of the client if that is smaller.
+// Returns the smaller of inflight_max() and the client's Receive Maximum.
 std::uint32_t send_window(const Connection& connection);
 
-// Whether a backlog must wait for acknowledgements although the window has room. Sent at once, a
-// large window would overflow the outbox, and the client would be disconnected at each return. The
-// messages in flight are taken to be as large as `next`. The first 100 never wait (8 for a
+// Returns whether a backlog must wait for acknowledgements although the window has room. Sending a
+// large window at once would overflow the outbox and disconnect the client each time it returns.
+// The messages in flight are assumed to be as large as `next`. The first 100 never wait (8 for a
 // bridge of this broker).
 bool would_fill_outbox(const BrokerContext& context, const Connection& connection,
                        const Delivery& next);
 
-// limits.receive_maximum, and at least 1,000 for a bridge: it carries the messages of a whole site.
+// Returns limits.receive_maximum, or at least 1,000 for a bridge, which carries a whole site.
 std::uint16_t receive_maximum(const Connection& connection);
 
-// Whether a message of this QoS would be sent at once. Null: the client is away.
+// Returns whether a message of this QoS would be sent at once. `connection` is null if the client
+// is offline.
 bool sends_at_once(const Session& session, const Connection* connection, mqtt::QoS qos);
 
-// The most bytes that a PUBLISH with this message can have on this connection.
+// Returns the largest size in bytes that a PUBLISH of this message can have on this connection.
 std::size_t packet_size(const Connection& connection, const Message& message, mqtt::QoS qos,
                         const SubscriptionIds& subscription_ids);
-// [MQTT-3.1.2-24]: whether it fits the Maximum Packet Size of the client.
+// Returns whether the message fits the client's Maximum Packet Size [MQTT-3.1.2-24].
 inline bool fits(const Connection& connection, const Message& message, mqtt::QoS qos,
                  const SubscriptionIds& subscription_ids) {
-  // With its topic in place of an alias, and identifiers, it may be larger than any packet.
+  // With its full topic instead of an alias, and identifiers, it may exceed MQTT's own limit.
   const bool is_huge = message.size() > mqtt::kPacketSizeMax / 2;
   if (connection.packet_size_max == UINT32_MAX && !is_huge) return true;
   return packet_size(connection, message, qos, subscription_ids) <=
          std::min(connection.packet_size_max, mqtt::kPacketSizeMax);
 }
 
-// Whether one more message of this size would be over the session's limits.
+// Returns whether one more message of this size would exceed the session's queue limits.
 bool is_full(const BrokerContext& context, const Session& session, std::size_t message_size);
 
 }  // namespace tandemq

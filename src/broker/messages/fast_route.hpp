@@ -1,8 +1,8 @@
-// FastRoute: the receivers of one topic of one publisher, as the broker has found them. The hub of
-// the publisher uses it to forward QoS 0 without the core thread (net/fast_path.hpp). For QoS 1 and
-// 2 the hub builds the message, and the core skips matching and access rules. The flow cache of
-// Open vSwitch works the same way: the slow path decides, the fast path repeats and counts. Made on
-// the core thread; immutable, so any thread may read it.
+// A FastRoute caches the receivers that the broker has found for one topic of one publisher. The
+// publisher's hub uses it to forward QoS 0 without the core thread (net/fast_path.hpp). For QoS 1
+// and 2 the hub builds the message, and the core skips matching and access rules. The flow cache of
+// Open vSwitch works the same way: the slow path decides, and the fast path repeats and counts.
+// Created on the core thread and immutable, so any thread may read it.
 #pragma once
 
 #include "base/ids.hpp"
@@ -17,27 +17,28 @@
 
 namespace tandemq {
 
-inline constexpr std::size_t kFastPayloadMax = 8'000;  // Bytes. It is copied for each receiver.
+// The largest payload on a route, in bytes. It is copied for each receiver.
+inline constexpr std::size_t kFastPayloadMax = 8'000;
 
-// Shared by the routes of a publisher. The broker revokes it in the step that makes a route stale,
-// before any output of that step is sent. So a message that is published after a SUBACK never takes
-// a route without the new subscription.
+// The validity that all routes of a publisher share. The broker revokes it in the step that makes a
+// route stale, before any output of that step is sent. So a message that is published after a
+// SUBACK never takes a route without the new subscription.
 struct RouteLease {
   std::atomic<bool> revoked{false};
-  mqtt::QoS qos = mqtt::QoS::at_most_once;  // Of all messages on its routes.
+  mqtt::QoS qos = mqtt::QoS::at_most_once;  // The QoS of all messages on its routes.
 };
 
 struct FastRoute {
   struct Receiver {
-    ConnectionId connection{};  // None: the client is away.
+    ConnectionId connection{};  // None if the client is offline.
     SessionId session{};
     std::vector<std::uint32_t> subscription_ids;
-    std::uint8_t qos = 0;  // Of its delivery.
+    std::uint8_t qos = 0;  // The QoS of the delivery.
   };
 
   std::shared_ptr<const RouteLease> lease;
   std::string topic;
-  std::vector<Receiver> receivers;  // By connection, so those of one hub are neighbours.
+  std::vector<Receiver> receivers;  // Sorted by connection, so that those of one hub are adjacent.
 };
 
 using RouteRef = std::shared_ptr<const FastRoute>;

@@ -13,8 +13,9 @@ namespace {
 
 // In Connection::plain_count: the publisher needs more routes than it may have.
 constexpr std::uint8_t kNoMoreRoutes = UINT8_MAX;
-constexpr std::size_t kRouteIdsMax = 16;  // Subscription Identifiers of a receiver.
-constexpr std::uint32_t kRoutedPacketMax = 2 * kFastPayloadMax;  // With topic and identifiers.
+constexpr std::size_t kRouteIdsMax = 16;  // The most Subscription Identifiers per receiver.
+// Includes the topic and identifiers.
+constexpr std::uint32_t kRoutedPacketMax = 2 * kFastPayloadMax;
 constexpr std::size_t kRouteVisitsMax = 64;  // Topics that a new filter is compared with.
 
 bool is_plain(const mqtt::Publish& packet) {
@@ -52,7 +53,8 @@ RouteRef make_route(const FastRoutes::Publisher& publisher, const std::string& t
   return route;
 }
 
-// Also true if the answer would take long. Inlined, its stack frame would cost each mutation.
+// Returns whether the filter matches a routed topic, or the search would take long. If it were
+// inlined, every mutation would pay for its stack frame.
 [[gnu::noinline]] bool may_match_route(const FastRoutes& routes, std::string_view filter) {
   const auto shared = is_shared(filter) ? split_shared(filter) : std::nullopt;
   TopicCursor cursor;

@@ -1,4 +1,4 @@
-// FastRoutes: the routes that the broker has granted to busy publishers
+// FastRoutes holds the routes that the broker has granted to busy publishers
 // (broker/messages/fast_route.hpp), and the rules that grant and revoke them. Only plain messages
 // take a route: not retained, small, without properties, and all of one QoS. Any other message
 // revokes the routes of its publisher, so that later messages cannot overtake it. Owned by
@@ -28,31 +28,32 @@ struct FastRoutes {
   // A publisher is busy after this many plain messages in a row within one second. Slower clients
   // cost little, and keep a row for each message in `explain`.
   static constexpr std::uint8_t kBusyMessages = 128;
-  // All routes are revoked after this time, and with them those that are no longer used.
+  // All routes are revoked after this time, which also removes the unused ones.
   static constexpr Milliseconds kLease = 10s;
-  // The memory of all routes stays below 10 MB.
+  // These limits keep the memory of all routes below 10 MB.
   static constexpr std::size_t kTopicBytesMax = 256;
   static constexpr std::size_t kRoutesPerPublisherMax = 1'024;
   static constexpr std::size_t kRoutesMax = 4'096;
-  static constexpr std::size_t kReceiversMax = 32'768;  // Of all routes.
+  static constexpr std::size_t kReceiversMax = 32'768;  // The total for all routes.
 
   struct Publisher {
-    std::shared_ptr<RouteLease> lease;  // Null: it has no routes now.
+    std::shared_ptr<RouteLease> lease;  // Null if the publisher has no routes now.
     std::unordered_set<std::string> topics;
   };
   std::unordered_map<ConnectionId, Publisher> publishers;
 
-  // What any route has used since all were revoked last. These only grow.
+  // The topics and sessions that any route has used since all were last revoked. Both only grow.
   TopicTree topics;
   std::unordered_set<SessionId> sessions;
   std::size_t route_count = 0;
   std::size_t receiver_count = 0;
 };
 
-// Counts a PUBLISH as it was received. True if its publisher is busy and may get a route for it.
+// Counts a received PUBLISH, and returns whether its publisher is busy and may get a route for it.
 bool is_busy_publisher(Step& step, Connection& connection, const mqtt::Publish& packet);
-// Grants a route to the targets in BrokerContext::routing, if each next message has the same ones.
-// `is_complete`: no target was left out, and a message of QoS 0 is only forwarded.
+// Grants a route to the targets in BrokerContext::routing if later messages would have the same
+// targets, and otherwise revokes the publisher's routes. `is_complete` means that no target was
+// excluded and that a QoS 0 message is only forwarded.
 void grant_route(Step& step, Connection& publisher, const Message& message, bool is_complete);
 
 void revoke_routes(BrokerContext& context, Connection& publisher);
@@ -60,7 +61,7 @@ void revoke_all_routes(BrokerContext& context);
 // Revokes all routes if the mutation may change the receivers of one.
 void revoke_stale_routes(BrokerContext& context, const Mutation& mutation);
 
-// Adds what a hub has forwarded to the counters and the history.
+// Adds the messages that a hub has forwarded to the counters and the history.
 void count_forwarded(Step& step, Connection& publisher, const Forwarded& event);
 
 }  // namespace tandemq

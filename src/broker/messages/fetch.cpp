@@ -13,8 +13,8 @@ namespace tandemq {
 namespace {
 
 constexpr std::size_t kAhead = 64;                // Deliveries that should be in memory.
-constexpr std::size_t kScannedMax = 256;          // Deliveries looked at for one request.
-constexpr std::uint64_t kRequestBytes = 512'000;  // Of one connection's request.
+constexpr std::size_t kScannedMax = 256;          // The deliveries scanned for one request.
+constexpr std::uint64_t kRequestBytes = 512'000;  // The size of one connection's request.
 constexpr Milliseconds kFetchRetryMin = 100ms;
 constexpr Milliseconds kFetchRetryMax = 2s;
 
@@ -22,7 +22,7 @@ std::uint64_t bodies_bytes_max(const Step& step) {
   return buffer_sizes(step.context.policy.config.memory).bodies_bytes;
 }
 
-// Whether the next request of the connection could include one of these messages.
+// Returns whether the next request of the connection could include one of these messages.
 bool needs_any(const Outgoing& outgoing, std::size_t next, const std::set<MessageId>& ids) {
   const std::size_t end = std::min(next + kScannedMax, outgoing.size());
   for (std::size_t i = next; i < end; ++i)

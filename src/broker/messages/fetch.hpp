@@ -1,9 +1,9 @@
-// Fetches the bodies of messages from the disk before they are due for delivery. Beyond
-// memory.message_cache_bytes they are not kept in memory. The broker requests them by
-// Effects::body_requests and continues; the thread that reads the store replies.
+// Fetches message bodies from the disk before they are due for delivery, because only
+// memory.message_cache_bytes of them stay in memory. The broker requests them through
+// Effects::body_requests and continues; the thread that reads the store replies. Core thread.
 //
-// A message whose body cannot be read is never dropped for that reason. Its session waits at this
-// message, so the order is kept, and the read is retried with a backoff. Other sessions continue.
+// A message is never dropped because its body cannot be read. Its session waits at this message, so
+// the order is kept, and the read is retried with a backoff. Other sessions continue.
 #pragma once
 
 #include "broker/step.hpp"
@@ -12,15 +12,16 @@
 
 namespace tandemq {
 
-// Requests the bodies of the next deliveries of the connection that are not in memory, unless a
-// request is under way. While its window is full, only as many as can stay in memory.
+// Requests the bodies of the connection's next deliveries that are not in memory, unless a request
+// is pending. While the window is full, it requests them only if they can stay in memory.
 void fetch_ahead(Step& step, Connection& connection, bool window_has_room);
 
-// The answer to the request of this number; `failed` could not be read.
+// Caches the bodies read for the request with this number and resumes delivery. Schedules a retry
+// for the `failed` ones.
 void receive_bodies(Step& step, std::uint64_t request, const std::vector<MessageRef>& bodies,
                     const std::vector<MessageId>& failed);
 
-// Repeats the failed reads if their backoff is over. Called once a tick.
+// Retries the failed reads if their backoff has passed. Called once per tick.
 void retry_fetches(Step& step);
 // Returns the time at which retry_fetches() has work; never if no read has failed.
 Instant next_fetch_retry(const BrokerContext& context);

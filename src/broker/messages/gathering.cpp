@@ -5,9 +5,10 @@
 namespace tandemq {
 namespace {
 
-// The pause of a waiting publisher is our commit window plus its round trip. One very short pause
-// shows such a publisher. A device that publishes at random has a longer one now and then, so that
-// takes two in a row. With a still longer round trip the window costs a few percent at most.
+// The pause of a publisher that waits for each acknowledgement is our commit window plus its round
+// trip. One very short pause identifies such a publisher. A device that publishes at random has a
+// moderate pause now and then, so those only count twice in a row. With a still longer round trip
+// the window costs a few percent at most.
 constexpr Milliseconds kNearPause = 10ms;
 constexpr Milliseconds kFarPause = 140ms;
 constexpr int kWaitingFollows = 2;
@@ -19,8 +20,8 @@ bool has_unsent_ack(const Connection& publisher, const Effects& effects, CommitL
   return distance < effects.next_lsn - released;
 }
 
-// A message that was sent before the previous one was answered says nothing: a device may send a
-// few at once and then pause, or a client may keep its window full.
+// A message that was sent before the previous one was acknowledged proves nothing: a device may
+// send a few at once and then pause, or a client may keep its window full.
 void classify_publisher(const Step& step, Connection& publisher) {
   const BrokerPolicy& policy = step.context.policy;
   const Milliseconds pause = step.pause - policy.window.with_sync;

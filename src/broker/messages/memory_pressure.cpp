@@ -15,8 +15,8 @@ constexpr std::uint64_t kHoldFrom = 80;
 constexpr std::uint64_t kHoldUntil = 75;
 constexpr std::uint64_t kRefuseFrom = 90;
 constexpr std::uint64_t kRefuseUntil = 85;
-// A part of memory.max_bytes that does not matter in half a second: an hour of it is less than what
-// lies between holding and refusing.
+// The fraction of memory.max_bytes that is negligible in half a second: an hour at this rate is
+// less than the gap between pausing publishers and refusing clients.
 constexpr std::uint64_t kNegligible = 100'000;
 
 }  // namespace

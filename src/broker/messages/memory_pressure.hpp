@@ -1,8 +1,8 @@
-// MemoryPressure: what the broker does about the memory of the process, in steps. Each begins at a
-// part of memory.max_bytes and ends at a lower one, so that it does not flap. First the broker
-// stops reading from the publishers that send most, until there is room: what they were
-// acknowledged stays, and what they still send waits on their machines. Then it refuses new
-// clients, too. Pure: the bytes come in as values. Part of Backpressure; core thread.
+// MemoryPressure decides how the broker reacts when the process nears memory.max_bytes. Each stage
+// starts at one percentage and ends at a lower one, so that it does not flap. First the broker
+// stops reading from the heaviest publishers until there is room: their acknowledged messages are
+// kept, and further ones wait on their own machines. Then it also refuses new clients. It measures
+// nothing itself; the sizes are passed in. Part of Backpressure; core thread.
 #pragma once
 
 #include "base/ids.hpp"
@@ -17,20 +17,20 @@ class Step;
 
 enum class Pressure : std::uint8_t {
   none,
-  publishers,   // The broker does not read from those that publish most.
+  publishers,   // The broker does not read from the heaviest publishers.
   connections,  // New clients are refused, too.
 };
 std::string_view name(Pressure pressure);
 
 class MemoryPressure {
  public:
-  // Returns whether the pressure has changed. `max_bytes` 0 means no limit.
+  // Updates the pressure and returns whether it has changed. A `max_bytes` of 0 means no limit.
   bool update(std::uint64_t resident_bytes, std::uint64_t max_bytes);
 
   [[nodiscard]] Pressure pressure() const { return pressure_; }
   [[nodiscard]] bool holds_publishers() const { return pressure_ >= Pressure::publishers; }
   [[nodiscard]] bool refuses_connections() const { return pressure_ == Pressure::connections; }
-  // A step is near: the broker counts what each client publishes.
+  // Returns whether memory is short enough for the broker to measure what each client publishes.
   [[nodiscard]] bool measures() const { return measures_; }
 
   [[nodiscard]] std::uint64_t resident_bytes() const { return resident_bytes_; }
@@ -45,14 +45,15 @@ class MemoryPressure {
 
 struct PublisherLoad {
   ConnectionId id{};
-  std::uint64_t bytes = 0;  // Since the last look.
+  std::uint64_t bytes = 0;  // The payload bytes since the last measurement.
 };
 
-// The fewest publishers that together have sent half of the bytes or more. None if all together
-// publish too little to matter.
+// Returns the fewest publishers that together have sent at least half of the bytes, or none if the
+// total is negligible.
 std::vector<ConnectionId> heaviest(std::vector<PublisherLoad> publishers, std::uint64_t max_bytes);
 
-// To be called about every half a second. True if the pressure has changed.
+// Updates the pressure, pauses or resumes publishers, and returns whether the pressure has changed.
+// Call it about twice a second.
 bool apply_memory_pressure(Step& step, std::uint64_t resident_bytes, std::uint64_t max_bytes);
 
 }  // namespace tandemq

@@ -56,7 +56,8 @@ bool note_sink_report(Step& step, const Connection& connection, const mqtt::Publ
     return one.id == mqtt::PropertyId::user_property && one.text == mqtt::kReportProperty;
   });
   if (report == list.end()) return false;
-  if (std::ranges::count(mqtt::kSinkReports, report->value) == 0) return true;  // Of a newer sink.
+  // A newer sink may report unknown kinds.
+  if (std::ranges::count(mqtt::kSinkReports, report->value) == 0) return true;
   const ProblemKind kind = problem_kind_of(report->value);
   Problems& problems = step.context.telemetry.notes.problems;
   if (packet.payload.empty()) {

@@ -1,5 +1,5 @@
-// Message identity: what mqtt/identity.hpp describes, for the clients that ask for it. Others pay
-// nothing. Pure functions.
+// Adds the message identities of mqtt/identity.hpp for clients that ask for them, at no cost to
+// other clients, and accepts the reports of sinks. Core thread.
 #pragma once
 
 #include "broker/step.hpp"
@@ -9,11 +9,12 @@
 namespace tandemq {
 
 bool asks_for_identity(const mqtt::Connect& packet);
-// Adds to CONNACK that the client gets identities, and the filters of its session.
+// Adds user properties to CONNACK that confirm identities and list the filters of the session.
 void announce_identity(const Step& step, const Connection& connection, mqtt::Properties& connack);
-// Returns a copy with the identity, and with the time of publication at another site.
+// Returns a copy of the message with its identity and, if it came from another site, the time at
+// which it was published there.
 MessageRef with_identity(const Message& message, const std::string& cluster);
-// Returns whether a sink's packet reports a problem. If so, lists or ends that problem.
+// Returns whether a sink's packet is a problem report. If so, records or resolves that problem.
 bool note_sink_report(Step& step, const Connection& connection, const mqtt::Publish& packet);
 
 }  // namespace tandemq

@@ -26,7 +26,7 @@ using mqtt::PropertyId;
 using mqtt::QoS;
 using mqtt::ReasonCode;
 
-// Why a PUBLISH is refused.
+// The reason why a PUBLISH is refused.
 struct Rejection {
   ReasonCode reason{};
   std::string_view cause;
@@ -35,8 +35,8 @@ struct Rejection {
   std::optional<Limit> limit{};  // The limit that was reached, if any.
 };
 
-// Replaces a Topic Alias by its topic [MQTT-3.3.2-8] to [MQTT-3.3.2-12]; success if the packet has
-// a topic now.
+// Replaces a Topic Alias by its topic [MQTT-3.3.2-8] to [MQTT-3.3.2-12]. Returns success if the
+// packet has a topic now.
 ReasonCode resolve_alias(Connection& connection, mqtt::Publish& packet) {
   if (packet.properties.empty()) return ReasonCode::success;
   const auto alias = packet.properties.number(PropertyId::topic_alias);
@@ -153,10 +153,10 @@ void acknowledge_unrouted(Step& step, Connection& connection, const mqtt::Publis
   send_ack(step, connection, packet, level, ReasonCode::success, {});
 }
 
-// MQTT 3 has no answer that refuses a message: it is acknowledged, or the connection ends
-// [MQTT311-3.3.5-2]. After that the client sends it again, and nothing behind it gets through. So
-// what would be refused each time is acknowledged and dropped. A quota may have room later: there
-// an acknowledgement would lose a message.
+// Returns whether a rejected message is acknowledged anyway. MQTT 3 cannot refuse a message: it is
+// acknowledged, or the connection ends [MQTT311-3.3.5-2]. The client would then resend it, and
+// nothing behind it would get through. So a message that would always be refused is acknowledged
+// and dropped. A quota may have room later, so there an acknowledgement would lose a message.
 bool is_acknowledged(const Step& step, const Connection& connection, const Rejection& rejection) {
   return !connection.is_v5() && rejection.reason != ReasonCode::quota_exceeded &&
          step.context.policy.config.mqtt.refused_publish == "acknowledge";
@@ -215,7 +215,7 @@ void count(Step& step, Connection& connection, const Message& message, std::uint
                            packet_id, message.payload.size()));
 }
 
-// The message has no room in the queue of a receiver or on the disk.
+// Rejects or parks a message that has no room in the queue of a receiver or on the disk.
 void refuse_or_block(Step& step, Connection& connection, mqtt::Publish packet, Routed routed) {
   if (routed == Routed::disk_full && (connection.is_v5() || packet.qos == QoS::at_most_once))
     return reject(step, connection, packet,
@@ -232,7 +232,7 @@ void restore_packet(mqtt::Publish& packet, Message& message) {
   packet.payload = std::move(message.payload);
 }
 
-// Topic and payload of the packet are in the publication.
+// Expects that the topic and payload of the packet have been moved into the publication.
 void route_and_acknowledge(Step& step, Connection& connection, mqtt::Publish& packet,
                            CommitLevel level, Publication& publication) {
   Message& message = *publication.message;  // May be gone once route() has accepted it.
@@ -322,8 +322,8 @@ void publish(Step& step, Connection& connection, ReceivedOnRoute&& event) {
 }
 
 void pubrel(Step& step, Connection& connection, const mqtt::Ack& packet) {
-  // An unknown packet id was released before, by a PUBREL whose PUBCOMP was lost. The answer is
-  // success again, as of other brokers, and not 0x92.
+  // An unknown packet id was released earlier, by a PUBREL whose PUBCOMP was lost. Like other
+  // brokers, this one replies with success again, not with 0x92.
   if (step.state.session(connection.session)->has_incoming(packet.packet_id)) {
     step.apply(IncomingReleased{connection.session, packet.packet_id});
     if (connection.incoming > 0) --connection.incoming;  // It may be an earlier connection's.
@@ -333,7 +333,7 @@ void pubrel(Step& step, Connection& connection, const mqtt::Ack& packet) {
   step.wait_for_log(connection);
   // The id is free from now on. A node without this record would mistake the next message with this
   // id for a repetition.
-  step.gathers = connection.is_gathered;  // As the PUBREC.
+  step.gathers = connection.is_gathered;  // Waits like its PUBREC.
   step.send_at(std::max(connection.ack, step.context.policy.level), connection,
                mqtt::Ack{mqtt::PacketType::pubcomp, packet.packet_id, {}, {}});
   step.gathers = false;

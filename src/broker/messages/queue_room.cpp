@@ -7,10 +7,12 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kRemovedAtLeast = 16;  // From each queue, also beyond kRemovedMax.
-constexpr std::size_t kExpiryScanMax = 128;  // Deliveries, for each message that finds no room.
-// While expired messages are looked for, a queue may exceed its limits by this part of them: with
-// kExpiryScanMax the search is through before that is used up.
+// The removals allowed per queue, even beyond kRemovedMax.
+constexpr std::size_t kRemovedAtLeast = 16;
+// The deliveries scanned for each message without room.
+constexpr std::size_t kExpiryScanMax = 128;
+// During the search for expired messages, a queue may exceed its limits by this fraction. With
+// kExpiryScanMax the search finishes before that is used up.
 constexpr std::uint64_t kPartOver = 64;
 
 bool is_far_over(const BrokerContext& context, const Session& session, std::size_t message_size) {

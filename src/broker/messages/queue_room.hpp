@@ -1,5 +1,5 @@
-// Queue room: removes messages from a full queue, so that one more can be queued. The work for one
-// message is bounded, however long the queue is and however large the message.
+// Removes messages from a full queue so that one more can be queued. The work per message is
+// bounded, however long the queue and however large the message. Core thread.
 #pragma once
 
 #include "broker/step.hpp"
@@ -8,14 +8,15 @@
 
 namespace tandemq {
 
-inline constexpr std::size_t kRemovedMax = 2'000;  // For one message, from all queues together.
+// The most removals for one message, from all queues together.
+inline constexpr std::size_t kRemovedMax = 2'000;
 
-// Removes a queued delivery, which is counted as dropped.
+// Removes a queued delivery and counts it as dropped.
 void discard(Step& step, const Session& session, const Delivery& delivery, DropReason reason);
 
-// Removes expired messages first, anywhere in the queue. Then, if `drops_oldest`, removes the
-// oldest ones, at most `removals`, which is what is left of kRemovedMax. Returns whether a message
-// of this size fits.
+// Removes expired messages anywhere in the queue and then, if `drops_oldest`, the oldest ones.
+// `removals` is the unused part of kRemovedMax, and is reduced. Returns whether a message of this
+// size may be queued.
 bool make_room(Step& step, const Session& session, std::size_t message_size, bool drops_oldest,
                std::size_t& removals);
 

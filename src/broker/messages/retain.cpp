@@ -10,10 +10,10 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kPageTopics = 500;  // Of all walks together: well under a millisecond.
+constexpr std::size_t kPageTopics = 500;  // The total for all walks, well under a millisecond.
 constexpr std::size_t kProbedTopics = 4;  // Enough to see that most filters match nothing.
 
-// True if the message may go to the subscription at all.
+// Returns whether the message may go to the subscription at all.
 bool is_wanted(const Step& step, const Connection& connection, const Subscription& subscription,
                const Message& message) {
   if (message.expired_at(step.now)) return false;

@@ -20,9 +20,9 @@
 namespace tandemq {
 namespace {
 
-// A bridge carries retained QoS 0 as QoS 1 (broker/bridging/bridge_retained.hpp), and with
-// queue.qos0 all of it, so that its window paces the backlog, too. Not while the disk is full: the
-// message would be refused, and clients here would not get it either.
+// Raises QoS 0 to 1 for a bridge: for retained messages (broker/bridging/bridge_retained.hpp), and
+// with queue.qos0 for all, so that its window also paces the backlog. It does not while the disk is
+// full, because the message would be refused and local clients would not get it either.
 void raise_qos(Step& step, Target& target, bool retain) {
   const BridgeSet* const bridge = step.state.bridge_of(*target.session);
   if (bridge == nullptr || (!bridge->queue_qos0 && !retain) || step.context.backpressure.disk_low)
@@ -63,7 +63,7 @@ void choose_targets(Step& step, const Publication& publication) {
   }
 }
 
-// The sessions that matched, and had the right to read the topic, when the route was granted.
+// Uses the sessions that matched, and were allowed to read the topic, when the route was granted.
 void use_route_targets(Step& step, const FastRoute& route) {
   step.context.routing.targets.clear();
   step.context.routing.qos_raised = false;
@@ -77,7 +77,7 @@ void use_route_targets(Step& step, const FastRoute& route) {
   }
 }
 
-// Limits the target to those of its subscriptions that the rules in force grant.
+// Limits the target to those of its subscriptions that the access rules grant.
 void narrow(Step& step, const Publication& publication, Target& target) {
   if (target.share != 0) return;  // choose_member() has checked it.
   const Session& session = *target.session;
@@ -142,14 +142,14 @@ void split_by_identifier(Step& step, const Message& message) {
   auto& targets = step.context.routing.targets.list();
   struct Split {
     std::size_t first = 0;  // Its index in `targets`.
-    SubscriptionIds left;   // Have no copy yet.
+    SubscriptionIds left;   // The identifiers that have no copy yet.
   };
   std::map<SessionId, Split> splits;
   for (std::size_t i = 0; i < targets.size(); ++i) {
     SubscriptionIds& ids = targets[i].subscription_ids;
     if (ids.size() < 2 || ids.size() > kCopiesMax) continue;
     splits[targets[i].session_id] = {i, std::exchange(ids, {})};
-    targets[i].retain_as_published = false;  // Each copy has that of its own subscriptions.
+    targets[i].retain_as_published = false;  // Each copy gets the flag from its own subscriptions.
   }
   if (splits.empty()) return;
   std::vector<Subscription> matched;
@@ -174,7 +174,8 @@ void split_by_identifier(Step& step, const Message& message) {
   }
 }
 
-// [MQTT-3.1.2-24]. Decided before the message has an id: the log must not hold it for them.
+// Excludes the targets whose Maximum Packet Size is too small [MQTT-3.1.2-24]. This happens before
+// the message has an id, because the log must not hold it for them.
 void exclude_too_large(Step& step, const Message& message, std::vector<Excluded>& excluded) {
   std::erase_if(step.context.routing.targets.list(), [&](const Target& target) {
     if (target.connection == nullptr ||
@@ -199,7 +200,7 @@ bool must_store(const BrokerContext& context, const Target& target) {
   return target.session->persistent && (target.qos > 0 || context.policy.config.mqtt.queue_qos0);
 }
 
-// Whether the message can go neither to a queue nor to the log.
+// Returns whether the message can go neither to a queue nor to the log.
 bool is_only_forwarded(const BrokerContext& context, const Message& message) {
   return message.qos == mqtt::QoS::at_most_once && !message.retain &&
          !context.policy.config.mqtt.queue_qos0 && !context.routing.qos_raised;
@@ -211,7 +212,7 @@ bool takes_queue_room(const BrokerContext& context, const Target& target) {
   return target.qos > 0 || must_store(context, target);
 }
 
-// Makes room in full queues, and marks the targets that have none; true if there are any.
+// Makes room in full queues, and marks the targets that have none. Returns true if there are any.
 bool mark_full(Step& step, const Message& message) {
   BrokerContext& context = step.context;
   bool any = false;
@@ -241,7 +242,7 @@ bool needs_log(Step& step, const Message& message, bool retains) {
   });
 }
 
-// [MQTT-3.3.1-5] to [MQTT-3.3.1-8]: kept, replaced, or removed by an empty one.
+// Sets the retained message, or removes it for an empty payload: [MQTT-3.3.1-5] to [MQTT-3.3.1-8].
 void keep_retained(Step& step, const Message& message) {
   if (!message.payload.empty()) {
     step.apply(RetainedSet{message.id});
@@ -284,7 +285,7 @@ bool is_echo(const Step& step, const Publication& publication) {
   return before != nullptr && before->payload == publication.message->payload;
 }
 
-// If not, another path may bring the message later, when there is room.
+// Returns whether any target has room. If not, another path may bring the message again later.
 bool reaches_any(BrokerContext& context) {
   const auto& targets = context.routing.targets.list();
   return std::any_of(targets.begin(), targets.end(),

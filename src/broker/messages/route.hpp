@@ -1,5 +1,11 @@
-// Route: from a message to its receivers: subscribers, shared groups, the retained message of its
-// topic. One decision for the whole message, so that a publisher gets one true answer.
+// This directory has the path of a message: publish validates it, route finds its receivers,
+// deliver sends or queues it, and acknowledge completes the handshake. It also handles
+// subscriptions, retained messages and backpressure. All of it shares the core thread, so any work
+// that a client can make long is done in pages.
+//
+// route() takes a message to its subscribers, its shared groups and the retained message of its
+// topic. It decides once for the whole message, so that the publisher gets one accurate
+// acknowledgement.
 #pragma once
 
 #include "broker/step.hpp"
@@ -9,32 +15,35 @@
 
 namespace tandemq {
 
-// A message on its way in, before it is known whether the log must hold it.
+// An incoming message, before it is known whether the log must hold it.
 struct Publication {
-  std::shared_ptr<Message> message;       // Without id; the only reference.
-  SessionId publisher = SessionId::none;  // For No Local [MQTT-3.8.3-3].
-  bool may_wait = false;  // The publisher can get an error for a full queue, or wait.
-  bool is_will = false;   // It was accepted earlier, so a nearly full disk does not refuse it.
-  bool is_repeated_death = false;  // An earlier NDEATH, which says nothing new about its node.
-  std::uint16_t packet_id = 0;     // As the publisher sent it.
-  bool dup = false;                // The same.
+  std::shared_ptr<Message> message;       // The only reference to the message, which has no id yet.
+  SessionId publisher = SessionId::none;  // The session for No Local [MQTT-3.8.3-3].
+  bool may_wait = false;  // Whether the publisher can be refused or blocked by a full queue.
+  bool is_will = false;   // A will was accepted earlier, so a nearly full disk does not refuse it.
+  // An earlier NDEATH that is sent again, and does not change the state of its node.
+  bool is_repeated_death = false;
+  std::uint16_t packet_id = 0;  // The packet id that the publisher sent.
+  bool dup = false;             // The DUP flag that the publisher sent.
   // The digest of a message from another site, see broker/bridging/site.hpp.
   std::optional<SiteDigest> site_digest{};
-  Connection* busy_publisher = nullptr;    // Optional. It may get a FastRoute for the topic.
-  const FastRoute* route = nullptr;        // Optional. It is in force, and has the receivers.
-  const Connection* sender = nullptr;      // Of a PUBLISH.
-  const Connection* ring_entry = nullptr;  // The bridge that has brought it without tandemq-via.
+  Connection* busy_publisher = nullptr;  // A publisher that may get a FastRoute, or null.
+  const FastRoute* route = nullptr;      // A valid route that lists the receivers, or null.
+  const Connection* sender = nullptr;    // The connection that sent the PUBLISH, or null.
+  // The bridge that brought the message without tandemq-via, or null.
+  const Connection* ring_entry = nullptr;
 };
 
 enum class Routed : std::uint8_t {
   delivered,
   no_subscribers,
-  disk_full,       // There is no room to store it. It was neither stored nor delivered.
-  queue_full,      // The same, because a queue is full and the policy is reject or block.
-  partly_dropped,  // Those with room have it, a drop was counted for each other.
+  disk_full,       // The disk has no room. The message was neither stored nor delivered.
+  queue_full,      // The same for a full queue with the policy reject or block.
+  partly_dropped,  // The receivers with room have it, and a drop was counted for each other one.
 };
 
-// Takes the message out of the publication, unless it returns queue_full or disk_full.
+// Stores the message if necessary, and sends or queues it for all its receivers. Moves it out of
+// the publication, unless the result is queue_full or disk_full.
 Routed route(Step& step, Publication& publication);
 
 }  // namespace tandemq

@@ -10,24 +10,23 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kHeadBytes = 32;  // Of a PUBLISH, without its topic.
-// Members that are checked when one session leaves, or in one step for messages that their
-// receivers must not get: about 50 ms. Beyond this, a message goes to the first member that can
-// take it, or stays.
+constexpr std::size_t kHeadBytes = 32;  // The overhead of a PUBLISH without its topic.
+// The most members to check when one session leaves, or in one step for messages that their
+// receivers must not get, which takes about 50 ms. Beyond this, a message goes to the first member
+// that can take it, or stays.
 constexpr std::size_t kMembersCheckedMax = 500'000;
-// A page of messages that change hands takes about a millisecond. Its unit is what it takes to drop
-// a message.
+// A page of a hand-over takes about a millisecond. The unit is the cost of dropping a message.
 constexpr std::size_t kPageWork = 1'000;
-constexpr std::size_t kMoveWork = 4;         // Of one message,
-constexpr std::size_t kChecksPerWork = 8;    // and of this number of members that are checked.
+constexpr std::size_t kMoveWork = 4;         // The cost of moving one message.
+constexpr std::size_t kChecksPerWork = 8;    // The member checks that cost one unit.
 constexpr std::size_t kMoveWorkMax = 1'000;  // A page is enough for one message.
-constexpr std::size_t kSkippedInWork = 16;   // Deliveries that are looked at and stay.
+constexpr std::size_t kSkippedInWork = 16;   // The skipped deliveries that cost one unit.
 // Members that return within this time, as after a switchover, keep their own messages.
 constexpr Milliseconds kReclaimDelay = 1s;
-// Reclaimed messages that may wait in a session that is not durable, which a crash loses.
+// Reclaimed messages that may wait in a session that is not persistent, which a crash loses.
 constexpr std::size_t kReclaimedVolatileMax = 1'000;
 
-// A member of a shared group that the rules in force do not let in any more.
+// Returns whether the access rules no longer grant this member's subscription.
 bool is_denied(Step& step, std::uint64_t share, const Subscription& member) {
   const State& state = step.state;
   const DeniedSubscriptions::Filters* denied =
@@ -88,7 +87,7 @@ struct Move {
   mqtt::QoS qos;
 };
 
-// Another member may get it in its place.
+// Returns whether another member may get the delivery instead.
 bool is_movable(const Delivery& delivery) {
   const bool begun_qos2 = delivery.qos == mqtt::QoS::exactly_once &&
                           delivery.phase != DeliveryPhase::queued;  // [MQTT-4.8.2-4, -5]
@@ -100,8 +99,8 @@ Move move_of(const Delivery& delivery) {
           delivery.size(),    delivery.sequence,     delivery.qos};
 }
 
-// A message that waited for a session that is not durable may not be in the log: it never was, or
-// all other receivers have acknowledged it.
+// Returns the message after making sure that it is in the log. One that waited for a session that
+// is not persistent may never have been there, or all other receivers may have acknowledged it.
 MessageRef store(Step& step, const MessageRef& message) {
   if (step.state.holds(message->id)) return message;
   auto stored = std::make_shared<Message>(*message);
@@ -110,7 +109,7 @@ MessageRef store(Step& step, const MessageRef& message) {
   return stored;
 }
 
-// A body that is on disk stays there: the heir's queue refers to it.
+// A body that is on disk stays there: the recipient's queue refers to it.
 void queue_on_disk(Step& step, const Session& recipient, const Move& move, mqtt::QoS qos,
                    SubscriptionIds ids) {
   Queued queued;
@@ -140,7 +139,7 @@ void give(Step& step, const SharedChoice& recipient, const Move& move) {
   }
 }
 
-// Continues schedule_reclaims() behind the filter `after`.
+// Continues schedule_reclaims() after the filter `after`.
 void schedule_reclaims_after(Step& step, SessionId id, const std::string& after) {
   const Session* const session = step.state.session(id);
   if (session == nullptr) return;
@@ -229,7 +228,7 @@ bool hand_over_page(Step& step, const Session& session, SharedHandOver& all, std
     }
     give(step, recipient, move);
     step.apply(Discarded{session.id, move.sequence});
-    --i;  // The next one is in its place.
+    --i;  // The next delivery has moved to this index.
   }
   all.next = all.end;
   return true;
@@ -248,7 +247,7 @@ void continue_hand_overs(Step& step) {
   while (!waiting.empty() && work > 0) {
     const auto first = waiting.begin();
     const Session& session = *step.state.session(first->first);
-    // What is left is for the client itself if it is back.
+    // If the client has returned, it keeps the remaining messages.
     const bool is_back = step.context.clients.connections.of(session.id) != nullptr;
     if (!is_back && !hand_over_page(step, session, first->second, work)) return;
     waiting.erase(first);

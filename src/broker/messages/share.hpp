@@ -1,7 +1,8 @@
-// Shared subscriptions (4.8.2): each message goes to one member of a group, and what that one has
-// not taken goes to another. That happens when the member leaves, and again a second after another
-// member has arrived or was too full. The second rule needs only State, so it also covers members
-// that were lost together with the previous primary.
+// With a shared subscription (4.8.2), each message goes to one member of a group, and messages that
+// a member has not acknowledged are handed over to another. That happens when the member leaves,
+// and again a second after another member has arrived or was too full. The second rule needs only
+// the State, so it also covers members that were lost together with the previous primary. Core
+// thread.
 #pragma once
 
 #include "base/ids.hpp"
@@ -19,75 +20,80 @@ namespace tandemq {
 
 class Step;
 
-// What a member would do with a message; the first is the best.
+// How well a member could receive a message, from best to worst.
 enum class Availability : std::uint8_t {
-  at_once,     // It is sent at once.
-  behind,      // It waits behind others for a client that is connected.
-  away,        // It waits for a client that is away.
+  at_once,     // The message is sent at once.
+  behind,      // The message is queued behind others for a connected client.
+  away,        // The message is queued for an offline client.
   full,        // The member's queue has no room.
-  not_queued,  // QoS 0 for a client that is away: it is lost.
-  too_large,   // Larger than the client's Maximum Packet Size.
-  denied,      // The member has no right to read the topic.
+  not_queued,  // The message would be lost, such as QoS 0 for an offline client.
+  too_large,   // The message exceeds the client's Maximum Packet Size.
+  denied,      // The member is not authorized to read the topic.
 };
 
 struct SharedOffer {
-  const Message* message;  // Null while it is on disk only: then its topic is not known.
+  const Message* message;  // Null while the body is only on disk, so that the topic is unknown.
   std::size_t size;
   mqtt::QoS qos;
-  Availability enough = Availability::at_once;  // A member that does this is chosen at once.
-  bool reclaimed = false;  // The message is safe where it is, see reclaim_shared().
+  // The search stops at the first member that is this good.
+  Availability enough = Availability::at_once;
+  bool reclaimed = false;  // Whether the message is safe where it is, see reclaim_shared().
 };
 
 struct SharedChoice {
-  const Subscription* member = nullptr;  // Null: the group has no member that can take it.
+  const Subscription* member = nullptr;  // Null if the group has no eligible member.
   Availability availability{};
 
   explicit operator bool() const { return member != nullptr; }
 };
 
-// The member that takes the message best; of several the next one in turn. Not `except`, nor those
-// whose subscription is denied.
+// Returns the member with the best Availability, round robin among equals. Skips `except` and
+// members whose subscription is denied.
 SharedChoice choose_member(Step& step, std::uint64_t share,
                            const std::vector<Subscription>& members, const SharedOffer& offer,
                            SessionId except = SessionId::none);
 
 enum class Leaving : std::uint8_t {
-  temporarily,  // The session waits: only connected members take over; QoS 2 that was sent stays
-                // [MQTT-4.8.2-4].
-  permanently,  // The session ends: any member takes over; QoS 2 that was sent is lost
-                // [MQTT-4.8.2-5].
+  // The session is suspended. Only connected members take over, and QoS 2 messages that were sent
+  // stay [MQTT-4.8.2-4].
+  temporarily,
+  // The session ends. Any member takes over, and QoS 2 messages that were sent are lost
+  // [MQTT-4.8.2-5].
+  permanently,
 };
 
-// How far the messages of shared groups of a session were given to other members.
+// The progress of handing a session's shared messages over to other members.
 struct SharedHandOver {
   Leaving leaving{};
-  std::uint64_t next = 0;           // The next delivery, by sequence.
-  std::uint64_t end = 0;            // Later deliveries stay.
-  std::size_t members_checked = 0;  // Members, so far.
-  std::set<std::uint64_t>
-      without_recipient;   // Groups. Looking again for each message takes too long.
-  bool reclaimed = false;  // Begun by reclaim_shared().
+  std::uint64_t next = 0;  // The sequence number of the next delivery.
+  std::uint64_t end = 0;   // The first sequence number that stays.
+  std::size_t members_checked = 0;
+  // The groups in which no member was found. Searching again for each message would take too long.
+  std::set<std::uint64_t> without_recipient;
+  bool reclaimed = false;  // Whether reclaim_shared() started it.
 };
 
-// Moves the unacknowledged messages of shared groups of a session that waits to other members. What
-// is too much for this step follows page by page, unless the client is back before.
+// Moves the unacknowledged shared messages of a suspended session to other members. Work beyond one
+// page continues in later ticks, unless the client returns first.
 void hand_over_shared(Step& step, const Session& session);
-void continue_hand_overs(Step& step);  // Once a tick.
-// The same for any session that leaves, as far as `work` allows, which falls. True: that was all.
+// Does the next page of the pending hand-overs. Called once per tick.
+void continue_hand_overs(Step& step);
+// Returns the initial state for handing over the shared messages that the session has now.
 SharedHandOver hand_over_of(const Session& session, Leaving leaving);
+// Hands over as many messages as `work` allows, and reduces it. Returns true when done.
 bool hand_over_page(Step& step, const Session& session, SharedHandOver& all, std::size_t& work);
 
 // Sets the timer of reclaim_shared() for "$share/GROUP/FILTER", which has a connected member now.
 void schedule_reclaim(Step& step, std::string_view filter);
-// The same for all groups of a session whose client has returned.
+// Calls schedule_reclaim() for all groups of a session whose client has returned.
 void schedule_reclaims(Step& step, SessionId session);
-// Begins to move the messages of the group's absent members to its connected ones. These take them
-// only with a QoS above 0, and up to half of their queue limits; the rest follows in later rounds.
+// Starts moving the messages of the group's offline members to its connected ones. These accept
+// them only with a QoS above 0 and up to half of their queue limits; the rest follows later.
 void reclaim_shared(Step& step, std::string_view filter);
 
-// Gives a message that the session's client must not get to another member of the group. False: no
-// member can take it. The delivery itself stays. Rights are checked here because the topic of a
-// message on disk is not known when it is handed over.
+// Gives a message that the session's client must not receive to another member of the group, and
+// returns false if none can take it. The original delivery is not removed. Permissions are checked
+// this late because the topic of a message on disk is unknown when it is handed over.
 bool pass_on(Step& step, SessionId session, const Delivery& delivery);
 
 }  // namespace tandemq

@@ -26,7 +26,7 @@ namespace {
 using mqtt::PropertyId;
 using mqtt::ReasonCode;
 
-// Of limits.max_subscriptions a longer filter uses up more than one.
+// A filter that is longer than this counts more than once towards limits.max_subscriptions.
 constexpr std::size_t kUsualFilterBytes = 128;
 constexpr std::size_t kPageFilters = 250;  // About a millisecond.
 // One message may have to visit all deep levels of wildcard filters and all shared groups, in one
@@ -37,7 +37,7 @@ constexpr std::size_t kLevelsPerGroup = 4;  // So there may be 25,000 groups.
 // A session with fewer subscriptions may always create a group, whatever other clients have done.
 constexpr std::size_t kFewFilters = 32;
 
-// The filter that topics are matched with; empty if the whole is not well-formed.
+// Returns the filter that topics are matched with, or an empty text for a malformed shared one.
 std::string_view inner_filter(std::string_view filter) {
   if (!is_shared(filter)) return filter;
   const auto shared = split_shared(filter);
@@ -51,7 +51,7 @@ bool is_well_formed(std::string_view filter) {
   return filter.size() <= UINT16_MAX && is_valid_filter(inner, {UINT32_MAX, UINT16_MAX});
 }
 
-// A filter that is not well-formed is an error of the client, in each version of MQTT.
+// Closes the connection and returns true if the filter is malformed, in every version of MQTT.
 bool ends_connection(Step& step, Connection& connection, std::string_view filter) {
   if (is_well_formed(filter)) return false;
   refuse(step, connection,
@@ -183,7 +183,7 @@ void unsubscribe_from(Step& step, Connection& connection, Subscribing& all,
   if (step.context.telemetry.trace.active()) step.trace(connection, {}, "UNSUBSCRIBE " + filter);
 }
 
-// The next page; true when all is done.
+// Handles the next page of filters. Returns true when all are done.
 bool process_page(Step& step, Connection& connection, Subscribing& all) {
   std::size_t left = kPageFilters;
   for (; all.next < all.entries.size() + all.filters.size(); ++all.next, --left) {

@@ -1,6 +1,6 @@
-// SUBSCRIBE and UNSUBSCRIBE (3.8 to 3.11). Most are done in one step. One with very many filters
-// continues in pages, one a tick, so that other clients are served in between; what its own client
-// sends meanwhile is parked.
+// Handles SUBSCRIBE and UNSUBSCRIBE (3.8 to 3.11). Most take one step. A packet with very many
+// filters continues in pages, one per tick, so that other clients are served in between; further
+// packets from its own client are parked meanwhile. Core thread.
 #pragma once
 
 #include "mqtt/packet.hpp"
@@ -18,14 +18,14 @@ namespace tandemq {
 class Step;
 struct Connection;
 
-// A packet that is under way.
+// A SUBSCRIBE or UNSUBSCRIBE in progress. Part of OngoingWork.
 struct Subscribing {
-  std::vector<mqtt::SubscribeEntry> entries;  // Of a SUBSCRIBE,
+  std::vector<mqtt::SubscribeEntry> entries;  // The entries of a SUBSCRIBE.
   std::uint32_t identifier = 0;
-  std::vector<std::string> filters;  // and of an UNSUBSCRIBE.
-  std::size_t next = 0;              // The entry or filter with which it continues.
+  std::vector<std::string> filters;  // The filters of an UNSUBSCRIBE.
+  std::size_t next = 0;              // The index of the next entry or filter.
   mqtt::SubscriptionAck ack;
-  std::string_view cause;  // Of the first that is refused; a text of the program.
+  std::string_view cause;  // The cause of the first rejection, which is a string literal.
   bool ack_sent = false;
   // The subscriptions that get the retained $SYS values. A filter may come more than once.
   std::map<std::string_view, Subscription> retained;
@@ -33,13 +33,12 @@ struct Subscribing {
 
 void subscribe(Step& step, Connection& connection, mqtt::Subscribe packet);
 void unsubscribe(Step& step, Connection& connection, mqtt::Unsubscribe packet);
-// Continues packets with very many filters. Called once a tick.
+// Does the next page of one packet with very many filters. Called once per tick.
 void continue_subscribing(Step& step);
 
-// The subscriptions of a bridge, a connection with the bridge bit, have No Local and Retain As
-// Published: it does not get its own messages back, and sees which messages are retained. 3.1.1
-// cannot ask for them. They are part of the subscription and so of the log. Those that the session
-// had before it became a bridge's get them here.
+// Sets No Local and Retain As Published on the subscriptions that a session had before its client
+// became a bridge. A bridge needs both, so that it does not get its own messages back and sees
+// which are retained, but 3.1.1 cannot ask for them. The options are recorded in the log.
 void resume_bridge(Step& step, const Connection& connection);
 
 }  // namespace tandemq

@@ -150,7 +150,7 @@ void note_node_death(Step& step, SparkplugNode& node, const Message& death) {
   set_phase(node, is_connected ? NodePhase::connected : NodePhase::offline, step.now);
 }
 
-// NDATA and the messages of devices.
+// Handles NDATA and the messages of devices.
 void note_node_data(Step& step, const Connection& publisher, const SparkplugTopic& topic,
                     SparkplugNode& node, const Message& message) {
   SparkplugView& view = step.context.sparkplug;
@@ -214,7 +214,7 @@ void note_node_message(Step& step, const Connection* publisher, const SparkplugT
   if (publisher != nullptr) note_node_data(step, *publisher, topic, *node, message);
 }
 
-// Kept apart, so that NDATA does not pay for its stack frame.
+// Not inlined, so that NDATA does not pay for its stack frame.
 [[gnu::noinline]] void note_any_message(Step& step, const Connection* publisher,
                                         const Message& message) {
   const SparkplugTopic topic = parse_sparkplug(message.topic);

@@ -1,6 +1,7 @@
-// Sparkplug: watches the messages of Sparkplug B as they are routed. It keeps the SparkplugView,
-// and stores births as retained certificates [tck-id-conformance-mqtt-aware-store]. It never
-// changes or refuses a message. docs/SPARKPLUG.md describes it for users.
+// This directory makes the broker aware of Sparkplug B. It observes messages as they are routed and
+// never changes or refuses one, so other MQTT traffic is unaffected. This file maintains the
+// SparkplugView and stores births as retained certificates [tck-id-conformance-mqtt-aware-store].
+// docs/SPARKPLUG.md describes it for users. Core thread.
 #pragma once
 
 #include "broker/step.hpp"
@@ -8,25 +9,26 @@
 
 namespace tandemq {
 
-std::string node_name(const SparkplugTopic& topic);  // "GROUP/NODE"
+// Returns "GROUP/NODE".
+std::string node_name(const SparkplugTopic& topic);
 // These return the entry, which they create if necessary, or null if the view is full.
 SparkplugNode* node_entry(SparkplugView& view, const SparkplugTopic& topic);
 SparkplugHost* host_entry(BrokerContext& context, std::string_view state_topic);
 // Returns the topic of a will, with type `none` unless the will is an NDEATH or a host's STATE.
 SparkplugTopic parse_sparkplug_will(std::string_view topic, std::string_view payload);
-// Returns null if that connection has ended.
+// Returns the connection if it is accepted and still open, or else null.
 const Connection* ready_connection(const BrokerContext& context, ConnectionId id);
 // Returns whether the session has a subscription other than to STATE.
 bool subscribes_to_nodes(const Session& host);
 
-// A client has logged in with this will.
+// Registers a client that has logged in as a node or a host, if its will identifies it as one.
 void note_sparkplug_will(Step& step, const Connection& connection, const mqtt::Will& will);
-// Called at the end of route(), whose targets are still in BrokerContext::routing. `publisher` is
-// null for a will and for a message of the operator.
+// Updates the view from a routed message. Call it at the end of route(), while the targets are
+// still in BrokerContext::routing. `publisher` is null for a will or an operator's message.
 void note_sparkplug_message(Step& step, const Connection* publisher, const Message& message);
-// The broker has refused a PUBLISH, for the reason `cause`.
+// Stops expecting the next seq of a node whose PUBLISH was refused, and reports a refused birth.
 void note_sparkplug_refusal(Step& step, std::string_view topic, std::string_view cause);
-// A hub has forwarded messages without the core, so their seq is unknown.
+// Records that a hub has forwarded a node's messages without the core, so its seq is unknown.
 void note_sparkplug_forwarded(Step& step, std::string_view topic);
 // Adds a certificate or a STATE that was retained before the takeover to the view.
 void note_sparkplug_retained(Step& step, const Message& message);

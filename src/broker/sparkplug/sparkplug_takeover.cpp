@@ -19,7 +19,7 @@ using NoteKind = SparkplugNoted::Kind;
 constexpr Milliseconds kCatchUpTick = 100ms;
 // A host subscribes before it says online. One that does not say so gets this time to subscribe.
 constexpr Milliseconds kSubscribingTime = 1s;
-// News for which a host has no subscription waits this long for a further SUBSCRIBE.
+// A note for which a host has no subscription waits this long for a further SUBSCRIBE.
 constexpr Seconds kFurtherSubscribe = 60s;
 constexpr std::size_t kNotesOfTick = 500;
 constexpr std::size_t kRebirthsOfTick = 20;  // So 2,000 nodes take 10 s.
@@ -44,7 +44,7 @@ SparkplugNoted note_of(const State& state, const std::string& topic) {
                                                 : SparkplugNoted{topic, NoteKind::none, {}};
 }
 
-// If all places are used, the last one is replaced: a node may reconnect often without a birth.
+// If all slots are used, the last one is replaced: a node may reconnect often without a birth.
 void add_death(SparkplugNoted& note, const std::string& payload) {
   if (payload.size() > kDeathBytesMax) return;
   *std::find_if(note.deaths.begin(), note.deaths.end() - 1, [&payload](const std::string& one) {
@@ -137,7 +137,7 @@ bool catch_up_page(Step& step, const Connection& host, SparkplugHost::CatchUp& p
     progress.after = note.topic;
     const bool is_dead = note.kind == NoteKind::node_dead;
     if (!is_dead && note.kind != NoteKind::node_born) continue;
-    // The host has received such news itself.
+    // The host has received such recent messages directly.
     if (note.at > std::max(progress.subscribed_at, step.context.sparkplug.inherited_until))
       continue;
     const SparkplugTopic node = parse_sparkplug(note.topic);
@@ -177,7 +177,7 @@ Instant remove_old_notes(Step& step, bool has_host_away) {
   return next;
 }
 
-// As parse_sparkplug_will(), for a will that its client may publish.
+// Returns parse_sparkplug_will() if the client may publish the will, or else an empty topic.
 SparkplugTopic permitted_will(const Step& step, const WillSet& will) {
   const Message& message = *will.message;
   const SparkplugTopic topic = parse_sparkplug_will(message.topic, message.payload);

@@ -63,7 +63,7 @@ AuditEvent audit_event(const Step& step, const Connection& connection, AuditEven
 
 namespace {
 
-// Of a session whose client may be away.
+// Returns the event for a denial to a session, whose client may be offline.
 AuditEvent denied_event(const Step& step, const Session& session, Action action,
                         std::string_view topic) {
   AuditEvent event;

@@ -1,6 +1,5 @@
-// Audit: clients that connect, disconnect, are refused or lack a right, reported as it happens.
-// Without an audit trail an event costs one comparison.
-// Part of Telemetry; core thread.
+// Audit reports clients that connect, disconnect, are refused or are denied access, as it happens.
+// Without an audit trail an event costs one comparison. Part of Telemetry; core thread.
 #pragma once
 
 #include "access/acl.hpp"
@@ -24,21 +23,23 @@ struct Connection;
 struct Session;
 struct WillSet;
 
-// Has excerpts of the client id, the user name and the topic.
+// One event of the audit trail. The client id, the user name and the topic are excerpts.
 struct AuditEvent {
   enum class Kind : std::uint8_t {
-    connected,         // CONNACK with success.
+    connected,         // A CONNECT was accepted.
     disconnected,      // The connection of a client has ended.
-    login_refused,     // CONNECT was answered with an error.
+    login_refused,     // A CONNECT was refused.
     login_throttled,   // Logins from an address have to wait, see LoginThrottle.
-    publish_denied,    // The ACL denied it; a will too.
-    subscribe_denied,  // The same; topic is the filter.
-    receive_denied,    // The same, at most one a client and minute.
-    roles_unknown,     // A login brought roles that the ACL does not have; they give nothing.
+    publish_denied,    // The ACL denied a PUBLISH or a will.
+    subscribe_denied,  // The ACL denied a subscription; `topic` is the filter.
+    receive_denied,    // The ACL denied a delivery. Reported once per client and minute.
+    roles_unknown,     // A login has roles that the ACL does not define; they grant nothing.
     login_repeated,    // The same wrong login was repeated 10, 100, 1,000, ... times.
-    publish_refused,   // MQTT 3: it was acknowledged and dropped. At most one a client and minute.
+    // An MQTT 3 message was acknowledged and dropped. Reported once per client and minute.
+    publish_refused,
   };
-  static constexpr Seconds kQuietTime = 60s;  // Of receive_denied and publish_refused.
+  // The interval between reports of receive_denied or publish_refused.
+  static constexpr Seconds kQuietTime = 60s;
 
   Kind kind{};
   Instant at;
@@ -47,28 +48,31 @@ struct AuditEvent {
   std::string address{};
   std::string listener{};
   std::string topic{};
-  std::string cause{};                       // A clause.
-  std::optional<mqtt::Version> version{};    // Of connected and login_refused.
-  std::optional<mqtt::ReasonCode> reason{};  // None if the protocol had none.
-  std::uint32_t rule = 0;                    // The line of the ACL file that decided; 0: none did.
-  std::uint64_t count = 0;           // Of events since the last report, where only some are.
-  std::vector<std::string> roles{};  // Of connected: those that came with the login.
+  std::string cause{};                       // A clause for the operator.
+  std::optional<mqtt::Version> version{};    // Set for connected and login_refused.
+  std::optional<mqtt::ReasonCode> reason{};  // The reason code, if the protocol had one.
+  std::uint32_t rule = 0;                    // The line of the ACL file that decided, or 0.
+  std::uint64_t count = 0;           // The events since the last report, if only some are reported.
+  std::vector<std::string> roles{};  // The roles of the login, for connected and roles_unknown.
 };
 
-std::string_view name(AuditEvent::Kind kind);  // "login_refused"
-bool is_warning(AuditEvent::Kind kind);        // Worth a line in the log of the node too.
+// Returns the name in the audit trail, such as "login_refused".
+std::string_view name(AuditEvent::Kind kind);
+// Returns whether the event also gets a line in the node's log.
+bool is_warning(AuditEvent::Kind kind);
 
 class Audit {
  public:
   using Listener = std::function<void(AuditEvent&&)>;
 
-  // `everything` false: only what is_warning().
+  // Sets the listener. Unless `everything` is set, it only gets events for which is_warning()
+  // holds.
   void listen(Listener listener, bool everything);
   [[nodiscard]] bool active() const { return everything_; }
   void report(AuditEvent&& event) const;
 
-  // Whether to report this one, or only to count it: once a client and minute. If so, `count` is
-  // the number of those since the last report, with this one.
+  // Counts an event and returns whether to report it, which is once per client and minute. If so,
+  // sets `count` to the number of events since the last report, including this one.
   [[nodiscard]] bool is_due(AuditEvent::Kind kind, const std::string& client_id, Instant now,
                             std::uint64_t& count);
 
@@ -77,34 +81,36 @@ class Audit {
     Instant until;
     std::uint64_t count = 0;
   };
-  static constexpr std::size_t kQuietMax = 10'000;  // Clients. Beyond this, all counts restart.
+  // The most clients tracked; beyond it all counts restart.
+  static constexpr std::size_t kQuietMax = 10'000;
 
   Listener listener_;
   bool everything_ = false;
   std::map<std::pair<AuditEvent::Kind, std::string>, Quiet> quiet_;
 };
 
-// ---- The events, made from a connection or a session. Without an audit trail they do nothing.
+// ---- Events for a connection or a session. Without an audit trail only warnings are reported.
 
-// An event of this connection, now.
+// Returns an event with the current time and the details of this connection.
 AuditEvent audit_event(const Step& step, const Connection& connection, AuditEvent::Kind kind);
 
 void audit_connected(const Step& step, const Connection& connection);
 void audit_unknown_roles(const Step& step, const Connection& connection);
-// A connection ends: a connected client is disconnected, a connecting one refused.
+// Reports the end of a connection: as disconnected after CONNACK, and as refused during the login.
 void audit_end(const Step& step, const Connection& connection,
                std::optional<mqtt::ReasonCode> reason, std::string_view cause);
 
-// Whether the client has this right. Reports it if not. Not for `receive`.
+// Returns whether the client may publish or subscribe to the topic, and reports a denial. Not for
+// Action::receive.
 bool authorize(const Step& step, const Connection& connection, Action action,
                std::string_view topic);
-// A PUBLISH or a will was refused. A client of MQTT 3 does not learn this, because the protocol has
-// no answer for it.
+// Reports a PUBLISH or a will that was dropped. An MQTT 3 client is not told, because the protocol
+// has no negative acknowledgement.
 void audit_refused(Step& step, const Connection& connection, std::string_view topic,
                    mqtt::ReasonCode reason, std::string_view cause, bool is_will = false);
-// A message was not delivered to a session, whose client may be away.
+// Reports that the ACL denied a delivery to a session, whose client may be offline.
 void audit_receive_denied(const Step& step, const Session& session, std::string_view topic);
-// The rules do not grant a subscription any more.
+// Reports an existing subscription that the access rules no longer grant.
 void audit_subscription_denied(const Step& step, const Session& session, std::string_view filter);
 void audit_will_denied(const Step& step, const WillSet& will);
 

@@ -1,6 +1,5 @@
-// ClientNotes: what the broker records about its clients and itself for the operator, apart from
-// messages. The primary sends it to the standby. Owned by the node until it leads, then by
-// Telemetry.
+// ClientNotes groups the records for the operator that the primary also sends to the standby. Owned
+// by the node until it becomes primary, then by Telemetry; core thread.
 #pragma once
 
 #include "broker/telemetry/connection_history.hpp"

@@ -6,7 +6,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kHeaderBytes = 11;  // Of an event, before its text.
+constexpr std::size_t kHeaderBytes = 11;  // The size of an event without its text.
 
 std::size_t first_size(ByteView events) {
   return kHeaderBytes + static_cast<unsigned char>(events[kHeaderBytes - 1]);
@@ -70,7 +70,7 @@ std::vector<HistoryRow> ConnectionHistory::of(std::string_view client_id) const 
     row.kind = static_cast<HistoryKind>(reader.u8());
     row.detail = reader.u8();
     row.text = reader.bytes(reader.u8());
-    if (!reader.ok()) break;  // What a standby was sent may be anything.
+    if (!reader.ok()) break;  // A standby may have been sent malformed data.
     rows.push_back(std::move(row));
   }
   return rows;
@@ -101,7 +101,7 @@ void ConnectionHistory::apply_shared(ByteView clients) {
     if (!reader.ok()) return;
     Client& client = obtain(client_id);
     client.events.clear();
-    // Only whole events: add() walks over them.
+    // Keeps only whole events, because add() walks over them.
     for (ByteView rest = events.substr(0, kBytesMax);
          rest.size() >= kHeaderBytes && rest.size() >= first_size(rest);
          rest.remove_prefix(first_size(rest)))

@@ -1,7 +1,7 @@
-// Visits: when each client came, went and was refused lately, for `tandemqctl explain`. Messages
-// leave no trace here and cannot push anything out, and neither can another client. The client that
-// was quiet longest makes place for a new one. At most about 10 MB, 0.5 MB for 1,000 clients.
-// Owned by the broker's BrokerContext, before that by the node; core thread.
+// ConnectionHistory records when each client recently connected, disconnected or was refused, for
+// `tandemqctl explain`. Each client has its own space, so neither messages nor other clients'
+// events push anything out. A new client replaces the least recently active one. It takes 0.5 MB
+// for 1,000 clients and at most about 10 MB. Part of ClientNotes; core thread.
 #pragma once
 
 #include "base/checksum.hpp"
@@ -23,29 +23,32 @@ namespace tandemq {
 class ConnectionHistory {
  public:
   static constexpr std::size_t kClientsMax = 10'000;
-  static constexpr std::size_t kBytesMax = 640;  // Of the events of a client: a dozen or so.
+  static constexpr std::size_t kBytesMax = 640;  // The space for one client, about a dozen events.
   static constexpr std::size_t kTextMax = 120;
 
-  // `kind` is opened, resumed, refused, suspended or ended; `text` is an address or a reason.
+  // Records an event. `kind` is opened, resumed, refused, suspended or ended; `text` is an address
+  // or a reason.
   void add(std::string_view client_id, Instant at, HistoryKind kind, std::uint8_t detail,
            std::string_view text);
-  // Oldest first.
+  // Returns the events of the client, oldest first.
   [[nodiscard]] std::vector<HistoryRow> of(std::string_view client_id) const;
   [[nodiscard]] std::size_t size() const { return clients_.size(); }
-  [[nodiscard]] std::vector<std::string> client_ids() const;  // In no order.
+  // Returns the ids of all recorded clients, unordered.
+  [[nodiscard]] std::vector<std::string> client_ids() const;
 
-  // ---- For the standby.
+  // Marks all clients as changed, so that a new standby gets them.
   void share_all() { unshared_ = by_change_.empty() ? nullptr : &by_change_.front(); }
-  // Clients whose visits have changed since the last call, as many as fit.
+  // Serializes about `bytes_max` bytes of the clients that have changed since the last call.
   std::string take_unshared(std::size_t bytes_max);
+  // Stores the result of the primary's take_unshared(). Ignores malformed data.
   void apply_shared(ByteView clients);
 
  private:
   struct Client : boost::intrusive::list_base_hook<> {
-    const std::string* id = nullptr;  // Its key in clients_.
-    std::string events;               // Each: u64 at | u8 what | u8 detail | u8 size | text.
+    const std::string* id = nullptr;  // The client's key in clients_.
+    std::string events;  // Each event is: u64 at | u8 kind | u8 detail | u8 size | text.
   };
-  struct Hash {  // It throws nothing, so libstdc++ does not keep it with each client.
+  struct Hash {  // It is noexcept, so libstdc++ does not store the hash with each client.
     std::size_t operator()(const std::string& client_id) const noexcept {
       return table_hash(client_id);
     }
@@ -55,8 +58,8 @@ class ConnectionHistory {
   void pass_unshared();
 
   std::unordered_map<std::string, Client, Hash> clients_;
-  boost::intrusive::list<Client> by_change_;  // The quietest first.
-  Client* unshared_ = nullptr;  // The standby lacks this one and all behind it. Null: none.
+  boost::intrusive::list<Client> by_change_;  // The least recently changed client comes first.
+  Client* unshared_ = nullptr;                // The first client that the standby lacks, or null.
 };
 
 }  // namespace tandemq

@@ -10,10 +10,10 @@
 namespace tandemq {
 namespace {
 
-constexpr unsigned kTextBits = 8;       // Of the size in a HistoryText.
-constexpr std::size_t kTextShare = 16;  // Bytes of text an event; many share the one before.
+constexpr unsigned kTextBits = 8;       // The bits for the size in a HistoryText.
+constexpr std::size_t kTextShare = 16;  // The text bytes per event; many events share a text.
 
-// The lsn whose lower half is known and which is not far from `near`.
+// Returns the LSN at or before `near` that has these low 32 bits.
 Lsn whole_lsn(std::uint32_t low, Lsn near) {
   return near - (static_cast<std::uint32_t>(near) - low);
 }
@@ -104,7 +104,7 @@ std::uint64_t History::size() const {
 std::string_view History::text_at(HistoryText place) const {
   const std::uint64_t at = static_cast<std::uint64_t>(place) >> kTextBits;
   const std::size_t size = static_cast<std::uint64_t>(place) & kTextMax;
-  if (texts_size_ - at > text_mask_ + 1) return {};  // Others have taken its place.
+  if (texts_size_ - at > text_mask_ + 1) return {};  // The text has been overwritten.
   return {&texts_[at & text_mask_], size};
 }
 
@@ -137,7 +137,7 @@ std::vector<HistoryRow> History::page(HistoryCursor& cursor, std::size_t visits,
     const HistoryEvent& event = events_[--cursor.before & mask_];
     const std::string_view text = text_at(event.text);
     cursor.oldest = event.at;
-    // They name the client; all others its session.
+    // These two kinds name the client, and all others its session.
     const bool names = event.kind == HistoryKind::ended || event.kind == HistoryKind::refused;
     if (names && text == std::string_view(cursor.client_id).substr(0, kTextMax)) {
       if (event.kind == HistoryKind::ended) cursor.session = event.session;

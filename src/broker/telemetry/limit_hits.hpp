@@ -1,6 +1,6 @@
-// LimitHits: how often each limit was reached, and the last client, for the metrics and the log.
-// What a limit does to messages in a queue or an outbox is counted by Drops instead.
-// Owned by the broker's BrokerContext; core thread.
+// LimitHits counts how often each limit was reached and remembers the last client, for the metrics
+// and the log. Messages lost to the limits of a queue or an outbox are counted by Drops instead.
+// Owned by BrokerContext; core thread.
 #pragma once
 
 #include <array>
@@ -29,15 +29,17 @@ enum class Limit : std::uint8_t {
   max_sessions,
   sessions_per_user,
   max_will_bytes,
-  memory_publishers,  // Held, see MemoryPressure.
+  memory_publishers,  // A publisher was paused, see MemoryPressure.
   memory_connections,
   count,
 };
 
 constexpr std::size_t kLimits = static_cast<std::size_t>(Limit::count);
 
-std::string_view name(Limit limit);  // For the metrics.
-std::string_view key(Limit limit);   // Of its option.
+// Returns the limit's label in the metrics.
+std::string_view name(Limit limit);
+// Returns the name of the limit's setting.
+std::string_view key(Limit limit);
 
 class LimitHits {
  public:
@@ -48,8 +50,9 @@ class LimitHits {
   };
   static constexpr std::size_t kRecentMax = 32;
 
-  void add(Limit limit, std::string_view subject);  // Keeps an excerpt of `subject`.
-  // Since the last call, the first kRecentMax that differ.
+  // Counts a hit, and keeps an excerpt of `subject`.
+  void add(Limit limit, std::string_view subject);
+  // Removes and returns the first kRecentMax distinct hits since the last call.
   [[nodiscard]] std::vector<Hit> take_recent() { return std::exchange(recent_, {}); }
   [[nodiscard]] const std::array<std::uint64_t, kLimits>& counts() const { return counts_; }
   [[nodiscard]] std::uint64_t count(Limit limit) const {

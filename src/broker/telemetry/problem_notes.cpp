@@ -13,15 +13,15 @@ namespace {
 
 using mqtt::ReasonCode;
 
-constexpr Milliseconds kShortLife = 10s;     // Of a connection that another one takes over.
-constexpr std::size_t kComparedBytes = 256;  // Of a payload.
+constexpr Milliseconds kShortLife = 10s;     // A takeover this soon suggests a shared client id.
+constexpr std::size_t kComparedBytes = 256;  // The payload bytes that note_echo() compares.
 
 std::string_view client_or_host(const Connection& connection) {
   return connection.client_id.empty() ? host_of(connection.origin->address)
                                       : std::string_view(connection.client_id);
 }
 
-// "8883" of "mqtts://0.0.0.0:8883?cert=..."; a unix socket has its path.
+// Returns "8883" for "mqtts://0.0.0.0:8883?cert=...", and the path for a Unix socket.
 std::string_view port_of(std::string_view url) {
   url = url.substr(0, url.find('?'));
   const std::size_t scheme = url.find("://");
@@ -32,7 +32,7 @@ std::string_view port_of(std::string_view url) {
   return colon == std::string_view::npos ? url : url.substr(colon + 1);
 }
 
-// Where clients that speak this find a port.
+// Returns the port that clients with this transport should use, or advice to add one.
 std::string port_for(const BrokerContext& context, bool tls, bool websocket) {
   for (const ListenerConfig& one : context.policy.config.listeners)
     if (one.tls.has_value() == tls && one.websocket.has_value() == websocket &&
@@ -42,7 +42,8 @@ std::string port_for(const BrokerContext& context, bool tls, bool websocket) {
   return fmt::format("a new port: add 'listener = {}://...' to tandemq.conf first", scheme);
 }
 
-// The client gets the same answer for all three, so that it cannot find out which users exist.
+// Returns the exact cause of a failed login, for the operator. The client always gets the same
+// response, so that it cannot find out which users exist.
 std::string login_detail(const Step& step, const Connection& connection, std::string_view cause) {
   const auto& user = connection.connect->user_name;
   if (!user || cause != kWrongPassword) return std::string(cause);

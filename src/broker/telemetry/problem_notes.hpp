@@ -1,6 +1,6 @@
-// problem_notes: what the rules of the broker report to Problems, with all that the operator needs
-// to find the device. Nothing here is on the way of a message, but for a client that gets its own
-// messages back, and for a topic without subscribers.
+// These functions report the broker's observations to Problems, with the details that an operator
+// needs to find the device. Only note_echo() is on the path of a message, for a client that
+// receives its own messages. Core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -10,24 +10,28 @@
 
 namespace tandemq {
 
-// A connection was refused, or ended by the broker. Its phase is still the one it had.
+// Reports that the broker refuses or ends a connection. Call it before the phase changes.
 void note_refusal(Step& step, const Connection& connection, mqtt::ReasonCode reason,
                   std::string_view cause);
-// A connection of a client that was accepted ended without DISCONNECT.
+// Reports that the connection of an accepted client ended without a normal DISCONNECT.
 void note_loss(Step& step, const Connection& connection, std::string_view cause);
-// Another connection takes the client id over. True: the client itself is back.
+// Reports that `next` takes over the client id of `earlier`. Returns true if it seems to be the
+// same client reconnecting, and false if two devices seem to share the id.
 bool note_takeover(Step& step, const Connection& earlier, const Connection& next);
+// Reports a Keep Alive timeout.
 void note_silence(Step& step, const Connection& connection, Milliseconds silence);
-// An action without a right.
 inline constexpr std::string_view kSubscribeTo = "subscribe to";
+// Reports that the ACL denied an action, which is a phrase such as kSubscribeTo.
 void note_denied(Step& step, std::string_view client_id, std::string_view action,
                  std::string_view topic);
-// The first bytes of the connection are not MQTT.
+// Reports a connection whose first bytes are TLS or HTTP instead of MQTT.
 void note_wrong_protocol(Step& step, const Connection& connection, WireProtocol protocol);
+// Reports a failed TLS or WebSocket handshake.
 void note_handshake_failure(Step& step, const HandshakeFailed& event);
-// A bridge without MQTT 5 sends back what went to another one.
+// Reports a bridge without MQTT 5 that sends back messages that left over another bridge.
 void note_ring(Step& step, const Connection& connection, std::string_view topic);
-// The publisher of the message receives it, too. Finds programs that publish what they receive.
+// Counts a message that its publisher also receives, and reports a program that republishes what it
+// receives.
 void note_echo(Step& step, Connection& connection, const Message& message);
 
 }  // namespace tandemq

@@ -1,6 +1,6 @@
-// The table of problems: what is seen, how often it must be seen to be a problem, when it is over,
-// and what the operator reads. A new kind of problem is a value here and a row there.
-// Constants and pure functions; any thread.
+// The table of problems says for each kind how often it must be observed to count, when it is
+// resolved, and which text the operator reads. A new kind needs a value here and a row in
+// problem_rules.cpp. Constants and pure functions; any thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -11,20 +11,20 @@
 
 namespace tandemq {
 
-// The worst first. The subject is a client id unless another one is named.
+// The kinds, worst first. A comment names the subject if it is not simply a client id.
 enum class ProblemKind : std::uint8_t {
-  no_primary,     // A node that does not lead and sees no other one that does.
+  no_primary,     // A node that is not primary and sees no primary.
   disk_full,      // A node.
   store_damaged,  // A node.
   unreadable_message,
   disk_stalled,           // A node.
   certificate_expired,    // A listener.
   no_standby,             // The other node of the pair.
-  repaired,               // A node that leads with data from which a damaged part is missing.
-  resyncing,              // A damaged node that does not lead.
+  repaired,               // A primary whose data lack a damaged part.
+  resyncing,              // A damaged node that is not primary.
   archive_stalled,        // A node.
   no_backup,              // A node whose scheduled backup has failed or is overdue.
-  two_primary_sites,      // A node that leads at another site.
+  two_primary_sites,      // A node that is primary at another site.
   slow_commit,            // A node.
   queue_full,             // The client that does not fetch its messages.
   bridge_down,            // The client id of a bridge of this broker.
@@ -41,15 +41,16 @@ enum class ProblemKind : std::uint8_t {
   invalid_bridge,       // The same.
   invalid_data,         // A topic or a client id.
   shared_client_id,
-  login_throttled,  // An address whose clients wait because of another one's wrong passwords.
+  // An address whose clients are throttled because of another client's wrong passwords.
+  login_throttled,
   login_failed,
   connection_limit,   // A client, a user or an address.
   refused,            // Any other refusal of a CONNECT.
-  tls_on_plain_port,  // An address; so are the next ones.
+  tls_on_plain_port,  // An address, as for all kinds up to tls_failed.
   plain_on_tls_port,
   http_on_mqtt_port,
   mqtt_on_http_port,
-  http_flood,  // Its connections to admin.http were closed to make room.
+  http_flood,  // An address whose connections to admin.http were closed to make room.
   console_login,
   server_certificate,  // The client does not accept the certificate of the broker.
   client_certificate,
@@ -62,7 +63,7 @@ enum class ProblemKind : std::uint8_t {
   bad_topic,
   denied,
   sparkplug_host_absent,    // A Sparkplug host.
-  sparkplug_birth_refused,  // A Sparkplug node, as GROUP/NODE; so are the next ones.
+  sparkplug_birth_refused,  // A Sparkplug node as GROUP/NODE, as for the next kinds.
   sparkplug_birth_unseen,
   sparkplug_no_birth,
   sparkplug_waiting,
@@ -79,36 +80,36 @@ enum class ProblemKind : std::uint8_t {
   queue_near_limit,
   connections_near_limit,  // A node.
   certificate_expiring,    // A listener.
-  bridge_file,             // A node whose file differs from the bridges in force.
+  bridge_file,             // A node whose file differs from the active bridges.
   untrusted_bridge,        // A client that claims to be a bridge.
   filter_mismatch,         // The client that should get a topic.
   publisher_blocked,       // A publisher that waits for a full queue, or is refused because of it.
   standby_not_ready,       // A standby that is connected, and would serve no clients.
   unreachable,             // A primary without its virtual IP.
-  config_refused,          // A node with a file that is unreadable, or edited and not in force.
+  config_refused,          // A node with a file that is unreadable, or edited but not applied.
   count,
 };
 inline constexpr std::size_t kProblemKinds = static_cast<std::size_t>(ProblemKind::count);
 
 struct ProblemRule {
   ProblemKind kind{};
-  std::string_view name;     // For metrics and JSON.
-  std::uint32_t times = 1;   // It is a problem when it was seen this often
-  Seconds within = 60s;      // in this time.
-  Seconds resolved_after{};  // It is over when it was not seen for this long.
-  // {subject}, {address}, {detail} and {other} stand for the fields of a Problem, {action} for the
-  // first word of `other`. In a command a field is {subject argument} or {subject word}, see
-  // base/shell_word.hpp.
+  std::string_view name;    // The name in metrics and JSON.
+  std::uint32_t times = 1;  // The observations within `within` that make it a problem.
+  Seconds within = 60s;
+  Seconds resolved_after{};  // The time without an observation that resolves it.
+  // The description. {subject}, {address}, {detail} and {other} stand for the fields of a Problem,
+  // {action} for the first word of `other`. In a command a field is {subject argument} or {subject
+  // word}, see base/shell_word.hpp.
   std::string_view finding;
   std::string_view remedy;
-  // The log gets one line a minute in place of one for each connection of the client.
+  // Whether the log gets one line a minute instead of one for each connection of the client.
   bool hides_connections = false;
-  // Another problem is its cause, so it is not logged, and listed only on request.
+  // Whether another problem causes it, so that it is not logged and only listed on request.
   bool is_effect = false;
 };
 
 const ProblemRule& rule_of(ProblemKind kind);
-// ProblemKind::count: this version does not know it.
+// Returns the kind with this name, or ProblemKind::count if this version does not know it.
 ProblemKind problem_kind_of(std::string_view name);
 
 }  // namespace tandemq

@@ -20,7 +20,7 @@ std::string_view cut_detail(ProblemKind kind, std::string_view text) {
   return is_long ? text.substr(0, 4 * Problems::kTextMax) : Problems::cut(text);
 }
 
-// Puts the fields of the problem in the places that the rule names.
+// Replaces the placeholders in a rule's text with the fields of the problem.
 std::string fill(std::string_view words, const Problem& problem) {
   // A name that was cut could be that of another client.
   const auto whole = [](const std::string& name) -> std::string_view {
@@ -88,7 +88,7 @@ std::string remedy_of(const Problem& problem) {
 std::vector<Problem> first_of_each_kind(const std::vector<Problem>& all) {
   constexpr std::size_t kMost = 3;
   std::vector<Problem> first;
-  std::map<std::pair<ProblemKind, bool>, std::vector<std::size_t>> places;  // In `first`.
+  std::map<std::pair<ProblemKind, bool>, std::vector<std::size_t>> places;  // Indices into `first`.
   for (const Problem& one : all) {
     if (rule_of(one.kind).is_effect) continue;
     if (one.resolved && one.kind == ProblemKind::queue_near_limit)
@@ -174,7 +174,7 @@ std::vector<Problem> Problems::open(ProblemKind kind) const {
   return all;
 }
 
-// For one more row that has begun, or for one more candidate.
+// Makes room for one more confirmed row, or for one more candidate.
 void Problems::make_room(Rows& rows, bool confirmed) {
   const auto is_other = [confirmed](const auto& one) {
     return one.second.problem.confirmed != confirmed;
@@ -279,7 +279,7 @@ std::string Problems::take_unshared(std::size_t bytes_max) {
     write(row->problem, writer);
     shared_ = row->changed;
   }
-  shared_ = changes_;  // Rows that made place have no changes to share.
+  shared_ = changes_;  // Evicted rows have no changes to share.
   return bytes;
 }
 
@@ -288,7 +288,7 @@ void Problems::apply_shared(ByteView bytes) {
   while (reader.size() > 0) {
     Problem problem = read_problem(reader);
     if (!reader.ok()) return;
-    if (problem.kind == ProblemKind::count) continue;  // Of a newer version.
+    if (problem.kind == ProblemKind::count) continue;  // A newer version sent this kind.
     Rows& rows = rows_[static_cast<std::size_t>(problem.kind)];
     if (!rows.contains(problem.subject)) make_room(rows, true);
     Row& row = rows[problem.subject];

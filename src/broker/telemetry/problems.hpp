@@ -1,8 +1,8 @@
-// Problems: what is wrong with clients, addresses and topics, one row for each kind and culprit.
-// broker/telemetry/problem_rules.hpp says what is a problem and in which words. Each kind has its
-// own space, and a new row replaces the one that was seen least recently, so messages push out no
-// row. The standby gets copies, since a failover is when people look. At most about 10 MB, usually
-// some kilobytes. Owned by the broker's BrokerContext, before that by the node; core thread.
+// Problems tracks what is wrong with clients, addresses and topics, with one row per kind and
+// subject. broker/telemetry/problem_rules.hpp defines the thresholds and the texts. Each kind has
+// its own space, in which a new row replaces the least recently observed one, so message traffic
+// pushes out no row. The standby gets copies, because operators look for problems after a failover.
+// It usually takes a few kilobytes, and at most about 10 MB. Part of ClientNotes; core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -19,11 +19,11 @@
 
 namespace tandemq {
 
-// Seen once, or `count` times. Texts are cut to Problems::kTextMax.
+// One or `count` occurrences of a problem. The texts are truncated to Problems::kTextMax.
 struct ProblemObservation {
   ProblemKind kind{};
   std::string_view subject;    // See ProblemKind.
-  std::string_view address{};  // Of the client, with its port.
+  std::string_view address{};  // The client's address with its port.
   std::string_view detail{};
   std::string_view other{};
   std::uint64_t count = 1;
@@ -32,37 +32,40 @@ struct ProblemObservation {
 struct Problem {
   ProblemKind kind{};
   std::string subject;
-  std::string address;  // Without its port.
+  std::string address;  // The client's address without its port.
   std::string detail;
   std::string other;
   Instant since;
   Instant last;
   std::uint64_t count = 0;
-  bool confirmed = false;  // It was seen as often as its rule asks.
+  bool confirmed = false;  // Whether it was observed as often as its rule requires.
   bool resolved = false;
-  std::uint64_t others = 0;  // See first_of_each_kind().
+  std::uint64_t others = 0;  // The omitted problems of this kind, see first_of_each_kind().
 
   [[nodiscard]] bool is_open() const { return confirmed && !resolved; }
 };
 
+// These return the rule's description and advice, with the fields of the problem filled in.
 std::string finding_of(const Problem& problem);
 std::string remedy_of(const Problem& problem);
 
-// One cause often has many culprits: all devices that lack a certificate, for example. So that they
-// do not hide other problems, only three of each kind are left; the last one counts the others.
-// Effects of other problems are left out.
+// Returns the first three problems of each kind, and counts the rest in the third. One cause often
+// affects many subjects, such as all devices that lack a certificate, and they must not hide other
+// problems. Omits problems that are effects of others.
 std::vector<Problem> first_of_each_kind(const std::vector<Problem>& all);
 
 class Problems {
  public:
-  static constexpr std::size_t kRowsMax = 100;        // Of each kind.
-  static constexpr std::size_t kCandidatesMax = 500;  // Of each kind, not seen often enough yet.
-  static constexpr std::size_t kTextMax = 160;        // Bytes of each text of a row.
-  static constexpr std::uint64_t kShownLines = 10;    // Of a client, before any is hidden.
+  static constexpr std::size_t kRowsMax = 100;        // The most confirmed rows per kind.
+  static constexpr std::size_t kCandidatesMax = 500;  // The most unconfirmed rows per kind.
+  static constexpr std::size_t kTextMax = 160;        // The most bytes in each text of a row.
+  // The connections of a client that are logged before any is hidden.
+  static constexpr std::uint64_t kShownLines = 10;
 
-  // What a row keeps of a text.
+  // Returns the part of a text that a row keeps.
   static std::string_view cut(std::string_view text) { return text.substr(0, kTextMax); }
 
+  // Records an observation, and opens the problem once its rule's threshold is reached.
   void record(const ProblemObservation& observed, Instant now);
 
   enum class Change : std::uint8_t { began, continues, ended };
@@ -70,42 +73,43 @@ class Problems {
     Change change{};
     Problem problem;
   };
-  // To be called about every half a second: what the log should say. A problem that goes on is
-  // reported once a minute if it hides lines of the log.
+  // Resolves problems that have ended, and returns the changes to log. An open problem that hides
+  // log lines is repeated once a minute. Call it about twice a second.
   std::vector<Update> poll(Instant now);
 
-  // Whether it was seen and is not over.
+  // Returns whether the problem is confirmed and not resolved.
   [[nodiscard]] bool is_open(ProblemKind kind, std::string_view subject) const;
-  // The problem has become another one. Its end is not logged.
+  // Resolves a problem at once without logging it, because it has turned into another one.
   void end(ProblemKind kind, std::string_view subject);
-  // Its cause is gone: the next poll() ends it, unless it is seen again before.
+  // Lets the next poll() resolve the problem, unless it is observed again first.
   void resolve(ProblemKind kind, std::string_view subject);
-  // The problems of this kind that go on.
+  // Returns the open problems of this kind.
   [[nodiscard]] std::vector<Problem> open(ProblemKind kind) const;
-  // Whether the log need not have a line for each connection of the client.
+  // Returns whether the log may omit the lines for each connection of the client.
   [[nodiscard]] bool hides_connections(std::string_view client_id) const;
-  // All problems: open ones before those that are over, the worst first.
+  // Returns all confirmed problems: open ones, worst first, then resolved ones, latest first.
   [[nodiscard]] std::vector<Problem> list() const;
-  // The one that was seen most often at this address, without its port; null: none.
+  // Returns the most frequent problem of this kind at an address without its port, or null.
   [[nodiscard]] const Problem* worst_at(ProblemKind kind, std::string_view host) const;
-  // By kind: open problems, and sightings since the start.
+  // A number for each kind: open problems, or observations since the start.
   using Counts = std::array<std::uint64_t, kProblemKinds>;
   [[nodiscard]] Counts open_counts() const;
   [[nodiscard]] const Counts& seen_counts() const { return seen_; }
 
-  // ---- For the standby.
+  // Marks all rows as changed, so that a new standby gets them.
   void share_all() { shared_ = 0; }
-  // Rows that have changed since the last call, as many as fit.
+  // Serializes about `bytes_max` bytes of the rows that have changed since the last call.
   std::string take_unshared(std::size_t bytes_max);
+  // Stores the result of the primary's take_unshared(). Skips unknown kinds.
   void apply_shared(ByteView rows);
 
  private:
   struct Row {
     Problem problem;
     std::uint64_t window_count = 0;
-    Instant window;             // Began then.
-    Instant reported;           // In the log.
-    std::uint64_t changed = 0;  // See changes_.
+    Instant window;             // The start of the period that window_count covers.
+    Instant reported;           // The time when it was last logged.
+    std::uint64_t changed = 0;  // The value of changes_ at its last change.
     bool resolve_pending = false;
   };
   using Rows = std::map<std::string, Row, std::less<>>;  // By subject.
@@ -116,7 +120,7 @@ class Problems {
   std::array<Rows, kProblemKinds> rows_;
   Counts seen_{};
   std::uint64_t changes_ = 0;
-  std::uint64_t shared_ = 0;  // Changes up to here.
+  std::uint64_t shared_ = 0;  // The last change that the standby has been sent.
 };
 
 }  // namespace tandemq

@@ -14,10 +14,10 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kVisits = 10'000;   // Sessions that are looked at in one go.
+constexpr std::size_t kVisits = 10'000;   // The most sessions examined in one call.
 constexpr std::size_t kFillingLevel = 2;  // 80 %.
-constexpr unsigned kFallen = 5;           // Percent below a level, so that a queue does not flap.
-constexpr Milliseconds kQueueIdleTime = 10s;  // Then a queue may have stopped growing.
+constexpr unsigned kFallen = 5;  // The hysteresis in percent, so that a level does not flap.
+constexpr Milliseconds kQueueIdleTime = 10s;  // After this, a queue may have stopped growing.
 
 unsigned percent_of(std::uint64_t part, std::uint64_t whole) {
   return static_cast<unsigned>(std::min<std::uint64_t>(100, part * 100 / whole));
@@ -34,7 +34,7 @@ unsigned fill_of(const BrokerContext& context, const Session& session) {
   return fill_of(session, queue_limits(context, session), 0, 0);
 }
 
-// The levels that a queue has reached.
+// Returns the number of levels that a queue has reached.
 std::size_t level_of(unsigned percent) {
   const auto& levels = QueueLevels::kPercent;
   return static_cast<std::size_t>(std::upper_bound(levels.begin(), levels.end(), percent) -

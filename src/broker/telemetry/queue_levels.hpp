@@ -1,7 +1,6 @@
-// QueueLevels: the sessions whose queue is at least half full, and how far each has risen, for the
-// warnings in the log, the metrics and the doctor. A queue that is less than half full costs two
-// comparisons a message and is not known here.
-// Owned by the broker's BrokerContext; core thread.
+// QueueLevels tracks the sessions whose queue is at least half full and the level that each has
+// reached, for log warnings, metrics and the doctor. A queue that is less than half full costs two
+// comparisons per message and is not tracked. Owned by BrokerContext; core thread.
 #pragma once
 
 #include "base/ids.hpp"
@@ -21,7 +20,7 @@ namespace tandemq {
 
 struct BrokerContext;
 
-// What may wait for a session.
+// The most that may be queued for a session.
 struct QueueLimits {
   std::uint64_t messages = 0;
   std::uint64_t bytes = 0;
@@ -31,26 +30,28 @@ QueueLimits queue_limits(const BrokerContext& context, const Session& session);
 class QueueLevels {
  public:
   static constexpr std::array<unsigned, 3> kPercent = {50, 80, 95};
-  static constexpr std::size_t kRisenMax = 10'000;  // Rises that poll() reports at a time.
+  static constexpr std::size_t kRisenMax = 10'000;  // The most rises that one poll() reports.
 
-  // One more message of this size is about to be queued.
+  // Raises the session's level if necessary, before a message of this size is queued.
   void note(const Session& session, QueueLimits most, std::size_t message_size) {
     const Outgoing& queue = session.outgoing;
     if (2 * (queue.queued_count() + 1) >= most.messages ||
         2 * (queue.queued_bytes() + message_size) >= most.bytes)
       rise(session, most, message_size);
   }
-  void forget(SessionId session);  // It has ended.
+  // Forgets a session that has ended.
+  void forget(SessionId session);
 
-  // To be called about every half a second. Forgets queues that have fallen well below their level,
-  // and returns the sessions that have risen to another one since the last call.
+  // Lowers the level of queues that have fallen well below it, and returns the sessions that have
+  // reached a higher level since the last call. Call it about twice a second.
   std::vector<SessionId> poll(const BrokerContext& context);
 
-  // Sessions at or above each of kPercent.
+  // Returns the number of sessions at or above each of kPercent.
   [[nodiscard]] const std::array<std::size_t, kPercent.size()>& counts() const { return counts_; }
-  // At least half full, in the order of their ids; the value counts the levels that were reached.
+  // Returns the sessions that are at least half full, each with the number of levels it has
+  // reached.
   [[nodiscard]] const std::map<SessionId, std::size_t>& sessions() const { return levels_; }
-  // The sessions that have reached 80 %.
+  // Returns the sessions that have reached 80 %.
   [[nodiscard]] const std::set<SessionId>& filling() const { return filling_; }
 
  private:
@@ -61,32 +62,32 @@ class QueueLevels {
   std::set<SessionId> filling_;
   std::array<std::size_t, kPercent.size()> counts_{};
   std::vector<SessionId> risen_;
-  SessionId next_{};  // Where poll() continues.
+  SessionId next_{};  // The session at which poll() continues.
 };
 
-// How full the queue of a session is, and since when.
+// The fill level and growth of a session's queue.
 struct QueueReport {
-  // A queue of bytes has room left that no message fits into.
+  // The percentage that counts as full. A queue limited by bytes keeps a rest that fits no message.
   static constexpr unsigned kFullPercent = 99;
 
   std::string client_id;
-  unsigned percent = 0;  // Of the messages or the bytes that may wait, the larger.
+  unsigned percent = 0;  // The share of the message or byte limit, whichever is larger.
   std::size_t messages = 0;
   std::uint64_t bytes = 0;
-  Instant away_since = Instant::never();  // Never: the client is connected.
-  std::uint64_t per_hour = 0;             // Messages by which it grows; 0: not known, full or idle.
-  Milliseconds full_in{};                 // At this rate; 0: not known, or full.
+  Instant away_since = Instant::never();  // Never if the client is connected.
+  std::uint64_t per_hour = 0;             // The growth in messages, or 0 if unknown, full or idle.
+  Milliseconds full_in{};                 // The time until it is full, or 0 if unknown or full.
   QueueFull policy{};                     // limits.queue_full
-  bool has_rules = false;                 // Some topics have another one (queue_full).
-  std::string topic;         // Of its newest message, if there are such rules; empty: not known.
-  QueueFull topic_policy{};  // For that topic, else as `policy`.
-  bool bridge = false;       // Or a sink: it always drops the oldest.
+  bool has_rules = false;                 // Whether some topics have another policy (queue_full).
+  std::string topic;         // The topic of the newest message if there are such rules, or empty.
+  QueueFull topic_policy{};  // The policy for that topic, or else `policy`.
+  bool bridge = false;       // Whether it is a bridge or a sink, which always drops the oldest.
 };
 QueueReport inspect_queue(const BrokerContext& context, const Session& session, Instant now);
-// The fullest ones of those that are at least half full, the fullest first.
+// Returns up to `count` of the queues that are at least half full, fullest first.
 std::vector<QueueReport> list_fullest_queues(const BrokerContext& context, Instant now,
                                              std::size_t count);
-// "the queue of 'c' is 80 % full (...); ..."; `show` makes a time readable.
+// Returns a text such as "the queue of 'c' is 80 % full (...); ...". `show` formats a time.
 std::string describe_queue(const QueueReport& report, std::string (*show)(std::int64_t ms));
 
 }  // namespace tandemq

@@ -9,11 +9,11 @@ namespace {
 
 constexpr double kNsPerMs = 1e6;
 constexpr std::size_t kSampleBytes = 8 + 4 * Samples::kNames.size();
-// The highest of several counts, of the others the average.
+// Whether merged samples use the maximum of each value, instead of the average.
 constexpr std::array<bool, Samples::kNames.size()> kTakesHighest = {
     false, false, false, false, false, true, false, true, true, false, false, false};
 
-// What 99 of 100 values between the two stayed below, as the bound of a bucket, in milliseconds.
+// Returns the 99th percentile between two snapshots in milliseconds, as the bound of a bucket.
 double p99_ms(const Histogram::Snapshot& before, const Histogram::Snapshot& now) {
   const std::uint64_t count = now.count - before.count;
   if (count == 0 || before.counts.size() != now.counts.size()) return 0;

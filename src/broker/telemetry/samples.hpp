@@ -1,7 +1,7 @@
-// Samples: the figures of a node every ten seconds for 24 hours, for the chart of the web console
-// and `tandemqctl history`. The primary takes them; its standby gets them over the link, so the
-// chart goes on after a failover. At most 0.5 MB. Pure: the figures come in. Owned by the broker's
-// BrokerContext, before that by the node; core thread.
+// Samples keeps a node's stats at ten-second intervals for 24 hours, for the chart in the web
+// console and `tandemqctl history`. The primary records them and sends them to its standby, so the
+// chart continues after a failover. It takes at most 0.5 MB, and measures nothing itself. Part of
+// ClientNotes; core thread.
 #pragma once
 
 #include "base/histogram.hpp"
@@ -22,9 +22,9 @@ namespace tandemq {
 class Samples {
  public:
   static constexpr Milliseconds kInterval = 10s;
-  static constexpr std::size_t kKept = 8'640;  // Of 24 hours.
+  static constexpr std::size_t kKept = 8'640;  // The samples of 24 hours.
 
-  // What each figure is called in an answer; their order is that of the values.
+  // The JSON key of each value, in the order of Sample::values.
   static constexpr std::array<std::string_view, 12> kNames = {
       "connections",  "connects_per_s", "received_per_s",  "sent_per_s",
       "queued",       "deepest_queue",  "dropped_per_s",   "commit_p99_ms",
@@ -35,11 +35,11 @@ class Samples {
     bool operator==(const Sample&) const = default;
   };
 
-  // As they are at one moment. Of counts since the start the sample has the rate, of times what 99
-  // of 100 stayed below.
+  // The raw values at one moment. A sample has the rate of each total, and the 99th percentile of
+  // each histogram.
   struct Stats {
     std::uint64_t connections = 0;
-    std::uint64_t connects = 0;  // Since the start, as the next two and `dropped`.
+    std::uint64_t connects = 0;  // A total since the start, as are the next two and `dropped`.
     std::uint64_t received = 0;
     std::uint64_t sent = 0;
     std::uint64_t queued = 0;
@@ -53,17 +53,18 @@ class Samples {
   };
 
   [[nodiscard]] bool is_due(Instant now) const;
-  // The first ones give no sample: they are what the next ones are compared with.
+  // Adds a sample computed from these and the previous stats. The first call adds none.
   void record(Stats stats, Instant now);
 
-  // Those from `since` on, the oldest first. Neighbours are put together until there are
-  // `count_max` or less: their average, and of times and the deepest queue the highest.
+  // Returns the samples from `since` on, oldest first. Merges neighbours until at most `count_max`
+  // remain, using the maximum for latencies and the deepest queue, and otherwise the average.
   [[nodiscard]] std::vector<Sample> since(Instant since, std::size_t count_max) const;
 
-  // ---- For the standby.
+  // Marks all samples as unsent, so that a new standby gets them.
   void share_all() { shared_ = Instant{}; }
-  // The next ones that it has not got, as many as fit.
+  // Serializes the next unsent samples that fit into `bytes_max`.
   std::string take_unshared(std::size_t bytes_max);
+  // Appends the result of the primary's take_unshared(). Skips samples that are not newer.
   void apply_shared(ByteView samples);
 
  private:

@@ -23,7 +23,7 @@ std::uint64_t sum(const Counts& counts) {
   return std::accumulate(counts.begin(), counts.end(), std::uint64_t{0});
 }
 
-// Once for its total and once for its rate.
+// Most of these functions serve two topics, a total and its rate.
 std::uint64_t connections(const BrokerContext& context) {
   return context.telemetry.counters.connections_accepted;
 }
@@ -143,7 +143,7 @@ std::vector<std::pair<std::string, std::string>> values(const Step& step) {
   return values;
 }
 
-// Averages that forget exponentially, as those of Mosquitto and of the load of a Unix system.
+// Updates the exponential moving averages, which work like Mosquitto's and the Unix load average.
 void measure(Step& step) {
   SysState& sys = step.context.telemetry.sys;
   sys.clients_max = std::max(sys.clients_max, step.context.clients.admission.clients());
@@ -184,7 +184,7 @@ void schedule_sys(Step& step) {
 }
 
 void publish_sys(Step& step) {
-  if (step.context.policy.config.mqtt.sys_interval == 0s) return;  // Switched off while it ran.
+  if (step.context.policy.config.mqtt.sys_interval == 0s) return;  // A reload has switched it off.
   schedule_sys(step);
   measure(step);
   auto current = values(step);

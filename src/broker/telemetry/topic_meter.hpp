@@ -1,6 +1,6 @@
-// TopicMeter: messages and bytes by topic, counted while an operator looks and for a minute longer;
-// otherwise a message costs two comparisons. Long topics are counted under their excerpt.
-// Owned by the broker's BrokerContext; core thread.
+// TopicMeter counts messages and bytes by topic while an operator is watching, and for a minute
+// longer. Otherwise a message costs two comparisons. Long topics are counted under their excerpt.
+// Owned by BrokerContext; core thread.
 #pragma once
 
 #include "base/checksum.hpp"
@@ -16,13 +16,13 @@ namespace tandemq {
 
 class TopicMeter {
  public:
-  static constexpr std::size_t kTopicsMax = 10'000;  // Others are counted together, as "".
+  static constexpr std::size_t kTopicsMax = 10'000;  // Further topics are counted together as "".
 
   struct Count {
     std::uint64_t messages_in = 0;
     std::uint64_t messages_out = 0;
-    std::uint64_t bytes = 0;       // Of payload, in and out.
-    std::uint64_t payload_in = 0;  // The same, in alone.
+    std::uint64_t bytes = 0;       // The payload bytes in both directions.
+    std::uint64_t payload_in = 0;  // The payload bytes received.
     Instant last;
   };
   struct Hash {  // Keyed, so that a client cannot choose topics that share a bucket.
@@ -30,17 +30,18 @@ class TopicMeter {
   };
   using Counts = std::unordered_map<std::string, Count, Hash>;
 
+  // Registers a viewer, until the matching end().
   void begin() { ++viewers_; }
   void end(Instant now) {
     if (--viewers_ == 0) until_ = now + kKeptFor;
   }
-  // Forgets all when the time is over.
+  // Returns whether messages are being counted. If not, clears the counts.
   [[nodiscard]] bool active(Instant now) {
     if (viewers_ > 0 || now < until_) return true;
     if (!counts_.empty()) counts_.clear();
     return false;
   }
-  // `bytes` are the payloads of all `messages`.
+  // Counts `messages` messages whose payloads total `bytes`, each with this number of receivers.
   void add(const std::string& topic, std::uint64_t bytes, std::size_t receivers, Instant now,
            std::uint64_t messages = 1) {
     Count& count = topic.size() <= kExcerptMax ? count_of(topic) : count_of(excerpt(topic));

@@ -1,6 +1,6 @@
-// Trace: protocol events as they happen, for `tandemqctl trace`. Each watch names a client, a topic
-// filter or an address; while there is none, a step pays one comparison.
-// Owned by the broker's BrokerContext; core thread.
+// Trace reports protocol events as they happen, for `tandemqctl trace`. Each watch selects a
+// client, a topic filter or an address. Without a watch, a step pays one comparison. Owned by
+// BrokerContext; core thread.
 #pragma once
 
 #include "base/time.hpp"
@@ -18,7 +18,7 @@ struct TraceEvent {
   std::string client_id;
   std::string address;
   std::string topic;  // Empty for packets without one.
-  std::string text;   // "PUBLISH in qos=1 id=7 104 bytes"
+  std::string text;   // For example "PUBLISH in qos=1 id=7 bytes=104".
 };
 
 class Trace {
@@ -26,11 +26,11 @@ class Trace {
   enum class Subject : std::uint8_t { client, topic, address };
   using Listener = std::function<void(const TraceEvent&)>;
 
-  // Calls `listener` for every event that fits; the number ends it again.
+  // Starts calling `listener` for every matching event, and returns the number to pass to stop().
   std::uint64_t start(Subject subject, std::string value, Listener listener);
   void stop(std::uint64_t watch);
   [[nodiscard]] bool active() const { return !watches_.empty(); }
-  // The listeners get excerpts of the texts.
+  // Passes an event, with excerpts of its texts, to the listeners of all matching watches.
   void report(Instant at, std::string_view client_id, std::string_view address,
               std::string_view topic, std::string_view text) const;
 
