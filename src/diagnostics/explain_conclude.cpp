@@ -54,8 +54,7 @@ std::string describe_presence(const ClientSnapshot& snapshot, const std::vector<
   if (!snapshot.session && rows.empty())
     return fmt::format(
         "{}has no session, and it is neither in the log nor in the recent events: it has never "
-        "connected, or "
-        "it was long ago.{}{}",
+        "connected, or it was long ago.{}{}",
         client,
         snapshot.similar.empty() ? "" : fmt::format(" Did you mean '{}'?", snapshot.similar),
         snapshot.client_id.find('/') == std::string::npos
