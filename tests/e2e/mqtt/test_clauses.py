@@ -401,7 +401,7 @@ def test_topic_sent(broker, version):
 @rule("[MQTT-3.2.2-18] without a Topic Alias Maximum no alias is taken", NEW)
 def test_no_alias(daemon, version):
     with daemon("--limits.max_topic_alias=0").client() as client:
-        assert client.connect().props.get("max_topic_alias", 0) == 0
+        assert client.connect().props.get("topic_alias_max", 0) == 0
         client.send(wire.publish("t", b"x", 0, props={"topic_alias": 1}))
         client.expect_refusal(0x94)
 
@@ -410,7 +410,7 @@ def test_no_alias(daemon, version):
 def test_all_aliases(daemon, version):
     one = daemon("--limits.max_topic_alias=5")
     with one.client() as client:
-        assert client.connect().props["max_topic_alias"] == 5
+        assert client.connect().props["topic_alias_max"] == 5
         client.subscribe("t/#")
         for alias in range(1, 6):
             client.publish(f"t/{alias}", b"named", props={"topic_alias": alias})

@@ -230,7 +230,7 @@ def test_unasked_auth(broker, version):
 LIMITS = [
     ("--limits.max_packet_size=4096", "max_packet_size", 4096),
     ("--limits.receive_maximum=7", "receive_max", 7),
-    ("--limits.max_topic_alias=3", "max_topic_alias", 3),
+    ("--limits.max_topic_alias=3", "topic_alias_max", 3),
     ("--mqtt.max_qos=1", "max_qos", 1),
     ("--mqtt.retain_available=false", "retain_available", 0),
     ("--limits.max_session_expiry_s=50", "session_expiry", 50),

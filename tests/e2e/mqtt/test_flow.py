@@ -102,7 +102,7 @@ def test_client_maximum_is_inclusive(broker, version):
 
 
 @rule("[MQTT-3.1.2-27] no alias is sent to a client that allows none", NEW)
-@pytest.mark.parametrize("props", [{}, {"max_topic_alias": 0}], ids=["absent", "zero"])
+@pytest.mark.parametrize("props", [{}, {"topic_alias_max": 0}], ids=["absent", "zero"])
 def test_no_server_alias(broker, version, props):
     topic = unique("noalias")
     with broker.connected(props=props) as client:
@@ -116,7 +116,7 @@ def test_no_server_alias(broker, version, props):
       NEW)
 def test_server_alias(broker, version):
     topics = [unique("alias") for _ in range(4)]
-    with broker.connected(props={"max_topic_alias": 2}) as client:
+    with broker.connected(props={"topic_alias_max": 2}) as client:
         client.subscribe(*topics)
         known, short = {}, 0
         for topic in topics * 3:

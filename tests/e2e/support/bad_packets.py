@@ -249,7 +249,7 @@ def connects(version):
     return rows + (five_connects() if five else [])
 
 
-OF_CONNECT = ("session_expiry", "receive_max", "max_packet_size", "max_topic_alias",
+OF_CONNECT = ("session_expiry", "receive_max", "max_packet_size", "topic_alias_max",
               "request_response",
               "request_problem", "auth_method", "auth_data")
 

@@ -38,7 +38,7 @@ PROPERTIES = {
     "server_reference": (0x1C, "string"),
     "reason_string": (0x1F, "string"),
     "receive_max": (0x21, "u16"),
-    "max_topic_alias": (0x22, "u16"),
+    "topic_alias_max": (0x22, "u16"),
     "topic_alias": (0x23, "u16"),
     "max_qos": (0x24, "u8"),
     "retain_available": (0x25, "u8"),
