@@ -18,7 +18,7 @@ const COLOURS = ['--first', '--second'];
 const CHARTS = [
   [['connections', 'clients connected']],
   [['received_per_s', 'messages/s in'], ['sent_per_s', 'out']],
-  [['queued', 'messages waiting']],
+  [['queued', 'messages queued']],
   [['dropped', 'dropped in 24 hours', true]],
 ];
 

@@ -1,15 +1,15 @@
 // Which node serves the clients, and whether the other node could: in sentences, and what to do if not.
 import { duration, moment } from './words.js';
 
-const PATIENCE_MS = 3000;  // A failover may take so long before it is called a failure.
+const TIMEOUT_MS = 3000;  // A failover may take so long before it is called a failure.
 
 // `answeredAt` is when the last `status` came, the newest there is.
 export function judge(status, answeredAt, now) {
   const silentMs = now - answeredAt;
-  if (silentMs > PATIENCE_MS) {
+  if (silentMs > TIMEOUT_MS) {
     return {
       level: 'bad', title: `No node has answered since ${moment(answeredAt)}`,
-      text: `For ${duration(silentMs)} by now. This page keeps asking. If it goes on, see on both `
+      text: `No response for ${duration(silentMs)}. This page keeps trying. If this continues, check on both `
         + 'machines whether tandemqd runs, and start it:',
       command: 'systemctl start tandemq',
     };
@@ -34,7 +34,7 @@ export function judge(status, answeredAt, now) {
   const [leader, spare] = role === 'primary' ? [node, other] : [other, node];
   if (failover.unreachable) {
     return {
-      level: 'bad', title: `Node ${leader} leads, but clients cannot reach it`,
+      level: 'bad', title: `Node ${leader} is primary, but clients cannot reach it`,
       text: `The cause: ${failover.unreachable}. On both machines, run:`, command: 'tandemqctl doctor',
     };
   }

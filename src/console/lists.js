@@ -21,18 +21,18 @@ const LISTS = [
 // What the page of a client or a topic shows, and what can be done there.
 const SUBJECTS = {
   client: {
-    shows: [['Why, and what happened', 'explain', (client) => ({ client })],
+    shows: [['Diagnosis and history', 'explain', (client) => ({ client })],
       ['Subscriptions', 'subscriptions list', (client) => ({ client })],
-      ['What waits', 'queue peek', (client) => ({ client })],
+      ['Queued messages', 'queue peek', (client) => ({ client })],
       ['Live', 'trace start', (value) => ({ subject: 'client', value })]],
     known: ['sessions show', (client) => ({ client })],
     acts: [['Disconnect', 'clients kick', 'client', ({ connected }) => connected],
-      ['Discard what waits', 'queue purge', 'client', ({ queued }) => queued > 0],
+      ['Purge queue', 'queue purge', 'client', ({ queued }) => queued > 0],
       ['Delete session', 'sessions delete', 'client']],
   },
   topic: {
-    shows: [['Below it', 'topics list', (branch) => ({ branch })],
-      ['Who publishes it, who gets it', 'explain', (topic) => ({ topic })],
+    shows: [['Subtopics', 'topics list', (branch) => ({ branch })],
+      ['Publishers and subscribers', 'explain', (topic) => ({ topic })],
       ['Retained message', 'retained get', (topic) => ({ topic })],
       ['Live', 'subscribe', (topic) => ({ filter: [topic] })]],
     known: ['retained list', (filter) => ({ filter, limit: 1 })],
@@ -207,7 +207,7 @@ function Answer({ command, args, sorts, take }) {
     ${!rows && !error && command.response === 'live' && html`<p class="soft">Nothing yet. New rows appear here.</p>`}
     ${rows?.length === 0 && html`<p class="sentence">Nothing.</p>`}
     ${rows && html`<${Table} command=${command} rows=${rows} order=${order} sort=${sort} />`}
-    ${rows?.length === ROWS_MAX && html`<p>These are ${ROWS_MAX}. Filter to see others.</p>`}`;
+    ${rows?.length === ROWS_MAX && html`<p>Showing ${ROWS_MAX} rows. Filter to see others.</p>`}`;
 }
 
 // --- what is asked

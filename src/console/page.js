@@ -12,7 +12,7 @@ import { bytes, count, duration, moment } from './words.js';
 
 const EACH_MS = 1000;  // The node sends its status so often.
 const DRAW_EACH_MS = 20_000;
-const PATIENCE_MS = 2000;  // A dead machine does not say that it is dead.
+const TIMEOUT_MS = 2000;  // A dead machine does not say that it is dead.
 const SLOW_MS = 5000;
 const SOON_MS = 200;
 
@@ -50,14 +50,14 @@ async function watch() {
   if (session.value) {
     const abort = new AbortController();
     const stop = () => abort.abort();
-    let timer = setTimeout(stop, PATIENCE_MS);
+    let timer = setTimeout(stop, TIMEOUT_MS);
     const hide = () => document.hidden && stop();
     document.addEventListener('visibilitychange', hide);
     try {
       if (!commands.value.length) await getCommands(abort.signal);
       await read('watch', {}, (rows) => {
         clearTimeout(timer);
-        timer = setTimeout(stop, PATIENCE_MS);
+        timer = setTimeout(stop, TIMEOUT_MS);
         if (session.value) take(rows.at(-1));
         else stop();
       }, abort.signal);
@@ -94,7 +94,7 @@ function Door() {
     ${refused.value && html`<p class="error" role="alert">${refused.value}</p>`}
     <p>To open this page, run on one of the two machines:</p>
     <p><code>tandemqctl console</code></p>
-    <p>It prints a link that is good once. Open it, or type the code at its end:</p>
+    <p>It prints a single-use link. Open it, or type the code at its end:</p>
     <form onSubmit=${submit}><input name="code" aria-label="Code" autocomplete="off" required />
       <button class="main">Open</button></form></main>`;
 }
@@ -119,7 +119,7 @@ function Facts() {
     leader && [`${leader} serves`, role === 'primary' && servesMs ? `for ${duration(servesMs)}` : 'clients',
       [version && `version ${version}`, vip?.address].filter(Boolean).join(', ')],
     peer && (peer.connected
-      ? [`${follower} follows`, peer.in_sync ? 'in sync' : replication.phase,
+      ? [`${follower} is the standby`, peer.in_sync ? 'in sync' : replication.phase,
         `${count(replication.lag_records)} records behind`]
       : [peer.node || 'The other node', 'not connected', peer.address]),
     last && ['Last failover', moment(last.at),
@@ -134,8 +134,8 @@ function Facts() {
 
 function Page() {
   if (!session.value) return html`<${Door} />`;
-  if (!status.value) return html`<main class="door"><p role="status">Asks the broker …</p></main>`;
-  const isOld = now.value - answeredAt.value > PATIENCE_MS + EACH_MS;
+  if (!status.value) return html`<main class="door"><p role="status">Loading …</p></main>`;
+  const isOld = now.value - answeredAt.value > TIMEOUT_MS + EACH_MS;
   return html`<${Strip} /><main class=${isOld && 'old'}>
       ${!place.value[1] && html`<${Facts} /><${Day} samples=${day.value} />`}
       <${Lists} /></main><${Question} />`;

@@ -16,7 +16,7 @@ for (const [what, status, level, title] of [
     'good', 'Node a serves the clients, b is ready'],
   ['a broker without a standby', primary, 'alone', 'Node a serves the clients, without a standby'],
   ['a primary without its address', { ...primary, failover: { unreachable: 'no address' }, peer: standby },
-    'bad', 'Node a leads, but clients cannot reach it'],
+    'bad', 'Node a is primary, but clients cannot reach it'],
   ['both serve', { ...primary, peer: { ...standby, role: 'primary' } }, 'bad', 'Both a and b serve clients'],
   ['none serves', { ...primary, role: 'standby', peer: standby }, 'bad', 'No node serves the clients'],
   ['the standby is away', { ...primary, failover: judged('absent'), peer: { address: '192.0.2.2:7411', connected: false } },
