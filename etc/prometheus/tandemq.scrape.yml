@@ -1,14 +1,14 @@
 # The alerts and the scrape job for a pair of tandemq nodes: copy both parts into prometheus.yml, and
 # put the addresses of the nodes into the second one.
 #
-# Both nodes ask for a token. If 'tandemqctl pair' has set them up, copy the token file from one of
+# Both nodes require a token. If 'tandemqctl pair' has set them up, copy the token file from one of
 # them: /etc/tandemq/pair/metrics.token. Otherwise make a file with 'openssl rand -hex 32', and let
-# both nodes answer other machines:
+# both nodes serve other machines:
 #
 #   admin.http = 0.0.0.0:9883
 #   admin.http_token_file = FILE
 #
-# An https:// address answers plain HTTP too. To encrypt the token, add 'scheme: https' and
+# An https:// address serves plain HTTP too. To encrypt the token, add 'scheme: https' and
 # 'tls_config: {ca_file: ca.crt}' with a copy of /etc/tandemq/pair/ca.crt.
 rule_files:
   - /etc/prometheus/tandemq.rules.yml
