@@ -19,7 +19,7 @@ groups:
           summary: "{{ $labels.pair }}: clients cannot connect, because no node is primary"
           description: >-
             Both nodes are down or wait for a decision, or Prometheus cannot reach the primary.
-            Start tandemqd where it does not run. Then ask both nodes: tandemqctl doctor
+            Start tandemqd where it is not running. Then run on both nodes: tandemqctl doctor
 
       - alert: TandemqTwoPrimaries
         expr: count by (pair) (tandemq_role{role="primary"} == 1) > 1
@@ -37,9 +37,9 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.pair }}: {{ $labels.instance }} does not answer"
+          summary: "{{ $labels.pair }}: {{ $labels.instance }} does not respond"
           description: >-
-            tandemqd does not run, hangs, or cannot be reached from Prometheus. On its machine, run:
+            tandemqd is stopped, hung, or unreachable from Prometheus. On its machine, run:
             tandemqctl doctor
 
       # The verdict about the standby, or a primary that would stop without its standby.
@@ -54,8 +54,8 @@ groups:
         annotations:
           summary: "{{ $labels.pair }}: if a node fails now, clients lose their broker"
           description: >-
-            The standby is away, not in sync or unable to serve, or the primary could not continue
-            without it. Ask both nodes for the cause: tandemqctl doctor
+            The standby is down, not in sync or unable to serve, or the primary could not continue
+            without it. To see the cause, run on both nodes: tandemqctl doctor
 
       - alert: TandemqWitnessDown
         expr: tandemq_witness_up == 0 or tandemq_witness_writable == 0
@@ -64,7 +64,7 @@ groups:
         annotations:
           summary: "{{ $labels.pair }}: {{ $labels.instance }} cannot use the witness"
           description: >-
-            etcd does not answer, has lost the record of this pair, or is full. Until it is
+            etcd does not respond, has lost the record of this pair, or is full. Until it is
             repaired, a failover may be impossible. To see the cause, run: tandemqctl witness show
 
       - alert: TandemqSecondPathDown
@@ -86,7 +86,7 @@ groups:
         annotations:
           summary: "{{ $labels.pair }}: {{ $value }} settings differ between the nodes"
           description: >-
-            After a failover, clients would meet other users, access rules or limits. To see which
+            After a failover, clients would get different users, access rules or limits. To see which
             settings and files differ, run: tandemqctl doctor
 
       - alert: TandemqConnectionsNearLimit
@@ -94,7 +94,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.pair }}: almost as many clients as can be connected"
+          summary: "{{ $labels.pair }}: the connection limit is almost reached"
           description: >-
             {{ $value | humanizePercentage }} of all connections are in use. At 100 %, new clients
             are refused. To see what sets the limit, run: tandemqctl doctor
@@ -109,8 +109,8 @@ groups:
         annotations:
           summary: "{{ $labels.pair }}: the queue of a client is more than 80 % full"
           description: >-
-            The deepest queue has {{ $value }} messages. A full queue loses messages or stops
-            publishers, as limits.queue_full says. To see the clients, run: tandemqctl doctor
+            The deepest queue has {{ $value }} messages. A full queue drops messages or blocks
+            publishers, according to limits.queue_full. To see the clients, run: tandemqctl doctor
 
       - alert: TandemqMessagesDropped
         expr: >-
@@ -127,10 +127,10 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.pair }}: subscriptions need much memory"
+          summary: "{{ $labels.pair }}: subscriptions use a lot of memory"
           description: >-
-            They use {{ $value | humanizePercentage }} of it. A client may subscribe to thousands of
-            topics where one wildcard would do. To see the numbers, run: tandemqctl sessions list
+            They use {{ $value | humanizePercentage }} of the limit. A client may have thousands of
+            filters where one wildcard would do. To see the numbers, run: tandemqctl sessions list
 
       - alert: TandemqMemoryPressure
         expr: tandemq_memory_pressure > 0
@@ -185,7 +185,7 @@ groups:
         expr: tandemq_tls_certificate_expires_seconds < 14 * 86400
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.pair }}: a TLS certificate of {{ $labels.instance }} expires"
+          summary: "{{ $labels.pair }}: a TLS certificate of {{ $labels.instance }} expires soon"
           description: >-
             The certificate of {{ $labels.listener }} expires in {{ $value | humanizeDuration }}.
             Renew its file, then run: tandemqctl tls reload
@@ -197,14 +197,14 @@ groups:
         annotations:
           summary: "{{ $labels.pair }}: the bridge {{ $labels.bridge }} is not connected"
           description: >-
-            Messages for the other site wait on the disk of {{ $labels.instance }}. To see the
-            reason, and how many wait, run: tandemqctl bridge list
+            Messages for the other site are queued on the disk of {{ $labels.instance }}. To see the
+            reason, and the backlog, run: tandemqctl bridge list
 
       - alert: TandemqAuditLost
         expr: increase(tandemq_audit_lost_total[5m]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.pair }}: {{ $labels.instance }} loses lines of the audit trail"
+          summary: "{{ $labels.pair }}: {{ $labels.instance }} is losing audit records"
           description: >-
             The file or service that audit.destination names is full, or too slow. To see the error, run:
             journalctl -u tandemq

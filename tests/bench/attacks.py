@@ -25,7 +25,7 @@ MEMORY_BUDGET_MB = 150
 METHOD = """\
 ## Under attack
 
-The attackers have the core of the load, at a lower priority than it; they come from a hundred addresses.
+The attackers share the load's core at a lower priority, and connect from a hundred addresses.
 
 """
 
@@ -98,5 +98,5 @@ def text(run):
             rows.append([attack.replace("_", " "), *(f"{wait:.2f}" for wait in waits), f"{more:.0f}",
                          f"{cpu:.0f}", came_to])
     head = ["attack", "p50, ms", f"p99 (≤ {P99_BUDGET_MS})", "p99.9",
-            f"memory, MB more (≤ {MEMORY_BUDGET_MB})", "CPU, % of a core", "what it came to"]
+            f"memory, MB more (≤ {MEMORY_BUDGET_MB})", "CPU, % of a core", "outcome"]
     return METHOD + run.table(head, rows)

@@ -33,8 +33,8 @@ LATENCY = "latency --connections 10 --qos 1 --persistent"
 METHOD = f"""\
 ## Bridges
 
-{MESSAGES:,} messages of QoS 1 with 100 bytes have waited for the other site, and go there with `max_inflight = {WINDOW}`. Both
-brokers share the machine. CPU is that of all threads. Between far sites no more than `max_inflight` / round trip is possible.
+{MESSAGES:,} QoS 1 messages of 100 bytes are queued for the other site, and then sent with `max_inflight = {WINDOW}`. Both
+brokers share the machine. CPU is that of all threads. Between distant sites the limit is `max_inflight` / round-trip time.
 The clients below have persistent sessions, so that each message is on the disk with and without a bridge.
 
 """

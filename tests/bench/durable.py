@@ -10,7 +10,7 @@ import tempfile
 
 # (what, arguments of the load, options of the broker)
 KINDS = [
-    ("in memory: sessions that end", "", []),
+    ("in memory: clean sessions", "", []),
     ("store.sync = never", "--persistent", ["--store.sync=never"]),
     ("store.sync = interval:100", "--persistent", ["--store.sync=interval:100"]),
     ("store.sync = commit", "--persistent", ["--store.sync=commit"]),
@@ -102,7 +102,7 @@ def backlog(run):
             ["received", f"{one['received']:,.0f}"],
             ["lost", f"{one['lost']:,.0f}"],
             ["twice or out of order", f"{one['repeated']:,.0f}"]]
-    head = [f"{BACKLOG:,} messages of 1 KB for 20 sessions that are away, "
+    head = [f"{BACKLOG:,} messages of 1 KB for 20 offline sessions, "
             "memory.message_cache_bytes = 256 MB", ""]
     return "\n## A long backlog\n\n" + run.table(head, rows)
 

@@ -43,8 +43,8 @@ METHOD = """\
 ## Beside FlashMQ
 
 Written by `tests/bench/run --flashmq=PATH --rounds {rounds} --seconds {seconds}`. FlashMQ has one thread and keeps everything in memory,
-with its limits lifted. tandemq writes to the disk (`store.sync=commit`). The queues and the latency of others were measured on a disk whose
-every sync takes 0.15 ms. The figures of each thread include the start of the load, such as subscribing to 100,000 filters.
+with its limits lifted. tandemq writes to the disk (`store.sync=commit`). The queues and the latency of other clients were measured on a disk whose
+every sync takes 0.15 ms. The results per thread include the start of the load, such as subscribing to 100,000 filters.
 
 """
 CPU = "broker_cpu_us_per_message"
@@ -56,7 +56,7 @@ LOADS = [
     ("the same, payloads of 4,000 bytes", f"{LASTING} {AT_ONCE} --size 4000", 2),
     ("QoS 1, persistent sessions, 1,000 a second", "latency --connections 50 --qos 1 --persistent", 2),
     ("QoS 0, 20 a write", "pairs --qos 0 --batch 20 --window 200", 0.49),
-    ("QoS 1, sessions that end", f"pairs --qos 1 {AT_ONCE}", 0.55),
+    ("QoS 1, clean sessions", f"pairs --qos 1 {AT_ONCE}", 0.55),
     ("QoS 0, 1 to 500", "fan-out --connections 500 --qos 0 --window 20", 0.25),
     ("QoS 2", f"pairs --qos 2 {AT_ONCE}", 0.6),
     ("QoS 0, 100,000 wildcard filters", "pairs --qos 0 --batch 20 --window 200 --filters 1000",
@@ -186,7 +186,7 @@ def backlogs(run, rounds, disk):
             ours, theirs = (100_000 / median(found[name], key) for name in ("tandemq", "flashmq"))
             rows.append([f"{verb}, {what} in flight", f"{ours:,.0f}", f"{theirs:,.0f}",
                          f"{ours / theirs:.2f}", f"{wanted}"])
-    head = ["100,000 messages for 10 clients that are away, per s", "tandemq", "FlashMQ", "ratio",
+    head = ["100,000 messages for 10 offline clients, per s", "tandemq", "FlashMQ", "ratio",
             "wanted"]
     return "\n" + run.table(head, rows)
 

@@ -15,8 +15,8 @@ from plant_loads import LONG_QUEUE, SLOW_SYNC_MS, Loads, Subject
 METHOD = """\
 ## The loads of a plant: results
 
-Medians of {rounds} rounds, written by `tests/bench/run --plant`. The result is the figure of tandemq,
-divided by the other figure if there is one. Lower is better.
+Medians of {rounds} rounds, written by `tests/bench/run --plant`. The result is tandemq's value,
+divided by the other value if there is one. Lower is better.
 
 """
 DISK_METHOD = """

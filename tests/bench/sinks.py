@@ -29,8 +29,8 @@ PAYLOADS = {"a number": b"21.5",
 METHOD = """\
 ## Messages to PostgreSQL
 
-Messages of QoS 1 that have waited in the broker, until all are in the table. Broker, sink and Debian's
-PostgreSQL with its default settings share the machine, so the database gets what the others leave. CPU is that of all
+The time to write a backlog of QoS 1 messages to the table is measured. Broker, sink and Debian's
+PostgreSQL with its default settings share the machine, so the database gets the remaining CPU time. CPU is that of all
 threads and processes.
 
 """

@@ -26,10 +26,10 @@ BACK_BUDGET_S = 10
 METHOD = """\
 ## Failover
 
-Two hosts in network namespaces with keepalived, their witness an etcd on a third one, time-outs as
-shipped. A client that knows the virtual IP alone begins to connect every 20 ms. A switchover counts
-from the end of a client's connection; the clients of the crowd have a keep-alive of an hour, and
-one thread of Python reconnects them when the new primary has woken them.
+Two hosts run in network namespaces with keepalived and default timeouts; the witness is an etcd on a
+third. A client that knows only the virtual IP tries to connect every 20 ms. A switchover counts
+from the end of a client's connection. The idle clients have a keep-alive of an hour, and
+one Python thread reconnects them when the new primary has woken them.
 
 """
 RESET = struct.pack("ii", 1, 0)

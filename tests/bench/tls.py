@@ -24,10 +24,10 @@ LOADS = ["pairs --qos 0", "pairs --qos 0 --batch 10", "pairs --qos 1"]
 METHOD = """\
 ## TLS
 
-CPU of the broker. A connection is from accept to the end, with CONNECT, CONNACK and DISCONNECT; its
-handshake is what it costs beyond one of plain TCP. Clients are Python's and OpenSSL's: they offer a
-resumption of TLS 1.3 with a new key exchange only (psk_dhe_ke), which leaves of a full handshake all but
-the signature; so what it saves is the cost of the key of the certificate.
+The broker's CPU time from accept to close, including CONNECT, CONNACK and DISCONNECT. The handshake
+cost is the difference from plain TCP. The Python and OpenSSL clients resume TLS 1.3
+only with a new key exchange (psk_dhe_ke), so resumption saves only the signature with
+the certificate's key.
 
 """
 

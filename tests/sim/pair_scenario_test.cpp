@@ -168,19 +168,19 @@ TEST_CASE("row 13: the witness stalls for 2 s") {
   play(13);
 }
 
-TEST_CASE("row 14: going on alone races a claim") {
+TEST_CASE("row 14: continuing alone races with a claim") {
   play(14);
 }
 
-TEST_CASE("row 15: the primary's process hangs and goes on") {
+TEST_CASE("row 15: the primary's process hangs and resumes") {
   play(15);
 }
 
-TEST_CASE("row 16: the primary's host is paused and goes on") {
+TEST_CASE("row 16: the primary's host is paused and resumes") {
   play(16);
 }
 
-TEST_CASE("row 17: the primary goes on after a pause, and the other node is down or paused") {
+TEST_CASE("row 17: the primary resumes after a pause, and the other node is down or paused") {
   play(17);
 }
 
@@ -208,7 +208,7 @@ TEST_CASE("row 27: a bit flips on the disk") {
   play(27);
 }
 
-TEST_CASE("row 28: the standby was away for longer than the log is held") {
+TEST_CASE("row 28: the standby was down for longer than the log is kept") {
   play(28);
 }
 
@@ -220,11 +220,11 @@ TEST_CASE("row 30: the link flaps") {
   play(30);
 }
 
-TEST_CASE("row 31: the link is slow and loses a third") {
+TEST_CASE("row 31: the link is slow and loses a third of its packets") {
   play(31);
 }
 
-TEST_CASE("row 33: an old primary comes back with what it had alone") {
+TEST_CASE("row 33: an old primary comes back with records that only it has") {
   play(33);
 }
 
@@ -252,7 +252,7 @@ TEST_CASE("row 46: the witness is full, then a node is lost") {
   play(46);
 }
 
-TEST_CASE("row 47: another process has a port of the standby") {
+TEST_CASE("row 47: another process holds a port of the standby") {
   play(47);
 }
 
@@ -272,7 +272,7 @@ TEST_CASE("row 57: a fault while the policy or a timeout changes") {
   play(57);
 }
 
-TEST_CASE("row 58: no gateway answers, then the standby is lost") {
+TEST_CASE("row 58: no gateway responds, then the standby is lost") {
   play(58);
 }
 

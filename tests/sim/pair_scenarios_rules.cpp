@@ -202,7 +202,7 @@ std::vector<PairScenario> scenarios_of_rules() {
       {55, "a fault while the witness is added", unwitnessed, row_55, flush_on_both},
       {56, "a fault while the witness is removed", kWitnessed, row_56, flush_on_both},
       {57, "a fault while the policy or a timeout changes", unwitnessed, row_57, flush_on_both},
-      {58, "no gateway answers, then the standby is lost", {Setting::gateway}, row_58},
+      {58, "no gateway responds, then the standby is lost", {Setting::gateway}, row_58},
   };
 }
 
