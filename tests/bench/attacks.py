@@ -73,7 +73,7 @@ def attacked(run, fortress, attack):
                               preexec_fn=lambda: yields(run)) as attacker:
             try:
                 time.sleep(HEAD_START_S)  # So much of the attack is not measured.
-                figures = run.run_load(broker, LOAD, SECONDS)
+                stats = run.run_load(broker, LOAD, SECONDS)
                 found = json.loads(attacker.stdout.read())
             finally:
                 attacker.kill()
@@ -83,7 +83,7 @@ def attacked(run, fortress, attack):
         raise RuntimeError(f"{attack}: {found}")
     if most - before > MEMORY_BUDGET_MB:
         raise RuntimeError(f"{attack}: the broker grew by {most - before:.0f} MB")
-    return found, figures, most - before, cpu
+    return found, stats, most - before, cpu
 
 
 def text(run):
@@ -92,8 +92,8 @@ def text(run):
         fortress = Fortress(pathlib.Path(directory))
         for attack in ["none", *ATTACKS]:
             print(f"attack: {attack}", file=sys.stderr, flush=True)
-            found, figures, more, cpu = attacked(run, fortress, attack)
-            waits = [figures[f"latency_{which}_us"] / 1000 for which in ("p50", "p99", "p999")]
+            found, stats, more, cpu = attacked(run, fortress, attack)
+            waits = [stats[f"latency_{which}_us"] / 1000 for which in ("p50", "p99", "p999")]
             came_to = ", ".join(f"{what} {count:,}" for what, count in found.items())
             rows.append([attack.replace("_", " "), *(f"{wait:.2f}" for wait in waits), f"{more:.0f}",
                          f"{cpu:.0f}", came_to])

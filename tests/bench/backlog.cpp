@@ -34,13 +34,13 @@ class Backlog {
     const std::int64_t begin_ns = monotonic_ns();
     if (auto done = publish_all(); !done) return tl::unexpected(done.error());
     const std::int64_t queued_ns = monotonic_ns();
-    figures_.rss_queued_max = std::exchange(rss_max_, 0);
-    figures_.publish_s = static_cast<double>(queued_ns - begin_ns) / 1e9;
-    if (!fetches) return figures_;
+    stats_.rss_queued_max = std::exchange(rss_max_, 0);
+    stats_.publish_s = static_cast<double>(queued_ns - begin_ns) / 1e9;
+    if (!fetches) return stats_;
     if (auto done = fetch_all(); !done) return tl::unexpected(done.error());
-    figures_.rss_drained_max = rss_max_;
-    figures_.fetch_s = static_cast<double>(monotonic_ns() - queued_ns) / 1e9;
-    return figures_;
+    stats_.rss_drained_max = rss_max_;
+    stats_.fetch_s = static_cast<double>(monotonic_ns() - queued_ns) / 1e9;
+    return stats_;
   }
 
  private:
@@ -87,15 +87,15 @@ class Backlog {
       subscribers.emplace_back(std::move(*client), settings_, i, 1).client.start_traffic();
     }
     const std::uint32_t all = each() * settings_.connections;
-    while (figures_.received < all) {
-      if (!turn(subscribers, [this] { ++figures_.received; })) {
-        figures_.lost += all - figures_.received;  // Silence: the rest does not come.
+    while (stats_.received < all) {
+      if (!turn(subscribers, [this] { ++stats_.received; })) {
+        stats_.lost += all - stats_.received;  // Silence: the rest does not come.
         break;
       }
     }
     for (Subscriber& one : subscribers) {
-      figures_.lost += one.lost_count(publishers_);
-      figures_.repeated += one.repeated_count();
+      stats_.lost += one.lost_count(publishers_);
+      stats_.repeated += one.repeated_count();
       if (auto flushed = one.client.flush(); !flushed) return flushed;
     }
     return {};
@@ -144,7 +144,7 @@ class Backlog {
   std::vector<char> scratch_;
   std::vector<pollfd> waits_;
   std::vector<Publisher> publishers_;
-  BacklogStats figures_;
+  BacklogStats stats_;
   std::int64_t rss_max_ = 0;
   std::uint64_t turns_ = 0;
   std::int64_t heard_ns_ = monotonic_ns();  // When something came last.

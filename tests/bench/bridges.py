@@ -28,7 +28,7 @@ NEAR_WANTED = 100_000  # and messages a second.
 PORT = 1883
 AT_ONCE = 1_000  # Messages of the publisher that fills the queue.
 PUBACK_BYTES = 4
-PATIENCE_S = 300
+TIMEOUT_S = 300
 LATENCY = "latency --connections 10 --qos 1 --persistent"
 METHOD = f"""\
 ## Bridges
@@ -57,7 +57,7 @@ def write(directory, address):
 
 
 def await_bridge(one, look=lambda: None, **wanted):
-    deadline = time.monotonic() + PATIENCE_S
+    deadline = time.monotonic() + TIMEOUT_S
     while True:
         look()
         bridge = ctl_of(one).rows("bridge", "list")[0]
@@ -159,12 +159,12 @@ def latencies(run, seconds, rounds):
     with tempfile.TemporaryDirectory(prefix="bench-") as directory:
         away = write(directory, f"127.0.0.1:{free_port()}")
         for _ in range(rounds):
-            for (what, figures), options in zip(found.items(), ([], [away])):
+            for (what, stats), options in zip(found.items(), ([], [away])):
                 print(f"bridges, {what}", file=sys.stderr, flush=True)
                 with run.Broker("tandemq", options=options) as broker:
-                    figures.append(run.run_load(broker, LATENCY, seconds))
-    rows = [[what, *(f"{statistics.median(one[f'latency_{name}_us'] for one in figures):,.0f}"
-                     for name in ("p50", "p99", "p999"))] for what, figures in found.items()]
+                    stats.append(run.run_load(broker, LATENCY, seconds))
+    rows = [[what, *(f"{statistics.median(one[f'latency_{name}_us'] for one in stats):,.0f}"
+                     for name in ("p50", "p99", "p999"))] for what, stats in found.items()]
     return run.table(["1,000 messages a second to clients here, µs", "p50", "p99", "p99.9"], rows)
 
 

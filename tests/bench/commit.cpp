@@ -78,17 +78,17 @@ Result<CommitStats> run_commit(const Settings& settings) {
   publisher.client.start_traffic();
   Probe probe(settings.dir);
   std::vector<char> scratch(1024 * 1024);
-  CommitStats figures;
+  CommitStats stats;
   const std::uint32_t count = settings.messages == 0 ? 1'000 : settings.messages;
   for (std::uint32_t i = 0; i < count; ++i) {
     const auto sync_ns = probe.sync_ns();
     if (!sync_ns) return tl::unexpected(sync_ns.error());
     const auto puback_ns = publish_ns(publisher, scratch);
     if (!puback_ns) return tl::unexpected(puback_ns.error());
-    figures.sync_ns.push_back(*sync_ns);
-    figures.puback_ns.push_back(*puback_ns);
+    stats.sync_ns.push_back(*sync_ns);
+    stats.puback_ns.push_back(*puback_ns);
   }
-  return figures;
+  return stats;
 }
 
 }  // namespace tandemq

@@ -44,7 +44,7 @@ struct Device {
 class Crowd {
  public:
   explicit Crowd(const Settings& settings) : settings_(settings), devices_(settings.connections) {
-    figures_.clients = settings.connections;
+    stats_.clients = settings.connections;
     rlimit files{};
     ::getrlimit(RLIMIT_NOFILE, &files);
     files.rlim_cur = files.rlim_max;
@@ -65,10 +65,10 @@ class Crowd {
     harm();
     while (served_ + gone_ < devices_.size() && monotonic_ns() - harmed_ns_ < kBackMax_ns)
       turn(devices_.size());
-    figures_.not_back = static_cast<std::uint32_t>(devices_.size() - served_ - gone_);
+    stats_.not_back = static_cast<std::uint32_t>(devices_.size() - served_ - gone_);
     const std::int64_t end_ns = monotonic_ns() + (gone_ > 0 ? kWillsMax_ns : 2'000 * kMs);
     while (monotonic_ns() < end_ns) turn(devices_.size());
-    return figures_;
+    return stats_;
   }
 
  private:
@@ -77,7 +77,7 @@ class Crowd {
     harmed_ns_ = monotonic_ns();
     if (settings_.peer_connector == 0) {
       for (std::uint32_t i = first; i < devices_.size(); ++i) freeze(devices_[i]);
-      figures_.lost = settings_.harmed;
+      stats_.lost = settings_.harmed;
       return;
     }
     for (std::uint32_t i = first; i < devices_.size(); ++i) {
@@ -85,7 +85,7 @@ class Crowd {
       devices_[i].state = Device::State::gone;
       ++gone_;
     }
-    figures_.lost = first;
+    stats_.lost = first;
     port_ = settings_.peer_connector;
     ::kill(static_cast<pid_t>(settings_.pid), SIGKILL);
     harmed_ns_ = monotonic_ns();
@@ -141,7 +141,7 @@ class Crowd {
     device.state = Device::State::connecting;
     device.next_ns = monotonic_ns() + kTimeout_ns;
     ++connecting_;
-    if (harmed_ns_ > 0) ++figures_.tries;
+    if (harmed_ns_ > 0) ++stats_.tries;
     const int on = 1;
     ::setsockopt(device.socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     ::setsockopt(device.socket, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof on);
@@ -171,7 +171,7 @@ class Crowd {
     if (size < 0 && errno == EAGAIN) return;
     if (size <= 0) {
       if (device.state == Device::State::served && harmed_ns_ > 0 && device.next_ns > harmed_ns_)
-        ++figures_.thrown_out;
+        ++stats_.thrown_out;
       return retry(device, device.state == Device::State::served ? 0 : kRetry_ns);
     }
     device.input.append(buffer.data(), static_cast<std::size_t>(size));
@@ -222,10 +222,10 @@ class Crowd {
     if (harmed_ns_ == 0) return;
     const double since_s = static_cast<double>(monotonic_ns() - harmed_ns_) / 1e9;
     ++back_;
-    if (back_ == 1) figures_.first_back_s = since_s;
-    if (back_ == figures_.lost / 2) figures_.half_back_s = since_s;
-    if (back_ <= figures_.lost) figures_.back_s = since_s;
-    if (index < kDashboards) figures_.dashboards_s = since_s;
+    if (back_ == 1) stats_.first_back_s = since_s;
+    if (back_ == stats_.lost / 2) stats_.half_back_s = since_s;
+    if (back_ <= stats_.lost) stats_.back_s = since_s;
+    if (index < kDashboards) stats_.dashboards_s = since_s;
   }
 
   // QoS 1: its topic, "off/NUMBER", and its packet id.
@@ -239,9 +239,9 @@ class Crowd {
     if (index != 0 || !topic.starts_with("off/")) return;
     Device& subject = devices_.at(std::stoul(topic.substr(4)));
     if (std::exchange(subject.will_seen, true)) {
-      ++figures_.wills_repeated;
+      ++stats_.wills_repeated;
     } else {
-      ++(subject.state == Device::State::gone ? figures_.wills : figures_.wills_false);
+      ++(subject.state == Device::State::gone ? stats_.wills : stats_.wills_false);
     }
   }
 
@@ -280,7 +280,7 @@ class Crowd {
   }
 
   const Settings& settings_;
-  CrowdStats figures_;
+  CrowdStats stats_;
   const int epoll_ = ::epoll_create1(EPOLL_CLOEXEC);
   std::vector<Device> devices_;
   std::uint32_t port_ = settings_.port;

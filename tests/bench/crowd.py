@@ -59,10 +59,10 @@ def main():
     profile.switch_off()
     before = os.getloadavg()[0]
     if asked.what == "takeover":
-        figures = after_a_takeover(asked.clients or 19_800, asked.rate, asked.harmed or 500)
+        stats = after_a_takeover(asked.clients or 19_800, asked.rate, asked.harmed or 500)
     else:
-        figures = at_a_full_broker(asked.clients or 10_000, asked.rate, asked.harmed or 5_000)
-    print(json.dumps({**figures, "load_before": before}, indent=1))
+        stats = at_a_full_broker(asked.clients or 10_000, asked.rate, asked.harmed or 5_000)
+    print(json.dumps({**stats, "load_before": before}, indent=1))
 
 
 if __name__ == "__main__":

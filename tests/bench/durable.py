@@ -36,7 +36,7 @@ def status(run, broker):
 
 
 def qos1(run, seconds, rounds):
-    figures = {}
+    stats = {}
     for _ in range(rounds):
         for load, arguments in LOADS:
             for kind, more, options in KINDS:
@@ -45,8 +45,8 @@ def qos1(run, seconds, rounds):
                     one = run.run_load(broker, f"{arguments} {more}", seconds)
                     seen = status(run, broker)
                     one["rows"] = seen["table_rows"] / seen["received"]["qos1"]
-                figures.setdefault((load, kind), []).append(one)
-    median = lambda key, name: statistics.median(one[name] for one in figures[key])
+                stats.setdefault((load, kind), []).append(one)
+    median = lambda key, name: statistics.median(one[name] for one in stats[key])
     rows = []
     for load, _ in LOADS:
         for kind, _, _ in KINDS:

@@ -37,16 +37,16 @@ std::uint32_t affordable_connections(const Settings& settings) {
 }  // namespace
 
 Result<IdleStats> run_idle(const Settings& settings) {
-  IdleStats figures;
-  figures.connections = affordable_connections(settings);
+  IdleStats stats;
+  stats.connections = affordable_connections(settings);
   const Result<Memory> before = memory_of(settings.pid);
   if (!before) {
     return tl::unexpected(before.error());
   }
   const std::int64_t start_ns = monotonic_ns();
   std::vector<Client> clients;
-  clients.reserve(figures.connections);
-  for (std::uint32_t index = 0; index < figures.connections; ++index) {
+  clients.reserve(stats.connections);
+  for (std::uint32_t index = 0; index < stats.connections; ++index) {
     const std::uint32_t source = kFirstSource + index / kConnectionsPerSource;
     Result<Client> client =
         Client::connect(settings, "idle-" + std::to_string(index), settings.persistent, source);
@@ -55,15 +55,15 @@ Result<IdleStats> run_idle(const Settings& settings) {
     }
     clients.push_back(std::move(*client));
   }
-  figures.elapsed_s = static_cast<double>(monotonic_ns() - start_ns) / 1e9;
+  stats.elapsed_s = static_cast<double>(monotonic_ns() - start_ns) / 1e9;
   std::this_thread::sleep_for(kSettle);
   const Result<Memory> after = memory_of(settings.pid);
   if (!after) {
     return tl::unexpected(after.error());
   }
-  figures.before = *before;
-  figures.after = *after;
-  return figures;
+  stats.before = *before;
+  stats.after = *after;
+  return stats;
 }
 
 }  // namespace tandemq

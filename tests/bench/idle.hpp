@@ -3,8 +3,8 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "tests/bench/figures.hpp"
 #include "tests/bench/settings.hpp"
+#include "tests/bench/stats.hpp"
 
 namespace tandemq {
 

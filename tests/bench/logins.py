@@ -30,7 +30,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--devices", type=int, default=2_000)
     parser.add_argument("--limit", type=float, default=180, help="seconds for each step")
-    parser.add_argument("--patience", type=float, default=5, help="seconds a device waits")
+    parser.add_argument("--timeout", type=float, default=5, help="seconds a device waits")
     options = parser.parse_args()
     profile.switch_off()
     names = [f"device-{i}" for i in range(options.devices)]
@@ -41,7 +41,7 @@ def main():
         try:
             pair.await_sync()
             ports = [node.port for node in pair.nodes]
-            with Fleet(ports, names, patience_s=options.patience, wrong=["faulty"]) as fleet:
+            with Fleet(ports, names, timeout_s=options.timeout, wrong=["faulty"]) as fleet:
                 report("first start", fleet, fleet.run(options.limit))
                 pair.kill()
                 fleet.restart_clock()

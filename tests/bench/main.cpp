@@ -1,4 +1,4 @@
-// tandemq_bench: one scenario of load on one broker, its figures on standard output. Exit code 0:
+// tandemq_bench: one scenario of load on one broker, its stats on standard output. Exit code 0:
 // every message arrived exactly once; 1: one did not, or the broker failed; 2: wrong arguments.
 #include <iostream>
 #include <string_view>
@@ -7,41 +7,41 @@
 #include "tests/bench/backlog.hpp"
 #include "tests/bench/commit.hpp"
 #include "tests/bench/crowd.hpp"
-#include "tests/bench/figures.hpp"
 #include "tests/bench/floor.hpp"
 #include "tests/bench/idle.hpp"
 #include "tests/bench/recovery.hpp"
 #include "tests/bench/settings.hpp"
+#include "tests/bench/stats.hpp"
 #include "tests/bench/traffic.hpp"
 
 namespace tandemq {
 namespace {
 
-template <class Figures>
-Result<void> tell(const Settings& settings, const Result<Figures>& figures) {
-  if (!figures) {
-    return tl::unexpected(figures.error());
+template <class Stats>
+Result<void> tell(const Settings& settings, const Result<Stats>& stats) {
+  if (!stats) {
+    return tl::unexpected(stats.error());
   }
-  std::cout << report(settings, *figures);
+  std::cout << report(settings, *stats);
   return {};
 }
 
 Result<void> backlog(const Settings& settings) {
-  const Result<BacklogStats> figures = run_backlog(settings);
-  const Result<void> told = tell(settings, figures);
-  if (told && (figures->lost > 0 || figures->repeated > 0)) {
+  const Result<BacklogStats> stats = run_backlog(settings);
+  const Result<void> told = tell(settings, stats);
+  if (told && (stats->lost > 0 || stats->repeated > 0)) {
     return failure("Messages were lost or came twice or out of order.");
   }
   return told;
 }
 
 Result<void> traffic(const Settings& settings) {
-  const Result<TrafficStats> figures = run_traffic(settings);
-  if (!figures) {
-    return tl::unexpected(figures.error());
+  const Result<TrafficStats> stats = run_traffic(settings);
+  if (!stats) {
+    return tl::unexpected(stats.error());
   }
-  std::cout << report(settings, *figures);
-  return check_delivery(*figures);
+  std::cout << report(settings, *stats);
+  return check_delivery(*stats);
 }
 
 Result<void> run(const Settings& settings) {

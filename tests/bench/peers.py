@@ -48,12 +48,12 @@ every sync takes 0.15 ms. The results per thread include the start of the load, 
 
 """
 CPU = "broker_cpu_us_per_message"
-LASTING = "pairs --qos 1 --persistent"
+PERSISTENT = "pairs --qos 1 --persistent"
 AT_ONCE = "--batch 10 --window 20"  # Publishers write what an acknowledgement lets them send.
 # (what, arguments of the load, most that the ratio of CPU may be)
 LOADS = [
-    ("QoS 1, persistent sessions, 20 in flight", f"{LASTING} {AT_ONCE}", 0.8),
-    ("the same, payloads of 4,000 bytes", f"{LASTING} {AT_ONCE} --size 4000", 2),
+    ("QoS 1, persistent sessions, 20 in flight", f"{PERSISTENT} {AT_ONCE}", 0.8),
+    ("the same, payloads of 4,000 bytes", f"{PERSISTENT} {AT_ONCE} --size 4000", 2),
     ("QoS 1, persistent sessions, 1,000 a second", "latency --connections 50 --qos 1 --persistent", 2),
     ("QoS 0, 20 a write", "pairs --qos 0 --batch 20 --window 200", 0.49),
     ("QoS 1, clean sessions", f"pairs --qos 1 {AT_ONCE}", 0.55),
@@ -141,7 +141,7 @@ def table_rows(run):
     for what, arguments in ROWS:
         note(f"table rows, {what} in flight")
         with run.Broker("tandemq", options=ROOM) as broker, ThreadPoolExecutor() as pool:
-            load = pool.submit(run.run_load, broker, f"{LASTING} {arguments}", 6)
+            load = pool.submit(run.run_load, broker, f"{PERSISTENT} {arguments}", 6)
             while status(run, broker)["received"]["qos1"] == 0 and not load.done():
                 time.sleep(0.1)
             time.sleep(2)
@@ -206,9 +206,9 @@ def others(run, rounds, disk):
                     growing = pool.submit(run.run_load, broker, f"{FILLING} {arguments}", 600)
                     found.append(run.run_load(broker, OTHERS, 4))
                     growing.result()
-        figures = [median(shared, "latency_p50_us"), median(shared, "latency_p99_us"),
+        stats = [median(shared, "latency_p50_us"), median(shared, "latency_p99_us"),
                    median(single, "latency_p99_us")]
-        rows.append([what, *(f"{us / 1000:.1f}" for us in figures), f"{budget}"])
+        rows.append([what, *(f"{us / 1000:.1f}" for us in stats), f"{budget}"])
     head = ["others, 1,000 a second, while a backlog grows", "p50, ms", "p99, ms",
             "p99, broker on one core", "p99 wanted"]
     return "\n" + run.table(head, rows)

@@ -58,17 +58,17 @@ def number(value):
 
 @dataclasses.dataclass
 class Line:
-    """A line of the table. Its result is our figure, divided by that of `peer` if there is one."""
+    """A line of the table. Its result is our value, divided by that of `peer` if there is one."""
 
     what: str
     ours: tuple
-    figure: str
+    metric: str
     unit: str
     target: float = None  # The highest result that meets it.
     peer: tuple = None
     not_worse: bool = False  # With --before, the target is the result of the earlier programs.
-    scale: float = 1  # From the figure to the unit.
-    peer_figure: str = None
+    scale: float = 1  # From the metric to the unit.
+    peer_metric: str = None
 
     def earlier(self):
         method, subject, *arguments = self.ours
@@ -79,14 +79,14 @@ class Line:
         return [self.ours, *earlier, *([self.peer] if self.peer else [])]
 
     def cells(self, median, has_before):
-        ours = median(self.ours, self.figure) * self.scale
+        ours = median(self.ours, self.metric) * self.scale
         theirs, compared = 1, ""
         if self.peer:
-            theirs = median(self.peer, self.peer_figure or self.figure) * self.scale
+            theirs = median(self.peer, self.peer_metric or self.metric) * self.scale
             compared = f"{PEER_NAMES.get(self.peer[1], 'COPY')} {number(theirs)} {self.unit}"
         limit, target = self.target, "–" if self.target is None else f"≤ {self.target:g}"
         if self.not_worse and has_before:
-            before = median(self.earlier(), self.figure) * self.scale / theirs
+            before = median(self.earlier(), self.metric) * self.scale / theirs
             limit, target = before * TOLERANCE, f"≤ {number(before)} (before) + 5 %"
         verdict = "–" if limit is None else "met" if ours / theirs <= limit else "**missed**"
         return [self.what, f"{number(ours)} {self.unit}".strip(), compared, number(ours / theirs),
@@ -98,8 +98,8 @@ def plant_pair(what, target, *options):
     return Line(f"{what}, CPU a message", ours, CPU, "µs", target, PLANT_MOSQUITTO)
 
 
-def beside(peer, what, method, subject, arguments, figure, unit, target, **more):
-    return Line(what, (method, subject, *arguments), figure, unit, target,
+def beside(peer, what, method, subject, arguments, metric, unit, target, **more):
+    return Line(what, (method, subject, *arguments), metric, unit, target,
                 (method, peer, *arguments), **more)
 
 
@@ -140,7 +140,7 @@ ROWS = {
     "bridge": [beside(MOSQUITTO, "a bridge, CPU a message", Loads.bridge, NODE,
                       [f"{DEVICES} --connections 2000"], CPU, "µs", 1.5)],
     "sink": [Line("the sink at 500 a second, CPU a row", (Loads.sink, NODE), "row_us", "µs", 10,
-                  (Loads.sink, NODE), peer_figure="copy_us")],
+                  (Loads.sink, NODE), peer_metric="copy_us")],
     "qos0": saturated("QoS 0", "tandemq", f"{SATURATED} --batch 20 --window 200"),
     "qos1": saturated("QoS 1", "tandemq", f"{SATURATED} --qos 1"),
     "qos2": saturated("QoS 2", "tandemq", f"{SATURATED} --qos 2"),
@@ -157,9 +157,9 @@ WRITES = [
      200),
     ("home, one node", HOME_NODE, 20, 100),
 ]
-# The figures that are printed after each measurement.
+# The metrics that are printed after each measurement.
 PROGRESS = {"disk_bytes_per_sent", "sent_per_s", "copy_us",
-            *(line.figure for lines in ROWS.values() for line in lines)}
+            *(line.metric for lines in ROWS.values() for line in lines)}
 
 
 def add_options(parser):
@@ -172,7 +172,7 @@ def add_options(parser):
 
 
 def measure(run, options, measurements):
-    """Returns the figures of all rounds by measurement, and the measurements that have failed."""
+    """Returns the results of all rounds by measurement, and the measurements that have failed."""
     found, failed = {one: [] for one in measurements}, set()
     with contextlib.ExitStack() as stack:
         loads = Loads(run, options, stack)
@@ -196,8 +196,8 @@ def measure(run, options, measurements):
 
 def disk_cells(median, what, measurement, rate, size):
     nodes = 2 if measurement[1].kind == "pair" else 1
-    syncs, written = (median(measurement, figure) * rate / nodes
-                      for figure in ("syncs_per_sent", "disk_bytes_per_sent"))
+    syncs, written = (median(measurement, metric) * rate / nodes
+                      for metric in ("syncs_per_sent", "disk_bytes_per_sent"))
     return [what, number(syncs), number(rate * size * GB_A_DAY), number(written * GB_A_DAY)]
 
 
@@ -213,8 +213,8 @@ def text(run, options):
         sys.exit("These rows need --flashmq=PATH. Give it, or choose other rows with --rows.")
     found, failed = measure(run, options, measurements)
 
-    def median(measurement, figure):
-        return statistics.median(one[figure] for one in found[measurement])
+    def median(measurement, metric):
+        return statistics.median(one[metric] for one in found[measurement])
 
     result = METHOD.format(rounds=options.rounds)
     if lines:

@@ -1,4 +1,4 @@
-"""The loads of plant.py. Each function measures one fresh broker once, and returns its figures."""
+"""The loads of plant.py. Each function measures one fresh broker once, and returns its results."""
 
 import base64
 import contextlib

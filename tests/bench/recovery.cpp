@@ -12,7 +12,7 @@
 
 #include "recovery/recover.hpp"
 #include "store/rocks_store.hpp"
-#include "tests/bench/figures.hpp"
+#include "tests/bench/stats.hpp"
 
 namespace tandemq {
 namespace {
@@ -133,33 +133,33 @@ Result<RecoveryStats> run_recovery(const Settings& settings) {
   }
   const Directory directory;
   if (directory.path().empty()) return failure("no temporary directory can be made");
-  RecoveryStats figures;
+  RecoveryStats stats;
   auto begin = std::chrono::steady_clock::now();
   if (auto made = make_in_child(directory.path() + "/store", settings); !made)
     return tl::unexpected(made.error());
-  figures.make_s = seconds_since(begin);
+  stats.make_s = seconds_since(begin);
   const Result<Memory> before = memory_of(static_cast<std::uint32_t>(::getpid()));
   if (!before) return tl::unexpected(before.error());
 
   begin = std::chrono::steady_clock::now();
   auto store = RocksStore::open({.directory = directory.path() + "/store", .skipped = {}});
   if (!store) return tl::unexpected(store.error());
-  figures.open_s = seconds_since(begin);
+  stats.open_s = seconds_since(begin);
   begin = std::chrono::steady_clock::now();
   State state;
   const Recovery recovery = recover(**store, state, RecoverOptions{});
-  figures.recover_s = seconds_since(begin);
+  stats.recover_s = seconds_since(begin);
   if (!recovery.damage.empty() || !recovery.broken.empty()) return failure(report_of(recovery));
   if (state.session_count() != settings.connections || state.queued_count() != settings.connections)
     return failure("sessions or messages are missing after the recovery");
   const Result<Memory> after = memory_of(static_cast<std::uint32_t>(::getpid()));
   if (!after) return tl::unexpected(after.error());
-  figures.memory_bytes =
+  stats.memory_bytes =
       static_cast<std::uint64_t>(std::max<std::int64_t>(0, after->rss_bytes - before->rss_bytes));
-  figures.disk_bytes = (*store)->info().disk_bytes;
-  figures.rows = recovery.rows;
-  figures.records = recovery.records;
-  return figures;
+  stats.disk_bytes = (*store)->info().disk_bytes;
+  stats.rows = recovery.rows;
+  stats.records = recovery.records;
+  return stats;
 }
 
 }  // namespace tandemq

@@ -109,13 +109,13 @@ class Pair:
 
 
 def traffic(run, seconds, rounds):
-    figures = {}
+    stats = {}
     for _ in range(rounds):
         for load, arguments in LOADS:
             print(f"QoS 1, {load}, alone", file=sys.stderr, flush=True)
             with run.Broker("tandemq") as broker:
                 one = run.run_load(broker, arguments, seconds)
-            figures.setdefault((load, "alone"), []).append(one)
+            stats.setdefault((load, "alone"), []).append(one)
             for mode in MODES:
                 print(f"QoS 1, {load}, {mode}", file=sys.stderr, flush=True)
                 with Pair(run, [f"--replication.mode={mode}"]) as pair:
@@ -127,13 +127,13 @@ def traffic(run, seconds, rounds):
                     one["standby_share"] = spent[1] / spent[0]
                     one["lag_bytes"] = status["replication"]["lag_bytes"]
                     one["in_sync"] = status["peer"]["in_sync"]
-                figures.setdefault((load, mode), []).append(one)
+                stats.setdefault((load, mode), []).append(one)
     rows = []
     for load, _ in LOADS:
         alone = statistics.median(one["broker_cpu_us_per_message"]
-                                  for one in figures[(load, "alone")])
+                                  for one in stats[(load, "alone")])
         for kind in ["alone", *MODES]:
-            runs = figures[(load, kind)]
+            runs = stats[(load, kind)]
             median = lambda name: statistics.median(one[name] for one in runs)
             cpu = median("broker_cpu_us_per_message")
             row = [f"{kind}, {load}", f"{cpu:.2f}", f"{cpu / alone:.2f}"]
@@ -152,17 +152,17 @@ def traffic(run, seconds, rounds):
 
 def latency(run, rounds):
     everywhere = os.sched_getaffinity(0)
-    figures = {}
+    stats = {}
     for _ in range(rounds):
         with run.Broker("tandemq", cpus=everywhere) as broker:
             one = run.run_load(broker, f"commit --messages 2000 --dir {broker.directory.name}", 30)
-        figures.setdefault("alone", []).append(one)
+        stats.setdefault("alone", []).append(one)
         for mode in MODES:
             with Pair(run, [f"--replication.mode={mode}"], everywhere) as pair:
                 one = run.run_load(pair.primary,
                                    f"commit --messages 2000 --dir {pair.primary.directory}", 30)
-            figures.setdefault(mode, []).append(one)
-    median = lambda kind, name: statistics.median(one[name] for one in figures[kind])
+            stats.setdefault(mode, []).append(one)
+    median = lambda kind, name: statistics.median(one[name] for one in stats[kind])
     alone = median("alone", "puback_p50_us")
     rows = [[kind, f"{median(kind, 'puback_p50_us'):,.0f}", f"{median(kind, 'puback_p99_us'):,.0f}",
              "" if kind == "alone" else f"{(median(kind, 'puback_p50_us') - alone) / 1000:+.2f}"]

@@ -18,7 +18,7 @@ from support import profile, wire  # noqa: E402
 from support.client import Client  # noqa: E402
 from support.pair import Pair, as_shipped  # noqa: E402
 
-LASTING = {"session_expiry": 3600}
+PERSISTENT = {"session_expiry": 3600}
 BLOCK = 1000  # Publications of one write.
 
 
@@ -63,7 +63,7 @@ class Probe:
 
 def visit(port, seconds):
     with Client(port, timeout_s=60) as client:
-        client.connect("visitor", clean=False, props=LASTING)
+        client.connect("visitor", clean=False, props=PERSISTENT)
         client.send(wire.subscribe((("#", 1),), 1))
         time.sleep(seconds)
 

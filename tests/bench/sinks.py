@@ -79,9 +79,9 @@ def measure(postgres, payload):
         sink.start()
         wait_until(lambda: postgres.count() == MESSAGES, "the rows", sink.text)
         took_s = time.monotonic() - began
-        figures = (MESSAGES / took_s, (cpu_us(one.process.pid) - broker_us) / MESSAGES,
+        stats = (MESSAGES / took_s, (cpu_us(one.process.pid) - broker_us) / MESSAGES,
                    cpu_us(sink.process.pid) / MESSAGES)
-    return (*figures, int(postgres.sql("SELECT pg_total_relation_size('mqtt')")[0][0]) / MESSAGES)
+    return (*stats, int(postgres.sql("SELECT pg_total_relation_size('mqtt')")[0][0]) / MESSAGES)
 
 
 def cpu_during(pids, work):

@@ -95,11 +95,11 @@ def handshake_rows(bench, rounds):
 
 
 def message_rows(bench, seconds, rounds):
-    figure = "broker_cpu_us_per_message"
+    metric = "broker_cpu_us_per_message"
     key = next(iter(KEYS))
     for load in LOADS:
         print(f"TLS: {load}", file=sys.stderr, flush=True)
-        both = [(bench.load(load, seconds)[figure], bench.load(load, seconds, key)[figure])
+        both = [(bench.load(load, seconds)[metric], bench.load(load, seconds, key)[metric])
                 for _ in range(rounds)]
         plain, tls = (statistics.median(one) for one in zip(*both))
         yield [load, f"{plain:.2f}", f"{tls:.2f}", f"{tls / plain:.2f}"]

@@ -93,7 +93,7 @@ class Traffic {
            schedule_ns_[sent_count_ % settings_.rate];
   }
   [[nodiscard]] bool idle() const;  // Nothing is under way.
-  [[nodiscard]] TrafficStats figures() const;
+  [[nodiscard]] TrafficStats stats() const;
 
   const Settings& settings_;
   const bool plant_;
@@ -201,7 +201,7 @@ Result<TrafficStats> Traffic::run() {
       return tl::unexpected(advanced.error());
     }
     if (phase_ == Phase::kDrain && (idle() || stalled(now_ns))) {
-      return figures();
+      return stats();
     }
     const Result<void> turned = turn(now_ns);
     if (!turned) {
@@ -400,25 +400,25 @@ bool Traffic::idle() const {
                      [](const Publisher& publisher) { return publisher.outstanding_count() == 0; });
 }
 
-TrafficStats Traffic::figures() const {
-  TrafficStats figures;
-  figures.sent_count = measure_end_.sent_count - measure_start_.sent_count;
-  figures.delivered_count = measure_end_.delivered_count - measure_start_.delivered_count;
-  figures.elapsed_s = static_cast<double>(measure_end_.at_ns - measure_start_.at_ns) / 1e9;
-  figures.broker = measure_end_.broker - measure_start_.broker;
-  figures.load = measure_end_.load - measure_start_.load;
-  figures.disk = {measure_end_.disk.syncs - measure_start_.disk.syncs,
-                  measure_end_.disk.written_bytes - measure_start_.disk.written_bytes};
-  figures.pubacks_ns = pubacks_ns_;
-  figures.latencies_ns = latencies_ns_;
+TrafficStats Traffic::stats() const {
+  TrafficStats stats;
+  stats.sent_count = measure_end_.sent_count - measure_start_.sent_count;
+  stats.delivered_count = measure_end_.delivered_count - measure_start_.delivered_count;
+  stats.elapsed_s = static_cast<double>(measure_end_.at_ns - measure_start_.at_ns) / 1e9;
+  stats.broker = measure_end_.broker - measure_start_.broker;
+  stats.load = measure_end_.load - measure_start_.load;
+  stats.disk = {measure_end_.disk.syncs - measure_start_.disk.syncs,
+                measure_end_.disk.written_bytes - measure_start_.disk.written_bytes};
+  stats.pubacks_ns = pubacks_ns_;
+  stats.latencies_ns = latencies_ns_;
   for (const Subscriber& subscriber : subscribers_) {
-    figures.lost_count += subscriber.lost_count(publishers_);
-    figures.repeated_count += subscriber.repeated_count();
+    stats.lost_count += subscriber.lost_count(publishers_);
+    stats.repeated_count += subscriber.repeated_count();
   }
   for (const Publisher& publisher : publishers_) {
-    figures.unacknowledged_count += publisher.unacknowledged_count();
+    stats.unacknowledged_count += publisher.unacknowledged_count();
   }
-  return figures;
+  return stats;
 }
 
 }  // namespace
@@ -432,13 +432,13 @@ Result<TrafficStats> run_traffic(const Settings& settings) {
   return traffic.run();
 }
 
-Result<void> check_delivery(const TrafficStats& figures) {
-  if (figures.lost_count + figures.repeated_count + figures.unacknowledged_count == 0) {
+Result<void> check_delivery(const TrafficStats& stats) {
+  if (stats.lost_count + stats.repeated_count + stats.unacknowledged_count == 0) {
     return {};
   }
-  return failure("Not every message arrived exactly once: " + std::to_string(figures.lost_count) +
-                 " lost, " + std::to_string(figures.repeated_count) + " repeated or late, " +
-                 std::to_string(figures.unacknowledged_count) + " never acknowledged.");
+  return failure("Not every message arrived exactly once: " + std::to_string(stats.lost_count) +
+                 " lost, " + std::to_string(stats.repeated_count) + " repeated or late, " +
+                 std::to_string(stats.unacknowledged_count) + " never acknowledged.");
 }
 
 }  // namespace tandemq

@@ -5,14 +5,14 @@
 #pragma once
 
 #include "base/result.hpp"
-#include "tests/bench/figures.hpp"
 #include "tests/bench/settings.hpp"
+#include "tests/bench/stats.hpp"
 
 namespace tandemq {
 
 Result<TrafficStats> run_traffic(const Settings& settings);
 
 // A sentence when a message was lost, repeated or never acknowledged.
-Result<void> check_delivery(const TrafficStats& figures);
+Result<void> check_delivery(const TrafficStats& stats);
 
 }  // namespace tandemq

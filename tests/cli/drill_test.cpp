@@ -207,7 +207,7 @@ TEST_CASE("a plain listener for other machines is asked first, and any free port
   CHECK_FALSE(drill_targets(config, "").has_value());
 }
 
-TEST_CASE("the rows name their step, and have the figures as numbers") {
+TEST_CASE("the rows name their step, and have the results as numbers") {
   const Drill drill = whole();
   const std::vector<Json> moved = rows_of("switchover", drill.before, drill.switchover);
   CHECK(std::all_of(moved.begin(), moved.end(), [](const Json& row) {

@@ -14,12 +14,12 @@ export const tool = createRequire(`${ROOT}src/console/`);
 process.env.NODE_PATH = '/usr/share/nodejs';  // MQTT.js as a package of Debian.
 Module._initPaths();
 export const debian = createRequire(import.meta.url);
-const PATIENCE_MS = 60_000;  // As in tests/e2e/support/wait.py.
+const TIMEOUT_MS = 60_000;  // As in tests/e2e/support/wait.py.
 // tests/e2e/admin/test_console.py gives the ports of its worker and the strict profile.
 export const given = JSON.parse(process.env.TANDEMQ_GIVEN ?? '{"options": []}');
 
 export async function until(condition, what) {
-  for (const end = Date.now() + PATIENCE_MS; Date.now() < end; await sleep(20)) {
+  for (const end = Date.now() + TIMEOUT_MS; Date.now() < end; await sleep(20)) {
     const value = await condition();
     if (value) return value;
   }
@@ -160,7 +160,7 @@ export class Browser {
 
   async open(url, options = {}) {
     const page = await this.chromium.newPage({ viewport: { width: 1280, height: 800 }, ...options });
-    page.setDefaultTimeout(PATIENCE_MS);
+    page.setDefaultTimeout(TIMEOUT_MS);
     page.mistakes = [];
     page.on('pageerror', (error) => page.mistakes.push(String(error)));
     page.on('console', (line) => {

@@ -18,9 +18,9 @@ function client(clientId, options = {}) {
   return one;
 }
 
-const lasting = { clean: false, properties: { sessionExpiryInterval: 86_400 } };
+const persistent = { clean: false, properties: { sessionExpiryInterval: 86_400 } };
 for (const name of ['historian', 'scada', 'andon-board']) {
-  client(name, lasting).subscribe('plant/#', { qos: 1 });
+  client(name, persistent).subscribe('plant/#', { qos: 1 });
 }
 await until(() => clients.every((one) => one.connected), 'the first clients');
 clients.pop().end();  // The andon board is switched off.

@@ -108,7 +108,7 @@ TEST_CASE("who led before leads again, when the peer was asked") {
   CHECK(seen(Role::reconciling, facts) == Event::following);
 }
 
-TEST_CASE("a leader's events are its feed's wishes, and a newer term is before all") {
+TEST_CASE("a leader's events are its feed's requests, and a newer term comes first") {
   Facts facts;
   CHECK_FALSE(seen(Role::promoting, facts));
   facts.serves = true;

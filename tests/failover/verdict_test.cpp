@@ -72,14 +72,14 @@ TEST_CASE("a blocker names the fault, and only one that counts in the role") {
 }
 
 TEST_CASE("a blocker counts when it has lasted for 2 s, and ends at once") {
-  DebouncedBlocker lasting;
-  CHECK_FALSE(lasting.update("fault", false, false, kNow));
-  CHECK_FALSE(lasting.update("fault", false, false, kNow + 1'999ms));
-  CHECK(lasting.update("fault", false, false, kNow + 2'000ms));
-  CHECK(lasting.text() == "fault");
-  CHECK(lasting.update("", false, false, kNow + 2'001ms));
-  CHECK(lasting.text().empty());
-  CHECK(lasting.update("certain", true, false, kNow + 2'002ms));
+  DebouncedBlocker debounced;
+  CHECK_FALSE(debounced.update("fault", false, false, kNow));
+  CHECK_FALSE(debounced.update("fault", false, false, kNow + 1'999ms));
+  CHECK(debounced.update("fault", false, false, kNow + 2'000ms));
+  CHECK(debounced.text() == "fault");
+  CHECK(debounced.update("", false, false, kNow + 2'001ms));
+  CHECK(debounced.text().empty());
+  CHECK(debounced.update("certain", true, false, kNow + 2'002ms));
 }
 
 TEST_CASE("only a standby that is connected, in sync and without a blocker would serve") {

@@ -98,7 +98,7 @@ TEST_CASE("what does not fit is told, of each kind of mutation") {
   }
 }
 
-TEST_CASE("what fits has no objection and can be applied, of each kind of mutation") {
+TEST_CASE("a valid mutation of each kind passes validation and can be applied") {
   for (const Mutation& mutation :
        std::initializer_list<Mutation>{opened(kNobody, "new"),
                                        SessionResumed{kAnn, "u", 1, {}},
@@ -165,7 +165,7 @@ TEST_CASE("a topic cannot be given a message whose body is on disk only") {
   CHECK(state.validation_error(queued(kBob, 1, 0)).empty());
 }
 
-TEST_CASE("of a log that is whole there is no objection to anything") {
+TEST_CASE("every mutation of an intact log passes validation") {
   for (std::uint32_t seed = 1; seed <= 20; ++seed) {
     INFO("seed ", seed);
     State state;
@@ -182,7 +182,7 @@ TEST_CASE("of a log that is whole there is no objection to anything") {
 
 // Behind a hole in the log: what refers to what the hole held is passed over, and the rest leaves a
 // State that is whole but for messages nobody waits for.
-TEST_CASE("of a log with holes, what has no objection can be applied") {
+TEST_CASE("in a log with gaps, each mutation that passes validation can be applied") {
   std::size_t passed_over = 0;
   for (std::uint32_t seed = 1; seed <= 60; ++seed) {
     INFO("seed ", seed);

@@ -142,15 +142,15 @@ void PairNode::replicate() {
 
 void PairNode::fulfil() {
   Feed& feed = *life_->feed;
-  const QuorumChange wish = feed.quorum().wanted_change();
-  if (wish == QuorumChange::none) return;
-  const auto granted = life_->controller->record_quorum_change(wish);
+  const QuorumChange wanted = feed.quorum().wanted_change();
+  if (wanted == QuorumChange::none) return;
+  const auto granted = life_->controller->record_quorum_change(wanted);
   if (!granted) return tell("holds acknowledgements: " + granted.error().text);
   if (!*granted) {
     life_->look_at = world_.now;
     return;
   }
-  const bool alone = wish == QuorumChange::alone;
+  const bool alone = wanted == QuorumChange::alone;
   if (alone) world_.insync = {index_};
   if (!alone) world_.insync = {index_, other(index_)};
   // What it has answered may be gone with it already.

@@ -4,7 +4,7 @@
 namespace tandemq::sim {
 namespace {
 
-// The second path brings word, or the witness: nobody waits in vain, and nobody is fenced.
+// The second path or the witness informs the nodes: none waits needlessly, and none is fenced.
 void expect_primary_alone(PairStage& stage) {
   stage.never_leads(kB);
   stage.never("a node was fenced", [&] { return stage.has_ended(kA) || stage.has_ended(kB); });

@@ -411,7 +411,7 @@ TEST_CASE("a crash takes the tables back to tables_flushed_lsn(), and the log ha
   CHECK(crashed()->last_lsn() == 18);
 }
 
-TEST_CASE("the figures of a store are about right") {
+TEST_CASE("the stats of a store are about right") {
   const TempDirectory directory;
   {
     const auto store = opened(directory.path());

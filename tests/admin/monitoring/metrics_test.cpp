@@ -108,7 +108,7 @@ Words find_all(const std::string& text, const char* expression) {
 
 }  // namespace
 
-TEST_CASE("TLS and WebSocket have figures where a listener has them") {
+TEST_CASE("TLS and WebSocket have metrics where a listener has them") {
   CoreStats core = leading();
   CHECK_FALSE(samples(node_with(core)).contains("tandemq_tls_handshakes_total{result=\"full\"}"));
   core.net = {{true, true, false}, {1, 2, 3, 4, 5, 6, 7}, {{"mqtts://a", 24h}, {"mqtts://b", -5s}}};
@@ -293,7 +293,7 @@ TEST_CASE("a name that an operator chose cannot break the text") {
                     "mode=\"written\",policy=\"manual\"}"));
 }
 
-TEST_CASE("the figures of the core are those of the status") {
+TEST_CASE("the core's metrics match the status") {
   NodeStatus status;
   status.leads = true;
   status.term = 2;
@@ -330,7 +330,7 @@ TEST_CASE("a standby has the time since it has heard its primary") {
   CHECK_FALSE(stats.peer->gateway_up.has_value());
 }
 
-TEST_CASE("the second path and the gateways have figures where they are used") {
+TEST_CASE("the second path and the gateways have metrics where they are used") {
   NodeStatus status;
   FailoverStatus& failover = status.pair.emplace().failover;
   failover.has_second_path = true;
@@ -346,7 +346,7 @@ TEST_CASE("the second path and the gateways have figures where they are used") {
   CHECK(later.at("tandemq_gateway_up") == 0);
 }
 
-TEST_CASE("a witness has figures where there is one, and an age once it has answered") {
+TEST_CASE("a witness has metrics where there is one, and an age once it has answered") {
   NodeStatus status;
   PairStatus& pair = status.pair.emplace();
   CHECK_FALSE(core_stats(status).peer->witness_up.has_value());

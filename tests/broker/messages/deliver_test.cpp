@@ -138,11 +138,11 @@ TEST_CASE("[MQTT-3.3.2-5, MQTT-3.3.2-6] a message expires in the queue; its inte
   first.subscribe("t", 1);
   first.lose();
   Client& publisher = lab.join(v5("p"));
-  const auto lasting = [](std::string_view payload, std::uint32_t s) {
+  const auto with_lifetime = [](std::string_view payload, std::uint32_t s) {
     return with(message("t", payload, 1), PropertyId::message_expiry_interval, s);
   };
-  publisher.publish(lasting("short", 1));
-  publisher.publish(lasting("long", 6));
+  publisher.publish(with_lifetime("short", 1));
+  publisher.publish(with_lifetime("long", 6));
   lab.advance(3s);
   Client& again = lab.join(v5("c", 100));
   CHECK(again.next() == "t long q1 #1 expiry=3");

@@ -115,7 +115,7 @@ TEST_CASE("a queue on disk survives the process") {
   CHECK(payloads(lab.join(v5("c", 100'000))) == numbers(1, 300));
 }
 
-TEST_CASE("messages larger than what is asked for at once come too, and nothing is read in vain") {
+TEST_CASE("messages larger than one fetch are delivered too, and no read is wasted") {
   Config config = tiny();
   config.limits.max_inflight = 2;
   Lab lab(config);

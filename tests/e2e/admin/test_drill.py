@@ -5,7 +5,7 @@ import subprocess
 
 from support.ctl import Ctl
 from support.flow import Flow, Queue
-from support.pair import PATIENCE_S
+from support.pair import PAIR_TIMEOUT_S
 from support.paths import CTL
 
 LOAD = 100  # Messages before and behind a drill.
@@ -64,7 +64,7 @@ def test_a_drill_is_shown_as_a_table(pair):
     one = pair()
     one.await_sync()
     done = subprocess.run([CTL, f"--socket={one.primary.directory / 'admin.sock'}", "drill",
-                           probes(one)], capture_output=True, text=True, timeout=2 * PATIENCE_S)
+                           probes(one)], capture_output=True, text=True, timeout=2 * PAIR_TIMEOUT_S)
     assert done.returncode == 0, done.stderr
     lines = done.stdout.splitlines()
     assert lines[0].split() == ["STEP", "ITEM", "VALUE"]

@@ -10,7 +10,7 @@ import pytest
 from support.ctl import Ctl
 from support.fake_standby import FakeStandby
 from support.monitoring import run_health
-from support.pair import PATIENCE_S, events, role_of
+from support.pair import PAIR_TIMEOUT_S, events, role_of
 from support.paths import CTL
 from support.wait import wait_until
 
@@ -32,7 +32,7 @@ def test_the_status_says_why_a_node_has_its_role_and_what_it_would_do(pair):
     assert standby["role"] == "insync" and standby["event"] == "in sync"
     assert standby["if_peer_dies"].startswith("takes over: at once if only its process dies")
     text = subprocess.run([CTL, f"--socket={one.standby.directory / 'admin.sock'}", "status"],
-                          capture_output=True, text=True, timeout=PATIENCE_S).stdout
+                          capture_output=True, text=True, timeout=PAIR_TIMEOUT_S).stdout
     assert "fails, this node takes over" in text
 
 
@@ -110,7 +110,7 @@ def test_wait_ends_when_the_node_leads_and_the_pair_is_in_sync(pair):
     assert one.standby.ctl("wait", "--role=insync", "--timeout=30s").returncode == 0
     waits = waiting(one.standby, "--role", "primary")
     one.kill()
-    out, err = waits.communicate(timeout=PATIENCE_S)
+    out, err = waits.communicate(timeout=PAIR_TIMEOUT_S)
     assert waits.returncode == 0, err
     assert json.loads(out)["role"] == "primary"
     one.await_takeover()
@@ -135,7 +135,7 @@ def test_wait_waits_for_a_broker_that_is_not_there_yet(daemon):
     one.stop()
     waits = waiting(one, "--role=solo")
     one.start()
-    out, err = waits.communicate(timeout=PATIENCE_S)
+    out, err = waits.communicate(timeout=PAIR_TIMEOUT_S)
     assert waits.returncode == 0, err
     assert json.loads(out)["failover"] == "solo"
     one.stop()

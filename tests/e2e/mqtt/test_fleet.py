@@ -46,7 +46,7 @@ def test_one_device_with_an_old_password_keeps_out_no_other_one_behind_its_addre
 def test_guesses_wait_and_right_passwords_do_not(daemon, tmp_path):
     """One guess after the other over many users, and a client that nobody knows beside it."""
     one = daemon(*logins_of(tmp_path, names(30)))
-    with Fleet([one.port], [], retry_s=0.01, patience_s=60, wrong=names(7)) as guesser:
+    with Fleet([one.port], [], retry_s=0.01, timeout_s=60, wrong=names(7)) as guesser:
         play_until(guesser, lambda: one.ask("status")["logins"]["checked"] >= 7, "seven guesses")
         with Fleet([one.port], names(30)[20:]) as good:
             assert good.run(LIMIT_S) and not good.refusals
@@ -74,7 +74,7 @@ def test_impatient_devices_get_in_after_a_cold_start(daemon, tmp_path):
     """They wait for a fraction of the time that all hashes take."""
     devices = names(scaled(16, 80))
     one = daemon(*logins_of(tmp_path, devices, "argon2id"))
-    with Fleet([one.port], devices, retry_s=0.1, patience_s=scaled(0.1, 0.3)) as fleet:
+    with Fleet([one.port], devices, retry_s=0.1, timeout_s=scaled(0.1, 0.3)) as fleet:
         assert fleet.run(LIMIT_S), one.text()
         assert fleet.refusals[WRONG] == 0
 

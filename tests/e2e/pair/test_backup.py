@@ -275,7 +275,7 @@ def damaged(daemon, tmp_path):
     return one, Ctl(tmp_path / "nobody.sock")
 
 
-def test_a_damaged_store_is_not_served_unless_it_is_wished(damaged):
+def test_a_damaged_store_is_not_served_unless_requested(damaged):
     one, _ = damaged
     one.launch()
     assert one.process.wait(TIMEOUT_S) == 1

@@ -12,7 +12,7 @@ from support.paths import SUPPORT
 SOURCE = SUPPORT / "wall_clock.cpp"
 DAY_S = 86_400
 SLACK_S = 30
-LASTING = {"clean": False, "props": {"session_expiry": 600}}
+PERSISTENT = {"clean": False, "props": {"session_expiry": 600}}
 
 
 @pytest.fixture
@@ -33,7 +33,7 @@ def restart_ahead(node, library, ahead_s):
 
 
 def leave_a_message(node):
-    with node.connected(client_id="pump", **LASTING) as pump:
+    with node.connected(client_id="pump", **PERSISTENT) as pump:
         pump.subscribe(("valve", 1))
         pump.disconnect()
     with node.connected() as sender:
@@ -43,7 +43,7 @@ def leave_a_message(node):
 
 def fetch_it(node):
     with node.client() as pump:
-        assert pump.connect("pump", **LASTING).session_present
+        assert pump.connect("pump", **PERSISTENT).session_present
         pump.take("open", qos=1, dup=False)
         pump.disconnect()
 

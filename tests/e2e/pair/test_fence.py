@@ -8,7 +8,7 @@ import subprocess
 import pytest
 
 from support.ctl import Ctl
-from support.pair import PATIENCE_S, events
+from support.pair import PAIR_TIMEOUT_S, events
 from support.paths import CTL
 
 
@@ -56,7 +56,7 @@ def test_the_operator_ends_the_other_node(pair, fence):
     assert done.returncode == 0, done.stderr
     assert json.loads(done.stdout) == {
         "succeeded": True, "outcome": "it ended with exit code 0", "output": ["ending peer"]}
-    assert dead.process.wait(PATIENCE_S) == -signal.SIGKILL
+    assert dead.process.wait(PAIR_TIMEOUT_S) == -signal.SIGKILL
     dead.is_away = True
     (event,) = fenced(left)
     assert event["from"] == event["to"]
@@ -94,9 +94,9 @@ def test_two_fences_never_run_at_once(pair, fence):
         second = one.primary.ctl("fence", "--force")
         assert second.returncode == 1 and "already running" in second.stderr
         fence.gate.unlink()
-        shown, _ = first.communicate(timeout=PATIENCE_S)
+        shown, _ = first.communicate(timeout=PAIR_TIMEOUT_S)
     assert first.returncode == 0 and "ending peer" in shown
-    assert one.standby.process.wait(PATIENCE_S) == -signal.SIGKILL
+    assert one.standby.process.wait(PAIR_TIMEOUT_S) == -signal.SIGKILL
     one.standby.is_away = True
     one.standby.launch()
     one.await_sync()

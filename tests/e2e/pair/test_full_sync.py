@@ -11,7 +11,7 @@ from support.flow import Flow, Queue
 from support.full_sync import fill, start_with_long_log
 
 MESSAGES = 20_000
-FIGURES = ("rows", "estimated_rows", "bytes", "estimated_bytes", "rows_per_s", "remaining_s")
+STATS_KEYS = ("rows", "estimated_rows", "bytes", "estimated_bytes", "rows_per_s", "remaining_s")
 
 
 def image(node):
@@ -32,7 +32,7 @@ def log_of(one):
 
 
 def note(node, seen):
-    """Keeps the figures of a full sync that is well on its way."""
+    """Keeps the stats of a full sync that is well under way."""
     now = image(node)
     if not now or not now["rows"] or "remaining_s" not in now:
         return False
@@ -64,13 +64,13 @@ def test_after_a_long_absence_the_standby_gets_everything_under_load(pair, proxy
         proxy.to["b"].stall(after_bytes=4_000_000)  # The full sync lasts until the test has looked.
         standby.launch()
         for node in one.nodes:
-            await load.until(lambda: note(node, seen), "figures of the full sync")
+            await load.until(lambda: note(node, seen), "stats of the full sync")
         proxy.to["b"].resume()
         await load.until(one.in_sync, "the standby to be in sync again")
 
     run_load(one, harm, rate=200)
     for name in "ab":
-        assert all(figure in seen[name] for figure in FIGURES), seen[name]
+        assert all(metric in seen[name] for metric in STATS_KEYS), seen[name]
         assert 0 < seen[name]["rows"] < seen[name]["estimated_rows"], seen[name]
         # The tables may be some seconds old; what they do not have yet comes from the log.
         assert seen[name]["estimated_bytes"] > MESSAGES * 200, seen[name]

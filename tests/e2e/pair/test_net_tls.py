@@ -14,7 +14,7 @@ from support.tls_client import TLS, TlsClient, context, handshakes
 CLIENTS = scaled(200, 2_000)
 AT_ONCE = 16  # Threads of clients.
 TLS_PORT = 8883
-LASTING = {"session_expiry": 3_600}
+PERSISTENT = {"session_expiry": 3_600}
 
 
 @pytest.fixture
@@ -47,7 +47,7 @@ class Crowd:
             client = TlsClient(TLS_PORT, self.trust, session=self.sessions[number], host=VIP,
                                address=VIP)
         self.clients.append(client)
-        connack = client.connect(f"crowd-{number}", clean=False, props=LASTING)
+        connack = client.connect(f"crowd-{number}", clean=False, props=PERSISTENT)
         self.sessions[number] = client.session()
         return client.resumed, connack.session_present
 

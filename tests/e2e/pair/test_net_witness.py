@@ -277,9 +277,9 @@ def test_an_idle_pair_does_not_fill_its_witness(witnessed):
                      quota_bytes=SMALL_BYTES)
     pair.await_rest()
     pair.until(lambda: pair.etcd.records()[0]["settled"], "the last write of the promotion")
-    before, _ = pair.etcd.figures()
+    before, _ = pair.etcd.stats()
     time.sleep(IDLE_S)
-    after, _ = pair.etcd.figures()
+    after, _ = pair.etcd.stats()
     assert after == before
     pair.await_rest()
 

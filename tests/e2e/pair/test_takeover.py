@@ -8,7 +8,7 @@ import pytest
 from support import wire
 from support.crash_load import busy_moment, run_load
 from support.flow import Flow
-from support.pair import EARLY_TAKEOVER, PATIENCE_S, SHORT_TIMEOUTS, role_of
+from support.pair import EARLY_TAKEOVER, PAIR_TIMEOUT_S, SHORT_TIMEOUTS, role_of
 from support.scale import scaled
 
 pytestmark = pytest.mark.also_without_net_threads
@@ -130,7 +130,7 @@ def test_with_fencing_a_primary_cut_off_is_ended_before_its_standby_leads(pair, 
     proxy.refuse()
     proxy.cut()
     one.await_takeover()
-    assert cut_off.process.wait(PATIENCE_S) == -signal.SIGKILL
+    assert cut_off.process.wait(PAIR_TIMEOUT_S) == -signal.SIGKILL
     cut_off.is_away = True
     target.write_text("")
     assert (tmp_path / "fenced").read_text() == "peer\n"

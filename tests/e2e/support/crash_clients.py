@@ -85,8 +85,8 @@ class Peer(asyncio.Protocol):
 
     def connection_made(self, transport):
         self.transport, self.buffer = transport, b""
-        lasting = {"session_expiry": 3600} if self.version == wire.V5 and not self.clean else None
-        self.send(wire.connect(self.name, self.version, self.clean, props=lasting))
+        expiry_props = {"session_expiry": 3600} if self.version == wire.V5 and not self.clean else None
+        self.send(wire.connect(self.name, self.version, self.clean, props=expiry_props))
         asyncio.get_running_loop().call_later(CONNACK_S, self.give_up, transport)
 
     def give_up(self, transport):

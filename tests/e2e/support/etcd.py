@@ -70,7 +70,7 @@ class Etcd:
         found = self.ask("kv/range", key=_encoded("/tandemq/"), range_end=_encoded("/tandemq0"))
         return [json.loads(base64.b64decode(one["value"])) for one in found.get("kvs", [])]
 
-    def figures(self):
+    def stats(self):
         """The revision, and the bytes of the database."""
         status = self.ask("maintenance/status")
         return int(status["header"]["revision"]), int(status["dbSize"])
@@ -82,7 +82,7 @@ class Etcd:
                    "etcd to be full")
 
     def make_room(self):
-        revision, _ = self.figures()
+        revision, _ = self.stats()
         for words in (["compact", str(revision)], ["defrag"], ["alarm", "disarm"]):
             done = self.ctl(*words)
             assert done.returncode == 0, done

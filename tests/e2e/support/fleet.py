@@ -35,10 +35,10 @@ class Device:
 
 
 class Fleet:
-    def __init__(self, ports, names, retry_s=1.0, patience_s=3.0, wrong=()):
+    def __init__(self, ports, names, retry_s=1.0, timeout_s=3.0, wrong=()):
         self.ports = ports
         self.retry_s = retry_s
-        self.patience_s = patience_s
+        self.timeout_s = timeout_s
         self.good = [Device(name, "right") for name in names]
         self.epoll = select.epoll()
         self.by_socket = {}
@@ -97,7 +97,7 @@ class Fleet:
         device.socket.connect_ex(("127.0.0.1", self.ports[device.tries // 2 % len(self.ports)]))
         self.by_socket[device.socket.fileno()] = device
         self.epoll.register(device.socket, select.EPOLLOUT)
-        self.wait(device, self.patience_s)
+        self.wait(device, self.timeout_s)
 
     def leave(self, device):
         del self.by_socket[device.socket.fileno()]

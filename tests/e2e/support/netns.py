@@ -22,7 +22,7 @@ from support import wire
 from support.capabilities import NETWORK_NAMESPACES, require
 from support.client import Client, unique
 from support.daemon import Daemon
-from support.pair import PATIENCE_S, Node, Pair, patient, write_secret
+from support.pair import PAIR_TIMEOUT_S, Node, Pair, stall_timeouts, write_secret
 from support.paths import ROOT
 from support.wait import wait_until
 
@@ -62,7 +62,7 @@ def mac(network, host):
 def tolerant(options):
     """Returns timeouts with which a pair decides the same if the machine stalls for two seconds,
     unless `options` have their own."""
-    if not patient(options):
+    if not stall_timeouts(options):
         return []
     if any(option.startswith("--witness.etcd=") for option in options):
         # Between the two, the primary depends on its lease, so they are close together.
@@ -92,7 +92,7 @@ def _identity(path):
 def _ip(commands):
     script = "".join(f"{command}\n" for command in commands)
     done = subprocess.run(["ip", "-batch", "-"], input=script, capture_output=True, text=True,
-                          timeout=PATIENCE_S)
+                          timeout=PAIR_TIMEOUT_S)
     assert done.returncode == 0, f"{script}{done.stderr}"
     return done.stdout
 
@@ -156,7 +156,7 @@ class Network:
     def run(self, host, command, **options):
         """Runs a list of words to its end; its output is text, and it must not fail."""
         done = subprocess.run([*self.words(host), *command], capture_output=True, text=True,
-                              timeout=PATIENCE_S, **options)
+                              timeout=PAIR_TIMEOUT_S, **options)
         assert done.returncode == 0, f"{command} on {host}: {done.stdout}{done.stderr}"
         return done.stdout
 
@@ -321,7 +321,7 @@ class Keepalived:
     def stop(self):
         """In order: it takes the virtual IP away."""
         self.process.terminate()
-        self.process.wait(PATIENCE_S)
+        self.process.wait(PAIR_TIMEOUT_S)
 
     def kill(self):
         """Both processes at once. One alone would be started again by its parent, or told to end
@@ -434,7 +434,7 @@ class NetPair(Pair):
         """Waits until one of many clients has a CONNACK from the virtual IP. A new one begins every
         20 ms, because a single client would lose a packet while the address moves, and then wait a
         second for its retransmission."""
-        deadline = time.monotonic() + PATIENCE_S
+        deadline = time.monotonic() + PAIR_TIMEOUT_S
         with self.network.inside("client"), selectors.DefaultSelector() as waiting:
             try:
                 while not self._begin_or_read(waiting):
@@ -475,7 +475,7 @@ class NetPair(Pair):
                 client = on_failure.enter_context(Client(MQTT_PORT, host=VIP, timeout_s=SYN_S))
             client.socket.settimeout(CONNACK_S)
             client.connect(unique(prefix))
-            client.socket.settimeout(PATIENCE_S)
+            client.socket.settimeout(PAIR_TIMEOUT_S)
             on_failure.pop_all()
             return client
         return None

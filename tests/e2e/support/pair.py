@@ -14,7 +14,7 @@ from support.paths import CTL
 from support.ports import free_port
 from support.wait import wait_until
 
-PATIENCE_S = 30
+PAIR_TIMEOUT_S = 30
 MODES = ("async", "received", "written", "flushed")
 # For tests that wait for a timeout. A stall of two seconds does not reach either of them.
 SHORT_TIMEOUTS = ("--heartbeat.timeout_ms=3000", "--replication.timeout_ms=6000")
@@ -29,7 +29,7 @@ def _unless_given(options, heartbeat_ms, replication_ms):
     return [f"{name}{ms}" for name, ms in zip(names, (heartbeat_ms, replication_ms))]
 
 
-def patient(options):
+def stall_timeouts(options):
     """Returns timeouts that outlast a stall of a second, unless `options` have their own."""
     return _unless_given(options, 2000, 4000)
 
@@ -83,7 +83,7 @@ class Node(Daemon):
 
     def ctl(self, *words):
         return subprocess.run([CTL, f"--socket={self.directory / 'admin.sock'}", "--json", *words],
-                              capture_output=True, text=True, timeout=PATIENCE_S)
+                              capture_output=True, text=True, timeout=PAIR_TIMEOUT_S)
 
     def status(self):
         """Returns the status. Waits while the node starts or changes its role."""

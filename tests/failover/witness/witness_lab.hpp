@@ -15,7 +15,7 @@ namespace tandemq::tests {
 
 using failover::WitnessProtocol;
 
-// A node, its dialogue, and its way to the witness.
+// A node, its protocol state, and its connection to the witness.
 struct Speaker {
   Speaker(MemoryWitness& witness, const std::string& name, std::uint64_t incarnation)
       : way(witness.connect(name)),

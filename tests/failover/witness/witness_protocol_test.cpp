@@ -277,7 +277,7 @@ TEST_CASE("a claim that was done and whose answer was lost is known by its term"
   CHECK(lab.b.protocol.renewed_at() == sent);
 }
 
-TEST_CASE("a wish that was asked before does not answer the next one") {
+TEST_CASE("the answer to an earlier request does not answer the next one") {
   Lab lab;
   lab.make_pair();
   lab.pass(300ms);

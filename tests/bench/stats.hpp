@@ -1,4 +1,4 @@
-// Figures: what a run measured, and how it is printed. Also reads what the kernel counts for a
+// The statistics of a run, and their output. Also reads what the kernel counts for a
 // process: CPU time of all its threads, and its memory. Owner: a scenario; one thread.
 #pragma once
 
@@ -97,11 +97,11 @@ Result<DiskUse> disk_use(const Settings& settings);  // Zero without --syncs.
 Result<Memory> memory_of(std::uint32_t pid);
 CpuTime operator-(const CpuTime& after, const CpuTime& before);
 
-std::string report(const Settings& settings, TrafficStats figures);
-std::string report(const Settings& settings, const IdleStats& figures);
-std::string report(const Settings& settings, const RecoveryStats& figures);
-std::string report(const Settings& settings, const BacklogStats& figures);
-std::string report(const Settings& settings, CommitStats figures);
-std::string report(const Settings& settings, const CrowdStats& figures);
+std::string report(const Settings& settings, TrafficStats stats);
+std::string report(const Settings& settings, const IdleStats& stats);
+std::string report(const Settings& settings, const RecoveryStats& stats);
+std::string report(const Settings& settings, const BacklogStats& stats);
+std::string report(const Settings& settings, CommitStats stats);
+std::string report(const Settings& settings, const CrowdStats& stats);
 
 }  // namespace tandemq

@@ -1,4 +1,4 @@
-#include "tests/bench/figures.hpp"
+#include "tests/bench/stats.hpp"
 
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -17,7 +17,7 @@
 namespace tandemq {
 namespace {
 
-struct Figure {
+struct NamedValue {
   std::string_view name;  // With the unit.
   double value;
 };
@@ -29,13 +29,13 @@ std::string number(double value) {
   return text;
 }
 
-std::string print(const Settings& settings, const std::vector<Figure>& figures) {
+std::string print(const Settings& settings, const std::vector<NamedValue>& entries) {
   std::string text = settings.json ? "{\"scenario\": \"" + settings.scenario + "\""
                                    : "scenario: " + settings.scenario + "\n";
-  for (const Figure& figure : figures) {
-    const std::string name(figure.name);
-    text += settings.json ? ", \"" + name + "\": " + number(figure.value)
-                          : name + ": " + number(figure.value) + "\n";
+  for (const NamedValue& entry : entries) {
+    const std::string name(entry.name);
+    text += settings.json ? ", \"" + name + "\": " + number(entry.value)
+                          : name + ": " + number(entry.value) + "\n";
   }
   return settings.json ? text + "}\n" : text;
 }
@@ -142,40 +142,39 @@ CpuTime operator-(const CpuTime& after, const CpuTime& before) {
   return {after.user_s - before.user_s, after.system_s - before.system_s};
 }
 
-std::string report(const Settings& settings, TrafficStats figures) {
-  std::vector<std::int64_t>& latencies = figures.latencies_ns;
+std::string report(const Settings& settings, TrafficStats stats) {
+  std::vector<std::int64_t>& latencies = stats.latencies_ns;
   std::sort(latencies.begin(), latencies.end());
-  const auto sent = static_cast<double>(figures.sent_count);
-  const auto delivered = static_cast<double>(figures.delivered_count);
-  const double elapsed_s = std::max(figures.elapsed_s, 1e-9);  // 0: nothing ever moved.
+  const auto sent = static_cast<double>(stats.sent_count);
+  const auto delivered = static_cast<double>(stats.delivered_count);
+  const double elapsed_s = std::max(stats.elapsed_s, 1e-9);  // 0: nothing ever moved.
   const double us_per_message = delivered > 0 ? 1e6 / delivered : 0;
-  const double broker_s = figures.broker.user_s + figures.broker.system_s;
-  const double load_s = figures.load.user_s + figures.load.system_s;
-  std::vector<Figure> lines = {
+  const double broker_s = stats.broker.user_s + stats.broker.system_s;
+  const double load_s = stats.load.user_s + stats.load.system_s;
+  std::vector<NamedValue> lines = {
       {"elapsed_s", elapsed_s},
       {"sent_per_s", sent / elapsed_s},
       {"delivered_per_s", delivered / elapsed_s},
       {"delivered", delivered},
-      {"broker_user_us_per_message", figures.broker.user_s * us_per_message},
-      {"broker_system_us_per_message", figures.broker.system_s * us_per_message},
+      {"broker_user_us_per_message", stats.broker.user_s * us_per_message},
+      {"broker_system_us_per_message", stats.broker.system_s * us_per_message},
       {"broker_cpu_us_per_message", broker_s * us_per_message},
       {"broker_busy_percent", 100 * broker_s / elapsed_s},
       {"load_busy_percent", 100 * load_s / elapsed_s},
-      {"lost", static_cast<double>(figures.lost_count)},
-      {"repeated", static_cast<double>(figures.repeated_count)},
-      {"unacknowledged", static_cast<double>(figures.unacknowledged_count)},
+      {"lost", static_cast<double>(stats.lost_count)},
+      {"repeated", static_cast<double>(stats.repeated_count)},
+      {"unacknowledged", static_cast<double>(stats.unacknowledged_count)},
   };
   if (sent > 0) lines.push_back({"broker_cpu_us_per_sent", broker_s * 1e6 / sent});
   if (sent > 0 && !settings.syncs.empty()) {
-    lines.push_back({"syncs_per_sent", static_cast<double>(figures.disk.syncs) / sent});
-    lines.push_back(
-        {"disk_bytes_per_sent", static_cast<double>(figures.disk.written_bytes) / sent});
+    lines.push_back({"syncs_per_sent", static_cast<double>(stats.disk.syncs) / sent});
+    lines.push_back({"disk_bytes_per_sent", static_cast<double>(stats.disk.written_bytes) / sent});
   }
-  if (!figures.pubacks_ns.empty()) {
-    std::sort(figures.pubacks_ns.begin(), figures.pubacks_ns.end());
-    lines.push_back({"puback_p50_us", percentile_us(figures.pubacks_ns, 0.5)});
-    lines.push_back({"puback_p90_us", percentile_us(figures.pubacks_ns, 0.9)});
-    lines.push_back({"puback_p99_us", percentile_us(figures.pubacks_ns, 0.99)});
+  if (!stats.pubacks_ns.empty()) {
+    std::sort(stats.pubacks_ns.begin(), stats.pubacks_ns.end());
+    lines.push_back({"puback_p50_us", percentile_us(stats.pubacks_ns, 0.5)});
+    lines.push_back({"puback_p90_us", percentile_us(stats.pubacks_ns, 0.9)});
+    lines.push_back({"puback_p99_us", percentile_us(stats.pubacks_ns, 0.99)});
   }
   if (!latencies.empty()) {
     lines.push_back({"latency_p50_us", percentile_us(latencies, 0.5)});
@@ -186,71 +185,71 @@ std::string report(const Settings& settings, TrafficStats figures) {
   return print(settings, lines);
 }
 
-std::string report(const Settings& settings, const IdleStats& figures) {
+std::string report(const Settings& settings, const IdleStats& stats) {
   const auto each = [&](auto field) {
-    return static_cast<double>(figures.after.*field - figures.before.*field) / figures.connections;
+    return static_cast<double>(stats.after.*field - stats.before.*field) / stats.connections;
   };
   return print(settings, {
-                             {"connections", static_cast<double>(figures.connections)},
-                             {"connected_per_s", figures.connections / figures.elapsed_s},
+                             {"connections", static_cast<double>(stats.connections)},
+                             {"connected_per_s", stats.connections / stats.elapsed_s},
                              {"rss_bytes_per_connection", each(&Memory::rss_bytes)},
                              {"pss_bytes_per_connection", each(&Memory::pss_bytes)},
                              {"dirty_bytes_per_connection", each(&Memory::private_dirty_bytes)},
                          });
 }
 
-std::string report(const Settings& settings, const RecoveryStats& figures) {
+std::string report(const Settings& settings, const RecoveryStats& stats) {
   return print(settings, {
-                             {"make_s", figures.make_s},
-                             {"open_s", figures.open_s},
-                             {"recover_s", figures.recover_s},
-                             {"start_s", figures.open_s + figures.recover_s},
-                             {"disk_bytes", static_cast<double>(figures.disk_bytes)},
-                             {"memory_bytes", static_cast<double>(figures.memory_bytes)},
-                             {"rows", static_cast<double>(figures.rows)},
-                             {"records", static_cast<double>(figures.records)},
+                             {"make_s", stats.make_s},
+                             {"open_s", stats.open_s},
+                             {"recover_s", stats.recover_s},
+                             {"start_s", stats.open_s + stats.recover_s},
+                             {"disk_bytes", static_cast<double>(stats.disk_bytes)},
+                             {"memory_bytes", static_cast<double>(stats.memory_bytes)},
+                             {"rows", static_cast<double>(stats.rows)},
+                             {"records", static_cast<double>(stats.records)},
                          });
 }
 
-std::string report(const Settings& settings, const CrowdStats& figures) {
+std::string report(const Settings& settings, const CrowdStats& stats) {
   return print(settings, {
-                             {"clients", static_cast<double>(figures.clients)},
-                             {"lost", static_cast<double>(figures.lost)},
-                             {"not_back", static_cast<double>(figures.not_back)},
-                             {"first_back_s", figures.first_back_s},
-                             {"half_back_s", figures.half_back_s},
-                             {"back_s", figures.back_s},
-                             {"dashboards_s", figures.dashboards_s},
-                             {"tries", static_cast<double>(figures.tries)},
-                             {"thrown_out", static_cast<double>(figures.thrown_out)},
-                             {"wills", static_cast<double>(figures.wills)},
-                             {"wills_false", static_cast<double>(figures.wills_false)},
-                             {"wills_repeated", static_cast<double>(figures.wills_repeated)},
+                             {"clients", static_cast<double>(stats.clients)},
+                             {"lost", static_cast<double>(stats.lost)},
+                             {"not_back", static_cast<double>(stats.not_back)},
+                             {"first_back_s", stats.first_back_s},
+                             {"half_back_s", stats.half_back_s},
+                             {"back_s", stats.back_s},
+                             {"dashboards_s", stats.dashboards_s},
+                             {"tries", static_cast<double>(stats.tries)},
+                             {"thrown_out", static_cast<double>(stats.thrown_out)},
+                             {"wills", static_cast<double>(stats.wills)},
+                             {"wills_false", static_cast<double>(stats.wills_false)},
+                             {"wills_repeated", static_cast<double>(stats.wills_repeated)},
                          });
 }
 
-std::string report(const Settings& settings, const BacklogStats& figures) {
+std::string report(const Settings& settings, const BacklogStats& stats) {
   return print(settings, {
-                             {"publish_s", figures.publish_s},
-                             {"fetch_s", figures.fetch_s},
-                             {"rss_queued_max", static_cast<double>(figures.rss_queued_max)},
-                             {"rss_drained_max", static_cast<double>(figures.rss_drained_max)},
-                             {"received", static_cast<double>(figures.received)},
-                             {"lost", static_cast<double>(figures.lost)},
-                             {"repeated", static_cast<double>(figures.repeated)},
+                             {"publish_s", stats.publish_s},
+                             {"fetch_s", stats.fetch_s},
+                             {"rss_queued_max", static_cast<double>(stats.rss_queued_max)},
+                             {"rss_drained_max", static_cast<double>(stats.rss_drained_max)},
+                             {"received", static_cast<double>(stats.received)},
+                             {"lost", static_cast<double>(stats.lost)},
+                             {"repeated", static_cast<double>(stats.repeated)},
                          });
 }
 
-std::string report(const Settings& settings, CommitStats figures) {
-  std::sort(figures.sync_ns.begin(), figures.sync_ns.end());
-  std::sort(figures.puback_ns.begin(), figures.puback_ns.end());
-  const double sync_us = percentile_us(figures.sync_ns, 0.5);
-  const double puback_us = percentile_us(figures.puback_ns, 0.5);
+std::string report(const Settings& settings, CommitStats stats) {
+  std::sort(stats.sync_ns.begin(), stats.sync_ns.end());
+  std::sort(stats.puback_ns.begin(), stats.puback_ns.end());
+  const double sync_us = percentile_us(stats.sync_ns, 0.5);
+  const double puback_us = percentile_us(stats.puback_ns, 0.5);
   return print(settings, {
                              {"fdatasync_p50_us", sync_us},
-                             {"fdatasync_p99_us", percentile_us(figures.sync_ns, 0.99)},
+                             {"fdatasync_p99_us", percentile_us(stats.sync_ns, 0.99)},
                              {"puback_p50_us", puback_us},
-                             {"puback_p99_us", percentile_us(figures.puback_ns, 0.99)},
+                             {"puback_p99_us", percentile_us(stats.puback_ns, 0.99)},
                              {"p50_ratio", sync_us > 0 ? puback_us / sync_us : 0},
                          });
 }
