@@ -6,7 +6,7 @@
 
 namespace tandemq {
 
-// What the password becomes with the salt and the iterations of the challenge. Slow.
+// Derives the salted password from the challenge's salt and iteration count. Slow.
 std::string salted_password(std::string_view password, std::string_view challenge);
 
 // The client's last message: `start` up to the proof, and the proof.

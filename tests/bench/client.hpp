@@ -31,7 +31,7 @@ class Client {
   Result<void> subscribe(const Settings& settings, std::string_view filter);
   void start_traffic();
 
-  // What arrived, after what was kept; valid until the next read into `scratch`. May be empty.
+  // Returns the kept bytes plus any new ones, valid until the next read into `scratch`.
   Result<ByteView> read(std::vector<char>& scratch);
   void keep(ByteView rest) { kept_.assign(rest); }
 

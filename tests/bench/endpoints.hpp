@@ -58,7 +58,7 @@ class Subscriber {
 
   std::uint32_t version_;
   std::uint32_t first_publisher_;
-  std::vector<std::uint32_t> next_sequences_;  // Of each publisher, the one expected next.
+  std::vector<std::uint32_t> next_sequences_;  // The next expected number, by publisher.
   std::uint64_t skipped_count_ = 0;
   std::uint64_t repeated_count_ = 0;  // Or older than one that came before.
 };

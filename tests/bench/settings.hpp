@@ -33,14 +33,14 @@ struct Settings {
   std::uint32_t rate = 0;            // Messages a second; 0: the scenario's own.
   std::uint32_t filters = 0;         // Further ones with a wildcard, of each subscriber.
   std::uint32_t peer_connector = 0;  // The port of a second broker; 0: there is none.
-  std::uint32_t harmed = 500;        // Of 'crowd': clients that die, or freeze.
+  std::uint32_t harmed = 500;        // For 'crowd': clients that die or freeze.
   std::string topic = "bench";       // The first level of each topic.
   std::string dir = ".";             // A directory on the broker's disk.
   std::string syncs;  // A file with the broker's count of syncs; empty: the disk is not measured.
-  std::string make;   // Of 'recovery': no more than the store, in this directory.
-  std::string tls;    // A file with who signs the broker's certificate; empty: plain TCP.
+  std::string make;   // For 'recovery': only create the store, in this directory.
+  std::string tls;    // The CA file for the broker's certificate; empty: plain TCP.
   bool persistent = false;
-  bool sleep = false;  // Of 'latency': it does not spin between messages.
+  bool sleep = false;  // For 'latency': sleep between messages instead of spinning.
   bool json = false;
 };
 

@@ -37,22 +37,22 @@ struct TrafficStats {
   std::vector<std::int64_t>
       pubacks_ns;  // From PUBLISH to PUBACK, at a fixed rate or of one client.
   std::vector<std::int64_t> latencies_ns;  // One for each measured delivery of `latency`.
-  // Of the whole run, warm-up included.
+  // Counts for the whole run, including the warm-up.
   std::uint64_t lost_count = 0;
   std::uint64_t repeated_count = 0;
   std::uint64_t unacknowledged_count = 0;
 };
 
 struct CommitStats {
-  std::vector<std::int64_t> sync_ns;    // Of a small write and its fdatasync.
+  std::vector<std::int64_t> sync_ns;    // The time for a small write and its fdatasync.
   std::vector<std::int64_t> puback_ns;  // From PUBLISH to PUBACK.
 };
 
 struct BacklogStats {
   double publish_s = 0;
   double fetch_s = 0;
-  std::int64_t rss_queued_max = 0;   // Of the broker, bytes, while the messages were published.
-  std::int64_t rss_drained_max = 0;  // While they were fetched.
+  std::int64_t rss_queued_max = 0;   // The broker's peak RSS in bytes while publishing.
+  std::int64_t rss_drained_max = 0;  // The same while fetching.
   std::uint64_t received = 0;
   std::uint64_t lost = 0;
   std::uint64_t repeated = 0;  // Or out of order.
@@ -60,7 +60,7 @@ struct BacklogStats {
 
 struct CrowdStats {
   std::uint32_t clients = 0;
-  std::uint32_t lost = 0;      // Of them, and expected back.
+  std::uint32_t lost = 0;      // Clients that were disconnected and should reconnect.
   std::uint32_t not_back = 0;  // When the time was over.
   double first_back_s = 0;     // Since the harm.
   double half_back_s = 0;
@@ -68,9 +68,9 @@ struct CrowdStats {
   double dashboards_s = 0;           // The last dashboard.
   std::uint64_t tries = 0;           // To connect, after the harm.
   std::uint64_t thrown_out = 0;      // Connections that were served and closed by the broker.
-  std::uint32_t wills = 0;           // Of clients that are gone,
-  std::uint32_t wills_false = 0;     // of clients that are back,
-  std::uint32_t wills_repeated = 0;  // and once more.
+  std::uint32_t wills = 0;           // Wills of clients that are gone.
+  std::uint32_t wills_false = 0;     // Wills of clients that have reconnected.
+  std::uint32_t wills_repeated = 0;  // Duplicate wills.
 };
 
 struct RecoveryStats {
@@ -78,7 +78,7 @@ struct RecoveryStats {
   double open_s = 0;     // RocksDB.
   double recover_s = 0;  // Tables, log, State::check().
   std::uint64_t disk_bytes = 0;
-  std::uint64_t memory_bytes = 0;  // Of the recovered State and the store.
+  std::uint64_t memory_bytes = 0;  // Memory used by the recovered State and the store.
   std::uint64_t rows = 0;
   std::uint64_t records = 0;
 };

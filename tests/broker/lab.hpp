@@ -45,7 +45,7 @@ class Client {
   void disconnect(mqtt::ReasonCode reason = mqtt::ReasonCode::success);
   void lose();             // The network closes the connection.
   void taken();            // Answers NotifyWhenSent.
-  void verify_password();  // What the password worker does.
+  void verify_password();  // Does the password worker's job.
 
   // The next packet described; "closed" behind the last one; empty if nothing has come.
   std::string next();
@@ -63,7 +63,7 @@ class Client {
   [[nodiscard]] const std::string& why() const { return why_; }
   [[nodiscard]] ConnectionId id() const { return id_; }
   [[nodiscard]] mqtt::Version version() const { return version_; }  // That the broker speaks.
-  mqtt::Connack connack;                                            // Of Lab::join().
+  mqtt::Connack connack;                                            // Set by Lab::join().
   std::vector<RouteRef> routes;                                     // All that it was granted.
   bool answers_asked = true;  // NotifyWhenSent is answered by itself.
 
@@ -118,7 +118,7 @@ class Lab {
 
   Instant now{1'700'000'000'000};
   bool holds_commits = false;
-  bool reads_bodies = true;  // What the broker wants read back it gets at once.
+  bool reads_bodies = true;  // Answers the broker's reads of message bodies at once.
 
  private:
   friend class Client;

@@ -16,7 +16,7 @@
 
 namespace tandemq {
 
-// Of a fixed size, so that a mutation of one step does not change the meaning of the others.
+// A step has a fixed size, so that mutating one does not change the meaning of the others.
 struct FuzzStep {
   enum class Kind : std::uint8_t {
     connect,
@@ -54,7 +54,7 @@ class FuzzClient {
   FuzzClient& operator=(const FuzzClient&) = delete;
 
   [[nodiscard]] bool is_open() const { return socket_ >= 0; }
-  // What is between the socket and MQTT; returns the server's end.
+  // Connects over `transport`, and returns the server's end of the socket.
   int open(std::uint8_t transport);
   void close();
   void shut_output() const;
@@ -76,11 +76,11 @@ class FuzzClient {
   bool websocket_ = false;
   bool upgraded_ = false;                 // The answer to the upgrade was read.
   bool damaged_ = false;                  // The broker may have read something else than was meant.
-  std::optional<mqtt::Version> version_;  // Of the first CONNECT.
+  std::optional<mqtt::Version> version_;  // The version in the first CONNECT.
   std::size_t packet_size_max_ = SIZE_MAX;  // The Maximum Packet Size of that one.
   std::string unsent_;
-  std::string frames_;    // Of WebSocket, as received.
-  std::string received_;  // Of MQTT.
+  std::string frames_;    // The received WebSocket bytes.
+  std::string received_;  // The received MQTT bytes.
   std::vector<mqtt::Packet> unanswered_;
 };
 

@@ -1,4 +1,4 @@
-// What the tests of export and import share: the lines of a Lab as text, and lines into a Lab.
+// Support for the export and import tests: exports a Lab as text, and imports text into a Lab.
 #pragma once
 
 #include "migrate/export.hpp"

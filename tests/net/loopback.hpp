@@ -69,7 +69,7 @@ class Loopback {
 
   asio::io_context io{1};
   std::vector<Event> events;               // All that the hub has handed on.
-  std::map<ConnectionId, FourTuple> ends;  // Of those that are open.
+  std::map<ConnectionId, FourTuple> ends;  // The addresses of the open connections.
   Hub hub;
 };
 

@@ -32,7 +32,7 @@ inline std::string proxy_v2_of_client(const std::string& fields = "") {
                   std::string("\xC0\x00\x02\x07\xC6\x33\x64\x01\xC3\xCB\x07\x5B", 12) + fields);
 }
 
-// What a proxy says of TLS; `verified` is 0 for a good certificate.
+// Builds the TLS field of a PROXY header; `verified` is 0 for a good certificate.
 inline std::string proxy_tls(std::uint8_t client, std::uint32_t verified,
                              const std::string& fields) {
   std::string value;

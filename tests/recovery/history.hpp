@@ -1,5 +1,5 @@
-// What tests of recovery share: a broker's life without the broker: mutations, sealed as records
-// into a store, and now and then its tables.
+// Support for the recovery tests: builds a store's history without a broker. Writes mutations as
+// sealed records, and the tables from time to time.
 #pragma once
 
 #include "journal/record.hpp"
@@ -13,7 +13,7 @@ namespace tandemq::tests {
 
 // Mutations of this history. tests/session/mutations.hpp has others of these names.
 namespace in_history {
-// Of Ann, session 1, and Bob, session 2.
+// The session ids of Ann and Bob.
 inline constexpr auto kAnn = static_cast<SessionId>(1);
 inline constexpr auto kBob = static_cast<SessionId>(2);
 

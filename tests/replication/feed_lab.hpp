@@ -24,7 +24,7 @@ class FeedLab {
   // Lets time pass, with each tick that is due on the way.
   void pass(Milliseconds time);
 
-  // Of a standby that has our log up to `lsn`, and its tables there.
+  // Returns the Hello of a standby whose log and tables match ours up to `lsn`.
   [[nodiscard]] Hello hello(Lsn lsn) const;
   void connect(const Hello& hello, Lsn first_lsn = 1) { feed.connected(hello, first_lsn, now); }
   // Connects where our log ends.
@@ -52,7 +52,7 @@ class FeedLab {
   SampleLog log;
   Instant now{1'000'000};
   Feed feed;
-  std::uint64_t link = 0;  // Of the last request.
+  std::uint64_t link = 0;  // The link of the last request.
 
  private:
   static SampleLog log_of(Lsn before);

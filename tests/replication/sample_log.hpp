@@ -19,7 +19,7 @@ class SampleLog {
   const Record& add(const std::vector<Mutation>& mutations);
   // One that changes nothing and takes about `size` bytes.
   const Record& add_idle(std::size_t size = 10);
-  // What leads to another log than add_idle().
+  // Adds a record that differs from add_idle()'s, so that two logs diverge.
   const Record& add_other();
 
   [[nodiscard]] Position position(Lsn lsn) const;

@@ -73,7 +73,7 @@ class RawPeer {
   // The bytes of a frame that comes next, not sent yet.
   std::string bytes_of(const Frame& frame);
   void send(const std::string& bytes);
-  void receive();  // What is there, into frames.
+  void receive();  // Reads the available bytes into `frames`.
   void close();
 
   std::vector<Frame> frames;

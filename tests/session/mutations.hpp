@@ -17,7 +17,7 @@ inline constexpr auto kBob = static_cast<SessionId>(2);
 
 SessionOpened opened(SessionId id, std::string client_id, bool persistent = true);
 MessageStored stored(std::uint64_t id, std::string topic, std::string payload = "x");
-// Of QoS 2.
+// Returns a Queued mutation with QoS 2.
 Queued queued(SessionId session, std::uint64_t message, std::uint64_t sequence,
               std::uint16_t packet_id = 0);
 WillSet will_of(std::string client_id);
@@ -38,7 +38,7 @@ class RandomSteps {
   // `volatile_too`: with sessions that end with their connection, which are not in the log.
   explicit RandomSteps(std::uint32_t seed, bool volatile_too = true)
       : luck_(seed), volatile_too_(volatile_too) {}
-  // What one step would do to this State, to be applied in its order.
+  // Returns the mutations of one random step on `state`, to be applied in order.
   std::vector<Mutation> next(const State& state);
   Luck& luck() { return luck_; }
 

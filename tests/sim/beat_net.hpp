@@ -22,7 +22,7 @@ class BeatNet {
       : luck_(luck), lag_(lag), handlers_(std::move(handlers)) {}
 
   void send(NodeIndex from, std::string bytes, Instant now);
-  // What is sent to it until then is lost.
+  // Drops everything that is sent to `towards` before `until`.
   void cut(NodeIndex towards, Instant until);
   void heal(Instant now) { cut_until_ = {now, now}; }
   // Its process stands still: what comes waits for it.

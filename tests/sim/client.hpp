@@ -22,7 +22,7 @@ namespace tandemq::sim {
 
 class SimClient {
  public:
-  // What it needs of the world around it.
+  // The client's interface to the simulation.
   struct Callbacks {
     std::function<Link*()> open;    // Null: nobody answers.
     std::ostream* story = nullptr;  // Null if nobody listens.
@@ -44,7 +44,7 @@ class SimClient {
   [[nodiscard]] const Role& role() const { return role_; }
   // Nothing waits for an answer of either side.
   [[nodiscard]] bool is_quiet() const;
-  // What it was promised and can be seen at once: the session and its subscriptions.
+  // Checks that `state` has the session and the subscriptions that the broker confirmed.
   void check(const State& state) const;
 
  private:
@@ -88,7 +88,7 @@ class SimClient {
   bool has_session_ = false;  // The broker has said so.
   bool wants_clean_ = false;  // Until it is accepted.
   Instant left_at_;
-  std::optional<MessageNumber> will_;  // Of this connection.
+  std::optional<MessageNumber> will_;  // The will of the current connection.
   std::deque<Unfinished> unfinished_;
   std::uint16_t last_packet_id_ = 0;
   std::map<std::uint16_t, std::string> open_;  // QoS 2 messages that it holds, by packet id.

@@ -66,7 +66,7 @@ class Ledger {
   void granted(std::size_t reader, std::size_t filter);
   void leaves(std::size_t reader, std::size_t filter);
   void loses_session(std::size_t reader);
-  // What was sent so far and waits for this filter may be missing.
+  // Allows the loss of the messages that are queued for this filter so far.
   void loses_queue(std::size_t reader, std::size_t filter);
 
   // `again` is said of what the receiver knows to be a repetition: its packet id is open.

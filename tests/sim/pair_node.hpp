@@ -43,7 +43,7 @@ namespace tandemq::sim {
 
 class BeatNet;
 
-// What the nodes of one run share.
+// The state shared by the nodes of one run.
 struct PairWorld {
   Luck& luck;
   const PairPlan& plan;
@@ -54,7 +54,7 @@ struct PairWorld {
   std::ostream* story = nullptr;
   std::shared_ptr<const Access> access = nullptr;
   Instant now{1'700'000'000'000};
-  // Who has all that was ever acknowledged, as a witness would have it (invariants I4 and I5).
+  // The nodes that have every acknowledged record, as a witness would list them (I4 and I5).
   std::set<NodeIndex> insync = {};
   // Told of a node: its process is about to end, and that it leads from now on.
   std::function<void(NodeIndex)> ends = nullptr;
@@ -141,10 +141,10 @@ class PairNode {
   [[nodiscard]] bool fences() const { return life_ && !life_->fence_at.is_never(); }
   // Nothing is under way, of a primary.
   [[nodiscard]] bool is_idle() const;
-  [[nodiscard]] Position end() const;  // Of its log, as it works.
+  [[nodiscard]] Position end() const;  // Returns the end of the running node's log.
   [[nodiscard]] Position stored() const;
-  [[nodiscard]] Lsn stored_lsn() const;  // Of the same, without reading a record.
-  [[nodiscard]] Position kept() const;   // What it has, or the next process would find.
+  [[nodiscard]] Lsn stored_lsn() const;  // Returns the LSN of stored() without reading a record.
+  [[nodiscard]] Position kept() const;   // Returns the log's end, now or after a restart.
   [[nodiscard]] const Durable& disk() const { return disk_; }
   [[nodiscard]] std::string shown() const;
   [[nodiscard]] int snapshots() const { return snapshots_; }
@@ -163,7 +163,7 @@ class PairNode {
   // One question to the witness is on its way there, or back.
   struct Question {
     std::unique_ptr<Witness> way;
-    Instant at = Instant::never();  // Of the next half of the way.
+    Instant at = Instant::never();  // The time at which the request or response arrives.
     bool arrived = false;
     bool lost = false;  // It arrives later, or never.
   };
@@ -204,7 +204,7 @@ class PairNode {
     std::optional<Snapshot> snapshot;
     std::optional<SnapshotTarget> target;
     std::deque<Due<SnapshotWork>> snapshot_work;
-    std::optional<Heartbeat> heartbeat;  // Of the second path.
+    std::optional<Heartbeat> heartbeat;  // The heartbeat on the second path.
     Beat said;
     Instant beat_at = Instant::never();
     std::optional<GatewayRecord> gateway;
@@ -317,10 +317,10 @@ class PairNode {
   bool hangs_ = false;
   Instant frozen_at_ = Instant::never();
   Milliseconds disk_lag_;  // Between two things that its writer does, at the most.
-  Durable disk_;  // What its log has ever had; a true answer may come when it is lost already.
+  Durable disk_;           // Everything its log ever held; a valid answer may arrive after a loss.
   int snapshots_ = 0;
-  int boots_ = 0;               // Of the machine.
-  SnapshotEnd wrong_snapshot_;  // What a wrong snapshot must say at its end.
+  int boots_ = 0;               // The number of machine boots.
+  SnapshotEnd wrong_snapshot_;  // The SnapshotEnd that a wrong snapshot must carry.
 };
 
 }  // namespace tandemq::sim

@@ -13,7 +13,7 @@ const std::vector<PairScenario>& pair_scenarios();
 
 // Its parts, each in a file.
 std::vector<PairScenario> scenarios_of_hosts();  // Nodes that end, hang, lag, and come back.
-std::vector<PairScenario> scenarios_of_paths();  // What is between them, and the witness.
+std::vector<PairScenario> scenarios_of_paths();  // Network and witness faults.
 std::vector<PairScenario> scenarios_of_rules();  // Changes of the failover rules.
 
 // Settings of a row.

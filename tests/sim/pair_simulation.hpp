@@ -101,13 +101,13 @@ class PairSimulation {
 
   Luck luck_;
   Luck more_;  // For what was added later.
-  // Of the switchovers: half of the runs have none, and go on as they did before there were any.
+  // A separate generator for switchovers, so that it does not affect the runs that have none.
   Luck apart_;
   const bool moves_;
   Luck harm_;                    // For damaged stores,
   const bool damages_;           // which one run in five has,
   const bool misreads_;          // and for read faults, which another one has.
-  std::optional<Luck> freezes_;  // Of frozen disks, which one seed in four has.
+  std::optional<Luck> freezes_;  // The generator for disk freezes, in one seed out of four.
   const PairPlan plan_;
   std::ostream* const story_;
   PairJudge judge_;
@@ -118,7 +118,7 @@ class PairSimulation {
   BeatNet beats_;
   Ledger ledger_;
   std::deque<SimClient> clients_;
-  std::vector<NodeIndex> homes_;     // Of each client: where its link ends.
+  std::vector<NodeIndex> homes_;     // The node that each client is connected to.
   std::array<int, 2> down_steps_{};  // Until it is started again.
   std::array<Instant, 2> led_at_{};  // When it began to lead, last.
   std::function<bool()> watch_;

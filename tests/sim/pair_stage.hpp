@@ -21,7 +21,7 @@ namespace tandemq::sim {
 inline constexpr NodeIndex kA = 0;
 inline constexpr NodeIndex kB = 1;
 
-// Who decides: a witness, or a policy without one.
+// The failover arbiter: a witness, or a policy without one.
 enum class Setting : std::uint8_t { witness, heartbeat, gateway, fence, manual };
 std::string_view name_of(Setting setting);
 
@@ -33,7 +33,7 @@ struct PairScenario {
   std::string_view title;
   std::vector<Setting> settings;
   void (*script)(PairStage&) = nullptr;
-  void (*arrange)(PairPlan&) = nullptr;  // What is special about its plan. Null: nothing.
+  void (*arrange)(PairPlan&) = nullptr;  // Adjusts the plan. May be null.
 };
 
 class PairStage {
@@ -59,7 +59,7 @@ class PairStage {
   void slow_disk(NodeIndex node, Milliseconds time) { parts_.nodes[node].set_disk_lag(time); }
   void freeze_disk(NodeIndex node) { parts_.nodes[node].set_disk_frozen(true); }
   void thaw_disk(NodeIndex node) { parts_.nodes[node].set_disk_frozen(false); }
-  void end_connections();  // Of the link.
+  void end_connections();  // Closes the replication link's connections.
   void cut_link();
   void cut_beats();
   void cut_both() { cut_link(), cut_beats(); }
@@ -68,7 +68,7 @@ class PairStage {
   void stall_witness(bool stalls);
   void cut_gateways(NodeIndex node);
   void cut_clients(NodeIndex node);            // Its interface in their network has no carrier.
-  void take_port(NodeIndex node, bool taken);  // Of its listener, by another process.
+  void take_port(NodeIndex node, bool taken);  // Lets another process hold its port.
   void cut_off(NodeIndex node);                // From all but its clients.
   void close_link(bool closed) { parts_.net.set_closed(closed); }  // To new connections.
   void heal_paths();

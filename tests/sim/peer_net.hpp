@@ -40,7 +40,7 @@ class PeerNet {
     std::function<void(WireId)> closed;
   };
   struct Weather {
-    Milliseconds lag{};  // Of a frame, at the most.
+    Milliseconds lag{};  // The maximum delay of a frame.
     Milliseconds timeout{};
     bool channels = false;
   };
@@ -50,7 +50,7 @@ class PeerNet {
   void dial(NodeIndex from, Instant now);
   [[nodiscard]] bool is_dialling(NodeIndex node) const { return !dials_[node].is_never(); }
   void send(WireId wire, NodeIndex from, const Frame& frame, Instant now);
-  // What was sent before arrives.
+  // Closes the connection. Frames that were already sent still arrive.
   void close(WireId wire, NodeIndex from, Instant now);
   // Its process has ended; `power`: with the whole machine, which says goodbye to nobody.
   void end_of(NodeIndex node, bool power, Instant now);
@@ -61,7 +61,7 @@ class PeerNet {
   // Its process stands still: what comes waits for it.
   void set_frozen(NodeIndex node, bool frozen) { frozen_[node] = frozen; }
   void set_closed(bool closed) { closed_ = closed; }  // To new connections.
-  // What is longer does not get through, nor what was sent behind it on the same connection.
+  // Blocks longer frames, and everything that follows them on the same connection.
   void set_longest(std::size_t bytes) { longest_ = bytes; }
   void flip_next() { flips_next_ = true; }  // A bit, of what passes a Channel.
   [[nodiscard]] bool is_stalled(Instant now) const;

@@ -16,15 +16,15 @@
 
 namespace tandemq::sim {
 
-// What a client does, as long as the run takes.
+// A client's behaviour for the whole run.
 struct Role {
   std::string id;
   std::size_t number = 0;  // The P of its topics.
   mqtt::Version version = mqtt::Version::v5;
   bool durable = true;         // Its session outlives its connections.
-  std::uint32_t expiry_s = 0;  // Of a durable session.
+  std::uint32_t expiry_s = 0;  // The expiry interval of a durable session.
   bool publishes = false;
-  mqtt::QoS qos = mqtt::QoS::exactly_once;  // Of all its subscriptions.
+  mqtt::QoS qos = mqtt::QoS::exactly_once;  // The QoS of all its subscriptions.
   std::vector<std::string> filters;
   bool shares = false;                // Its one filter belongs to the shared group.
   bool fickle = false;                // Unsubscribes now and then.

@@ -74,7 +74,7 @@ class Simulation {
   Instant now_{1'700'000'000'000};
   Outcome outcome_;
 
-  // What survives the power.
+  // The state that survives a power loss.
   MemoryStore store_;
   std::vector<Record> records_;  // As sealed, by lsn - 1.
   Replica replica_;              // Fed with them up to the last recovery.

@@ -27,7 +27,7 @@ enum class Fault : std::uint8_t {
 
 class SlowWriter {
  public:
-  // What the core must be told.
+  // The progress to report to the core.
   struct Progress {
     Lsn written = 0;
     Lsn flushed = 0;
@@ -93,7 +93,7 @@ class SlowWriter {
   std::deque<Work> group_;
   Stage stage_ = Stage::gather;
   Instant due_ = Instant::never();
-  Lsn last_taken_ = 0;  // Of the group's records; 0: it has none.
+  Lsn last_taken_ = 0;  // The last LSN in the group, or 0 if it has no records.
   bool wrote_tables_ = false;
   bool flushes_ = true;
   Lsn written_;

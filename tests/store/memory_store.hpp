@@ -63,7 +63,7 @@ class MemoryStore final : public Store {
     std::string key;
     std::optional<std::string> value;  // Nothing: there was no such row.
   };
-  // What it takes to undo one write of the log; only what that write changed is set.
+  // The data needed to undo one log write. Only the fields that the write changed are set.
   struct Undo {
     Lsn last_lsn = 0;
     std::size_t appended = 0;

@@ -1,4 +1,4 @@
-// What tests of stores share: a directory that goes with its test, records and rows, what is read.
+// Support for the store tests: a temporary directory, sample records and rows, and read helpers.
 #pragma once
 
 #include "store/store.hpp"

@@ -19,7 +19,7 @@ struct Layer {
 
 struct Layers {
   std::vector<Layer> rows;  // From the ground up.
-  Findings findings;        // What is wrong with the table itself.
+  Findings findings;        // Errors in the table itself.
 
   [[nodiscard]] const Layer* find(std::string_view name) const;
   [[nodiscard]] bool reaches(std::string_view from, std::string_view to) const;

@@ -12,13 +12,13 @@ Findings check_limits(const Source& source);
 // #pragma once and a comment at the top.
 Findings check_header(const Source& source);
 
-// What no file does: throw, coroutines, notes to do something later.
+// Finds constructs that no file may have: exceptions, coroutines and notes about future work.
 Findings check_words(const Source& source);
 
-// What no pure file names: clock, socket, thread, disk, environment, randomness.
+// Finds uses of the clock, sockets, threads, the disk, the environment or randomness.
 Findings check_pure(const Source& source);
 
-// What no test outside e2e and bench does: sleep.
+// Finds sleeps, which only the e2e tests and the benchmarks may use.
 Findings check_test(const Source& source);
 
 }  // namespace tandemq::tidy

@@ -254,9 +254,9 @@ TEST_CASE("after a takeover the wills of clients that do not come back are publi
   Lab lab;
   Client& sleeper = lab.join(v5("sleeper", 1'000));
   sleeper.subscribe("w/#", 1);
-  mqtt::Will last = will("w/persistent", "dead");
+  mqtt::Will last = will("w/lasting", "dead");
   last.qos = QoS::at_least_once;
-  lab.join(with_will(v5("persistent", 60), last));
+  lab.join(with_will(v5("lasting", 60), last));
   last.topic = "w/volatile";
   lab.join(with_will(v5("volatile"), last));
   last.topic = "w/brief";
@@ -276,7 +276,7 @@ TEST_CASE("after a takeover the wills of clients that do not come back are publi
        one = dashboard.next_acknowledged())
     wills.push_back(one.substr(0, one.find(' ')));
   std::sort(wills.begin(), wills.end());
-  CHECK(wills == std::vector<std::string>{"w/brief", "w/persistent", "w/volatile"});
+  CHECK(wills == std::vector<std::string>{"w/brief", "w/lasting", "w/volatile"});
   lab.advance(100s);
   CHECK(dashboard.next().empty());
 }

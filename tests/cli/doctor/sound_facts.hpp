@@ -1,5 +1,5 @@
-// What the doctor sees of a primary with a standby in sync, keepalived and a virtual address, where
-// nothing is wrong; and whether it has found something.
+// The doctor's facts about a healthy primary with a standby in sync, keepalived and a virtual
+// address, and helpers that check its findings.
 #pragma once
 
 #include "cli/doctor/checks.hpp"

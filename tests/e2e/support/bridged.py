@@ -18,7 +18,7 @@ STATE = "$SYS/broker/connection/+/state"
 
 
 class Address:
-    """What a virtual IP address is for clients: it leads to the node of `one` that serves."""
+    """Stands in for a virtual IP address: forwards clients to the serving node of `one`."""
 
     def __init__(self, one, port=0):
         self.one, self.links = one, []
@@ -133,7 +133,7 @@ class End:
 
 
 def retained_of(port, topics="state/#"):
-    """What is retained, as a new subscriber gets it."""
+    """Returns the retained messages that a new subscriber receives."""
     fence, got = unique("fence"), {}
     with Client(port) as client:
         client.connect()

@@ -75,7 +75,7 @@ class Authority:
         self._ca("-revoke", certificate.cert)
 
     def ocsp(self, certificate, name="ocsp.der", minutes=60):
-        """What a responder of this authority says of the certificate now."""
+        """Creates this authority's current OCSP response for the certificate."""
         request, answer = self.directory / "ocsp.req", self.directory / name
         openssl("ocsp", "-issuer", self.pem, "-cert", certificate.cert, "-no_nonce",
                 "-reqout", request)

@@ -85,8 +85,8 @@ class Peer(asyncio.Protocol):
 
     def connection_made(self, transport):
         self.transport, self.buffer = transport, b""
-        expiry_props = {"session_expiry": 3600} if self.version == wire.V5 and not self.clean else None
-        self.send(wire.connect(self.name, self.version, self.clean, props=expiry_props))
+        props = {"session_expiry": 3600} if self.version == wire.V5 and not self.clean else None
+        self.send(wire.connect(self.name, self.version, self.clean, props=props))
         asyncio.get_running_loop().call_later(CONNACK_S, self.give_up, transport)
 
     def give_up(self, transport):
@@ -272,7 +272,7 @@ class Subscriber(Peer):
         self.answer(wire.ack(wire.PUBACK if packet.qos == 1 else wire.PUBREC, packet_id))
 
     def check_owed(self, packet, message):
-        """What was not acknowledged comes again with its packet id, in order, before new things."""
+        """Checks that unacknowledged messages are resent first, in order, with their ids."""
         first = next(iter(self.owed), None)
         if packet.packet_id == first:
             assert self.owed.pop(first) is message and packet.dup, (
@@ -394,7 +394,7 @@ class RetainedWatcher(Peer):
         self.looks = 0
 
     def started(self):
-        """What was acknowledged by now, or something later, must come."""
+        """Expects each topic's last acknowledged message, or a later one, to arrive."""
         self.floor = {name: topic.acknowledged for name, topic in self.topics.items()}
         self.missing = {name for name, topic in self.topics.items() if topic.acknowledged and
                         topic.acknowledged == len(topic.messages) and

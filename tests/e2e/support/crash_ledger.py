@@ -1,4 +1,4 @@
-"""What the clients of a crash test were promised and what they got; no sockets here.
+"""Tracks the messages that the clients of a crash test are owed and receive. Uses no sockets.
 
 The ledger hears of each message when it is sent and when it is acknowledged, and of each receipt.
 What can be judged at once raises AssertionError at once; `judge` does the rest when all is quiet.

@@ -20,7 +20,7 @@ Harm = collections.namedtuple("Harm", "do undo")
 
 
 def end_unit(node):
-    """What systemd runs after the daemon's process has ended, as the unit says."""
+    """Runs the unit's ExecStopPost command, as systemd does after the daemon exits."""
     for line in (ROOT / "systemd/tandemq.service").read_text().splitlines():
         if line.startswith("ExecStopPost="):
             command = line.partition("=")[2].replace("%t/tandemq", str(node.run_directory))

@@ -28,7 +28,7 @@ def take_varint(data, at):
 
 
 def hello():
-    """Of a node that has nothing."""
+    """Returns the Hello of a node without data."""
     nothing = bytes([0]) + struct.pack(">Q", 0)  # A term.
     end = nothing + bytes([0]) + struct.pack(">Q", 0)
     return (bytes([HELLO, 7]) + struct.pack(">Q", 7) + bytes([0, 0, 0, 0]) + nothing + end +

@@ -96,7 +96,7 @@ class Sites:
                            proof, self.door(name), *long_timeouts(self.options), *self.options))
 
     def report(self):
-        """What the node that leads says of the follower; None: it has not come yet."""
+        """Returns the primary's status of the follower, or None if it has not connected yet."""
         status = self.pair.primary.ask("status")
         return next(iter(status["followers"]), None) if status else None
 
@@ -152,7 +152,7 @@ class Sites:
 
 
 def numbers_for(queue, one, last):
-    """Of a flow's messages those that `one` has for the session that was away, up to `last`."""
+    """Returns the message numbers, up to `last`, that `one` has queued for the offline session."""
     numbers = set()
     with Client(one.port) as client:
         ack = client.connect(queue.name, clean=False,

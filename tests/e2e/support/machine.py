@@ -153,8 +153,8 @@ class Machine:
                               capture_output=True, text=True, check=False).stdout.strip()
 
     def words(self):
-        """What stands before a command that runs on the machine, as root and without a terminal. It
-        is told to end when the process here is."""
+        """Returns the prefix that runs a command on the machine, as root and without a terminal.
+        The command gets SIGTERM when its parent exits."""
         return ["nsenter", "--all", f"--target={self._init()}", "setpriv", "--pdeathsig=TERM",
                 "env", "-i", *ENVIRONMENT]
 

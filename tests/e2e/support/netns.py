@@ -139,13 +139,13 @@ class Network:
 
     @staticmethod
     def port(network, host):
-        """Of the bridge; the kernel takes 15 characters."""
+        """Returns the name of the bridge port, cut to the kernel's limit of 15 characters."""
         return f"{host}-{network}"[:15]
 
     # --- running things
 
     def words(self, host):
-        """What stands before a command that runs on `host`."""
+        """Returns the prefix that runs a command on `host`."""
         return ["ip", "netns", "exec", self.name(host), *self.wrapper]
 
     def ip(self, host, *commands):
@@ -187,9 +187,9 @@ class Network:
     # --- breaking the network
 
     def cut(self, one, other, direction="both", network="replication", percent=100):
-        """What `one` sends never comes to `other` ("to"), what `other` sends never to `one`
-        ("from"), or neither; of it only so many percent, if the network is just bad. Not even
-        ARP passes, and both still see a link that is up. heal() ends it."""
+        """Drops `percent` of the packets from `one` to `other` ("to"), from `other` to `one`
+        ("from"), or in both directions. This includes ARP, and both hosts still see a link that
+        is up. heal() undoes it."""
         assert direction in ("both", "to", "from")
         if direction != "from":
             self._drop(one, other, network, percent)

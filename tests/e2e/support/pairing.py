@@ -78,7 +78,7 @@ def creating(one, *words):
 
 
 def pair_up(a, b, *options):
-    """What both commands have said."""
+    """Pairs the two machines, and returns the output of both commands."""
     with creating(a) as (create, join):
         joined = b.run("tandemqctl", *join, *options)
         created = create.communicate(timeout=TIMEOUT_S)[0]

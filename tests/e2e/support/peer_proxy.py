@@ -1,4 +1,4 @@
-"""What stands between the two nodes of a pair: it passes their bytes on, and harms them when told.
+"""A proxy between the two nodes of a pair. It forwards their bytes, and injects faults on request.
 
 A connection goes both ways, whoever dialled it, so what is done to bytes is said by the node that
 they go to: `proxy.to["b"].stall()`. All of it works at once, on the connections that are there.

@@ -128,7 +128,7 @@ class Postgres:
         return [line.split("|") for line in done.stdout.splitlines()]
 
     def count(self, condition="true"):
-        """Of the rows; 0 without a table."""
+        """Returns the number of matching rows, or 0 if there is no table."""
         done = self.try_sql(f"SELECT count(*) FROM mqtt WHERE {condition}")
         return int(done.stdout) if done.returncode == 0 else 0
 

@@ -38,7 +38,7 @@ def expect_time_left(message, expiry_s, since, waited_s=0):
 
 
 def settle(one):
-    """What the broker took before is committed when this is acknowledged: it is later in the log,
-    and an acknowledgement by a subscriber does not wait for its own commit."""
+    """Waits until all that the broker has received is committed, by publishing a later message.
+    This is needed because a subscriber's acknowledgement does not wait for its commit."""
     with one.connected() as client:
         client.publish("settled", b"x", 1, retain=True)

@@ -63,7 +63,7 @@ class Site:
         return self.pair.primary.ask("bridge list") or {}
 
     def retained(self):
-        """What a new subscriber gets, until a message of its own."""
+        """Returns the retained messages that a new subscriber gets before its own marker."""
         found = {}
         with self.pair.connected() as client:
             client.subscribe(*((f"{name}/#", 1) for name in NAMES), "fence")

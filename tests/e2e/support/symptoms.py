@@ -39,7 +39,7 @@ def await_output(one, command, *texts):
 
 
 class Symptoms:
-    """What the tests of this run have played."""
+    """Records the symptoms that the tests of this run have reproduced."""
 
     def __init__(self):
         # By number, symptom and command: a test may run with several versions of MQTT.

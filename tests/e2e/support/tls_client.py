@@ -16,7 +16,7 @@ TLS = pytest.mark.parametrize("tls", [ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLS
 
 
 def context(authority, certificate=None, version=None, check=True):
-    """What a client brings along: whom it trusts, and who it is."""
+    """Returns a client's TLS context with the trusted CA and an optional client certificate."""
     made = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     made.load_verify_locations(authority.pem)
     if certificate:
@@ -86,7 +86,7 @@ def tls_pub(port, *words):
 
 
 def s_client(port, *words):
-    """What openssl says of a connection on which nothing is sent."""
+    """Returns the output of `openssl s_client` for a connection that sends nothing."""
     command = ["openssl", "s_client", "-connect", f"127.0.0.1:{port}", *map(str, words)]
     done = subprocess.run(command, input="", capture_output=True, text=True, timeout=TIMEOUT_S)
     return done.stdout + done.stderr

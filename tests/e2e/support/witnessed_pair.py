@@ -101,7 +101,7 @@ class WitnessedPair(NetPair):
                    "the standby to read that it is listed")
 
     def lists(self):
-        """Who may lead, as the witness says."""
+        """Returns the nodes that may lead, according to the witness."""
         records = self.etcd.records()
         if not records:
             return []

@@ -69,7 +69,7 @@ class Framed:
         self.plain.sendall(frame(data))
 
     def recv(self, _):
-        """Of the next binary frame; nothing when the broker closed."""
+        """Returns the payload of the next binary frame, or nothing if the broker has closed."""
         while (got := self.next_frame()) is not None:
             kind, payload = got
             if kind == BINARY:

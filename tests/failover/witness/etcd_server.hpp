@@ -21,7 +21,7 @@ class EtcdServer {
   EtcdServer(const EtcdServer&) = delete;
   EtcdServer& operator=(const EtcdServer&) = delete;
 
-  [[nodiscard]] const std::string& url() const { return url_; }  // Of 127.0.0.1.
+  [[nodiscard]] const std::string& url() const { return url_; }  // On 127.0.0.1.
   [[nodiscard]] std::uint16_t port() const { return port_; }
   // POSTs to its gateway, and expects that it does what it is asked.
   void post(const std::string& path, const std::string& body) const;

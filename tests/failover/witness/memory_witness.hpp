@@ -27,8 +27,8 @@ class MemoryWitness {
   // The node waits no longer: all it waits for is unknown, and what has not arrived still may.
   void time_out(const std::string& node);
 
-  // What an unreachable node asks never arrives, and its answers are lost: both are unknown. What
-  // it sent before arrives.
+  // Drops the requests and responses of an unreachable node, so their outcome is unknown. Requests
+  // that it sent earlier still arrive.
   void set_reachable(const std::string& node, bool reachable);
   // Stops working, as if it had no majority: nothing arrives until it goes on.
   void set_stalled(bool stalled) { stalled_ = stalled; }

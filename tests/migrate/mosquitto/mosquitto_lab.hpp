@@ -1,4 +1,4 @@
-// What the tests of Mosquitto's databases share: what was read from one, and questions about it.
+// Support for the tests of Mosquitto's databases: the parsed contents, and queries on them.
 #pragma once
 
 #include "migrate/mosquitto/mosquitto_db_lines.hpp"

@@ -19,7 +19,7 @@ std::string client_header(std::uint8_t first, std::uint64_t length);
 std::string binary(std::string_view payload);  // A whole message.
 std::string close_body(std::uint16_t code, std::string_view reason = {});
 
-// What a browser would ask for; `more` are lines with their ends.
+// Builds a browser's upgrade request. `more` holds extra header lines, each ending in CRLF.
 std::string upgrade_request(std::string_view path = "/mqtt",
                             std::string_view more = "Sec-WebSocket-Protocol: mqtt\r\n");
 
