@@ -9,7 +9,7 @@ namespace tandemq {
 // Derives the salted password from the challenge's salt and iteration count. Slow.
 std::string salted_password(std::string_view password, std::string_view challenge);
 
-// The client's last message: `start` up to the proof, and the proof.
+// Returns the client's final message: `start`, followed by the proof.
 std::string scram_final(std::string_view salted, std::string_view first_bare,
                         std::string_view challenge, std::string_view start);
 

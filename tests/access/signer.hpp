@@ -18,9 +18,9 @@ class Signer {
 
   [[nodiscard]] std::string public_pem() const;
   [[nodiscard]] std::string private_pem() const;
-  // As a JWK; `more` are further members: R"("kid":"a",)".
+  // Returns the public key as a JWK; `more` holds further members: R"("kid":"a",)".
   [[nodiscard]] std::string jwk(std::string_view more = {}) const;
-  // As a JWS has it.
+  // Returns the signature in JWS format.
   [[nodiscard]] std::string sign(std::string_view message) const;
   [[nodiscard]] std::string token(std::string_view header, std::string_view payload) const;
 

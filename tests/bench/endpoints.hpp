@@ -60,7 +60,7 @@ class Subscriber {
   std::uint32_t first_publisher_;
   std::vector<std::uint32_t> next_sequences_;  // The next expected number, by publisher.
   std::uint64_t skipped_count_ = 0;
-  std::uint64_t repeated_count_ = 0;  // Or older than one that came before.
+  std::uint64_t repeated_count_ = 0;  // Duplicate or out-of-order messages.
 };
 
 }  // namespace tandemq

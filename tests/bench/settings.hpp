@@ -31,7 +31,7 @@ struct Settings {
   std::uint32_t batch = 1;
   std::uint32_t window = 0;          // 0: as many as batch.
   std::uint32_t rate = 0;            // Messages a second; 0: the scenario's own.
-  std::uint32_t filters = 0;         // Further ones with a wildcard, of each subscriber.
+  std::uint32_t filters = 0;         // Extra wildcard filters per subscriber.
   std::uint32_t peer_connector = 0;  // The port of a second broker; 0: there is none.
   std::uint32_t harmed = 500;        // For 'crowd': clients that die or freeze.
   std::string topic = "bench";       // The first level of each topic.

@@ -55,18 +55,18 @@ struct BacklogStats {
   std::int64_t rss_drained_max = 0;  // The same while fetching.
   std::uint64_t received = 0;
   std::uint64_t lost = 0;
-  std::uint64_t repeated = 0;  // Or out of order.
+  std::uint64_t repeated = 0;  // Duplicate or out-of-order messages.
 };
 
 struct CrowdStats {
   std::uint32_t clients = 0;
   std::uint32_t lost = 0;      // Clients that were disconnected and should reconnect.
-  std::uint32_t not_back = 0;  // When the time was over.
-  double first_back_s = 0;     // Since the harm.
+  std::uint32_t not_back = 0;  // Clients that had not reconnected by the deadline.
+  double first_back_s = 0;     // The time from the fault to the first reconnection.
   double half_back_s = 0;
   double back_s = 0;                 // The last one.
   double dashboards_s = 0;           // The last dashboard.
-  std::uint64_t tries = 0;           // To connect, after the harm.
+  std::uint64_t tries = 0;           // Connection attempts after the fault.
   std::uint64_t thrown_out = 0;      // Connections that were served and closed by the broker.
   std::uint32_t wills = 0;           // Wills of clients that are gone.
   std::uint32_t wills_false = 0;     // Wills of clients that have reconnected.

@@ -12,7 +12,7 @@ namespace tandemq {
 
 Result<TrafficStats> run_traffic(const Settings& settings);
 
-// A sentence when a message was lost, repeated or never acknowledged.
+// Returns an error if a message was lost, repeated or never acknowledged.
 Result<void> check_delivery(const TrafficStats& stats);
 
 }  // namespace tandemq

@@ -38,7 +38,7 @@ struct Talk {
   bool silent() { return there_is_silent() && kept.local.empty(); }
   bool there_is_silent() { return packets().remote.empty(); }
   void answer(mqtt::Packet packet) { protocol.on_remote_packet(std::move(packet), now); }
-  // As far as both sides have greeted and subscribed.
+  // Runs until both sides are connected and subscribed.
   void begin() {
     there<mqtt::Connect>();
     answer(mqtt::Connack{});

@@ -47,13 +47,13 @@ class Client {
   void taken();            // Answers NotifyWhenSent.
   void verify_password();  // Does the password worker's job.
 
-  // The next packet described; "closed" behind the last one; empty if nothing has come.
+  // Describes the next packet. Returns "closed" after the last one, or "" if none has arrived.
   std::string next();
   std::vector<std::string> all();
   std::vector<mqtt::Packet> drain();
   template <class Packet>
   Packet take();
-  // The next message, acknowledged as its QoS wants; described.
+  // Acknowledges the next message according to its QoS, and describes it.
   std::string next_acknowledged();
   void acknowledge(const mqtt::Publish& packet);
 
@@ -62,9 +62,9 @@ class Client {
   [[nodiscard]] bool asked() const { return asked_ > 0; }  // By NotifyWhenSent.
   [[nodiscard]] const std::string& why() const { return why_; }
   [[nodiscard]] ConnectionId id() const { return id_; }
-  [[nodiscard]] mqtt::Version version() const { return version_; }  // That the broker speaks.
+  [[nodiscard]] mqtt::Version version() const { return version_; }  // The broker's side.
   mqtt::Connack connack;                                            // Set by Lab::join().
-  std::vector<RouteRef> routes;                                     // All that it was granted.
+  std::vector<RouteRef> routes;                                     // All granted routes.
   bool answers_asked = true;  // NotifyWhenSent is answered by itself.
 
  private:
@@ -82,7 +82,7 @@ class Client {
   std::uint16_t last_packet_id_ = 0;
   int asked_ = 0;
   bool closed_ = false;
-  bool gone_ = false;  // Closed has been told.
+  bool gone_ = false;  // The Closed event has been delivered.
   bool read_ = true;
 };
 
@@ -94,13 +94,13 @@ class Lab {
 
   Client& open(Origin origin = {});            // Sends nothing.
   Client& connect(mqtt::Connect packet);       // Sends CONNECT, whatever the answer.
-  Client& join(mqtt::Connect packet);          // Is accepted.
+  Client& join(mqtt::Connect packet);          // Connects, and expects success.
   Client& join_trusted(mqtt::Connect packet);  // The same, from an address in auth.trust.
   void step(Event event);
   // Several steps as one batch.
   void batch(const std::function<void()>& steps);
   void advance(Milliseconds time);
-  // Everything sealed so far is durable. Goes without saying unless holds_commits.
+  // Makes all sealed records durable. This is automatic unless holds_commits is set.
   void commit();
   // The process dies and a new one goes on with what the store holds.
   void restart();

@@ -1,4 +1,4 @@
-// Packets that a test's clients send, in a word, and packets that they receive as one line of text,
+// Short builders for the packets that test clients send, and one-line texts for received packets,
 // so that a test reads like a log: "a/b hello q1 #1 retain", "PUBACK #1 0x10", "DISCONNECT 0x8E".
 #pragma once
 

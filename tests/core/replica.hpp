@@ -14,7 +14,7 @@ namespace tandemq {
 class Replica {
  public:
   void take(const Record& record);
-  // Sentences; empty if this State is whole and the same as the other one.
+  // Returns the differences as text; empty if this State is consistent and equals the other one.
   [[nodiscard]] std::vector<std::string> differences(const State& other) const;
 
   [[nodiscard]] const State& state() const { return state_; }

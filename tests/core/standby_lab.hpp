@@ -29,7 +29,7 @@ class StandbyLab {
   [[nodiscard]] Welcome welcome(Welcome::Method method, Lsn lsn) const;
   // Connects and is streamed to.
   void follow();
-  // As the writer: all that has come is written and flushed.
+  // Acts as the writer: writes and flushes everything received.
   void write();
   std::vector<Durable> answers() { return frames_of<Durable>(standby->take_frames()); }
   // The only demand is a HangUp.

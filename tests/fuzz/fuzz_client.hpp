@@ -59,7 +59,7 @@ class FuzzClient {
   void close();
   void shut_output() const;
 
-  void add(const FuzzStep& step);  // The step's packet, behind what has not left yet.
+  void add(const FuzzStep& step);  // Appends the step's packet to the unsent bytes.
   void write(std::size_t size_max);
   void answer(std::uint8_t how);
 
@@ -77,7 +77,7 @@ class FuzzClient {
   bool upgraded_ = false;                 // The answer to the upgrade was read.
   bool damaged_ = false;                  // The broker may have read something else than was meant.
   std::optional<mqtt::Version> version_;  // The version in the first CONNECT.
-  std::size_t packet_size_max_ = SIZE_MAX;  // The Maximum Packet Size of that one.
+  std::size_t packet_size_max_ = SIZE_MAX;  // Its Maximum Packet Size.
   std::string unsent_;
   std::string frames_;    // The received WebSocket bytes.
   std::string received_;  // The received MQTT bytes.

@@ -22,7 +22,7 @@ std::vector<std::string> of_type(const std::vector<std::string>& lines, std::str
 
 // One page, as a batch of its own. Every line must parse.
 ImportReport import_page(Lab& lab, Importer& importer, const std::vector<std::string>& lines);
-// Everything in one page; the reasons of what was refused.
+// Imports everything as one page. Returns the reasons for the refused lines.
 std::vector<std::string> import_into(Lab& lab, const std::vector<std::string>& lines,
                                      ExistingSession here = ExistingSession::keep);
 

@@ -23,7 +23,7 @@ class Peer {
   Peer& operator=(const Peer&) = delete;
 
   void send(const std::string& bytes) const;
-  void shut_output() const;  // No more will come; it still reads.
+  void shut_output() const;  // Closes the sending direction only.
   void close();
   // Reads what is there into `received`; false when the other side has closed.
   bool read();
@@ -43,7 +43,7 @@ class Loopback {
                     bool on_core_thread = false);
 
   std::unique_ptr<Peer> connect();
-  // Runs the loop until `done`; false if it has not come after a time that is long for a computer.
+  // Runs the loop until `done` holds. Returns false on timeout.
   bool run_until(const std::function<bool()>& done);
   template <class Action>
   void put_out(ConnectionId to, Action action) {

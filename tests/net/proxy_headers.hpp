@@ -26,7 +26,7 @@ inline std::string proxy_v2(std::uint8_t command, std::uint8_t family, const std
   return bytes + rest;
 }
 
-// 192.0.2.7:50123 to 198.51.100.1:1883, and what stands behind.
+// Builds a header for 192.0.2.7:50123 to 198.51.100.1:1883, with optional trailing fields.
 inline std::string proxy_v2_of_client(const std::string& fields = "") {
   return proxy_v2(0x21, 0x11,
                   std::string("\xC0\x00\x02\x07\xC6\x33\x64\x01\xC3\xCB\x07\x5B", 12) + fields);

@@ -38,7 +38,7 @@ class Authority {
   Certificate certificate_;
 };
 
-// The key of the file with a pass phrase around it, in `encrypted_file`.
+// Encrypts the file's key with a passphrase, and writes it to `encrypted_file`.
 void encrypt_key(const std::string& file, const std::string& encrypted_file);
 
 }  // namespace tandemq::tests

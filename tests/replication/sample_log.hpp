@@ -17,14 +17,14 @@ class SampleLog {
   const Record& begin_term(Term term);
   // Sealed behind the end, in the term that was begun last, and applied.
   const Record& add(const std::vector<Mutation>& mutations);
-  // One that changes nothing and takes about `size` bytes.
+  // Adds a record of about `size` bytes that changes nothing.
   const Record& add_idle(std::size_t size = 10);
   // Adds a record that differs from add_idle()'s, so that two logs diverge.
   const Record& add_other();
 
   [[nodiscard]] Position position(Lsn lsn) const;
   [[nodiscard]] Position end() const { return position(records.size()); }
-  [[nodiscard]] TermHistory history(Lsn lsn) const;  // As it was behind that record.
+  [[nodiscard]] TermHistory history(Lsn lsn) const;  // The history after that record.
   [[nodiscard]] std::vector<SharedText> bytes(Lsn first, Lsn last) const;
   [[nodiscard]] Records frame(Lsn first, Lsn last, Lsn committed = 0) const;
 
@@ -36,7 +36,7 @@ class SampleLog {
   RecordDraft draft_;
 };
 
-// Those frames of that kind, in their order.
+// Returns the frames of one kind, in order.
 template <class Kind>
 std::vector<Kind> frames_of(const std::vector<Frame>& frames) {
   std::vector<Kind> found;

@@ -49,7 +49,7 @@ class TwoNodes {
   // The acceptor alone; what it gets comes from the socket that is returned.
   asio::ip::tcp::socket start_acceptor();
 
-  // Runs the loop until `done`; false if it has not come after a time that is long for a computer.
+  // Runs the loop until `done` holds. Returns false on timeout.
   bool run_until(const std::function<bool()>& done);
   // Runs it until there is nothing left to do.
   bool run_out();
@@ -69,7 +69,7 @@ class RawPeer {
  public:
   RawPeer(TwoNodes& nodes, asio::ip::tcp::socket socket);
 
-  void open();  // Proves itself.
+  void open();  // Authenticates.
   // The bytes of a frame that comes next, not sent yet.
   std::string bytes_of(const Frame& frame);
   void send(const std::string& bytes);

@@ -1,4 +1,4 @@
-// Mutations for tests of the State: in a word, and at random such as a broker would make them.
+// Mutations for tests of the State: short builders, and a generator of valid random ones.
 // Used by the tests of the session layer.
 #pragma once
 
@@ -32,7 +32,7 @@ class Luck {
   std::mt19937 engine_;
 };
 
-// Few clients, few topics, so that things meet.
+// Uses few clients and topics, so that mutations often interact.
 class RandomSteps {
  public:
   // `volatile_too`: with sessions that end with their connection, which are not in the log.

@@ -25,12 +25,12 @@ class BeatNet {
   // Drops everything that is sent to `towards` before `until`.
   void cut(NodeIndex towards, Instant until);
   void heal(Instant now) { cut_until_ = {now, now}; }
-  // Its process stands still: what comes waits for it.
+  // Pauses the node's process: incoming data waits until it resumes.
   void set_frozen(NodeIndex node, bool frozen) { frozen_[node] = frozen; }
   void set_lost_once_in(std::uint32_t n) { lost_once_in_ = n; }
 
   [[nodiscard]] Instant next_due() const;
-  void act();  // One thing.
+  void act();  // Handles one due event.
 
  private:
   struct Datagram {

@@ -21,8 +21,8 @@
 namespace tandemq::sim {
 
 struct BridgeOutcome {
-  std::vector<std::string> findings;  // Empty if every promise was kept.
-  int step = 0;                       // Where the first one came up.
+  std::vector<std::string> findings;  // Empty if all guarantees held.
+  int step = 0;                       // The step of the first finding.
   int failovers = 0;
   int lost_sessions = 0;
   std::size_t messages = 0;

@@ -32,12 +32,12 @@ class SimClient {
   SimClient(Role role, std::size_t reader, std::size_t window, Luck& luck, Ledger& ledger,
             Callbacks callbacks);
 
-  // Does what it feels like. When `settling` it comes back, acknowledges all and starts nothing.
+  // Takes a random action. When `settling`, it only reconnects and acknowledges.
   void act(Instant now, bool settling);
   void take(mqtt::Packet packet, Instant now);
   // The broker has closed the connection, or the network has.
   void lose_link(Instant now);
-  // The same by no fault of the broker's. Its session may count as left from before.
+  // The same when the broker is not at fault. The session may count as disconnected earlier.
   void fail(Instant now, Instant left_at = Instant::never());
 
   [[nodiscard]] Link* link() const { return link_; }
@@ -72,7 +72,7 @@ class SimClient {
   void answer(bool all);
   void set_will(mqtt::Connect& packet);
   std::uint16_t free_packet_id();
-  [[nodiscard]] bool has_expired(Instant now) const;  // Its session, perhaps.
+  [[nodiscard]] bool has_expired(Instant now) const;  // The session may have expired.
   void find(const std::string& what) const;
   void tell(std::string_view what, const mqtt::Packet& packet) const;
 
@@ -85,7 +85,7 @@ class SimClient {
 
   Link* link_ = nullptr;
   bool accepted_ = false;
-  bool has_session_ = false;  // The broker has said so.
+  bool has_session_ = false;  // The broker has confirmed the session.
   bool wants_clean_ = false;  // Until it is accepted.
   Instant left_at_;
   std::optional<MessageNumber> will_;  // The will of the current connection.

@@ -21,7 +21,7 @@ class Front {
   // Up to `count` packets that have come to the broker on one connection, as events.
   static void feed(Primary& primary, Link& link, std::size_t count, Instant now);
   void execute(Outputs& outputs);
-  // Those that both sides know to be gone.
+  // Forgets the connections that both sides know are closed.
   void forget_gone();
 
   [[nodiscard]] const std::vector<std::unique_ptr<Link>>& links() const { return links_; }

@@ -69,12 +69,12 @@ class Ledger {
   // Allows the loss of the messages that are queued for this filter so far.
   void loses_queue(std::size_t reader, std::size_t filter);
 
-  // `again` is said of what the receiver knows to be a repetition: its packet id is open.
+  // `again` marks a message that the receiver knows is a duplicate, because its packet id is open.
   void receive(std::size_t reader, const mqtt::Publish& packet, bool again);
 
   // After a recovery, or at any quiet time.
   void check_retained(const State& state);
-  // When all is over: who misses what.
+  // Reports the messages that each reader is missing at the end of the run.
   void judge();
   void find(std::string what) { findings_.push_back(std::move(what)); }
   [[nodiscard]] const std::vector<std::string>& findings() const { return findings_; }

@@ -36,7 +36,7 @@ class PairJudge {
   void welcomed(NodeIndex node, Term term, const NodeState& file);
   // The outputs of a primary whose log ends at `end` leave up to `lsn`.
   void released(NodeIndex node, const Position& end, Lsn lsn);
-  // Before that, if the standby is needed: what it has in truth.
+  // Takes the standby's actual position before a release that depends on the standby.
   void relies_on(NodeIndex standby, const Durable& disk, const Committed& before,
                  const Committed& levels);
   void leads(NodeIndex node, Term term, const Position& end, bool forced);
@@ -57,7 +57,7 @@ class PairJudge {
   [[nodiscard]] bool may_miss() const { return may_miss_; }
   // Both have come to rest at this position.
   void rests_at(const Position& end);
-  // So much of what was let out is neither in the log that ends here nor in an export.
+  // Counts the released records that are neither in the log that ends here nor in an export.
   [[nodiscard]] std::size_t lost(const Position& end) const;
 
   void find(std::string what);

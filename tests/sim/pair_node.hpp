@@ -56,10 +56,10 @@ struct PairWorld {
   Instant now{1'700'000'000'000};
   // The nodes that have every acknowledged record, as a witness would list them (I4 and I5).
   std::set<NodeIndex> insync = {};
-  // Told of a node: its process is about to end, and that it leads from now on.
+  // Callbacks for when a node's process is about to end, and when a node starts to lead.
   std::function<void(NodeIndex)> ends = nullptr;
   std::function<void(NodeIndex)> led = nullptr;
-  // How far the log of a node has come, in truth.
+  // The actual position of a node's log.
   std::function<Durable(NodeIndex)> disk_of = nullptr;
   // Switches a node off.
   std::function<void(NodeIndex)> fence = nullptr;
@@ -92,7 +92,7 @@ class PairNode {
   [[nodiscard]] bool is_sound() const;
   [[nodiscard]] bool runs() const { return life_ != nullptr; }
   [[nodiscard]] Instant next_due() const;
-  void act();  // Whatever is due, one thing.
+  void act();  // Handles one due event.
   // It stands still (SIGSTOP) until it goes on.
   void set_hanging(bool hangs) { hangs_ = hangs; }
   [[nodiscard]] bool hangs() const { return hangs_; }
@@ -139,7 +139,7 @@ class PairNode {
   [[nodiscard]] bool takes_snapshot() const { return life_ && life_->snapshot.has_value(); }
   // Its fence command is under way, and may still end the other node.
   [[nodiscard]] bool fences() const { return life_ && !life_->fence_at.is_never(); }
-  // Nothing is under way, of a primary.
+  // Tells whether a primary has no work in progress.
   [[nodiscard]] bool is_idle() const;
   [[nodiscard]] Position end() const;  // Returns the end of the running node's log.
   [[nodiscard]] Position stored() const;
@@ -167,7 +167,7 @@ class PairNode {
     bool arrived = false;
     bool lost = false;  // It arrives later, or never.
   };
-  // All that ends with the process.
+  // The state that is lost when the process ends.
   struct Life {
     State state;
     Position position;
@@ -183,7 +183,7 @@ class PairNode {
     std::optional<SlowReader> reader;
     Front front;
     WireId link = 0;  // To the primary, or to the standby.
-    WireId call = 0;  // By which a primary has called.
+    WireId call = 0;  // The connection on which a primary has called.
     Instant dial_at;
     WireId reported_on = 0;  // The link on which the peer has got the current Readiness.
     failover::DebouncedBlocker blocker;
@@ -200,7 +200,7 @@ class PairNode {
     Instant fence_at = Instant::never();  // It ends.
     bool fence_failed = false;            // The last one.
     Question question;
-    Switchover::Phase moved{};  // When it was looked at last.
+    Switchover::Phase moved{};  // The phase at the last check.
     std::optional<Snapshot> snapshot;
     std::optional<SnapshotTarget> target;
     std::deque<Due<SnapshotWork>> snapshot_work;
@@ -209,7 +209,7 @@ class PairNode {
     Instant beat_at = Instant::never();
     std::optional<GatewayRecord> gateway;
     Instant ask_at = Instant::never();
-    Instant again_at = Instant::never();  // This life ends then, and another one begins.
+    Instant again_at = Instant::never();  // The time of the next restart.
   };
 
   void tell(const std::string& what) const;
@@ -218,7 +218,7 @@ class PairNode {
   void place_snapshot();
   void end_life(bool power);
   void run_writer();
-  [[nodiscard]] const MemoryStore& next_store() const;  // That the next process would find.
+  [[nodiscard]] const MemoryStore& next_store() const;  // The store after a restart.
   void note_disk();
   [[nodiscard]] bool is_frozen_for(Milliseconds time) const;
 
@@ -316,7 +316,7 @@ class PairNode {
   std::unique_ptr<Life> life_;
   bool hangs_ = false;
   Instant frozen_at_ = Instant::never();
-  Milliseconds disk_lag_;  // Between two things that its writer does, at the most.
+  Milliseconds disk_lag_;  // The maximum delay between two writer steps.
   Durable disk_;           // Everything its log ever held; a valid answer may arrive after a loss.
   int snapshots_ = 0;
   int boots_ = 0;               // The number of machine boots.

@@ -16,19 +16,19 @@ struct PairPlan {
   Plan plan;
   bool forces = false;              // The operator may lead with a node that may lack something.
   Milliseconds wire_lag{};          // The maximum delay of a frame.
-  std::uint32_t trouble = 0;        // Once in so many steps, for each kind of trouble.
-  std::uint32_t restart_steps = 0;  // A node that is down stays so about as long.
+  std::uint32_t trouble = 0;        // Each kind of fault occurs once in this many steps.
+  std::uint32_t restart_steps = 0;  // The approximate downtime of a node.
   bool second_path = false;         // Datagrams between the nodes; see BeatNet.
   bool channels = false;            // Frames pass a Channel, on which bits are flipped.
-  bool witness = false;             // There is one, and it decides.
+  bool witness = false;             // A witness decides who leads.
   bool reports = false;             // The nodes exchange their Readiness.
   std::uint32_t witness_lost_once_in = 40;  // Applies to requests and responses.
   std::uint32_t state_lost_once_in = 0;     // Applies to writes of node.state; 0: never.
   bool fence_fails_again = true;            // After it has failed.
-  std::uint32_t dies_early = 0;  // One of so many leaders, before its first record; 0: none.
+  std::uint32_t dies_early = 0;  // One in N leaders dies before its first record; 0: none.
 };
 
-// `more`: for what was added later, so that a seed stays what it was.
+// `more` is a second generator, so that newer choices do not change what a seed produces.
 PairPlan pair_plan_for(Luck& luck, Luck& more);
 std::string_view name_of(ReplicationMode mode);
 

@@ -23,8 +23,8 @@
 namespace tandemq::sim {
 
 struct PairOutcome {
-  std::vector<std::string> findings;  // Empty if every promise was kept.
-  int step = 0;                       // Where the first one came up.
+  std::vector<std::string> findings;  // Empty if all guarantees held.
+  int step = 0;                       // The step of the first finding.
   std::size_t messages = 0;
   Lsn records = 0;
   int crashes = 0;
@@ -55,7 +55,7 @@ class PairSimulation {
 
   // ---- The same for a script, in the place of run().
   void begin();
-  // Called after each thing that happens; if it says so, time stands still there.
+  // Called after each event; it can stop the clock there.
   void watch(std::function<bool()> watch) { watch_ = std::move(watch); }
   void pass(Instant until);  // Clients are busy, and nothing fails by itself.
   void fail(NodeIndex node, bool power);
@@ -100,7 +100,7 @@ class PairSimulation {
   void compare_with_store(const PairNode& node);
 
   Luck luck_;
-  Luck more_;  // For what was added later.
+  Luck more_;  // A second generator, which keeps existing seeds stable.
   // A separate generator for switchovers, so that it does not affect the runs that have none.
   Luck apart_;
   const bool moves_;
@@ -119,8 +119,8 @@ class PairSimulation {
   Ledger ledger_;
   std::deque<SimClient> clients_;
   std::vector<NodeIndex> homes_;     // The node that each client is connected to.
-  std::array<int, 2> down_steps_{};  // Until it is started again.
-  std::array<Instant, 2> led_at_{};  // When it began to lead, last.
+  std::array<int, 2> down_steps_{};  // The steps left until each node restarts.
+  std::array<Instant, 2> led_at_{};  // The time at which each node last began to lead.
   std::function<bool()> watch_;
   PairOutcome outcome_;
 };

@@ -52,7 +52,7 @@ class PairStage {
 
   // ---- What fails. A cut lasts until heal().
   void crash(NodeIndex node);
-  void lose_power(NodeIndex node);  // Nobody there refuses a connection.
+  void lose_power(NodeIndex node);  // The host does not even refuse connections.
   void start(NodeIndex node);
   void hang(NodeIndex node);
   void go_on(NodeIndex node);
@@ -69,10 +69,10 @@ class PairStage {
   void cut_gateways(NodeIndex node);
   void cut_clients(NodeIndex node);            // Its interface in their network has no carrier.
   void take_port(NodeIndex node, bool taken);  // Lets another process hold its port.
-  void cut_off(NodeIndex node);                // From all but its clients.
+  void cut_off(NodeIndex node);                // Isolates the node from all but its clients.
   void close_link(bool closed) { parts_.net.set_closed(closed); }  // To new connections.
   void heal_paths();
-  void heal();  // The way to the witness too.
+  void heal();  // Ends all cuts, including those to the witness.
 
   // ---- The operator.
   void promote(NodeIndex node, bool forced = false);
@@ -84,17 +84,17 @@ class PairStage {
   void within(Milliseconds time, const std::string& what, const Condition& condition);
   void throughout(Milliseconds time, const std::string& what, const Condition& condition);
   void leads_within(NodeIndex node, Milliseconds time);
-  void one_leads_within(Milliseconds time);  // And in the end, too.
+  void one_leads_within(Milliseconds time);  // One must also lead at the end.
   void keeps_leading(NodeIndex node, Milliseconds time);
   void nobody_leads_for(Milliseconds time);
-  void acknowledges_within(Milliseconds time);  // Something that is new.
+  void acknowledges_within(Milliseconds time);  // Expects a new acknowledgement.
   void in_sync_within(Milliseconds time);
   void never(std::string what, Condition condition);  // From here to the end.
   void never_leads(NodeIndex node);
   void leads_in_the_end(NodeIndex node) { last_ = node; }
   void may_both_lead() { both_may_lead_ = true; }
-  // So long one may take connections when the other one does already; neither acknowledges what the
-  // other one has not.
+  // Allows both nodes to accept connections for this long. Neither may acknowledge a record that
+  // the other lacks.
   void may_overlap(Milliseconds time) { overlap_max_ = time; }
   void check(bool holds, const std::string& what);
 

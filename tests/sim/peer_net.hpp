@@ -52,24 +52,24 @@ class PeerNet {
   void send(WireId wire, NodeIndex from, const Frame& frame, Instant now);
   // Closes the connection. Frames that were already sent still arrive.
   void close(WireId wire, NodeIndex from, Instant now);
-  // Its process has ended; `power`: with the whole machine, which says goodbye to nobody.
+  // Ends the node's process. With `power`, the machine dies and its peers are not notified.
   void end_of(NodeIndex node, bool power, Instant now);
 
   void stall(NodeIndex towards, Instant until);
   void set_dark(NodeIndex node, bool dark) { dark_[node] = dark; }
   [[nodiscard]] bool is_dark(NodeIndex node) const { return dark_[node]; }
-  // Its process stands still: what comes waits for it.
+  // Pauses the node's process: incoming data waits until it resumes.
   void set_frozen(NodeIndex node, bool frozen) { frozen_[node] = frozen; }
   void set_closed(bool closed) { closed_ = closed; }  // To new connections.
   // Blocks longer frames, and everything that follows them on the same connection.
   void set_longest(std::size_t bytes) { longest_ = bytes; }
-  void flip_next() { flips_next_ = true; }  // A bit, of what passes a Channel.
+  void flip_next() { flips_next_ = true; }  // Flips a bit in the next Channel frame.
   [[nodiscard]] bool is_stalled(Instant now) const;
-  void cut(Instant now);  // All connections there are.
+  void cut(Instant now);  // Cuts all connections.
   void heal(Instant now);
 
   [[nodiscard]] Instant next_due() const;
-  void act(Instant now);  // One thing.
+  void act(Instant now);  // Handles one due event.
 
  private:
   struct Parcel {
@@ -109,7 +109,7 @@ class PeerNet {
   bool closed_ = false;
   std::size_t longest_ = SIZE_MAX;
   bool flips_next_ = false;
-  bool flips_ = true;  // Bits, of what passes a Channel.
+  bool flips_ = true;  // Enables bit flips in Channel frames.
   WireId last_id_ = 0;
 };
 

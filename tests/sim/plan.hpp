@@ -37,8 +37,8 @@ struct Plan {
   Config config;
   std::vector<Role> roles;
   int steps = 0;
-  Milliseconds writer_lag{};  // Between two things that the writer does, at the most.
-  Milliseconds step_max{};    // Between two steps, at the most.
+  Milliseconds writer_lag{};  // The maximum delay between two writer steps.
+  Milliseconds step_max{};    // The maximum delay between two steps.
 };
 
 Plan plan_for(Luck& luck);

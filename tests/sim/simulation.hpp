@@ -24,13 +24,13 @@
 namespace tandemq::sim {
 
 struct Outcome {
-  std::vector<std::string> findings;  // Empty if every promise was kept.
-  int step = 0;                       // Where the first one came up.
+  std::vector<std::string> findings;  // Empty if all guarantees held.
+  int step = 0;                       // The step of the first finding.
   int power_losses = 0;
   std::size_t messages = 0;
   Lsn records = 0;
   Lsn trimmed = 0;
-  std::uint64_t rows = 0;  // That recoveries began with.
+  std::uint64_t rows = 0;  // The rows that recoveries started from.
   std::uint64_t bodies_read = 0;
   std::uint64_t packed = 0;  // Messages that were packed when the power failed.
 };
@@ -59,7 +59,7 @@ class Simulation {
   void finish_batch();
 
   void drain(SimClient& client, std::size_t count);
-  // A wrong writer may go on, so that all that it does comes to light.
+  // A faulty writer may continue, so that all its effects are found.
   [[nodiscard]] bool found() const {
     return broken_ || (fault_ == Fault::none && !ledger_.findings().empty());
   }
@@ -88,7 +88,7 @@ class Simulation {
   std::optional<SlowReader> reader_;
   std::optional<Front> front_;
   std::uint32_t events_to_loss_ = 0;
-  bool power_is_sure_ = false;  // While all comes to rest.
+  bool power_is_sure_ = false;  // No power failures while the run settles.
   bool broken_ = false;         // The recovery is not worth going on with.
 };
 

@@ -87,7 +87,7 @@ class MemoryStore final : public Store {
   std::vector<Undo> unsynced_;
   std::vector<OldRow> old_rows_;  // In the order of the changes.
   std::size_t rounds_ = 0;        // Calls of write_tables() that can be undone.
-  Lsn written_at_ = 0;            // Where the tables stand.
+  Lsn written_at_ = 0;            // The LSN that the tables have reached.
   Lsn kept_at_ = 0;
   Lsn damaged_record_ = 0;
 };

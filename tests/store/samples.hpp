@@ -33,7 +33,7 @@ void append(Store& store, Lsn lsn, std::string bytes);
 // `size` bytes that no compression shortens and that differ from seed to seed.
 std::string noise(std::uint64_t seed, std::size_t size);
 
-// These expect that all can be read.
+// These expect every read to succeed.
 LogContent log_of(const Store& store);
 TableContent table_of(const Store& store, Table table);
 TableContent rows_of(const TableSnapshot& snapshot, Table table);

@@ -42,7 +42,7 @@ class Address:
                                    Direction()))
 
     def connects(self):
-        """The first bytes of those that came by: their CONNECT."""
+        """Returns the first bytes, the CONNECT, of each forwarded connection."""
         return [link.recorded["broker"] for link in self.links]
 
     def close(self):
@@ -211,7 +211,7 @@ class Sites:
             self.check()
 
     def check(self):
-        """Each message is at the other end, and none came back."""
+        """Checks that each message has reached the other end and that none came back."""
         for end in (self.edge_end, self.hub_end):
             end.settle()
         for end, other in ((self.edge_end, self.hub_end), (self.hub_end, self.edge_end)):

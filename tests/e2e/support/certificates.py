@@ -30,7 +30,7 @@ def openssl(*words):
 
 
 class Certificate:
-    """The files of one: cert.pem and key, as paths."""
+    """The paths of a certificate and its key."""
 
     def __init__(self, cert, key):
         self.cert, self.key = cert, key
@@ -85,7 +85,7 @@ class Authority:
         return answer
 
     def crl(self):
-        """The list of those that were revoked until now."""
+        """Creates the current certificate revocation list."""
         path = self.directory / "crl.pem"
         self._ca("-gencrl", "-out", path)
         return path

@@ -1,4 +1,4 @@
-"""A client that does nothing by itself: each packet sent or received stands in the test."""
+"""A client that does nothing by itself: the test sends and receives each packet."""
 
 import itertools
 import select

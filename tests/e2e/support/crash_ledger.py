@@ -65,7 +65,7 @@ class Topic:
 
 @dataclass(slots=True)
 class Span:
-    """A time with a subscription. Between asking and answer nobody can know whether it is there."""
+    """A period with a subscription. Its state is unknown between request and acknowledgement."""
     asked_at: int
     on_at: int = NEVER
     leaving_at: int = NEVER
@@ -154,7 +154,7 @@ class Ledger:
         self.acknowledged += 1
 
     def find(self, packet):
-        """The message that came; it must be one that was sent, whole."""
+        """Returns the received message, which must be an intact copy of one that was sent."""
         topic = self.topics.get(packet.topic)
         assert topic, f"nobody publishes to {packet.topic}"
         number = int(packet.payload.split(b":", 1)[0] or 0)
@@ -164,7 +164,7 @@ class Ledger:
         return message
 
     def receive(self, reader, message, again):
-        """`again` is said of a redelivery: DUP, or a packet id that is still open."""
+        """`again` marks a redelivery: DUP, or a packet id that is still open."""
         arrival, receipts = now(), reader.receipts.setdefault(message.topic.name, Receipts())
         self.gap_ns = max(self.gap_ns, arrival - self.receipt_at)
         self.receipt_at = arrival
@@ -199,7 +199,7 @@ class Ledger:
         return message.topic.qos == 1 and message.sends > 1 and message.sent_at < span.on_at
 
     def judge(self):
-        """When all is quiet: who misses what, and who has what it must not have."""
+        """Checks for missing and unexpected messages once all traffic has stopped."""
         for topic in self.topics.values():
             assert topic.acknowledged == len(topic.messages), (
                 f"{topic.name}: {len(topic.messages)} sent, {topic.acknowledged} acknowledged")

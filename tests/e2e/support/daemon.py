@@ -81,7 +81,7 @@ class Daemon:
         return call(self.directory / "admin.sock", command, arguments)
 
     def stop(self):
-        """SIGTERM must end it in order: exit code 0 and nothing alarming said."""
+        """Sends SIGTERM, and expects exit code 0 and no alarming log lines."""
         self.check()
         self.process.send_signal(signal.SIGTERM)
         code = self.process.wait(STOP_TIMEOUT_S)
@@ -89,7 +89,7 @@ class Daemon:
         self.check_log()
 
     def kill(self):
-        """As a crash: the process has no say. What it has given to the kernel is written."""
+        """Kills the process, as in a crash. Data already in the kernel is still written."""
         self.check()
         self.process.kill()
         self.process.wait()
@@ -165,7 +165,7 @@ def run_daemon(*words):
 
 
 def hang_up(one, words):
-    """SIGHUP, and wait for what the log has to say."""
+    """Sends SIGHUP, and waits for the result in the log."""
     said = one.text().count(words)
     one.process.send_signal(signal.SIGHUP)
     wait_until(lambda: one.text().count(words) > said)

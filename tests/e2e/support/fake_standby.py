@@ -1,4 +1,4 @@
-"""A standby that takes what it gets, keeps nothing, and says of itself what the test wants."""
+"""A standby that accepts everything, stores nothing, and reports what the test chooses."""
 
 import socket
 import struct
@@ -42,7 +42,7 @@ def about(at_ms, address=0, version=b"0.0.1"):
 
 class FakeStandby(Speaker):
     def __init__(self, port, secret, node=b"b", answer=lambda digest: digest):
-        """`answer` makes of the primary's digest the one that this standby claims to have."""
+        """`answer` maps the primary's digest to the one that this standby reports."""
         super().__init__(port)
         self.answer = answer
         self.received = self.ping = 0

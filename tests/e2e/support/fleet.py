@@ -67,7 +67,7 @@ class Fleet:
         return sum(device.is_in for device in self.good)
 
     def run(self, limit_s):
-        """Until all good devices are in, or the time is over. True: they are."""
+        """Runs until all valid devices are connected. Returns False on timeout."""
         deadline = time.monotonic() + limit_s
         while self.count_in() < len(self.good) and time.monotonic() < deadline:
             self.play(0.1)

@@ -1,4 +1,4 @@
-"""A publisher in a thread, that comes back whenever the broker does, and what it was promised."""
+"""A publisher thread that reconnects after each restart and tracks its acknowledgements."""
 
 import threading
 import time
@@ -105,7 +105,7 @@ class Queue:
                               props={"session_expiry": 3600, "receive_max": 1000})
 
     def expect_all(self, one, flow):
-        """Every message of the flow, whole and in order, as the primary of now has them."""
+        """Checks that the current primary has every message of the flow, intact and in order."""
         with Client(one.port) as client:
             assert self._connect(client).session_present, "the session is lost"
             number = 0

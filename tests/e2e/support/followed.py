@@ -111,7 +111,7 @@ class Sites:
         return self.until(fresh, "a new report on the follower")
 
     def follows(self):
-        """It is there, and knows that it may be promoted."""
+        """Waits until the follower is connected and knows that it may be promoted."""
         seen, status = self.report(), self.far.ask("status")  # No answer while it starts anew.
         return bool(seen and status) and seen["connected"] and status["peer"]["in_sync"]
 
@@ -123,12 +123,12 @@ class Sites:
         self.until(self.follows, "the follower")
 
     def await_equal(self):
-        """It has all that is committed."""
+        """Waits until the follower has everything that is committed."""
         self.until(lambda: self.follows() and not self.fresh_report()["lag_records"],
                    "an equal follower")
 
     def lose_site(self):
-        """Both nodes at once, without a word."""
+        """Ends both nodes at once, without warning."""
         for node in self.pair.nodes:
             node.kill()
 

@@ -10,7 +10,7 @@ from support.upgrades import await_in_sync, leader
 
 
 class Booted:
-    """A pair of booted machines, as the load wants a daemon."""
+    """Adapts a pair of booted machines to the daemon interface that the load uses."""
 
     port, host, login = 1883, VIP, wire.LOGIN
 
@@ -28,7 +28,7 @@ class Booted:
         leader(*self.nodes.values()).run("systemctl", "kill", "--signal=KILL", "tandemq")
 
     def launch(self):
-        """systemd does that."""
+        """Leaves this to systemd."""
 
     def client(self, version=wire.V5):
         return Client(self.port, version, self.host, login=self.login)

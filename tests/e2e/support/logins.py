@@ -50,7 +50,7 @@ def written(path, text):
 
 
 def reload(one):
-    """SIGHUP, and its end."""
+    """Sends SIGHUP, and waits until the reload has finished."""
     words = "users and rights were read again"
     said = one.text().count(words)
     one.process.send_signal(signal.SIGHUP)

@@ -104,7 +104,7 @@ class Machine:
     # --- power
 
     def boot(self):
-        """With the disk as it is. Returns when systemd has started everything."""
+        """Boots from the current disk. Returns when systemd has started everything."""
         self.network.forget_vip(self.host)
         self.network.plug(self.host)
         self.network.ip(self.host, f"route replace default via {GATEWAY}")

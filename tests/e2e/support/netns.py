@@ -201,7 +201,7 @@ class Network:
         self._load_cuts(receiver, network)
 
     def heal(self, one=None, other=None, network=None):
-        """Between the two, or what is cut anywhere."""
+        """Ends the cut between the two hosts, or all cuts."""
         for (receiver, where), senders in self.cuts.items():
             if network not in (None, where) or one is not None and receiver not in (one, other):
                 continue
@@ -319,7 +319,7 @@ class Keepalived:
         return int(pathlib.Path(f"{self.config}.vrrp.pid").read_text())
 
     def stop(self):
-        """In order: it takes the virtual IP away."""
+        """Stops it cleanly, which removes the virtual IP."""
         self.process.terminate()
         self.process.wait(PAIR_TIMEOUT_S)
 
@@ -340,7 +340,7 @@ class Keepalived:
 
 
 def say(directory, name, text):
-    """As the daemon does: by rename."""
+    """Replaces the file by renaming, as the daemon does."""
     directory.mkdir(exist_ok=True)
     (directory / f"{name}.new").write_text(text)
     (directory / f"{name}.new").rename(directory / name)
@@ -517,7 +517,7 @@ class NetPair(Pair):
         self.network.forget_vip(node.name)
 
     def pause_host(self, node):
-        """All processes of the node at once; its network goes on answering."""
+        """Pauses all processes of the node at once; its network keeps answering."""
         for pid in self.network.pids(node.name):
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGSTOP)

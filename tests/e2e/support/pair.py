@@ -58,7 +58,7 @@ def meeting(port, peer_port, secret):
 
 
 class Node(Daemon):
-    """One of the two. It does not serve before it leads, so nobody waits for its port."""
+    """A node of a pair. It does not serve until it leads, so nothing waits for its port."""
 
     def __init__(self, name, options):
         self.name = name
@@ -95,7 +95,7 @@ class Node(Daemon):
         return wait_until(response, f"the status of {self.name}", self.text)
 
     def says(self, text):
-        """How many lines of the log contain it."""
+        """Returns the number of log lines that contain the text."""
         return sum(text in line for line in self.log.read_text(errors="replace").splitlines())
 
     def data(self, name):
@@ -106,7 +106,7 @@ class Node(Daemon):
             return next(int(line.split()[1]) // 1024 for line in status if "VmRSS" in line)
 
     def open_files(self):
-        """But for table files, which are as many as the store wants."""
+        """Returns the open files except table files, whose number is up to the store."""
         files = []
         for one in pathlib.Path(f"/proc/{self.process.pid}/fd").iterdir():
             with contextlib.suppress(FileNotFoundError):  # Closed meanwhile.
@@ -173,20 +173,20 @@ class Pair:
         self.call_primary(node)
 
     def switch_over(self, asked):
-        """The standby leads, by plan; returns what tandemqctl says, on the node that was asked."""
+        """Performs a switchover. Returns tandemqctl's output on the node that was asked."""
         done = asked.ctl("switchover")
         assert done.returncode == 0, f"{done.stderr}\n{self.text()}"
         self.call_primary(self.standby)
         return json.loads(done.stdout)
 
     def await_takeover(self):
-        """The standby leads, by itself."""
+        """Expects the standby to take over automatically."""
         self.until(self.standby.leads, f"{self.standby.name} to take over")
         self.call_primary(self.standby)
         return self.primary
 
     def find_primary(self):
-        """The one that leads; waits until there is one."""
+        """Waits for a primary, and returns it."""
 
         def leader():
             leaders = [node for node in self.nodes if node.leads()]
@@ -210,7 +210,7 @@ class Pair:
         return bool(status) and status["peer"]["in_sync"]
 
     def await_equal(self):
-        """In sync, and at the same position, which is that of all that was published."""
+        """Waits until both nodes are in sync and have everything that was published."""
         self.await_sync()
         self.until(lambda: len(set(self.positions())) == 1, "equal positions")
 
@@ -232,7 +232,7 @@ class Pair:
         self.primary.kill()
 
     def launch(self):
-        """The standby leads, and the one that was killed comes back to follow it."""
+        """Fails over to the standby, and restarts the killed node as the new standby."""
         killed = self.primary
         if self.policy == "manual":
             self.promote(self.standby)

@@ -36,7 +36,7 @@ def files_of(*machines):
 
 
 def expect_files(before, *machines):
-    """They are as files_of() has found them before. A failure names only those that differ."""
+    """Checks the files against an earlier files_of(). A failure names only those that differ."""
     now = files_of(*machines)
     changes = [f"{path}: {before.get(path, 'absent')} -> {now.get(path, 'absent')}"
                for path in sorted({*before, *now}) if before.get(path) != now.get(path)]

@@ -193,7 +193,7 @@ class PeerProxy:
             link.cut()
 
     def refuse(self):
-        """No more connections, and none of those that are there."""
+        """Refuses new connections, and closes the existing ones."""
         self.refusing = True
         self.cut()
 

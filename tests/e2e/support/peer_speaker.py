@@ -44,7 +44,7 @@ class Speaker:
         return data
 
     def rest(self):
-        """All that comes until the node closes."""
+        """Returns everything received until the node closes the connection."""
         data = b""
         try:
             while more := self.socket.recv(65536):
@@ -68,13 +68,13 @@ class Speaker:
         return self.take(32)
 
     def hear(self):
-        """The next frame, without its tag, which is taken for true."""
+        """Returns the next frame without its tag, which is not verified."""
         body = self.take(int.from_bytes(self.take(4), "big"))
         self.take(TAG_BYTES)
         return body
 
     def say(self, body, size=None):
-        """A frame with a true tag; `size` is a lie about its length."""
+        """Builds a frame with a valid tag; `size` fakes its length."""
         length = struct.pack(">I", len(body) if size is None else size)
         tag = hmac.digest(self.key, struct.pack(">Q", self.number) + length + body, hashlib.sha256)
         self.number += 1

@@ -35,7 +35,7 @@ def pub(broker, version, *words, **options):
 
 
 class Sub:
-    """A running mosquitto_sub. -C brings its end about, or -W as a failure."""
+    """A running mosquitto_sub. It exits on -C, or fails on -W."""
 
     def __init__(self, broker, version, *words):
         command = tool("mosquitto_sub", broker, version, "-d", "-W", 60, *words)

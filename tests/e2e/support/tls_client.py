@@ -39,7 +39,7 @@ class TlsClient(Client):
             raise
 
     def session(self):
-        """To resume; over TLS 1.3 it has come with the first packet."""
+        """Returns the session to resume. With TLS 1.3 it arrives with the first packet."""
         return self.socket.session
 
     @property

@@ -10,7 +10,7 @@ from support.pairing import add_user, pair_up, serves
 
 
 class Clients(threading.Thread):
-    """New ones all the time, on the virtual address; `longest_s` is how long none was served."""
+    """Keeps making new connections to the virtual IP; `longest_s` is the longest outage."""
 
     def __init__(self, network):
         super().__init__(daemon=True)

@@ -110,7 +110,7 @@ class WitnessedPair(NetPair):
         return nodes if len(records) == 2 else [holds["primary"]]
 
     def write(self):
-        """Something that is acknowledged, and has to be found later."""
+        """Publishes a message that must still be there later."""
         self.sent += 1
         self.as_client("writer", lambda client: client.publish(
             f"hall/{self.sent}", b"%d" % self.sent, qos=1, retain=True))

@@ -41,7 +41,7 @@ def request(path="/mqtt", protocol="mqtt", key=b"dGhlIHNhbXBsZSBub25jZQ==", more
 
 
 def answer_to(port, data):
-    """The status of what the broker says to these bytes; it must close afterwards."""
+    """Returns the status of the broker's response to these bytes. It must close afterwards."""
     with socket.create_connection(("127.0.0.1", port), TIMEOUT_S) as plain:
         try:
             plain.sendall(data)
@@ -131,7 +131,7 @@ class WsClient(Client):
         self.socket.plain.sendall(data)
 
     def expect_end(self, code):
-        """A close with this code, and then the end of the connection."""
+        """Expects a close frame with this code, and then the end of the connection."""
         while (got := self.socket.next_frame()) is not None:
             self.socket.frames.append(got)
         assert self.socket.frames, "closed without a word"

@@ -21,10 +21,10 @@ class MemoryWitness {
   // Delivers all requests, then all answers. New requests from callbacks wait for the next call.
   void deliver();
   void deliver(const std::string& node);
-  // The two halves of it, for one node.
+  // The two halves of that delivery, for one node.
   void arrive(const std::string& node);
   void answer(const std::string& node);
-  // The node waits no longer: all it waits for is unknown, and what has not arrived still may.
+  // Times out the node's requests: their outcome is unknown, and they may still arrive.
   void time_out(const std::string& node);
 
   // Drops the requests and responses of an unreachable node, so their outcome is unknown. Requests
@@ -34,9 +34,9 @@ class MemoryWitness {
   void set_stalled(bool stalled) { stalled_ = stalled; }
   // It deletes, and writes nothing.
   void set_full(bool full) { full_ = full; }
-  // As after a new installation: no key, and revisions that begin again.
+  // Simulates a reinstallation: removes the keys and restarts the revisions.
   void lose_data();
-  // From a backup: what stood there once does so again, at its old revision.
+  // Simulates a restore from a backup: an old record returns with its old revision.
   void restore(const WitnessEntry& entry);
 
   [[nodiscard]] const WitnessEntry& entry() const { return entry_; }

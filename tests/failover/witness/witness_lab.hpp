@@ -21,7 +21,7 @@ struct Speaker {
       : way(witness.connect(name)),
         protocol({name, incarnation, "boot " + name}, ReplicationMode::written) {}
 
-  // Asks what is due; true: there was something.
+  // Sends the request that is due. Returns false if there is none.
   bool ask(Instant now) {
     const auto request = protocol.due(now);
     if (!request) return false;
@@ -39,7 +39,7 @@ struct Speaker {
 };
 
 struct WitnessLab {
-  // Until nobody has anything to ask at this moment.
+  // Runs until no node has a request due.
   void talk(Speaker& speaker) {
     for (int i = 0; i < 10 && speaker.ask(now); ++i) witness.deliver();
   }

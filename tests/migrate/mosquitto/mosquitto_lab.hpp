@@ -29,7 +29,7 @@ std::vector<Kind> all_of(const MosquittoDb& db) {
 
 bool reports(const MosquittoDb& db, std::string_view part);
 SessionLine session_of(const MosquittoDb& db, std::string_view client);
-// "topic@qos", with what it is in flight as.
+// Formats messages as "topic@qos", plus their in-flight state.
 std::vector<std::string> deliveries_of(const MosquittoDb& db, std::string_view client);
 
 }  // namespace tandemq

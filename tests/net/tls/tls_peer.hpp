@@ -33,10 +33,10 @@ class TlsPeer {
   // Reads what is there into `received`; false when the other side has ended the connection.
   bool read();
   [[nodiscard]] bool has_answer() const;  // There is something to read from the socket.
-  void update_key();                      // And asks the other side for the same.
+  void update_key();                      // Also requests a key update from the peer.
   void close();
 
-  [[nodiscard]] bool said_goodbye() const;  // The other side, by close_notify.
+  [[nodiscard]] bool said_goodbye() const;  // The peer has sent close_notify.
   [[nodiscard]] bool resumed() const;
   [[nodiscard]] Session session() const;
 

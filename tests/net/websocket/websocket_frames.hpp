@@ -14,7 +14,7 @@ inline constexpr std::uint8_t kContinuation = 0x0, kText = 0x1, kBinary = 0x2, k
 
 // `first` is the first byte: FIN, the reserved bits and the kind.
 std::string client_frame(std::uint8_t first, std::string_view payload, bool masked = true);
-// The header of one that says it is so long.
+// Builds a frame header that claims the given length.
 std::string client_header(std::uint8_t first, std::uint64_t length);
 std::string binary(std::string_view payload);  // A whole message.
 std::string close_body(std::uint16_t code, std::string_view reason = {});
