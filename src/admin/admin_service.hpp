@@ -34,7 +34,8 @@ class AdminService {
   Result<void> open();
   // Starts the servers. Commands are answered once the core thread runs.
   Result<void> start();
-  void stop_accepting();  // Leaves new commands waiting for the next Node of this process.
+  // Stops accepting on the admin socket. New commands wait for the next Node of this process.
+  void stop_accepting();
   [[nodiscard]] AuditLog& audit() { return audit_log_; }
   [[nodiscard]] ConsoleService& console() { return console_; }
   [[nodiscard]] AdminStreams& streams() { return *streams_; }
@@ -43,9 +44,12 @@ class AdminService {
  private:
   Result<void> open_http();
   void start_http(const CommandHandlers& handlers, const CallReport& report);
-  // Records a problem that `network` has caused on admin.http. Any thread.
+  // Records for `tandemqctl problems` that clients from `network` have caused `count` problems of
+  // this kind on admin.http. Any thread.
   void report_problem(ProblemKind kind, const std::string& network, std::uint64_t count);
-  std::string metrics(NodeStats stats);  // Any thread.
+  // Adds the current values to `stats`, and returns the body of /metrics. Any thread but the
+  // core's.
+  std::string metrics(NodeStats stats);
 
   const AdminParts parts_;
   AdminSocket& socket_;

@@ -32,25 +32,33 @@ class ConsoleService {
   ConsoleService(asio::io_context& io, const Clock& clock, const Config& config,
                  std::function<void()> changed, std::function<bool()> is_peer_connected);
 
-  // Loads the signing keys. `port` is the HTTP server's. The error is for the operator.
+  // Loads the keys that sign login codes and tokens; a single node creates its secret on first use.
+  // `port` is the HTTP server's, for login links. The error is for the operator.
   Result<void> open(std::uint16_t port);
-  // Returns callbacks for HTTP threads, which wait for the core thread.
+  // Returns the functions with which HTTP threads check login codes and tokens. Each call waits for
+  // the core thread.
   [[nodiscard]] ConsoleCallbacks callbacks();
   // Runs `tandemqctl console`: returns a login link, or ends all sessions.
   Result<Json> execute(const Json& arguments);
-  // Returns the used codes and the time of the last logout, for the peer.
+  // Returns the update for the peer: the used login codes that have not expired, and the time at
+  // which all sessions were last ended.
   [[nodiscard]] ConsoleUpdate news() const;
-  void on_peer_news(const ConsoleUpdate& news);  // Merges the peer's news().
+  // Applies the peer's news(): marks its login codes as used, and ends the sessions that it ended.
+  void on_peer_news(const ConsoleUpdate& news);
   [[nodiscard]] DoctorFindings own_findings() const { return {findings_.own_report()}; }
   void on_peer_findings(const DoctorFindings& theirs);
-  // Returns the rows of `tandemqctl findings`.
+  // Returns the latest doctor results of both nodes, as the rows of `tandemqctl findings`.
   [[nodiscard]] std::vector<Json> findings() const;
-  Result<Json> store_findings(const Json& arguments);  // Runs `findings store`.
+  // Runs `findings store`: keeps this node's doctor results, has them sent to the peer, and returns
+  // the node's id as a record. Fails if they are malformed or too large.
+  Result<Json> store_findings(const Json& arguments);
 
  private:
   Result<void> end_sessions(Instant until);
   Result<void> write_file(std::int64_t ended_ms) const;
-  [[nodiscard]] Instant informed_since() const;  // See ConsoleLogins::log_in().
+  // Returns the wall time since which this node knows every login code that the peer has used, or
+  // never() if the peer is disconnected or its last update is too old.
+  [[nodiscard]] Instant informed_since() const;
   [[nodiscard]] std::string origin() const;
   [[nodiscard]] LoginThrottle::Rules throttle_rules() const;
 

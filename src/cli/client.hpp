@@ -28,7 +28,8 @@ class AdminClient {
   explicit AdminClient(std::string socket_path, Milliseconds timeout = 30s)
       : socket_path_(std::move(socket_path)), timeout_(timeout) {}
 
-  // Runs a command and streams its response. With `live` there is no timeout.
+  // Sends a command to the broker, and passes each line of the response to `read_line`. With `live`
+  // there is no timeout. Cancelling through `read_line` counts as success.
   Result<void> run(std::string_view command, const Json& arguments, bool live,
                    const LineReader& read_line) const;
   // Runs a command whose response is one object, and returns that object.

@@ -23,12 +23,12 @@ struct PulledFiles {
   std::vector<std::string> errors;  // A message for each file that could not be written.
 };
 
-// Updates the outdated files. With `discard`, locally edited files are replaced too. Content that
-// is in no version is saved as NAME.old. Fails if the broker does not respond or another pull is
-// running.
+// Rewrites this node's outdated files from the shared configuration, and returns a message for
+// each. With `discard`, locally edited files are replaced too. Content that is in no stored version
+// is saved as NAME.old. Fails if the broker does not respond or another pull is running.
 Result<PulledFiles> pull_files(const AdminClient& client, bool discard);
-// Updates the files after a command has changed the shared configuration. Writes failures to the
-// standard error.
+// Rewrites this node's outdated files after a command has changed the shared configuration. Writes
+// failures to the standard error.
 void pull_after_change(const AdminClient& client);
 
 // Reads a regular file without following a link in its last component. Returns nullopt if the file

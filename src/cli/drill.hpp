@@ -86,7 +86,8 @@ struct DrillTarget {
 // or else this node's listener and the same port on the peer. Fails if no listener can be probed.
 Result<std::vector<DrillTarget>> drill_targets(const Config& config, const std::string& named);
 
-// Each function returns rows of the drill's report, with the keys step, item and value.
+// Returns one row of the drill's report, with the keys step, item and value. rows_of() returns
+// several such rows.
 Json drill_row(const char* step, std::string item, Json value);
 std::vector<Json> rows_of(const char* step, const DrillSnapshot& snapshot);
 std::vector<Json> rows_of(const char* step, const DrillSnapshot& before,

@@ -35,10 +35,12 @@ int print_error(const Error& error);
 // Writes the reasons why a command has changed nothing, and returns kExitFailure.
 int print_refusal(const std::vector<std::string>& reasons);
 
-// Each function prints the response of the request's command, as text or as JSON, or else the
-// error. It returns the exit status.
+// Prints the rows as a table or, with --json, as JSON; or prints the error. Returns the exit
+// status.
 int print_rows(const Request& request, const Result<std::vector<Json>>& rows);
+// Prints the record as text or, with --json, as JSON; or prints the error. Returns the exit status.
 int print_record(const Request& request, const Result<Json>& record);
+// Prints the message, with --json as {"done": ...}; or prints the error. Returns the exit status.
 int print_message(const Request& request, const Result<std::string>& message);
 
 }  // namespace tandemq

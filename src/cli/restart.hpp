@@ -17,7 +17,8 @@ enum class RestartStep : std::uint8_t {
 };
 
 RestartStep restart_step(const Json& status);
-// Returns the error message for a `wait` or `blocked` step that has timed out.
+// Returns the error message that the primary was not restarted because its standby cannot take
+// over, with the reason and the remedy from `status`.
 std::string restart_refusal(const Json& status);
 
 // The reason why a restart is not complete yet.
@@ -30,7 +31,7 @@ enum class RestartProblem : std::uint8_t {
 
 // Returns the problem that remains after a restart. `status` is null if the node does not respond.
 RestartProblem restart_problem(const Json* status);
-// Returns the error message with advice, or an empty string for `none`.
+// Returns the error message for the problem, with advice, or an empty string for `none`.
 std::string restart_problem_text(RestartProblem problem);
 
 }  // namespace tandemq

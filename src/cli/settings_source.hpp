@@ -20,7 +20,8 @@ Result<LoadedConfig> ask_settings(const AdminClient& client);
 LoadedConfig read_settings(const std::string& path);
 // Returns the settings, or fails with all findings if one of them is an error.
 Result<Config> valid_config(LoadedConfig loaded);
-// Does the same for settings that are about to be written, and also checks the files they name.
+// Validates settings that are about to be written, and the files that they name. Returns the
+// settings, or fails with all findings if the broker would not start with them.
 Result<Config> startable_config(LoadedConfig loaded);
 
 }  // namespace tandemq

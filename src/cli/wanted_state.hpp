@@ -17,7 +17,7 @@ struct WantedState {
 
 // Returns whether `status` shows the wanted state.
 bool meets(const Json& status, const WantedState& wanted);
-// Returns a description such as "primary in sync".
+// Describes the wanted state for a message, such as "primary in sync".
 std::string name_of(const WantedState& wanted);
 // Returns the record that `wait` prints: node, role, failover and in_sync.
 Json state_of(const Json& status);

@@ -77,7 +77,9 @@ class Importer {
 
   Result<void> remove_existing(Step& step, const SessionLine& line);
   Outcome merge(const Session& session);
-  // Returns the imported session of the client. Returns null if a merge leaves its session alone.
+  // Returns the session that this import created or merged for the client, or null if a merge
+  // leaves it alone. Fails if there is no session or, except in a merge, if it is connected or not
+  // imported.
   Result<const Session*> session_of(const Step& step, std::string_view client) const;
   [[nodiscard]] bool is_imported(const Session& session) const;
   // Returns whether the client began this session here, and so knows none of the old packet ids.

@@ -20,24 +20,33 @@ class LineFields {
  public:
   explicit LineFields(const Json& object);
 
-  // Returns a number in this range. Without a fallback, an absent key is an error.
+  // Returns the number under `key`, or `fallback` if the key is absent. Records an error and
+  // returns 0 if it is not in [min, max], or is absent without a fallback.
   std::uint64_t number(std::string_view key, std::uint64_t min, std::uint64_t max,
                        std::optional<std::uint64_t> fallback = std::nullopt);
-  // Returns a list of numbers in this range; empty if the key is absent.
+  // Returns the list of numbers under `key`, or an empty one if the key is absent. Records an error
+  // unless each is in [min, max].
   std::vector<std::uint32_t> numbers(std::string_view key, std::uint32_t max,
                                      std::uint32_t min = 1);
-  bool flag(std::string_view key);     // Returns false if the key is absent.
-  Instant time(std::string_view key);  // Returns never if the key is absent.
+  // Returns the boolean under `key`, or false if the key is absent.
+  bool flag(std::string_view key);
+  // Returns the time under `key`, or never() if the key is absent.
+  Instant time(std::string_view key);
   mqtt::QoS qos();
-  std::string text(std::string_view key);    // Returns MQTT UTF-8 of 1 to 65,535 bytes.
-  std::string name(std::string_view key);    // Like text(), but may be empty or absent.
-  std::string topic(std::string_view key);   // Returns a valid topic name.
-  std::string filter(std::string_view key);  // Returns a valid filter, possibly a shared one.
-  // Parses a positive number in a string; 0 if absent.
+  // Returns the string under `key`. Records an error unless it is MQTT UTF-8 of 1 to 65,535 bytes.
+  std::string text(std::string_view key);
+  // Returns the MQTT UTF-8 string under `key`, which may be empty, or "" if the key is absent.
+  std::string name(std::string_view key);
+  // Returns the string under `key`. Records an error unless it is a valid topic name.
+  std::string topic(std::string_view key);
+  // Returns the string under `key`. Records an error unless it is a valid filter, shared or not.
+  std::string filter(std::string_view key);
+  // Returns the positive number that the string under `key` spells, or 0 if the key is absent.
   std::uint64_t decimal(std::string_view key);
   // Returns the text under `key`, or the bytes under `key`_base64; empty if both are absent.
   std::string bytes(std::string_view key);
-  std::string properties();  // Returns the properties encoded as in Message::forwarded.
+  // Reads "properties" or "properties_base64", and returns them encoded as in Message::forwarded.
+  std::string properties();
 
   // Records that `key` does not have the expected value, unless there is an earlier error.
   void fail(std::string_view key, std::string_view expected);
@@ -45,7 +54,8 @@ class LineFields {
   Result<void> end();
 
  private:
-  const Json* find(std::string_view key);  // Returns null if absent, or after an error.
+  // Marks `key` as read, and returns its value. Returns null if it is absent, or after an error.
+  const Json* find(std::string_view key);
   const std::string* find_text(std::string_view key, bool is_optional);
 
   const Json& object_;
@@ -53,16 +63,18 @@ class LineFields {
   std::string error_;
 };
 
-// Return whether a line may hold this value: MQTT UTF-8 of at most 65,535 bytes. A topic or filter
-// may have any number of levels, because the importing broker applies its own limit. A filter may
-// be a shared one.
+// Returns whether the text is MQTT UTF-8 of at most 65,535 bytes.
 bool is_importable_text(std::string_view text);
+// Returns whether this is a valid topic name. Any number of levels is accepted, because the
+// importing broker applies its own limit.
 bool is_importable_topic(std::string_view topic);
+// Returns whether this is a valid topic filter, shared or not, with any number of levels.
 bool is_importable_filter(std::string_view filter);
 
 // Sets `key` to the time in milliseconds, unless the time is never or negative.
 void put_time(Json& object, std::string_view key, Instant at);
-// Sets `key` if the bytes are MQTT UTF-8, and `key`_base64 otherwise.
+// Stores the bytes as text under `key` if they are MQTT UTF-8, and otherwise in base64 under
+// `key`_base64.
 void put_bytes(Json& object, std::string_view key, std::string_view bytes);
 // Sets "properties" or "properties_base64" from Message::forwarded, unless that is empty.
 void put_properties(Json& object, std::string_view forwarded);

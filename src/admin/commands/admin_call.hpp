@@ -28,8 +28,8 @@ struct AdminCall {
   std::string forwarded_by{};  // The standby that forwarded the call, or empty.
 };
 
-// Returns a copy in which payloads and other bulk data are replaced by their size, as in
-// "payload_size".
+// Returns a copy of a command's arguments for the audit trail. Payloads and other bulk data are
+// replaced by their size, as in "payload_size".
 Json arguments_for_audit(const Json& arguments);
 
 }  // namespace tandemq

@@ -108,20 +108,24 @@ struct Command {
 
 // Returns all commands in the order of the table, but with the internal ones last.
 std::span<const Command> commands();
-std::span<const Command> public_commands();          // Returns the commands that are not internal.
-const Command* find_command(std::string_view name);  // Returns null for an unknown name.
-// Returns null if the command has no such argument.
+std::span<const Command> public_commands();  // Returns the commands that are not internal.
+// Returns the command with this name, such as "clients list", or null if there is none.
+const Command* find_command(std::string_view name);
+// Returns the command's argument with this JSON key, or null if there is none.
 const CommandArgument* find_argument(const Command& command, std::string_view name);
-bool is_for_broker(const Command& command);  // Returns false if tandemqctl runs the command itself.
+// Returns true if the broker executes the command, and false if tandemqctl runs it itself.
+bool is_for_broker(const Command& command);
 // Returns true if a standby forwards the command to its primary.
 bool is_for_primary(const Command& command);
 
 // Checks the names, types and ranges of `arguments`, a JSON object. The error is for the operator.
 Result<void> check_arguments(const Command& command, const Json& arguments);
 
-std::string usage_of(const Command& command);  // "clients list [--limit=NUMBER]"
+// Returns the command's synopsis, such as "clients list [--limit=NUMBER]".
+std::string usage_of(const Command& command);
 // Returns the name on a command line: CLIENT if the argument is positional, otherwise --limit.
 std::string name_of(const CommandArgument& argument);
-std::string option_of(std::string_view name);  // "session_expiry" is --session-expiry.
+// Returns the command-line option for a JSON key: "--session-expiry" for "session_expiry".
+std::string option_of(std::string_view name);
 
 }  // namespace tandemq

@@ -29,7 +29,8 @@ class AdminStreams {
   void when_committed(Primary& primary, std::function<void()> done,
                       std::optional<CommitLevel> level = std::nullopt);
 
-  // Connects an in-process client whose messages go to `buffer`. The filters must be valid.
+  // Connects an in-process client, subscribes it to `filters`, which must be valid, and returns its
+  // id for end_subscription(). Its messages go to `buffer`.
   ConnectionId subscribe(Primary& primary, Instant now, const std::vector<std::string>& filters,
                          mqtt::QoS qos, std::shared_ptr<StreamBuffer> buffer);
   void end_subscription(Primary& primary, Instant now, ConnectionId id);

@@ -31,8 +31,9 @@ class Reply {
  public:
   void operator()(Result<Value> result) const { promise_->set_value(std::move(result)); }
 
-  // Call one of these, once.
+  // Returns the future of the result. Call either this or wait(), and only once.
   [[nodiscard]] std::future<Result<Value>> future() const { return promise_->get_future(); }
+  // Blocks until the result arrives, and returns it. Fails after `timeout`, or if `core` stops.
   Result<Value> wait(const asio::io_context& core, Milliseconds timeout = kCoreTimeout) const {
     std::future<Result<Value>> result = future();
     for (Milliseconds waited{}; waited < timeout; waited += kCorePollInterval) {
@@ -55,7 +56,8 @@ struct ReplyFor<Result<T>> : std::type_identity<Reply<T>> {};
 template <class Question, class... Arguments>
 using ReplyTo = typename ReplyFor<std::invoke_result_t<Question, Arguments...>>::type;
 
-// Calls `question()`, in either role.
+// Runs `question()` on the core thread of a primary or a standby, waits, and returns its value as a
+// Result. Fails after `timeout`, or if the core stops.
 template <class Question>
 auto ask_core(asio::io_context& core, Question question, Milliseconds timeout = kCoreTimeout) {
   const ReplyTo<Question> reply;
@@ -63,7 +65,8 @@ auto ask_core(asio::io_context& core, Question question, Milliseconds timeout = 
   return reply.wait(core, timeout);
 }
 
-// Calls `start(reply)`, in either role, for work that calls the reply later.
+// Runs `start(reply)` on the core thread of a primary or a standby, and waits for the result that
+// is passed to `reply`, then or later. Fails after `timeout`, or if the core stops.
 template <class Value, class Start>
 Result<Value> ask_core_later(asio::io_context& core, Start start, Milliseconds timeout) {
   const Reply<Value> reply;
@@ -71,7 +74,8 @@ Result<Value> ask_core_later(asio::io_context& core, Start start, Milliseconds t
   return reply.wait(core, timeout);
 }
 
-// Calls `question(primary, now)`. Fails unless this node is the primary.
+// Runs `question(primary, now)` on the core thread, waits, and returns its value as a Result. Fails
+// if this node is not the primary, or the core does not respond.
 template <class Question>
 auto ask(Runner& runner, Question question) {
   const ReplyTo<Question, Primary&, Instant> reply;
@@ -81,8 +85,8 @@ auto ask(Runner& runner, Question question) {
   return reply.wait(runner.io());
 }
 
-// Calls `list(context, cursor)` with a copy of the cursor, and returns its page. Moves `cursor` to
-// the next page unless the call fails.
+// Runs `list(context, cursor)` on the core thread, waits, and returns the page of items. Advances
+// `cursor` only on success. Fails if this node is not the primary, or the core does not respond.
 template <class Cursor, class List>
 auto ask_page(Runner& runner, Cursor& cursor, List list) {
   const auto question = [list, start = cursor](Primary& primary, Instant) {
@@ -96,8 +100,9 @@ auto ask_page(Runner& runner, Cursor& cursor, List list) {
   });
 }
 
-// Calls `edit(step)`, and returns when its effects are committed. Fails unless this node is the
-// primary.
+// Runs `edit(step)` on the core thread, waits until its effects are committed, and returns its
+// value as a Result. Fails if this node is not the primary, or on a timeout, after which the change
+// may still happen.
 template <class Edit>
 auto change(const AdminContext& admin, Edit edit) {
   const ReplyTo<Edit, Step&> reply;
@@ -111,7 +116,8 @@ auto change(const AdminContext& admin, Edit edit) {
   return reply.wait(admin.io);
 }
 
-// Calls `use(notes, now)` with the broker's notes, or with a standby's copy. Does not wait.
+// Schedules `use(notes, now)` on the core thread, and returns at once. `notes` are the broker's
+// ClientNotes or, on a standby, its copy of them.
 template <class Use>
 void post_to_notes(const AdminParts& admin, Use use) {
   admin.runner.post([use](Primary& primary,
@@ -119,7 +125,8 @@ void post_to_notes(const AdminParts& admin, Use use) {
                     [use, &admin] { use(admin.data.notes, admin.clock.now()); });
 }
 
-// Calls `question(notes, now)`, in either role.
+// Runs `question(notes, now)` with the ClientNotes on the core thread of a primary or a standby,
+// waits, and returns its value as a Result. Fails if the core does not respond.
 template <class Question>
 auto ask_notes(const AdminContext& admin, Question question) {
   const ReplyTo<Question, ClientNotes&, Instant> reply;

@@ -28,7 +28,8 @@ struct ClientFilter {
   static Result<ClientFilter> from(const Json& arguments);
   [[nodiscard]] bool accepts(const BrokerContext& context, const ClientReport& client,
                              Instant now) const;
-  // Judges an offline client by its last address, and counts it as idle since it disconnected.
+  // Returns whether the session's client matches the filter. An offline client is matched by its
+  // last address, and counts as idle since it disconnected.
   [[nodiscard]] bool accepts(const BrokerContext& context, const SessionReport& session,
                              Instant now) const;
 };

@@ -40,8 +40,9 @@ class HandlerTable {
   void add(const char* command, Handler<Json> handler, Times times = Times::log);
   void add(const char* command, Handler<RowSource> handler, Times times = Times::log);
 
-  // Add a handler that has state of its own.
+  // Registers a handler that returns one record and may have state of its own.
   void add_record(const char* command, RecordHandler handler, Times times = Times::log);
+  // Registers a handler that returns rows and may have state of its own.
   void add_rows(const char* command, RowsHandler handler, Times times = Times::log);
   [[nodiscard]] const AdminContext& admin() const { return admin_; }
 

@@ -18,6 +18,7 @@ Json to_json(const DeliveryReport& report);
 Json to_json(const Drop& drop);
 Json to_json(const ArrivedMessage& arrived);
 Json to_json(const TraceEvent& event);
-Json retained_json(const Message& message);  // Omits the payload.
+// Returns the row that describes a retained message, without its payload.
+Json retained_json(const Message& message);
 
 }  // namespace tandemq

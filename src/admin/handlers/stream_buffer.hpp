@@ -43,14 +43,16 @@ class StreamBuffer {
 
   StreamBuffer();
 
-  void put(StreamItem item);          // Queues the item, regardless of the limits.
-  void put_or_omit(StreamItem item);  // Queues the item, or counts it if the buffer is full.
+  void put(StreamItem item);  // Queues the item, regardless of the limits.
+  // Queues the item. If the buffer is full, drops it and counts it as omitted.
+  void put_or_omit(StreamItem item);
 
   struct Taken {
     std::vector<StreamItem> items;
     std::uint64_t omitted = 0;  // Items omitted since the last take().
   };
-  Taken take(Milliseconds timeout);  // Waits until there is an item, or for the timeout.
+  // Removes and returns all queued items. Waits up to `timeout` if there are none yet.
+  Taken take(Milliseconds timeout);
 
  private:
   Semaphore wake_;

@@ -20,8 +20,9 @@ class AdminServer {
   AdminServer(const AdminServer&) = delete;
   AdminServer& operator=(const AdminServer&) = delete;
 
-  Result<void> start();  // The error is for the operator.
-  // Leaves new connections waiting for the next server.
+  // Listens on the admin socket and starts serving. Call it once. The error is for the operator.
+  Result<void> start();
+  // Stops accepting connections. New ones wait in the listen queue for the next AdminServer.
   void stop_accepting();
   // Ends the streams and returns when no handler runs any more.
   void stop();

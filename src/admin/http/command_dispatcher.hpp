@@ -49,11 +49,15 @@ class CommandDispatcher {
   void report(AdminCall call) const;
 
  private:
-  // These three return the error message, or "" on success.
+  // Checks the request's command, rights and arguments, runs or forwards it, and fills in `call`
+  // and `response`. Returns the error message, or "" on success.
   std::string execute(HttpConnection& connection, AdminCall& call, httplib::Response& response,
                       const CallerRights& rights);
+  // Calls `handler`, and makes `response` stream its rows. Returns "" on success, or the error
+  // message if the handler fails or too many streams are open.
   std::string start_rows(const RowsHandler& handler, const Json& arguments,
                          std::function<bool()> is_still_valid, httplib::Response& response);
+  // Makes `response` an error with this HTTP status, and returns `message`.
   std::string refuse(httplib::Response& response, int status, const std::string& message) const;
 
   const CommandHandlers handlers_;

@@ -13,7 +13,7 @@ struct ConsoleFile {
   std::string_view bytes;
 };
 
-// Returns null for an unknown path.
+// Returns the embedded file for this URL path, or null if there is none.
 const ConsoleFile* find_console_file(std::string_view path);
 std::string etag_of(const ConsoleFile& file);  // Returns a quoted checksum of the content.
 

@@ -23,8 +23,9 @@ class ConsoleLimits {
   static constexpr std::size_t kInTotal = 64;
   static constexpr std::uint32_t kAuditLinesPerMinute = 10;
 
-  // Counts a request of the session until the returned value is destroyed. The error is for the
-  // user.
+  // Admits a request of the session, and counts it as open until the returned value is destroyed.
+  // Fails, with a message for the user, if the session, the viewers or the console are at their
+  // limit.
   Result<std::shared_ptr<void>> admit(const ConsoleSession& session);
   // Counts a refused login. Returns 0 if it gets no line in the audit trail, otherwise the number
   // of refusals since the last line, including this one.

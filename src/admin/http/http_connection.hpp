@@ -33,13 +33,17 @@ class HttpConnection {
   ~HttpConnection();
 
   // ---- For the event loop. After `waiting`, call again when the socket has awaited_events().
-  // Reads the head, and a body of up to kSmallBodyMax bytes.
+  // Reads the request's head, and its body if that has at most kSmallBodyMax bytes. Returns `done`
+  // when there is a request to answer, which may be invalid, and `closed` if there will be none.
   Progress read_request();
-  // Stops reading. Marks the request as invalid, or returns `closed` if the client has sent
-  // nothing.
+  // Gives up on an incomplete request: marks it as invalid and returns `done`, or returns `closed`
+  // if the client has sent nothing.
   Progress abandon_request();
-  Progress flush();                                                // Sends the buffered response.
-  [[nodiscard]] short awaited_events() const { return awaited_; }  // For poll().
+  // Sends the buffered response. Returns `done` when all is sent, `closed` if the connection
+  // failed.
+  Progress flush();
+  // Returns the poll() events that the last read or write is waiting for.
+  [[nodiscard]] short awaited_events() const { return awaited_; }
   // Returns the most bytes that the client can make this connection hold in its current state.
   [[nodiscard]] std::size_t memory_max() const;
   // Returns whether the next read_request() may have to do the costly work of a TLS handshake.
@@ -50,14 +54,15 @@ class HttpConnection {
   // Declares the client authenticated. Reads and writes now block, until the client has made no
   // progress for `timeout` or the server stops. Call it at most once.
   void trust(Milliseconds timeout);
-  // Completes the body of the request. Returns false if the client does not send it.
+  // Waits for the rest of the request's body. Returns false on a timeout or a lost connection.
   [[nodiscard]] bool read_body();
   // Writes the response that `handler` fills in. An invalid request, or an exception in `handler`,
   // gets a response from `refuse` instead. A stream needs trust().
   void respond(const std::function<void(httplib::Response&)>& handler, RefuseRequest refuse);
 
   [[nodiscard]] const IncomingRequest& request() const { return request_; }
-  // "192.0.2.7:50123" or "[2001:db8::1]:50123"; empty for a unix socket.
+  // Returns the client's address, as "192.0.2.7:50123" or "[2001:db8::1]:50123", or "" on a unix
+  // socket.
   [[nodiscard]] const std::string& address() const { return address_; }
   [[nodiscard]] int socket() const { return socket_.number(); }
   [[nodiscard]] bool is_secure() const { return tls_ != nullptr; }
@@ -69,8 +74,11 @@ class HttpConnection {
   Progress detect_tls();
   Progress read_head();
   Progress read_rest_of_body();
-  Progress receive(std::size_t size_max);  // Appends at least one byte to `input_` if `done`.
-  // Interprets a failed read or write. `event` is the one that a plain socket has to wait for.
+  // Reads up to `size_max` bytes into `input_`. Returns `done` if it read any, `waiting` if none
+  // are available, and `closed` at the end of the stream or on an error.
+  Progress receive(std::size_t size_max);
+  // Classifies a failed read or write: returns `waiting` and sets awaited_events() if it can be
+  // retried, otherwise `closed`. `event` is the poll() event to wait for without TLS.
   Progress after_failure(short event);
   // Repeats `step` until it is done. Returns false after a timeout or an error.
   [[nodiscard]] bool complete(Progress (HttpConnection::*step)());

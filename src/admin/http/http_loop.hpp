@@ -58,8 +58,10 @@ class HttpLoop {
   void start(Callbacks callbacks);
 
   // ---- Any thread.
-  void stop_accepting() { accepts_ = false; }  // New connections stay in the listen queue.
-  void set_tls(std::shared_ptr<SSL_CTX> tls) { tls_ = std::move(tls); }  // For new connections.
+  // Stops accepting connections. New ones stay in the listen queue.
+  void stop_accepting() { accepts_ = false; }
+  // Sets the TLS context for new connections. Open ones keep theirs.
+  void set_tls(std::shared_ptr<SSL_CTX> tls) { tls_ = std::move(tls); }
   [[nodiscard]] bool has_tls() const { return tls_.load() != nullptr; }
   [[nodiscard]] const std::atomic<bool>& stopping() const { return stopping_; }
 
@@ -82,7 +84,9 @@ class HttpLoop {
   void advance(Client& client, bool is_ready);
   void make_room();
   void dispatch(std::size_t queue);
-  void serve(std::shared_ptr<HttpConnection> connection, std::size_t queue);  // On a worker.
+  // Answers the request, on a worker thread. Hands the connection back to the loop if an untrusted
+  // client has not taken the whole response yet.
+  void serve(std::shared_ptr<HttpConnection> connection, std::size_t queue);
   [[nodiscard]] std::size_t load_of(const Client& client) const;
 
   const Settings settings_;

@@ -68,7 +68,8 @@ class HttpServer {
   // Closes the server, and returns when no callback is running.
   void stop();
 
-  [[nodiscard]] std::uint16_t port() const;  // Returns 0 before open().
+  // Returns the TCP port on which the server listens, or 0 before open().
+  [[nodiscard]] std::uint16_t port() const;
 
  private:
   struct Http;

@@ -7,8 +7,8 @@
 
 namespace tandemq {
 
-// Changes the socket's group. The error tells the operator what to do. A missing default group is
-// not an error.
+// Gives the socket file to `group`; does nothing if that is empty. A group that does not exist is
+// an error unless `is_default` is set. The error tells the operator what to do.
 Result<void> set_socket_group(const std::string& socket_path, const std::string& group,
                               bool is_default);
 

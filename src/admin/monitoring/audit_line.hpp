@@ -15,10 +15,13 @@ namespace tandemq {
 
 Json audit_fields(const AuditEvent& event, std::string_view node_id);
 Json audit_fields(const AdminCall& call, std::string_view node_id);
-// Returns only the common fields, as for "audit_started" and "audit_stopped".
+// Returns the fields of a line that has only an event name, a time and a node, such as
+// "audit_started".
 Json audit_fields(std::string_view event, Instant at, std::string_view node_id);
 
-std::string audit_json(const Json& fields);  // This and audit_text() omit the line feed.
+// Formats the fields as one line of JSON, without a line feed.
+std::string audit_json(const Json& fields);
+// Formats the fields as one line of text, without a line feed.
 std::string audit_text(const Json& fields);
 // Returns the entries for sd_journal_sendv(): "MESSAGE=...", "TANDEMQ_CLIENT=..." and so on.
 std::vector<std::string> audit_journal(const Json& fields);

@@ -13,19 +13,20 @@ namespace tandemq {
 
 inline constexpr const char* kConfigDirectory = "/etc/tandemq";
 
-// Returns all files and directories, or nothing if kConfigDirectory does not exist. A link of root
-// counts as its target. Fails for a link of another user, and for a file that cannot be read.
+// Returns all files and directories in /etc/tandemq, or an empty list if it does not exist. Follows
+// symbolic links that root owns. Fails for any other link, and for a file that cannot be read.
 Result<SavedFiles> read_config_directory();
-// Returns whether a file has more than comments and the package's include line.
+// Returns whether any of the files has more than comments and the package's include line.
 bool is_configured(const SavedFiles& files);
 // Returns the paths of the files that differ, or exist on one side only.
 std::vector<std::string> differing_files(const SavedFiles& one, const SavedFiles& other);
 
-// Builds a new directory beside kConfigDirectory and exchanges the two in one step, so root writes
-// through no existing name. Directories and *.conf files belong to root, and only a file's owner
-// may write. Returns the new path of the old directory.
+// Replaces /etc/tandemq with `files`, and returns the path to which the old directory was moved. It
+// builds the new directory alongside and swaps the two atomically, so root writes through no
+// existing name. Directories and *.conf files belong to root, and only a file's owner may write.
 Result<std::string> replace_config_directory(const SavedFiles& files, Instant now);
-// Undoes replace_config_directory().
+// Undoes replace_config_directory(): moves `old_directory` back to /etc/tandemq, and deletes the
+// directory that had replaced it.
 Result<void> restore_config_directory(const std::string& old_directory);
 
 }  // namespace tandemq

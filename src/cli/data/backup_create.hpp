@@ -11,7 +11,8 @@
 
 namespace tandemq {
 
-// Fails if removing the package would delete this path, or a backup would contain it.
+// Checks the destination of a backup. Fails if it is in one of tandemq's own directories, such as
+// /etc/tandemq or /var/lib/tandemq, which 'apt purge' deletes.
 Result<void> check_backup_path(const std::string& path);
 
 // Writes a backup, and returns the record that `backup create` prints. The file has mode 0600, and

@@ -17,8 +17,8 @@ Result<Json> schedule_backups(const Json& arguments, Instant now);
 // record to print.
 Result<Json> run_scheduled_backup(const AdminClient& client, Instant now,
                                   const OnProgress& progress);
-// Enables the timer if a schedule exists, and records in `data_dir` whether the broker should
-// expect backups.
+// Enables tandemq-backup.timer if a backup schedule exists. In either case, records in `data_dir`
+// whether the broker should expect backups.
 Result<void> apply_backup_schedule(const std::string& data_dir, Instant now);
 
 }  // namespace tandemq

@@ -16,7 +16,8 @@ struct StoreReport {
   std::vector<std::string> findings;  // A message for each damaged part.
 };
 
-// Returns the sizes of the store, or with `verifies` checks all of it and reports its progress.
+// Returns the sizes of the store in `data_dir`. With `verifies`, it checks the whole store instead
+// and returns the damage that it finds. Only that check calls `progress`.
 Result<StoreReport> inspect_store(const std::string& data_dir, bool verifies,
                                   const OnProgress& progress);
 

@@ -28,7 +28,7 @@ class OfflineBroker {
 
   // Executes "import lines", and returns the response that a running broker would give.
   Result<Json> import_lines(const Json& arguments);
-  // Replaces the store with the copy. No other call may follow.
+  // Makes the import final: replaces the store with the working copy. No other call may follow.
   Result<void> keep();
 
  private:

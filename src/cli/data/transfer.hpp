@@ -17,13 +17,15 @@
 
 namespace tandemq {
 
-// Opens a file that the operator has named; "-" leaves `file` closed. The content goes to the
-// broker, so root follows no link of another user.
+// Opens `path` for reading into `file`. For "-", the standard input, it succeeds and leaves `file`
+// closed. The content goes to the broker, so as root it fails on another user's symbolic link.
 Result<void> open_input(const std::string& path, std::ifstream& file);
 
-// Each function runs its command and returns the exit status.
+// Runs `tandemqctl export`, and returns the exit status.
 int run_export(const AdminClient& client, const Request& request);
+// Runs `tandemqctl import`, and returns the exit status.
 int run_import(const AdminClient& client, const Request& request);
+// Runs `tandemqctl import mosquitto`, and returns the exit status.
 int run_import_mosquitto(const AdminClient& client, const Request& request);
 
 // Prints a count and a label to the standard error, at most every two seconds.

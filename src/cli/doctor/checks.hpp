@@ -41,8 +41,11 @@ class Report {
   std::vector<Diagnosis> diagnoses_;
 };
 
-// Check the virtual IP address, and the keepalived that moves it.
+// Checks the vip.* settings and that only the primary has the virtual IP. Adds the results to
+// `report`.
 void check_vip(const Facts& facts, Report& report);
+// Checks that keepalived runs and that its configuration follows the broker's role. Adds the
+// results to `report`; adds none without vip.role_file.
 void check_keepalived(const Facts& facts, Report& report);
 // Checks the followers at other sites, and this node if it is a follower.
 void check_followers(const Facts& facts, Report& report);

@@ -17,7 +17,7 @@ namespace tandemq {
 // `doctor` command.
 std::vector<doctor::Diagnosis> diagnose(const AdminClient& client, const Json& arguments,
                                         Instant now);
-// Prints the results, and returns the exit status, which is 1 if a check found an error.
+// Runs all checks, prints the results, and returns the exit status: 1 if a check found an error.
 int run_doctor(const AdminClient& client, const Request& request);
 
 }  // namespace tandemq

@@ -17,8 +17,9 @@ class FollowerWait {
   // `status` is the primary's status from before the follower starts.
   FollowerWait(std::string node, const Json& status);
 
-  // Returns whether the follower is in sync, or the reason to give up. `elapsed` is the time since
-  // the wait began.
+  // Evaluates the primary's `status`, `elapsed` after the wait began. Returns true if the follower
+  // is in sync, and false to keep waiting. Fails if it does not connect, stalls or keeps starting
+  // over.
   Result<bool> poll(const Json& status, Milliseconds elapsed);
 
  private:

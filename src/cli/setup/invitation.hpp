@@ -41,8 +41,8 @@ struct Invitation {
 // is an error or that machine reports one.
 Result<void> send_offer(PairWire& wire, const std::string& node, const Result<Json>& offer);
 
-// Shows a code, waits up to 30 minutes for a machine, adds it, and returns the exit status. If
-// `add` fails, a new code is shown.
+// Prints a join code, waits up to 30 minutes for a machine to run `pair join` with it, adds that
+// machine, and returns the exit status. If `invitation.add` fails, a new code is printed.
 int invite(const Invitation& invitation);
 
 }  // namespace tandemq

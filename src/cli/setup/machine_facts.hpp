@@ -28,7 +28,7 @@ struct MachineFacts {
 };
 
 Json to_json(const MachineFacts& facts);
-// Reverses to_json(). Fails if a member is missing or has the wrong type.
+// Parses the output of to_json(). Fails if a member is missing or has the wrong type.
 Result<MachineFacts> parse_machine_facts(const Json& object);
 
 // Returns the facts of this machine. An empty `node` stands for the host's name. Each of `ports`

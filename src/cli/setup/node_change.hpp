@@ -42,17 +42,21 @@ struct NodeChange {
 
 using ChangePlanner = Result<NodeChange> (*)(const AdminClient&, const Request&, const NodeBefore&);
 
-// Applies the change that `plan` returns, and returns the exit status. Honours --dry-run and
-// --alone.
+// Calls `plan`, writes the changed settings to this node's files, restarts the broker, and returns
+// the exit status. Needs root. --dry-run only checks; --alone allows a primary without its standby.
 int run_node_change(const AdminClient& client, const Request& request, ChangePlanner plan);
 
-// Each function plans its command for run_node_change(). plan_vip() plans both `vip add` and `vip
-// remove`.
+// Returns the change that gives this node or its peer a new address.
 Result<NodeChange> plan_set_address(const AdminClient&, const Request&, const NodeBefore&);
+// Returns the change that moves replication into another network.
 Result<NodeChange> plan_set_network(const AdminClient&, const Request&, const NodeBefore&);
+// Returns the change that sets or clears failover.gateway.
 Result<NodeChange> plan_set_gateway(const AdminClient&, const Request&, const NodeBefore&);
+// Returns the change that configures a witness.
 Result<NodeChange> plan_witness_add(const AdminClient&, const Request&, const NodeBefore&);
+// Returns the change that removes the witness.
 Result<NodeChange> plan_witness_remove(const AdminClient&, const Request&, const NodeBefore&);
+// Returns the change that adds or removes a virtual IP, for `vip add` and `vip remove`.
 Result<NodeChange> plan_vip(const AdminClient& client, const Request& request,
                             const NodeBefore& before);
 

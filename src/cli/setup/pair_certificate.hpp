@@ -21,7 +21,8 @@ Result<CertificatePair> make_pair_ca();
 // clients connect. Fails for any other name, and if the CA is damaged or has expired.
 Result<CertificatePair> make_pair_certificate(const CertificatePair& ca,
                                               const std::vector<std::string>& names);
-// Returns a server certificate for `names` and the public key of `certificate`. Fails likewise.
+// Returns a new server certificate (PEM) for `names`, with the public key of `certificate`. Fails
+// if a name is not a host name or an IP address, or if the CA is damaged or has expired.
 Result<std::string> reissue_certificate(const CertificatePair& ca, const std::string& certificate,
                                         const std::vector<std::string>& names);
 // Returns the names in a server certificate. Fails unless this CA has signed the certificate, so

@@ -24,7 +24,7 @@ using SettingValues = std::map<std::string, std::vector<std::string>>;
 
 // Returns `text` with the lines of these keys replaced. A key that the text lacks is appended.
 std::string with_settings(const std::string& text, const SettingValues& values);
-// Returns the values that are in force for a key, in the form of SettingValues.
+// Returns the non-empty values of the setting `key` in `config`, as text. The key must exist.
 std::vector<std::string> values_in(const Config& config, const std::string& key);
 
 struct AddressChange {

@@ -20,18 +20,18 @@ struct Config;
 // new certificate is issued for `names`.
 Result<std::vector<ConfigFile>> common_files(const Config& config,
                                              const std::vector<std::string>& names);
-// Returns those files for a follower: the follower key replaces the secret, the token is new, and
-// the key of the CA is left out.
+// Returns the files that a follower needs: those of common_files(), but with the follower key
+// instead of the pair's secret, a new metrics token, and no private key of the CA.
 Result<std::vector<ConfigFile>> follower_files(const Config& config,
                                                const std::vector<std::string>& names);
 
-// Returns the message for the joining machine: its `settings`, and those of `files` that they need.
-// `router_id` is as for pair_plan().
+// Returns the message for the joining machine: its `settings`, those of `files` that they need, and
+// the VRRP `router_id` (0 for the default). Fails if that machine would reject a setting.
 Result<Json> make_offer(const std::string& settings, const std::vector<ConfigFile>& files,
                         std::uint32_t router_id = 0);
-// Returns the files that the joining machine `own` writes for that message. kPairConf and
-// kKeepalivedConf are made here, from checked values. Fails if the message has a setting or a file
-// that parse_offered_settings() does not allow.
+// Parses a message from make_offer(), and returns the files that the joining machine `own` must
+// write. 50-pair.conf and keepalived.conf are generated here, from checked values. Fails if the
+// message has a setting or a file that parse_offered_settings() does not allow.
 Result<std::vector<ConfigFile>> parse_offer(const Json& message, const MachineFacts& own);
 // Fails if one of `files` would replace a different file that belongs neither to a pair nor to the
 // shared settings in `own`, such as a script of the administrator.

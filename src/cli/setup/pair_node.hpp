@@ -27,7 +27,7 @@ class PairNode {
   // moved aside first. Fails if the configuration is invalid.
   Result<void> restart(bool empty);
   // Waits until the nodes are in sync and, on a primary, the virtual IP is assigned. Calls `check`
-  // ten times a second. Fails if `check` does, on a timeout, and on a signal.
+  // ten times a second. Fails if `check` fails, on a timeout, and on a signal.
   Result<void> await_pair(Milliseconds timeout, const std::function<Result<void>()>& check);
   // Makes the changes final, and deletes the data that were moved aside.
   void keep();

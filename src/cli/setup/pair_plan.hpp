@@ -71,8 +71,9 @@ std::vector<std::string> follower_blockers(const MachineFacts& first, const std:
 // address and not a virtual IP, the other node's address is added.
 std::vector<std::string> followed_addresses(const std::string& host, std::uint16_t port,
                                             const MachineFacts& first, const Config& config);
-// Returns a follower's kPairConf, with the pair's listeners, users and limits. The error names a
-// setting that cannot be copied.
+// Returns the content of 50-pair.conf for the follower `node`: the `followed` addresses, and the
+// listeners, users and limits from the pair's `config`. The error names a setting that cannot be
+// copied.
 Result<std::string> follower_settings(const std::string& node,
                                       const std::vector<std::string>& followed,
                                       const Config& config);
@@ -87,14 +88,16 @@ struct OfferedSettings {
 // write, and only files below /etc/tandemq that no program reads as its own configuration. The
 // error names the first one that is not allowed.
 Result<OfferedSettings> parse_offered_settings(const std::string& text);
-// Returns kKeepalivedConf for the machine `own` from the addresses in `offered`. Fails unless they
-// are IP addresses that fit this machine.
+// Returns the content of keepalived.conf for the machine `own`, from the virtual IP and the peer in
+// `offered`. Fails if either is malformed, or `own` has no address in the virtual IP's network.
 Result<std::string> offered_keepalived(const Config& offered, const MachineFacts& own,
                                        std::uint32_t router_id);
 
-// Returns the settings `before` with the addresses from `fresh`, for a node whose peer is replaced.
+// Returns the settings text `before` with its address lines replaced by those of `fresh`, for a
+// node whose peer is replaced.
 std::string with_addresses_of(const std::string& fresh, const std::string& before);
-// Returns `fresh` plus the unrelated settings of `before`, for a node that forms a new pair.
+// Returns the settings text `fresh`, followed by the lines of `before` that neither belong to the
+// old pair nor are overridden by `fresh`. For a node that forms a new pair.
 std::string with_rest_of(const std::string& before, const std::string& fresh);
 // Returns `before` without the pair's settings, for a node that leaves. Its listeners, users and
 // metrics stay.

@@ -23,12 +23,13 @@ namespace tandemq {
 // Makes SIGINT, SIGTERM and SIGHUP end the current wait instead of the process, and ignores
 // SIGPIPE.
 void catch_interruptions();
-// Returns whether one of those three signals has arrived.
+// Returns whether SIGINT, SIGTERM or SIGHUP has arrived since catch_interruptions().
 bool is_interrupted();
 
 class PairWire {
  public:
-  // Opens the joining end. The error says whether the code was wrong.
+  // Does the TLS handshake of the joining machine on the connected `socket`, keyed by `code`, and
+  // returns the connection. The error says whether the code was wrong.
   static Result<PairWire> open(Descriptor socket, const std::string& code);
   // Returns the first connection to `listener` that proves `code`; fails at `deadline` or on a
   // signal. Handshakes run side by side, so no other connection delays or ends the wait.
@@ -37,8 +38,9 @@ class PairWire {
                                  std::chrono::steady_clock::time_point deadline,
                                  const std::function<void(const std::string&)>& on_wrong_code);
 
-  // Send or receive one message. Both fail on a timeout, a signal or a lost connection.
+  // Sends one message. Fails on a timeout, a signal or a lost connection.
   Result<void> send(const Json& message);
+  // Waits for the next message, and returns it. Fails on a timeout, a signal or a lost connection.
   Result<Json> receive(Milliseconds timeout);
   // Fails if the other side, which should be waiting silently, has given up or disconnected.
   // Returns at once if it has sent nothing.

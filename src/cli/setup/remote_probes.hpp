@@ -11,18 +11,20 @@
 
 namespace tandemq {
 
-// Returns the record at the witness. Fails unless this machine may write it.
+// Reads the pair's entry at the witness without changing it; the entry may have no record. Fails if
+// the witness is unreachable, or this machine may not write the entry.
 Result<WitnessEntry> probe_witness(const Config& config);
-// Replaces the record, if there is one, by a record of `term` that lists only this node.
+// Replaces the pair's record at the witness by one of `term` that lists only this node. Does
+// nothing if there is no record. Fails if another node writes it meanwhile.
 Result<void> reset_witness(const Config& config, Term term);
 // Opens a TCP connection to HOST:PORT, and closes it. Fails also if it is refused.
 Result<void> probe_connect(const std::string& address);
 // Returns whether a process listens at HOST:PORT. Fails if the machine does not respond.
 Result<bool> probe_port(const std::string& address);
-// Returns the term of the node that accepts followers at HOST:PORT. It proves the follower key of
-// `config`, and replaces a link that this node has to that address.
+// Connects as a follower to the node at HOST:PORT, with the follower key of `config`, and returns
+// that node's term. The probe displaces any link that this node's broker has to that address.
 Result<Term> probe_site(const Config& config, const std::string& address);
-// Returns the term of replication.peer.
+// Connects to replication.peer with the pair's secret, and returns the peer's current term.
 Result<Term> probe_peer(const Config& config);
 
 }  // namespace tandemq

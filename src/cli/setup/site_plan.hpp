@@ -16,16 +16,18 @@ namespace tandemq {
 // While this file exists, a node of a pair is a follower. Its other settings stay as they are.
 inline constexpr const char* kFollowConf = "/etc/tandemq/conf.d/95-follower.conf";
 
-// Returns HOST:PORT for the argument of `site follow`.
+// Parses HOST or HOST:PORT, and returns HOST:PORT. The default is the followers' port, 7402.
 Result<std::string> site_address(const std::string& host);
-// Returns the content of kFollowConf for following `address`.
+// Returns the content of 95-follower.conf, which makes this node a follower of `address`.
 std::string follow_conf(const std::string& address);
-// Returns the configuration as if kFollowConf contained `text`. An empty `text` stands for no file.
+// Returns the configuration that `settings` would give if 95-follower.conf contained `text`. An
+// empty `text` stands for no file.
 LoadedConfig with_follow_conf(SettingList settings, const std::string& text);
 // Fails unless a node with this node.state can follow a site that leads in `term`.
 Result<void> check_site_term(const NodeState& state, Term term);
 
-// Returns whether the broker with this `status` runs with follower.of.
+// Returns whether the broker with this `status` was started as a follower of another site
+// (follower.of).
 bool runs_as_follower(const Json& status);
 
 // The state of the peer, as a probe of replication.peer shows it.

@@ -11,11 +11,13 @@
 
 namespace tandemq {
 
-// Return the files with or without `address`. Both leave the files unchanged if there is nothing to
-// do, and complete a change that reached only one file. `here` are this machine's addresses, which
-// give the prefix length.
+// Returns the files with the virtual IP `address` added to each one that lacks it. `here` are this
+// machine's addresses, which give the prefix length. Fails if `address` is invalid, or
+// keepalived.conf has no virtual IP of its family.
 Result<NodeFiles> with_vip(const NodeFiles& files, const std::string& address,
                            const std::vector<NetworkAddress>& here);
+// Returns the files with the virtual IP `address` removed from each one that has it. Fails if
+// `address` is invalid, or is the last virtual IP of its family.
 Result<NodeFiles> without_vip(const NodeFiles& files, const std::string& address);
 
 }  // namespace tandemq

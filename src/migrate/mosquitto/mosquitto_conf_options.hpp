@@ -38,7 +38,7 @@ struct MosquittoOption {
 };
 
 std::span<const MosquittoOption> mosquitto_options();
-// Returns null if Mosquitto 2.0 and 2.1 have no such option.
+// Returns the option with this name, or null if Mosquitto 2.0 and 2.1 have none.
 const MosquittoOption* find_mosquitto_option(std::string_view name);
 
 }  // namespace tandemq

@@ -10,8 +10,9 @@
 
 namespace tandemq {
 
-// Passes the lines to `sinks`. Returns notes for the operator on the data that were left out, or
-// that such a file never holds. Fails if the file is not a mosquitto.db of a supported format.
+// Converts the content of a mosquitto.db into importable lines, and passes them to `sinks`. Returns
+// notes for the operator on the data that were left out, or that such a file never holds. Fails if
+// the file is not a mosquitto.db of a supported format.
 Result<std::vector<std::string>> read_mosquitto_db(ByteView database,
                                                    const MosquittoDbOptions& options,
                                                    const MosquittoSinks& sinks);

@@ -104,10 +104,11 @@ using MosquittoChunk =
 // Iterates over the chunks of a database. The chunks point into the database's bytes.
 class MosquittoChunksView {
  public:
-  // Checks the header. Fails if the file is not a mosquitto.db of format 5 or 6.
+  // Returns a view of the database's chunks. Fails unless its header is that of format 5 or 6.
   static Result<MosquittoChunksView> open(ByteView database);
 
-  std::optional<MosquittoChunk> next();  // Returns nothing at the end.
+  // Parses and returns the next chunk, or nullopt at the end of the file.
+  std::optional<MosquittoChunk> next();
   // Returns the size in bytes of an incomplete last chunk, once next() has reached the end; else 0.
   [[nodiscard]] std::size_t torn_size() const { return torn_size_; }
 

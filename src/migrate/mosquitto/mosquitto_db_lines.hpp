@@ -71,7 +71,7 @@ class MosquittoLines {
   MosquittoNotes& notes() { return notes_; }
   [[nodiscard]] bool has_shared_subscriptions() const;
 
-  // Writes all lines and returns the notes.
+  // Converts all added items to lines, passes them to `sinks`, and returns the operator's notes.
   std::vector<std::string> finish(const MosquittoSinks& sinks);
 
  private:
@@ -99,14 +99,17 @@ class MosquittoLines {
   static void offer(Client& client, const MosquittoMessage& message, bool own,
                     std::set<std::string>& groups);
   void number_messages();
-  [[nodiscard]] std::size_t index_of(std::uint64_t id) const;  // Returns the index in referenced_.
+  // Returns the position in referenced_ of the message that has this id in the file.
+  [[nodiscard]] std::size_t index_of(std::uint64_t id) const;
   [[nodiscard]] MessageId new_id(std::uint64_t id) const;
   MessageRef message_of(const MosquittoMessage& chunk);
   void write_message(const Sink& sink, std::uint64_t id, Written& written);
   void write_client(const Sink& sink, Client& client, Written& written);
   bool is_worth_keeping(const Client& client);
   static void rename(Client& client, const std::string& name);
-  void inspect(const Client& client);  // Notes a nearly full queue, and unmatched messages.
+  // Adds notes for the operator if the client's queue is at least 80% full, or holds messages that
+  // match none of its subscriptions.
+  void inspect(const Client& client);
   [[nodiscard]] std::vector<std::string> report() const;
 
   MosquittoDbOptions options_;

@@ -18,8 +18,8 @@ struct MosquittoUsers {
   std::vector<std::string> notes;  // One message for each item that differs or was left out.
 };
 
-// Returns the content of both files. Fails if the text is not a JSON object, or if a name or a
-// topic contains a line break.
+// Translates the plugin's JSON file, and returns the content of a password file and an ACL file.
+// Fails if the text is not a JSON object, or if a name or a topic contains a line break.
 Result<MosquittoUsers> translate_dynamic_security(std::string_view json);
 
 }  // namespace tandemq

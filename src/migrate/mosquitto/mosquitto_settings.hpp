@@ -33,9 +33,10 @@ struct MosquittoScope {
   std::vector<MosquittoValue> origins;  // The values of all websockets_origin lines.
   std::string unknown;                  // The name of the last unknown option; empty: none.
 
-  // Returns null if not set.
+  // Returns the option's value and its place in the file, or null if it is not set.
   [[nodiscard]] const MosquittoValue* find(std::string_view option) const;
-  [[nodiscard]] std::string value(std::string_view option) const;  // Returns "" if not set.
+  // Returns the option's value, or "" if it is not set.
+  [[nodiscard]] std::string value(std::string_view option) const;
   [[nodiscard]] bool is_true(std::string_view option) const;
   // Fails if the scope has an unknown option, because that may restrict access or turn on TLS.
   [[nodiscard]] Result<void> check_known() const;

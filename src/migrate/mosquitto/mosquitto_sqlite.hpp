@@ -11,8 +11,9 @@
 
 namespace tandemq {
 
-// Passes the lines to `sinks`. Returns notes for the operator on the data that were left out or may
-// have changed. Fails if SQLite cannot open or query the file.
+// Converts the mosquitto.sqlite3 at `path` into importable lines, and passes them to `sinks`.
+// Returns notes for the operator on the data that were left out or may have changed. Fails if
+// SQLite cannot open or query the file.
 Result<std::vector<std::string>> read_mosquitto_sqlite(const std::string& path,
                                                        const MosquittoDbOptions& options,
                                                        const MosquittoSinks& sinks);
