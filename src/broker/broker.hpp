@@ -31,7 +31,8 @@ class Broker {
  public:
   Broker(State& state, const Config& config, std::shared_ptr<const Access> access);
 
-  // Starts serving the State. Clients that it shows as connected count as just disconnected.
+  // Starts serving clients after a restart or a promotion. Sessions that the State shows as
+  // connected are treated as just disconnected.
   void start(Instant now, Effects& effects);
   // Handles one event, and adds the resulting mutations and outputs to `effects`.
   void step(Event&& event, Instant now, Effects& effects);
@@ -46,7 +47,8 @@ class Broker {
   // Retries blocked publishers and resets the per-batch counts. Call it after each batch.
   void retry_blocked(Instant now, Effects& effects);
 
-  // Accepts the result of the body request with this number, see broker/messages/fetch.hpp.
+  // Caches the message bodies that were read from disk for this request, and resumes their
+  // delivery. The `failed` ones are requested again later.
   void bodies_read(std::uint64_t request, const std::vector<MessageRef>& bodies,
                    const std::vector<MessageId>& failed, Instant now, Effects& effects);
 

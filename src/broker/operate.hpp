@@ -42,14 +42,15 @@ void prepare_session(Step& step, const std::string& client_id,
 void set_mark(Step& step, std::string_view client_id, const std::string& mark, bool set);
 
 // Discards at most a page of the client's queued messages, oldest first, and counts them as purged.
-// Messages in flight stay. Returns their number, or nothing if the session does not exist.
+// Messages in flight stay. Returns the number discarded, or nothing if there is no session.
 std::optional<std::size_t> purge_queue(Step& step, std::string_view client_id);
 
 // Deletes a page of the retained messages that the filter matches, and returns their number. Sets
 // `cursor.done` after the last page.
 std::size_t delete_retained(Step& step, std::string_view filter, TopicCursor& cursor);
 
-// Publishes a message for the operator. After an error no client has received it.
+// Publishes a message for the operator, and returns how it was routed. Fails if the message is not
+// allowed, the disk is nearly full or a full queue refuses it; no client has received it then.
 Result<Routed> publish_message(Step& step, Message message);
 
 }  // namespace tandemq

@@ -61,7 +61,8 @@ class AckPolicy {
 
   explicit AckPolicy(const Config& config);
 
-  // Returns a client's level for topics without a rule, and its source. `listener` is a URL.
+  // Returns the commit level at which a client's messages are acknowledged unless their topic has a
+  // rule, and whether its user, its listener or the node sets it. `listener` is a URL.
   [[nodiscard]] Choice of_client(std::string_view listener, std::string_view user) const;
   // Returns the level of the first rule that matches the topic, or else `of_client`.
   [[nodiscard]] CommitLevel of_topic(std::string_view topic, CommitLevel of_client) const {

@@ -28,7 +28,8 @@ class Step {
   bool gathers = false;
   Milliseconds pause{};  // The time since the previous packet of the client being handled.
 
-  // Returns whether a loop over costly work must stop, so that heartbeats are served.
+  // Returns true if the core thread's time slice is over, so that a loop over costly work must stop
+  // and let heartbeats be served.
   [[nodiscard]] bool must_yield() const {
     return context.ongoing.slice_is_over && context.ongoing.slice_is_over();
   }
@@ -55,14 +56,17 @@ class Step {
   }
   // Sends like send(), but waits for this commit level instead of the node's.
   template <class Action>
+  // Sends an output to the connection. If this step has recorded something, the output waits until
+  // that is committed at `level` instead of the node's level.
   void send_at(CommitLevel level, Connection& connection, Action action) {
     Outputs& outputs = outputs_for(connection, recorded_ ? level : CommitLevel::memory);
     outputs.list.emplace_back(connection.id, std::move(action));
   }
   // Sends a packet like send(). Discards it if it exceeds the client's Maximum Packet Size.
   void send_packet(Connection& connection, mqtt::Packet packet);
-  // Sends a message. It waits for its record if it has one, and if it is sent with QoS 1 or 2 or
-  // was published with QoS 2.
+  // Sends a PUBLISH to the client, and counts it. A message in the log waits for the commit of this
+  // batch, unless it is sent with QoS 0 and was published with QoS 0 or 1. Any other message waits
+  // only if Message::awaits_commit is set.
   void deliver(Connection& connection, const MessageRef& message, Deliver&& delivery);
 
   // Returns properties with `cause` as the Reason String, if the client wants one and it fits
@@ -70,8 +74,8 @@ class Step {
   [[nodiscard]] mqtt::Properties reason_string(const Connection& connection, std::string_view cause,
                                                std::size_t payload = 0) const;
 
-  // Sets a timer for a deadline that moves often, unless an earlier one is set, whose handler then
-  // sets the next. This keeps one timer instead of one per move.
+  // Sets a timer for `due` at `at`, unless one is already set for that time or earlier; its handler
+  // must then set the next. This keeps one timer for a deadline that moves often.
   void watch(Instant at, const Due& due);
 
   // Counts and remembers an undelivered message, and publishes it as a dead letter if that is
@@ -95,7 +99,7 @@ class Step {
                     std::uint16_t packet_id, MessageId message);
   void record_event(HistoryKind kind, SessionId session, Wait wait, mqtt::QoS qos,
                     const Message& message);
-  // Records one event for `count` QoS 0 messages.
+  // Adds one event that stands for `count` QoS 0 messages to the history of a session.
   void record_sum(HistoryKind kind, SessionId session, HistoryText topic, std::uint32_t count);
   // Records the PUBLISH in the history. Until end_routing(), all events about this message share
   // one copy of its topic.
@@ -103,20 +107,20 @@ class Step {
                      bool dup);
   void end_routing() { routed_ = nullptr; }
 
-  // Makes this step's further outputs wait for everything that any step has recorded so far. Does
-  // nothing if the session is not persistent, because it then has no records to wait for.
+  // Makes this step's further outputs wait for the commit of everything recorded so far. Does
+  // nothing if the connection's session is not persistent, because it has no records to wait for.
   void wait_for_log(const Connection& connection) {
     if (state.session(connection.session)->persistent) wait_for_log();
   }
-  // Does the same regardless of any session.
+  // Makes this step's further outputs wait for the commit of everything recorded so far.
   void wait_for_log() { recorded_ = true; }
-  // Makes the connection's next outputs, including QoS 0, wait for the record of this batch. The
-  // caller must record a mutation in this step.
+  // Makes the connection's next outputs, including QoS 0, wait for the commit of this batch's
+  // record. The caller must record a mutation in this step.
   void hold_outputs(Connection& connection) { hold(connection, context.policy.level); }
 
  private:
-  // Makes the connection's outputs wait for this level, or a higher one that they already wait for,
-  // and returns that level.
+  // Makes the connection's outputs wait until this batch is committed at `level`, or at a higher
+  // level that they already wait for. Returns the level that applies.
   CommitLevel hold(Connection& connection, CommitLevel level);
   // Returns the list that the connection's next output belongs in.
   Outputs& outputs_for(Connection& connection, CommitLevel level);

@@ -23,11 +23,14 @@ class Clock {
   Milliseconds first_ahead_;
 };
 
-// These convert between log time and the wall time that operators see, using a process-wide copy of
-// Clock::ahead(). Any thread.
+// Sets the process-wide offset of log time from wall time (Clock::ahead()), which the following
+// functions use. Any thread may call all four.
 void set_log_ahead(Milliseconds ahead);
+// Converts log time to wall time, both in milliseconds since the Unix epoch.
 std::int64_t wall_ms(std::int64_t log_ms);
+// Formats a log time as the wall time that operators see.
 std::string show_log_time(std::int64_t log_ms);
+// Converts wall time to log time.
 Instant log_time(Instant wall);
 
 }  // namespace tandemq

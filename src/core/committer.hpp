@@ -52,9 +52,10 @@ class Committer {
   Committer(const Committer&) = delete;
   Committer& operator=(const Committer&) = delete;
 
-  // Queues the record for writing, and applies `flush` like set_flush().
+  // Queues the record for writing to the log. `flush` sets whether each batch is synced at once
+  // from now on, as set_flush() does.
   void append(Record&& record, bool flush);
-  // Queues changes of the tables. The log must be committed up to their position.
+  // Queues changes for writing to the tables. The log must be committed up to their position.
   void write_tables(TableChanges&& changes) { tables_.write(std::move(changes)); }
   // Sets whether each batch is synced at once, because something waits for the disk. Otherwise a
   // batch is synced within 100 ms with a peer, within a second with store.sync = commit, or at the

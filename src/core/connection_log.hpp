@@ -18,7 +18,8 @@ class ConnectionLog {
   explicit ConnectionLog(std::shared_ptr<spdlog::logger> log) : log_(std::move(log)) {}
 
   void connected(const Connection& connection, Instant now);
-  // Logs the event's reason as a warning, at most once a second.
+  // Logs the event's `cause` as a warning, at most once a second. Omitted ones are counted in the
+  // next line.
   void warn(const AuditEvent& event, Instant now);
   void closed(const Connection& connection, const std::string& reason, Instant now);
 

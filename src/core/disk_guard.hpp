@@ -52,19 +52,21 @@ class DiskGuard {
   void start();
   // Runs `job` on the guard's thread, after the earlier ones. Only after start().
   void run(Job job);
-  // Writes and syncs the probe file in the background, retrying on failure. On success, proved_at()
-  // becomes `now`.
+  // Tests that the disk works by writing and syncing data.dir/probe in the background, retrying on
+  // failure. On success, proved_at() becomes `now`.
   void prove(Instant now);
 
   [[nodiscard]] bool is_low() const { return low_; }
   [[nodiscard]] std::uint64_t free_bytes() const { return free_bytes_; }  // As of the last check.
   // Returns the argument of the last prove() that succeeded, or zero.
   [[nodiscard]] Instant proved_at() const { return proved_at_; }
-  // Returns true if an operation has taken 500 ms. The core thread must not touch the disk then.
+  // Returns true if a disk operation has been running for 500 ms or more. The core thread must not
+  // touch the disk then.
   [[nodiscard]] bool is_late() const;
-  // Returns true if an operation has taken replication.timeout_ms, and at least a second.
+  // Returns true if a disk operation has been running for replication.timeout_ms or one second,
+  // whichever is longer.
   [[nodiscard]] bool is_stalled() const { return stalled_for() > 0ms; }
-  // Returns how long that operation has lasted, or 0 if the disk is not stalled.
+  // Returns how long the stalled disk operation has been running, or 0 if the disk is not stalled.
   [[nodiscard]] Milliseconds stalled_for() const;
 
  private:

@@ -26,7 +26,8 @@ class Gate {
   void abandon(std::vector<Outputs>& out);
 
   [[nodiscard]] std::size_t held_count() const;  // Counts batches, not outputs.
-  // Returns the first record that outputs wait for at this level, or UINT64_MAX.
+  // Returns the LSN of the first record that outputs wait for at this level, or UINT64_MAX if none
+  // wait.
   [[nodiscard]] Lsn awaited(CommitLevel level) const;
   [[nodiscard]] const Committed& released() const { return released_; }
 

@@ -16,7 +16,8 @@ namespace tandemq {
 // progress.
 class LogProgress {
  public:
-  // Publishes the positions. Returns true if the core thread must be woken. One thread at a time.
+  // Publishes the last written and the last synced LSN. Returns true if the core thread must be
+  // woken. One thread at a time.
   [[nodiscard]] bool report(Lsn written, Lsn flushed) {
     const bool has_synced = flushed_.exchange(flushed) != flushed;
     const Lsn before = written_.exchange(written);

@@ -14,24 +14,29 @@ class Materialiser {
  public:
   Materialiser(State& state, Lsn tables_at) : state_(state), collected_at_(tables_at) {}
 
-  // Sets the limit for messages that are not in the tables yet, and so cannot leave memory.
+  // Sets the most bytes of messages that may wait in memory to be written to the tables.
   void set_unwritten_max(std::uint64_t bytes) { unwritten_bytes_max_ = bytes; }
 
-  // Returns true if a round should begin. `last` is the end of the log.
+  // Returns true if the next round of copying changes to the tables should begin. `last` is the end
+  // of the log.
   [[nodiscard]] bool due(Lsn last, Instant now) const;
   // Returns when the next round is due by time alone, or never.
   [[nodiscard]] Instant next_due(Lsn last) const;
-  // Begins a round. The log up to `at` must contain every change of the State.
+  // Begins a round by collecting the State's changes for the tables. The log up to `at` must
+  // contain all of them.
   void collect(const Position& at, Instant now);
-  // Moves out the round's changes if `committed` has reached their position.
+  // Returns the collected table changes once the log is committed up to their position, and only
+  // once. Returns nothing otherwise.
   std::optional<TableChanges> take(Lsn committed);
   // Ends the round, once its changes are in the tables.
   void written();
 
   [[nodiscard]] bool under_way() const { return under_way_; }
-  // Returns true if a round is still being written while the next has reached its maximum size.
+  // Returns true if the tables are still being written while the changes for the next round have
+  // reached their maximum size.
   [[nodiscard]] bool is_behind() const;
-  // Like is_behind(), but only for the limit of set_unwritten_max().
+  // Returns true if the tables are still being written while further unwritten messages have
+  // reached the limit of set_unwritten_max().
   [[nodiscard]] bool is_out_of_memory() const;
 
  private:

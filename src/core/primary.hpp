@@ -57,11 +57,13 @@ class Primary {
   // Moves out table changes that are ready. Write them, then call tables_written().
   std::optional<TableChanges> take_tables();
   void tables_written();
-  // Returns true if events and ticks must wait for tables_written(), to keep the next round short.
+  // Returns true if writing the tables has fallen so far behind that events and ticks must wait for
+  // tables_written().
   [[nodiscard]] bool waits_for_tables() const { return materialiser_.is_behind(); }
   [[nodiscard]] BufferSizes buffers() const;
   std::vector<LoginToCheck> take_login_checks();
-  // Moves out the bodies that the broker needs. Pass the result to bodies_read().
+  // Returns the message bodies that the broker needs from the disk, or nothing if there are none.
+  // Read them, and pass the result to bodies_read().
   std::optional<BodyRequest> take_body_request();
   void bodies_read(std::uint64_t request, const std::vector<MessageRef>& bodies,
                    const std::vector<MessageId>& failed, Instant now);
@@ -71,7 +73,7 @@ class Primary {
   Effects& effects() { return effects_; }
   [[nodiscard]] const Position& position() const { return position_; }
   [[nodiscard]] const Gate& gate() const { return gate_; }
-  // Returns the records that outputs wait for at levels other than the node's own.
+  // Returns the first LSN that an output waits for at each commit level other than the node's own.
   [[nodiscard]] Awaited awaited() const;
   // Returns the last record committed at the node's level, which is never undone.
   [[nodiscard]] Lsn settled() const;

@@ -80,10 +80,12 @@ class Runner {
   // Seals the last record, and returns when the log is on the disk. No batch may follow.
   void finish();
 
-  // Queue work for the next batch. Any thread.
-  void put_events(std::uint8_t sink, std::vector<Event>& events);  // Empties `events`.
+  // Queues the events of a sink for the next batch, and empties `events`. Any thread.
+  void put_events(std::uint8_t sink, std::vector<Event>& events);
+  // Queues the result of a password check for the next batch. Any thread.
   void put_login_result(PasswordChecked result);
-  // Queues `closure`. If this node is not the primary, `otherwise` runs instead. Any thread.
+  // Queues `closure` to run on the core thread. If this node is not the primary, `otherwise` runs
+  // instead. Any thread.
   void post(Closure closure, std::function<void()> otherwise = nullptr);
   // Keeps the log from `from` on for followers, within `allowance` extra bytes; see SiteLogSender.
   void keep_log(Lsn from, std::uint64_t allowance) {

@@ -56,15 +56,17 @@ class Standby {
   Standby(State& state, const Config& config, const Position& end, Lsn tables_at, Term term_seen);
 
   // ---- The link to the primary.
-  // Starts the handshake, and returns `hello` with this node's term and log position. If `hello`
-  // asks for a snapshot, it keeps its own position, which describes a damaged store.
+  // Starts the handshake on a new link to the primary, and returns `hello` with this node's term
+  // and log position filled in. If `hello` already asks for a snapshot, it keeps its own position,
+  // which describes a damaged store.
   [[nodiscard]] Hello connected(Hello hello, Instant now);
   void disconnected();
   void on_frame(Frame&& frame, Instant now);
-  // Restarts the timeout. Call it for every frame, even one that is not passed to on_frame().
+  // Restarts the timeout of the link to the primary. Call it for every frame, even one that is not
+  // passed to on_frame().
   void note_traffic(Instant now) { last_frame_at_ = now; }
-  // Handles an Outdated notice that came by another path. Hangs up, because frames still in transit
-  // on this link are older.
+  // Marks this node as out of sync, because it has learned outside this link that the primary
+  // continues alone. Closes the link, because frames still in transit on it are older.
   void outdated();
   void tick(Instant now);
   [[nodiscard]] Instant next_due() const;
@@ -78,7 +80,8 @@ class Standby {
   // Records how far the local log is written and synced.
   void on_log_progress(Lsn written, Lsn flushed);
   void tables_written();
-  // Makes this node hang up at the next Ping, and then ask for a full sync.
+  // Notes that the local store is damaged, so that this node closes the link at the next Ping and
+  // then asks for a full sync.
   void store_damaged() { damaged_ = true; }
   // Tells the primary how many rows of the snapshot have been stored.
   void snapshot_taken(std::uint64_t rows);
@@ -107,8 +110,8 @@ class Standby {
   [[nodiscard]] bool in_sync() const { return in_sync_; }
   // Returns true if the local data do not match the log, so that this node must not take over.
   [[nodiscard]] bool differs() const { return wants_snapshot_; }
-  // Returns true if each batch must be synced. That is always so without a primary, because only
-  // synced records may replace those of a damaged peer.
+  // Returns true if each batch of records must be synced to disk. That is always so without a
+  // primary, because only synced records may replace those of a damaged peer.
   [[nodiscard]] bool wants_flush() const {
     return replay_.wants_flush() || phase_ == Phase::greeting || phase_ == Phase::absent;
   }

@@ -71,8 +71,8 @@ class ProblemWatch {
 // Returns the clients whose full queues stop the publishers of this topic under the policy `block`
 // or `reject`. The first client id is complete, and the others are excerpts.
 std::vector<std::string> full_receivers(const BrokerContext& context, std::string_view topic);
-// Returns the sessions of full_receivers(). Adds the work to `budget`, but the result is complete
-// even if that is spent.
+// Returns the sessions whose full queues stop the publishers of this topic. Adds the work to
+// `budget`, but the result is complete even if that is spent.
 std::vector<const Session*> full_sessions(const BrokerContext& context, std::string_view topic,
                                           SearchBudget& budget);
 // Returns whether one of the session's subscriptions matches the topic.

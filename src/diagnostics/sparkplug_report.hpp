@@ -42,8 +42,8 @@ std::string takeover_summary(const SparkplugView& view);
 // Finds problems with Sparkplug hosts and nodes. Owned by ProblemWatch.
 class SparkplugWatch {
  public:
-  // Checks all hosts and the next 1,000 nodes. If the view is full, removes those of the nodes that
-  // are gone. Call it about twice a second.
+  // Records the problems of all Sparkplug hosts and of the next 1,000 nodes. If the view is full,
+  // also removes those nodes that are offline. Call it about twice a second.
   void poll(BrokerContext& context, Instant now);
 
  private:

@@ -12,9 +12,10 @@ namespace tandemq {
 
 class BackupWatch {
  public:
-  // Collects the result of the last read, and starts the next one. Never blocks.
+  // Updates problem() from the last background read of the backup status file, and starts the next
+  // read. Never blocks.
   void poll(DiskGuard& disk, const std::string& data_dir, Instant wall_time);
-  // Returns the detail of the problem no_backup; empty if there is none.
+  // Returns a text about the scheduled backup that has failed or is overdue, or an empty one.
   [[nodiscard]] const std::string& problem() const { return problem_; }
 
  private:

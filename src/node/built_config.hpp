@@ -28,7 +28,8 @@ struct LocalConfig {
   FileContents files;
 };
 using LocalConfigRef = std::shared_ptr<const LocalConfig>;
-// Reads the files that `config` names. An unreadable file is noted in its LocalCopy.
+// Reads the files that `config` names, and returns their contents together with it. An unreadable
+// file is noted in its LocalCopy.
 LocalConfigRef read_local_config(Config config);
 
 struct BuiltConfig {
@@ -39,8 +40,9 @@ struct BuiltConfig {
   std::uint64_t stamp = 0;                    // See stamp_of().
 };
 
-// Builds the newest version. Items that the history lacks come from `local`. TLS ticket keys and
-// all unchanged parts are reused from `last`. The error names the file or setting.
+// Builds the settings, users, access rules and TLS contexts of the newest version in `history`.
+// Items that the history lacks come from `local`. TLS ticket keys and all unchanged parts are
+// reused from `last`. The error names the file or setting.
 Result<BuiltConfig> build_config(const LocalConfigRef& local, const ConfigHistory& history,
                                  const BuiltConfig& last);
 

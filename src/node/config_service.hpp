@@ -54,11 +54,16 @@ class ConfigService {
   // build. Returns the mutations for the first record: edits found at startup, or the first
   // version.
   Result<std::vector<ConfigPut>> prepare_lead();
-  void note_lead();  // Call it when that record is on the disk.
+  // Marks the edits that prepare_lead() returned as committed. Call it when the first record of the
+  // term is on the disk.
+  void note_lead();
 
-  // Applies the edits in this node's files, or nothing on an error. `force` overrides conflicts.
+  // Rereads this node's configuration files in the background, and applies their edits as a new
+  // version, or nothing on an error. `force` overrides conflicts with the shared configuration.
+  // `done` gets lines for the operator, or the error.
   void reload(bool force, Done<Lines> done);
-  // Runs one of the commands in config_service_commands.cpp.
+  // Runs a configuration command (config_service_commands.cpp) in the background, and passes its
+  // rows or its error to `done`.
   void run(std::string command, Json arguments, Done<Rows> done);
 
   // Returns why this node cannot build the newest version and so cannot take over, or "".

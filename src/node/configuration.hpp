@@ -21,8 +21,9 @@ class Configuration {
  public:
   explicit Configuration(Reread load) : reread(std::move(load)) {}
 
-  // Builds the version in the log, so that a broken local copy of a shared file cannot stop the
-  // node. Without a version, it uses the node's own files. Call it once, before any other method.
+  // Builds `in_force` from the configuration version in the log, so that a broken local copy of a
+  // shared file cannot stop the node. Without a version, it uses the node's own files. Call it
+  // once, before any other method.
   Result<void> open(const Config& config, const ConfigEntries& entries, spdlog::logger& log);
 
   // ---- Any thread. See LocalCopies.
@@ -30,7 +31,8 @@ class Configuration {
   void note_committed(const std::vector<ItemEdit>& edits, std::uint64_t version);
   std::vector<LocalCopy> offer(const std::vector<LocalCopy>& reviewed, const ConfigHistory& history,
                                bool discard);
-  // Writes the bases if they have changed. One thread at a time, and not the core thread.
+  // Writes data.dir/config.bases if the version on which a local file is based has changed. One
+  // thread at a time, and not the core thread.
   Result<void> save();
 
   const Reread reread;
@@ -52,7 +54,8 @@ class Configuration {
   std::string saved_;
 };
 
-// Returns a note for the operator if the copy is outdated, and "" otherwise.
+// Returns a note for the operator if this node's file or setting is older than the shared
+// configuration, and "" otherwise.
 std::string outdated_note(const LocalCopy& reviewed, const ConfigHistory& history);
 
 }  // namespace tandemq

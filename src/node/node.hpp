@@ -89,10 +89,13 @@ class Node {
   // Applies bridge.file if it has changed, and returns a line per change.
   std::vector<std::string> apply_bridge_file(Instant now);
   void note_bridge_file_seen();
-  void skip_bridge_file();  // Marks the file as seen, if this node has followed a primary.
-  [[nodiscard]] bool bridge_file_differs() const;  // Compares it with the active bridges.
+  // Marks bridge.file as seen without applying it, if this node has followed a primary.
+  void skip_bridge_file();
+  // Returns true if bridge.file is set and its bridges differ from the active ones.
+  [[nodiscard]] bool bridge_file_differs() const;
   void start_bridges();  // Starts the active bridges, and stops all others.
-  // The last step of a reload.
+  // Ends a reload: applies bridge.file if this node leads, and then calls `reloaded` with `lines`
+  // and a line for each change.
   void reload_bridges(std::vector<std::string> lines, Reloaded reloaded);
 
   void watch_clock();

@@ -52,25 +52,28 @@ class ProblemLog {
   Instant summarised_term_at_;  // Telemetry::started_at when log_sparkplug() wrote its line.
 };
 
-// Node calls the following functions twice a second.
-//
-// Records that the disk of data.dir is nearly full.
+// ---- Node calls these twice a second.
+
+// Records the problem disk_full. It checks nothing: Node calls it only while data.dir is low on
+// space.
 void note_disk(Problems& problems, const Config& config, Instant now);
 // Records the store's damage report as a problem. An empty `damage` ends the problem.
 void note_damage(Problems& problems, const Config& config, const std::string& damage, Instant now);
-// Records why a standby has no primary, if the text `waits` includes a remedy.
+// Records the problem no_primary from `waits`, a standby's text of the form "REASON. REMEDY.". Ends
+// the problem if the text is empty or has no remedy.
 void note_waiting(Problems& problems, const std::string& node, const std::string& waits,
                   Instant now);
 // Records a problem of `node`, or ends it if `detail` is empty.
 void note_condition(Problems& problems, ProblemKind kind, const std::string& node,
                     const std::string& detail, Instant now);
-// Records the certificates that have expired or are due for renewal.
+// Records a problem for each listener whose certificate has expired or is due for renewal.
 void note_certificates(Problems& problems, const std::vector<CertificateStats>& certificates,
                        Instant now);
-// Records or ends the problem that bridge.file differs from the active bridges.
+// Records the problem that bridge.file differs from the active bridges, or ends it if `differs` is
+// false.
 void note_bridge_file(Problems& problems, const Config& config, bool differs, Instant now);
-// Records an unreachable `node`, a standby that cannot take over, absent or lagging followers, and
-// a second primary site.
+// Records the problems that `pair` shows: an unreachable `node`, a standby that is missing or
+// cannot take over, absent or lagging followers, and a second primary site.
 void note_nodes(Problems& problems, const std::string& node, const PairStatus& pair, Instant now);
 // Ends stale admin.http problems on a standby, where poll() is not called.
 void expire_http_problems(Problems& problems, Instant now);

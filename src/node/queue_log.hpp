@@ -10,7 +10,8 @@
 
 namespace tandemq {
 
-// Logs up to 10 such sessions, and counts the rest. Call it about twice a second.
+// Calls `warn` for up to 10 sessions whose queue has newly reached 50, 80 or 95 % of its limit, and
+// once more with the number of the others. Call it about twice a second.
 void log_queues(BrokerContext& context, Instant now,
                 const std::function<void(const std::string&)>& warn);
 

@@ -11,7 +11,8 @@
 
 namespace tandemq {
 
-// Passes a new subscription to Sites::demanded, if that is set.
+// Calls the callback Sites::demanded with the filter of a new subscription, if the callback is set
+// and bridges must repeat that subscription at the other site.
 void note_demand(const Step& step, SessionId session, const std::string& filter);
 
 struct DemandCursor {
@@ -19,7 +20,8 @@ struct DemandCursor {
   std::string filter;  // The last filter that was scanned in that session.
   bool done = false;
 };
-// Returns the filters of the next page of subscriptions. A page takes about a millisecond.
+// Returns the next page of local subscription filters that bridges must repeat at the other site,
+// and sets `cursor.done` after the last. A page takes about a millisecond.
 std::vector<std::string> scan_demand(const State& state, DemandCursor& cursor);
 
 }  // namespace tandemq

@@ -17,8 +17,9 @@ namespace tandemq {
 // client id.
 std::string refused_session_of(std::string_view bridge);
 
-// Adds `delivery`, which stays in flight to `bridge`, to the refused messages and reports a
-// problem. `cause` is a clause for the operator.
+// Queues a message that the other site has refused in the bridge's session for refused messages,
+// and reports a problem. `delivery` stays in flight to `bridge`. `cause` is a clause for the
+// operator.
 void keep_refused(Step& step, const Session& bridge, const Delivery& delivery,
                   std::string_view cause);
 // Counts `count` messages that the link of a bridge has dropped, and reports a problem. `cause` is

@@ -74,9 +74,10 @@ bool claims_bridge(const mqtt::Connect& packet);
 void release_old_packet_ids(Step& step, const Connection& connection, const mqtt::Connect& packet);
 // Gives this site a random name if it has none, and sets Sites::own.
 void name_site(Step& step, const std::array<std::uint8_t, 16>& entropy);
-// Gives the site a new name if it already has one. Restored or copied data need this: the original
-// may still be running, and each site would mistake the other's messages for its own. With
-// `keeps_older`, stored messages keep their identity, which is right if the original has them too.
+// Gives this site a new random name, or does nothing if it has no name yet. Restored or copied data
+// need this: the original may still be running, and each site would mistake the other's messages
+// for its own. With `keeps_older`, stored messages keep their identity, which is right if the
+// original has them too.
 void rename_site(Step& step, const std::array<std::uint8_t, 16>& entropy, bool keeps_older = true);
 
 // The result of examining a PUBLISH from a bridge.
@@ -88,11 +89,12 @@ struct Arrival {
 // Examines a PUBLISH from a bridge. Detects and counts duplicates, messages that have returned over
 // a ring, and QoS 0 messages that another path has overtaken.
 Arrival arrive(Step& step, Connection& connection, const mqtt::Publish& packet);
-// Returns forwarded_properties() without tandemq-via. Other broker products would pass a forged
-// property on to a site that trusts it.
+// Returns the encoded properties that are forwarded to subscribers, without the user property
+// tandemq-via. Other broker products would pass a forged one on to a site that trusts it.
 std::string forwarded_without_via(const mqtt::Properties& properties);
 
-// Remembers the digest of an accepted message. The digest is written to the log if the message is.
+// Remembers the digest of a message accepted from another site, to detect later duplicates. The
+// digest is written to the log if the message is.
 void remember_site_message(Step& step, const SiteDigest& digest, const Message& message,
                            SessionId publisher);
 
@@ -101,10 +103,12 @@ void remember_site_message(Step& step, const SiteDigest& digest, const Message& 
 // tandemq-via.
 std::vector<const Session*> withhold_from_rings(Step& step, const Message& message,
                                                 const Connection& publisher);
-// Remembers a message if a bridge is among its Routing::targets, because it may come back.
+// Remembers the topic and payload of the message being routed if a bridge is among its receivers,
+// so that it is recognized if it returns over a ring of bridges.
 void note_departure(Step& step, const Message& message, SessionId publisher);
 
-// Returns the ID for tandemq-via. A message that is not in the log gets a new one with each call.
+// Returns the number that identifies the message in tandemq-via. That is its id in the log; a
+// message that is not in the log gets a new number with each call.
 std::uint64_t identity_number(Sites& sites, const Message& message);
 // Returns a copy of the message with the tandemq-via property, for sending to a bridge.
 MessageRef with_via(BrokerContext& context, const MessageRef& message);

@@ -32,11 +32,11 @@ class SiteLoops {
   // Records that a message leaves over a bridge. `content` is a checksum of topic and payload,
   // `from` the publisher's session, and `to` the bridge's session, or none if there are several.
   void record_departure(std::uint64_t content, SessionId from, SessionId to, Instant now);
-  // Adds a message that arrives from a bridge without tandemq-via to the evidence, and returns
-  // whether to drop it.
+  // Returns true if a message that arrives from bridge `from` without tandemq-via is circling a
+  // ring and must be dropped. Updates `evidence`. `content` is a checksum of topic and payload.
   bool should_drop(std::uint64_t content, SessionId from, Instant now, RingEvidence& evidence);
-  // Returns the evidence from the messages that one connection publishes and another receives.
-  // The reference is valid until the next call.
+  // Returns the evidence for a ring that is kept for this pair of publishing and receiving
+  // connections. The reference is valid until the next call.
   RingEvidence& between(ConnectionId from, ConnectionId to);
 
  private:

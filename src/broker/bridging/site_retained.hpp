@@ -11,10 +11,11 @@ namespace tandemq {
 
 // Call both functions for a message with the retain flag, before it replaces the retained message.
 
-// Returns whether the message is from another site and older than the retained message, which is
-// being sent to that site.
+// Returns true if this retained message from another site must not replace ours: it is older, and
+// the bridge `publisher` also carries ours to that site.
 bool is_outdated(const Step& step, const Message& message, SessionId publisher);
-// Gives a message of this site a later time than the retained message has, if necessary.
+// Advances the time in the tandemq-via of a message of this site, if necessary, so that other sites
+// see it as newer than the retained message that it replaces.
 void outdate_retained(Step& step, Message& message);
 
 }  // namespace tandemq

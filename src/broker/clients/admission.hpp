@@ -53,12 +53,15 @@ class Admission {
     AdmissionResult result{};
     bool closed_at_once = false;  // Only set with too_many or too_often.
   };
-  // Counts a new connection and returns the decision. `limits` are those of its listener.
+  // Counts a new connection from `address`, and returns whether the limits per address admit it.
+  // `limits` are those of its listener.
   Opened open(std::string_view address, const LimitsConfig& limits, Instant now);
   void close(std::string_view address, AdmissionResult was, Instant now);
-  // Counts a connection again after set_limits(), and returns its new status.
+  // Counts an existing connection again after set_limits() has reset the counts. `was` is its
+  // previous result, and the return value its new one.
   [[nodiscard]] AdmissionResult count(std::string_view address, AdmissionResult was);
-  // Admits a connection that was too_many, because it replaces another one from its address.
+  // Moves one connection of this address from the refused to the admitted count, because it takes
+  // over another connection from the same address.
   void replace(std::string_view address);
 
   // Returns the number of accepted clients on this listener, or on all if `listener` is 0.
@@ -106,7 +109,7 @@ bool may_connect(Step& step, Connection& connection);
 bool may_log_in(Step& step, Connection& connection);
 // Checks the limits on persistent sessions and wills. Returns false after refusing the client.
 bool may_store_session(Step& step, Connection& connection, const mqtt::Connect& packet);
-// Counts the connection as a client, until leave() is called.
+// Adds an accepted client to the counts per listener and per user, until leave() is called.
 void enter(BrokerContext& context, const Connection& connection);
 void leave(BrokerContext& context, const Connection& connection);
 // Removes a closed connection from the counts and from Backpressure::held.

@@ -28,7 +28,8 @@ struct ConnectQueue {
 void receive_connect(Step& step, Connection& connection, mqtt::Connect packet);
 // Serves the next queued CONNECTs, and sets a timer if more remain.
 void serve_connects(Step& step);
-// Records that the client closed its side before CONNACK, and ends a login that is now pointless.
+// Records that the client closed its side before CONNACK. Closes the connection if its login is in
+// progress and it has sent nothing further but PINGREQ or DISCONNECT.
 void hang_up(Step& step, Connection& connection);
 // Returns whether the client closed its side before CONNACK without sending DISCONNECT.
 [[nodiscard]] bool has_given_up(const Connection& connection);

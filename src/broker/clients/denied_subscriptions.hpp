@@ -29,8 +29,9 @@ class DeniedSubscriptions {
   // Returns the denied filters of the session, or null if there are none, which is the usual case.
   // Reports newly found ones to the audit trail.
   const Filters* of(const Step& step, const Session& session);
-  // Checks a session with many subscriptions now. Otherwise a client could leave many such sessions
-  // unchecked, and then have one message check them all.
+  // Checks the session's subscriptions against the access rules now if it has 32 or more, and
+  // caches the result. Otherwise a client could leave many such sessions unchecked, and then have
+  // one message check them all.
   void check_large(const Step& step, SessionId id);
 
  private:

@@ -41,7 +41,8 @@ struct LeavingSessions {
 bool end_session(Step& step, SessionId session, DropReason reason);
 // Ends a session like end_session(), but within this step, however long that takes.
 void end_session_at_once(Step& step, SessionId session, DropReason reason);
-// Holds a CONNECT, and accepts it when `session` has ended.
+// Keeps the connection's CONNECT waiting until the client's old `session` has ended, and then
+// accepts it. `data` is the last Authentication Data, or empty.
 void await_end(Step& step, SessionId session, Connection& connection,
                std::unique_ptr<mqtt::Connect> packet, std::string_view data);
 // Does the next page of work for one ending session. Called once per tick.

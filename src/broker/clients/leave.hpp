@@ -18,9 +18,9 @@ enum class WillFate : std::uint8_t {
 // Handles a DISCONNECT from the client.
 void disconnect(Step& step, Connection& connection, const mqtt::Disconnect& packet);
 
-// Returns whether the client is a bridge, a sink or tandemqctl. These handle every reason code, and
-// need one: a bridge treats an unexplained disconnect as a sign of a bad message or a wrong
-// version.
+// Returns whether the client reconnects after any reason code, which is true of a bridge, a sink
+// and tandemqctl. These also need a code: a bridge treats an unexplained disconnect as a sign of a
+// bad message or a wrong version.
 bool always_retries(const Connection& connection);
 
 enum class Refusal : std::uint8_t {

@@ -93,23 +93,24 @@ struct Logins {
 
 // Decides the login of the CONNECT in connection.connect, or queues it for a check.
 void log_in(Step& step, Connection& connection);
-// Handles the result of a check. It is remembered for the next attempt even if the connection has
-// been closed.
+// Continues or refuses a login with the result from a password worker or auth.http_url. The result
+// is remembered for the next attempt even if the connection has been closed.
 void login_checked(Step& step, PasswordChecked&& checked);
-// Retries a held login when its timer fires.
+// Tries a login again that could not be checked earlier. Called by its timer.
 void retry_login(Step& step, Connection& connection);
 // Refuses a login that has waited too long for its check, or sets the timer again.
 void check_login_wait(Step& step, Connection& connection, const Due& due);
-// Refuses a wrong login whose delay has passed.
+// Sends the refusal of a failed login, which was delayed to slow down password guessing.
 void send_delayed_refusal(Step& step, Connection& connection, const Due& due);
 
-// Asks the throttle whether the password of `user` may be tried. If not, refuses the connection and
-// returns nothing.
+// Asks the login throttle whether a password of `user` may be tried now, and returns the attempt
+// whose outcome must be reported. If not, refuses the connection and returns nothing.
 std::optional<LoginThrottle::Attempt> admit_guess(Step& step, Connection& connection,
                                                   std::string_view user);
 // Reports a successful SCRAM exchange to the throttle.
 void scram_succeeded(Step& step, const LoginThrottle::Attempt& attempt, std::string_view user);
-// Counts a failed SCRAM exchange and refuses the client. Without `attempt` it is not a guess.
+// Counts a failed SCRAM exchange and refuses the client. The login throttle counts it as a wrong
+// guess only if `attempt` is set.
 void scram_failed(Step& step, Connection& connection,
                   const std::optional<LoginThrottle::Attempt>& attempt);
 

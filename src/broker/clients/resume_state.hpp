@@ -24,9 +24,11 @@ struct StateResumption {
   TopicCursor retained;
 };
 
-// Starts the resumption and does its first page.
+// Starts suspending the stored sessions and setting the timers of wills, sessions and retained
+// messages after a restart or a takeover. Does the first page; timers do the rest.
 void resume_state(Step& step);
-// Does the next page, and sets the timer for the one after it.
+// Resumes the next page of stored wills, sessions and retained messages, and sets a timer if more
+// remain.
 void resume_page(Step& step);
 // Resumes the will and the session of this client ahead of their turn, before it is served.
 void resume_client(Step& step, std::string_view client_id);

@@ -16,18 +16,21 @@ mqtt::ReasonCode will_error(const BrokerContext& context, const LimitsConfig& of
 
 // Stores the will of an accepted CONNECT in the State.
 void set_will(Step& step, Connection& connection, const mqtt::Will& will);
-// Publishes the will at this time, or now if it has passed.
+// Publishes the client's stored will now if `at` has passed, and otherwise sets a timer for it.
 void schedule_will(Step& step, std::string_view client_id, Instant at);
 // Removes the client's stored will, which must exist, and routes it if the access rules allow.
 void publish_will(Step& step, std::string_view client_id);
-// Ends the Will Delay because the session has ended. The will still waits for the grace period
-// after a takeover, in which the client may return with a new session.
+// Publishes the client's will, if any, without further Will Delay because its session has ended.
+// After a takeover the will still waits for mqtt.will_grace_s, in which the client may return with
+// a new session.
 void end_will_delay(Step& step, std::string_view client_id);
 // Starts the grace period for all stored wills at the start of a term. The wills of Sparkplug hosts
 // are published at once instead.
 void begin_waiting_wills(Step& step);
-// Drops the waiting will of a client that has connected, even with Clean Start. If it has none,
-// drops one with the same user, topic and payload as `will`, which may be null.
+// Drops the will that has waited since a takeover or a restart, because its client has connected
+// again, even with Clean Start. If this client id has none, drops one with the same user, topic and
+// payload as `will`, the CONNECT's will or null. A Sparkplug NDEATH is published instead if the
+// client returns without that will topic.
 void cancel_waiting_will(Step& step, Connection& connection, const mqtt::Will* will);
 // Drops the waiting retained wills of a topic whose retained message a client has set or deleted.
 void drop_waiting_retained(Step& step, const std::string& topic);

@@ -15,7 +15,8 @@ void block(Step& step, Connection& connection, mqtt::Packet packet);
 bool must_wait(const Connection& connection, const mqtt::Packet& packet);
 // Parks a packet behind the others. Pauses reading from the connection if too much is parked.
 void park(Step& step, Connection& connection, mqtt::Packet packet);
-// Handles the parked packets, until one has to wait again.
+// Handles the packets that the connection has received and parked, in order, until one has to wait
+// again.
 void unblock(Step& step, Connection& connection);
 // Retries blocked publishers in order of arrival, if a queue has shrunk.
 void retry_blocked(Step& step);

@@ -22,16 +22,17 @@ inline SubscriptionIds subscription_ids_of(const Subscription& subscription) {
                                       : SubscriptionIds{subscription.identifier};
 }
 
-// Sends the message to the session at once if its window has room, and otherwise queues it. QoS 0
-// is only queued if mqtt.queue_qos0 is set. A message that is too large for the client is dropped
-// here, so something else must already refer to it in the log.
+// Sends the message to the session at once if its in-flight window has room, and otherwise queues
+// it. QoS 0 is only queued if mqtt.queue_qos0 is set. A message that is too large for the client is
+// dropped here, so something else must already refer to it in the log.
 void assign(Step& step, const Session& session, const MessageRef& message, Assignment&& assignment);
-// Does the same for a caller that knows the session's connection, which is null if it is offline.
+// Sends or queues the message for the session, like the overload above, without looking up its
+// connection. `connection` is null if the client is offline.
 void assign(Step& step, const Session& session, Connection* connection, const MessageRef& message,
             Assignment&& assignment);
 
-// Sends as many messages as the window allows: first those that an earlier connection left
-// unacknowledged, then queued ones. This step sends at most one page.
+// Sends as many messages as the client's in-flight window allows: first those that an earlier
+// connection left unacknowledged, then queued ones. This step sends at most one page.
 void pump(Step& step, Connection& connection);
 // Sends the next page to clients that have more to receive. Called once per tick.
 void continue_sending(Step& step);
@@ -50,7 +51,8 @@ std::uint32_t send_window(const Connection& connection);
 bool would_fill_outbox(const BrokerContext& context, const Connection& connection,
                        const Delivery& next);
 
-// Returns limits.receive_maximum, or at least 1,000 for a bridge, which carries a whole site.
+// Returns the Receive Maximum that the broker announces to this client: limits.receive_maximum,
+// raised to at least 1,000 for a bridge, which carries a whole site.
 std::uint16_t receive_maximum(const Connection& connection);
 
 // Returns whether a message of this QoS would be sent at once. `connection` is null if the client

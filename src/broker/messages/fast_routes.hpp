@@ -49,11 +49,12 @@ struct FastRoutes {
   std::size_t receiver_count = 0;
 };
 
-// Counts a received PUBLISH, and returns whether its publisher is busy and may get a route for it.
+// Counts a received PUBLISH, and returns true if its publisher sends plain messages fast enough to
+// get a FastRoute. Revokes its routes if the message is not plain or has another QoS.
 bool is_busy_publisher(Step& step, Connection& connection, const mqtt::Publish& packet);
-// Grants a route to the targets in BrokerContext::routing if later messages would have the same
-// targets, and otherwise revokes the publisher's routes. `is_complete` means that no target was
-// excluded and that a QoS 0 message is only forwarded.
+// Gives the publisher a FastRoute for this topic to the receivers that route() has just found, if
+// later messages would have the same ones. Otherwise revokes the publisher's routes. `is_complete`
+// means that no receiver was excluded and that a QoS 0 message is only forwarded.
 void grant_route(Step& step, Connection& publisher, const Message& message, bool is_complete);
 
 void revoke_routes(BrokerContext& context, Connection& publisher);

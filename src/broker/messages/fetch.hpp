@@ -12,8 +12,9 @@
 
 namespace tandemq {
 
-// Requests the bodies of the connection's next deliveries that are not in memory, unless a request
-// is pending. While the window is full, it requests them only if they can stay in memory.
+// Requests a disk read of the bodies of the connection's next deliveries, unless a request is
+// pending. Without `window_has_room` they cannot be sent yet, so they are requested only if the
+// message cache has room for them.
 void fetch_ahead(Step& step, Connection& connection, bool window_has_room);
 
 // Caches the bodies read for the request with this number and resumes delivery. Schedules a retry

@@ -8,9 +8,10 @@
 
 namespace tandemq {
 
-// Returns whether the outputs of this message may wait. They may not if an `ack` rule says so, or
-// if the publisher seems to wait for each acknowledgement, because the window would then limit its
-// rate. Call it once for each PUBLISH.
+// Returns whether the acknowledgement and deliveries of this message may wait for the commit window
+// (store.commit_window_ms). They may not if an `ack` rule says so, or if the publisher seems to
+// wait for each acknowledgement, because the window would then limit its rate. Call it once for
+// each PUBLISH.
 bool may_gather(const Step& step, Connection& publisher, const Message& message);
 
 }  // namespace tandemq

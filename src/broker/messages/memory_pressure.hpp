@@ -48,8 +48,8 @@ struct PublisherLoad {
   std::uint64_t bytes = 0;  // The payload bytes since the last measurement.
 };
 
-// Returns the fewest publishers that together have sent at least half of the bytes, or none if the
-// total is negligible.
+// Returns the fewest publishers that together have sent at least half of the bytes. Returns none if
+// the total is below 1/100,000 of `max_bytes`, the memory limit.
 std::vector<ConnectionId> heaviest(std::vector<PublisherLoad> publishers, std::uint64_t max_bytes);
 
 // Updates the pressure, pauses or resumes publishers, and returns whether the pressure has changed.

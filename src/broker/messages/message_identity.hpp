@@ -9,7 +9,8 @@
 namespace tandemq {
 
 bool asks_for_identity(const mqtt::Connect& packet);
-// Adds user properties to CONNACK that confirm identities and list the filters of the session.
+// Adds user properties to CONNACK that confirm that messages will carry their identity, and that
+// list the topic filters of the session.
 void announce_identity(const Step& step, const Connection& connection, mqtt::Properties& connack);
 // Returns a copy of the message with its identity and, if it came from another site, the time at
 // which it was published there.

@@ -14,9 +14,9 @@ inline constexpr std::size_t kRemovedMax = 2'000;
 // Removes a queued delivery and counts it as dropped.
 void discard(Step& step, const Session& session, const Delivery& delivery, DropReason reason);
 
-// Removes expired messages anywhere in the queue and then, if `drops_oldest`, the oldest ones.
-// `removals` is the unused part of kRemovedMax, and is reduced. Returns whether a message of this
-// size may be queued.
+// Makes room in the session's queue, and returns whether a message of `message_size` bytes may be
+// queued. Drops expired messages and then, if `drops_oldest`, the oldest ones. `removals` is the
+// remaining budget for dropping the oldest, and is reduced.
 bool make_room(Step& step, const Session& session, std::size_t message_size, bool drops_oldest,
                std::size_t& removals);
 

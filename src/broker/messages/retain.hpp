@@ -18,7 +18,8 @@ std::string_view retained_limit_text(Limit limit);
 
 // Records that the subscription is owed all retained messages that match. Sends nothing.
 void begin_retained(Step& step, SessionId session, const std::string& filter);
-// Sends the next page of retained messages, if the previous one has been sent.
+// Sends the next page of retained messages for the client's new subscriptions. Does nothing until
+// the previous page has reached the kernel and the session's queue is empty.
 void continue_retained(Step& step, Connection& connection);
 // Cancels the remaining retained messages of a subscription that is replaced. The mutation
 // Unsubscribed does the same [MQTT-3.10.4-2].

@@ -80,10 +80,12 @@ void hand_over_shared(Step& step, const Session& session);
 void continue_hand_overs(Step& step);
 // Returns the initial state for handing over the shared messages that the session has now.
 SharedHandOver hand_over_of(const Session& session, Leaving leaving);
-// Hands over as many messages as `work` allows, and reduces it. Returns true when done.
+// Moves the session's next messages from shared subscriptions to other members of their groups, as
+// far as the budget `work` allows. Reduces `work`, advances `all`, and returns true when done.
 bool hand_over_page(Step& step, const Session& session, SharedHandOver& all, std::size_t& work);
 
-// Sets the timer of reclaim_shared() for "$share/GROUP/FILTER", which has a connected member now.
+// Sets a timer that moves the messages of the offline members of "$share/GROUP/FILTER" to its
+// connected ones. Call it when the group has gained a connected member.
 void schedule_reclaim(Step& step, std::string_view filter);
 // Calls schedule_reclaim() for all groups of a session whose client has returned.
 void schedule_reclaims(Step& step, SessionId session);

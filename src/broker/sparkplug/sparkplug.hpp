@@ -11,14 +11,16 @@ namespace tandemq {
 
 // Returns "GROUP/NODE".
 std::string node_name(const SparkplugTopic& topic);
-// These return the entry, which they create if necessary, or null if the view is full.
+// Returns the edge node of this topic, which it adds if necessary, or null if the view is full.
 SparkplugNode* node_entry(SparkplugView& view, const SparkplugTopic& topic);
+// Returns the host of this STATE topic, which it adds if necessary, or null if the view is full.
 SparkplugHost* host_entry(BrokerContext& context, std::string_view state_topic);
-// Returns the topic of a will, with type `none` unless the will is an NDEATH or a host's STATE.
+// Parses the topic of a will. The result has type `none` unless the will is an NDEATH or a host's
+// STATE.
 SparkplugTopic parse_sparkplug_will(std::string_view topic, std::string_view payload);
 // Returns the connection if it is accepted and still open, or else null.
 const Connection* ready_connection(const BrokerContext& context, ConnectionId id);
-// Returns whether the session has a subscription other than to STATE.
+// Returns whether a host's session subscribes to anything other than Sparkplug STATE topics.
 bool subscribes_to_nodes(const Session& host);
 
 // Registers a client that has logged in as a node or a host, if its will identifies it as one.
@@ -30,7 +32,8 @@ void note_sparkplug_message(Step& step, const Connection* publisher, const Messa
 void note_sparkplug_refusal(Step& step, std::string_view topic, std::string_view cause);
 // Records that a hub has forwarded a node's messages without the core, so its seq is unknown.
 void note_sparkplug_forwarded(Step& step, std::string_view topic);
-// Adds a certificate or a STATE that was retained before the takeover to the view.
+// Adds the node, device or host of a retained birth certificate or STATE message from before the
+// takeover to the SparkplugView.
 void note_sparkplug_retained(Step& step, const Message& message);
 
 }  // namespace tandemq

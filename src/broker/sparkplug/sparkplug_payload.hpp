@@ -13,8 +13,9 @@ namespace tandemq {
 
 inline constexpr std::string_view kRebirthMetric = "Node Control/Rebirth";
 
-// These return nothing if the payload is malformed or lacks the value.
+// Returns the payload's sequence number `seq`, or nothing if it is malformed or has none.
 std::optional<std::uint8_t> read_seq(std::string_view payload);
+// Returns the value of the payload's metric bdSeq, or nothing if it is malformed or has none.
 std::optional<std::uint64_t> read_bd_seq(std::string_view payload);
 // Returns whether a STATE payload (JSON in 3.0, ONLINE or OFFLINE in 2.2) says online, or nothing
 // if it is malformed.

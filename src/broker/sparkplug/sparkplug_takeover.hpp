@@ -16,8 +16,8 @@
 
 namespace tandemq {
 
-// Adds the node or host of a stored will to the view at the start of a term. Returns true for a
-// host's will, which must not wait.
+// Adds the node or host of a stored will to the SparkplugView after a takeover or a restart.
+// Returns true for a host's will, which the caller must publish at once.
 bool resume_sparkplug_will(Step& step, const WillSet& will);
 // Restores the offline hosts from the log at the start of a term, before resume_sparkplug_will().
 void resume_sparkplug(Step& step);
@@ -25,18 +25,22 @@ void resume_sparkplug(Step& step);
 // login is not checked yet, so each host gets this priority only a few times.
 bool claim_host_priority(BrokerContext& context, const mqtt::Connect& packet);
 
-// Keeps a waiting will that was dropped if it is an NDEATH. Hosts still need it if the node dies
-// before its next birth.
+// Saves the payload of a will in the log if it is an NDEATH that was dropped because its node has
+// returned. Hosts still need it if the node dies before its next birth.
 void note_dropped_death(Step& step, const WillSet& dropped);
-// These two record a birth or death that an offline host has missed. They need the targets of the
-// message in BrokerContext::routing. `is_seen` says whether any host has received the birth.
+// Records in the log whether a host has missed this birth since the takeover. Needs the receivers
+// of the message in BrokerContext::routing. `is_seen` says whether any host is among them.
 void note_birth_for_hosts(Step& step, const SparkplugTopic& birth, bool is_seen);
+// Records in the log whether a host has missed this NDEATH since the takeover, and republishes the
+// node's earlier saved ones. Needs the receivers of the message in BrokerContext::routing.
 void note_death_for_hosts(Step& step, const Message& death);
-// Publishes a node's dropped NDEATH after all, if its connection has ended without a new one.
+// Publishes the NDEATH that was dropped when this node returned after a takeover, if its connection
+// has now ended without a will or another NDEATH.
 void publish_owed_death(Step& step, const Connection& ended);
 
-// Applies rules 3 and 4 to a page of notes, and removes notes that no host needs. It is the handler
-// of Due::Kind::sparkplug.
+// Sends hosts that have returned after a takeover the next page of NDEATHs that they have missed,
+// and asks nodes whose birth they have missed for a rebirth. Removes the notes that no host needs,
+// and sets its own timer (Due::Kind::sparkplug).
 void catch_up_hosts(Step& step);
 
 }  // namespace tandemq

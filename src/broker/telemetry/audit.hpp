@@ -104,8 +104,8 @@ void audit_end(const Step& step, const Connection& connection,
 // Action::receive.
 bool authorize(const Step& step, const Connection& connection, Action action,
                std::string_view topic);
-// Reports a PUBLISH or a will that was dropped. An MQTT 3 client is not told, because the protocol
-// has no negative acknowledgement.
+// Reports a PUBLISH or a will of an MQTT 3 client that was silently dropped, because the protocol
+// has no negative acknowledgement. Reports each client at most once a minute.
 void audit_refused(Step& step, const Connection& connection, std::string_view topic,
                    mqtt::ReasonCode reason, std::string_view cause, bool is_will = false);
 // Reports that the ACL denied a delivery to a session, whose client may be offline.

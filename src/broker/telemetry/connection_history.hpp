@@ -38,7 +38,8 @@ class ConnectionHistory {
 
   // Marks all clients as changed, so that a new standby gets them.
   void share_all() { unshared_ = by_change_.empty() ? nullptr : &by_change_.front(); }
-  // Serializes about `bytes_max` bytes of the clients that have changed since the last call.
+  // Returns about `bytes_max` bytes of the client histories that the standby lacks, serialized, and
+  // marks them as sent. The result is empty if there are none.
   std::string take_unshared(std::size_t bytes_max);
   // Stores the result of the primary's take_unshared(). Ignores malformed data.
   void apply_shared(ByteView clients);

@@ -45,13 +45,14 @@ struct Problem {
   [[nodiscard]] bool is_open() const { return confirmed && !resolved; }
 };
 
-// These return the rule's description and advice, with the fields of the problem filled in.
+// Returns the description of the problem for the operator, with its fields filled in.
 std::string finding_of(const Problem& problem);
+// Returns the advice on how to fix the problem, with its fields filled in.
 std::string remedy_of(const Problem& problem);
 
-// Returns the first three problems of each kind, and counts the rest in the third. One cause often
-// affects many subjects, such as all devices that lack a certificate, and they must not hide other
-// problems. Omits problems that are effects of others.
+// Returns the first three problems of each kind; Problem::others of the third counts the rest. One
+// cause often affects many subjects, such as all devices that lack a certificate, and they must not
+// hide other problems. Omits problems that are effects of others.
 std::vector<Problem> first_of_each_kind(const std::vector<Problem>& all);
 
 class Problems {
@@ -62,7 +63,7 @@ class Problems {
   // The connections of a client that are logged before any is hidden.
   static constexpr std::uint64_t kShownLines = 10;
 
-  // Returns the part of a text that a row keeps.
+  // Returns the first kTextMax bytes of the text, which is what a row keeps.
   static std::string_view cut(std::string_view text) { return text.substr(0, kTextMax); }
 
   // Records an observation, and opens the problem once its rule's threshold is reached.
@@ -85,7 +86,8 @@ class Problems {
   void resolve(ProblemKind kind, std::string_view subject);
   // Returns the open problems of this kind.
   [[nodiscard]] std::vector<Problem> open(ProblemKind kind) const;
-  // Returns whether the log may omit the lines for each connection of the client.
+  // Returns whether an open problem already reports this client, so that the log may omit its
+  // connects and disconnects.
   [[nodiscard]] bool hides_connections(std::string_view client_id) const;
   // Returns all confirmed problems: open ones, worst first, then resolved ones, latest first.
   [[nodiscard]] std::vector<Problem> list() const;
@@ -98,7 +100,8 @@ class Problems {
 
   // Marks all rows as changed, so that a new standby gets them.
   void share_all() { shared_ = 0; }
-  // Serializes about `bytes_max` bytes of the rows that have changed since the last call.
+  // Returns about `bytes_max` bytes of the changed rows that the standby lacks, serialized, and
+  // marks them as sent. The result is empty if there are none.
   std::string take_unshared(std::size_t bytes_max);
   // Stores the result of the primary's take_unshared(). Skips unknown kinds.
   void apply_shared(ByteView rows);

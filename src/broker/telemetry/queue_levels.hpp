@@ -32,7 +32,8 @@ class QueueLevels {
   static constexpr std::array<unsigned, 3> kPercent = {50, 80, 95};
   static constexpr std::size_t kRisenMax = 10'000;  // The most rises that one poll() reports.
 
-  // Raises the session's level if necessary, before a message of this size is queued.
+  // Records that the session's queue reaches 50, 80 or 95 % of `most`, if it does with one more
+  // message of `message_size` bytes. Call it before queueing the message.
   void note(const Session& session, QueueLimits most, std::size_t message_size) {
     const Outgoing& queue = session.outgoing;
     if (2 * (queue.queued_count() + 1) >= most.messages ||
@@ -46,7 +47,7 @@ class QueueLevels {
   // reached a higher level since the last call. Call it about twice a second.
   std::vector<SessionId> poll(const BrokerContext& context);
 
-  // Returns the number of sessions at or above each of kPercent.
+  // Returns the number of sessions whose queue is at least 50, 80 and 95 % full.
   [[nodiscard]] const std::array<std::size_t, kPercent.size()>& counts() const { return counts_; }
   // Returns the sessions that are at least half full, each with the number of levels it has
   // reached.

@@ -62,7 +62,8 @@ class Samples {
 
   // Marks all samples as unsent, so that a new standby gets them.
   void share_all() { shared_ = Instant{}; }
-  // Serializes the next unsent samples that fit into `bytes_max`.
+  // Returns the next samples that the standby lacks, serialized in at most `bytes_max` bytes, and
+  // marks them as sent. The result is empty if there are none.
   std::string take_unshared(std::size_t bytes_max);
   // Appends the result of the primary's take_unshared(). Skips samples that are not newer.
   void apply_shared(ByteView samples);

@@ -60,11 +60,11 @@ struct SysTopic {
 
 std::span<const SysTopic> sys_topics();
 
-// Publishes the values that have changed, and sets the timer for the next time.
+// Publishes the $SYS topics whose values have changed, and sets the timer for the next time.
 void publish_sys(Step& step);
-// Sets the timer for the next publication, unless mqtt.sys_interval_s is 0.
+// Sets the timer for the next publication of the $SYS topics, unless mqtt.sys_interval_s is 0.
 void schedule_sys(Step& step);
-// Sends the current values that match the filter to a new subscriber.
+// Sends the current values of the $SYS topics that match the filter to a new subscriber.
 void send_sys(Step& step, Connection& connection, std::string_view filter,
               const Subscription& subscription);
 
