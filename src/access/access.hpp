@@ -30,7 +30,7 @@ class LoginMemory;
 // The listeners on which clients without a user name may connect. See AuthConfig::anonymous.
 enum class Anonymous : std::uint8_t { loopback, everywhere, nowhere };
 
-// Parses "loopback", "true" or "false". Any other text is an error.
+// Parses "loopback", "true" (everywhere) or "false" (nowhere). Any other text is an error.
 Result<Anonymous> parse_anonymous(std::string_view text);
 
 // Requirements for tokens that are used as passwords.
@@ -96,26 +96,27 @@ inline constexpr const char* kWrongPassword = "user name or password is wrong";
 // A self-contained job that checks one password or token, so that it can run on another thread.
 class PasswordCheck {
  public:
-  // Checks a password against `entry`. A wrong password is also hashed for `decoy`, so that the
-  // response takes as long as for an unknown user.
+  // Creates a check of a password against `entry`. A wrong password is also hashed for `decoy`, so
+  // that the response takes as long as for an unknown user.
   PasswordCheck(PasswordEntry entry, std::string password, std::optional<PasswordEntry> decoy = {});
   [[nodiscard]] const std::optional<PasswordEntry>& decoy() const { return decoy_; }
-  // Checks a token. If `user_name` is empty, the token may name any user.
+  // Creates a check of a JSON Web Token, which must name `user_name`, or any user if that is empty.
   PasswordCheck(std::shared_ptr<const TokenRules> rules, std::string_view user_name,
                 std::string token, Instant now);
   explicit PasswordCheck(RemoteLogin login);
 
-  // Returns the login to send to the HTTP service instead of calling run(), or null.
+  // Returns the login that the caller must send to auth.http_url instead of calling run(), or null
+  // if this is a local check of a password or token.
   [[nodiscard]] const RemoteLogin* remote() const { return std::get_if<RemoteLogin>(&source_); }
 
   // Returns the key of this login in LoginMemory. The key changes when the stored hash changes.
   [[nodiscard]] std::array<char, 16> digest(LoginMemory& memory) const;
-  // Returns whether the result stays the same until the stored hash changes. The result for a
-  // token, or from an HTTP service, may differ next time.
+  // Returns true for a check against a password file, whose result stays the same until the stored
+  // hash changes. The result for a token, or from an HTTP service, may differ next time.
   [[nodiscard]] bool is_cacheable() const { return std::holds_alternative<PasswordEntry>(source_); }
 
-  // Performs the check. It is slow, so never call it on a core or net thread. For an unknown user
-  // it takes just as long, and grants nothing.
+  // Hashes the password or verifies the token, and returns whether the login is granted. It is
+  // slow, so never call it on a core or net thread. An unknown user takes just as long.
   CheckResult run() const;
 
  private:

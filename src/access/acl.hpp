@@ -80,7 +80,8 @@ class Acl {
   // patterns.
   template <class Use>
   void for_each_tree(const PrincipalView& client, Use use) const;
-  // Returns `hits` without its allowing rules if the client id or user name is unsafe. See check().
+  // Returns `hits` unchanged, or without its allowing rules if the client id or user name must not
+  // be substituted into a pattern (is_unsafe_name()).
   static RuleHits without_unsafe_grants(RuleHits hits, const PrincipalView& client);
 
   RuleTree anonymous_;

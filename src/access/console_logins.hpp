@@ -36,7 +36,7 @@ class ConsoleLogins {
   template <class T>
   using Outcome = tl::expected<T, Refusal>;
 
-  // Takes keys from console_key(). The first one signs passes, and any of them can verify a pass.
+  // Takes keys from console_key(). The first signs codes and tokens, and any of them verifies one.
   explicit ConsoleLogins(std::vector<std::string> keys) : keys_(std::move(keys)) {}
 
   struct CodeRequest {
@@ -63,9 +63,11 @@ class ConsoleLogins {
                             const LoginThrottle::Rules&, Instant wall);
 
   // ---- State that is shared with the peer.
-  void end_before(Instant wall);  // Revokes the passes issued up to `wall`.
+  // Revokes all codes and tokens that were issued up to the wall time `wall`.
+  void end_before(Instant wall);
   [[nodiscard]] std::int64_t ended_ms() const { return ended_ms_; }
-  // Records that the code with this number has been used.
+  // Records that the login code with this number has been used, here or on the peer. `ends_at_ms`
+  // is the code's expiry, as Unix time.
   void use(std::uint64_t code, std::int64_t ends_at_ms);
   [[nodiscard]] const std::map<std::uint64_t, std::int64_t>& used() const { return used_; }
 

@@ -31,7 +31,7 @@ inline constexpr std::size_t kConsoleUserSizeMax = 32;  // Bytes; a longer name 
 
 std::string_view name(ConsolePass::Role role);
 
-// Derives the key from the secret that the nodes share.
+// Derives the key that signs console passes from the secret that the nodes share.
 std::string console_key(std::string_view secret);
 // Returns the pass and its signature in base64url: letters, digits, '-' and '_'.
 std::string sign(const ConsolePass& pass, std::string_view key);

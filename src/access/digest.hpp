@@ -43,7 +43,7 @@ std::string pbkdf2_sha256(std::string_view password, std::string_view salt,
 std::string pbkdf2_sha512(std::string_view password, std::string_view salt,
                           std::uint32_t iterations);
 
-// Compares in constant time. Strings of different sizes are not equal.
+// Returns whether the strings are equal, in a time that does not reveal where they differ.
 bool equal_in_constant_time(std::string_view left, std::string_view right);
 
 }  // namespace tandemq

@@ -21,7 +21,8 @@
 namespace tandemq {
 
 std::string http_login_request(const RemoteLogin& login);  // Returns the JSON body of the request.
-// Converts a response into a result. An invalid response gives one with `unavailable` set.
+// Converts the login service's response into a grant or a refusal. Any other response gives a
+// refusal with `unavailable` set.
 CheckResult parse_http_login_response(const RemoteLogin& login, int status, std::string_view body);
 // Returns the result for a login that the service could not check. `reason` is a clause.
 CheckResult http_login_unavailable(const std::string& reason);
@@ -34,7 +35,8 @@ class HttpLoginCache {
 
   explicit HttpLoginCache(std::string key) : secret_(std::move(key)) {}  // `key` must be random.
 
-  // Returns the cache key. It covers all but the client's port, which changes with each connection.
+  // Returns the cache key of a login: a keyed hash of all its fields, without the client's port,
+  // which changes with each connection.
   [[nodiscard]] std::string key_of(const RemoteLogin& login) const;
   // Returns the cached result, or null if there is none or it has expired.
   [[nodiscard]] const CheckResult* find(const std::string& key, Instant now);

@@ -34,7 +34,8 @@ class LoginMemory {
 
   enum class Verdict : std::uint8_t { unknown, valid, invalid };
 
-  // `secret` may be empty if the link to the standby is encrypted, or there is none.
+  // Creates an empty cache whose digest key is derived from `secret` and `salt`. `secret` may be
+  // empty if the link to the standby is encrypted, or there is none.
   explicit LoginMemory(std::string secret = {}, std::string salt = {});
 
   [[nodiscard]] LoginDigest digest_of(std::initializer_list<std::string_view> parts);
@@ -47,13 +48,15 @@ class LoginMemory {
   // Receives the salt and the digests of successful logins. With `replaces`, the bytes are the salt
   // and all digests; otherwise they are further digests.
   using Saver = std::function<void(std::string_view bytes, bool replaces)>;
-  // Continues from the bytes that an earlier saver received, and sends changes to `saver`. Bytes
-  // that are too short for a salt are ignored.
+  // Loads the salt and the successful logins from `saved`, the bytes that an earlier Saver
+  // received, and sends later changes to `saver`. Ignores `saved` if it is shorter than a salt.
   void restore(std::string_view saved, Saver saver);
 
   // ---- For the primary, which sends the digests to a standby.
   [[nodiscard]] const std::string& salt() const { return salt_; }
-  void begin_sharing();  // Queues all valid digests, and later ones, for a new standby.
+  // Queues the digests of all successful logins, now and later, for take_unshared() to send to a
+  // new standby.
+  void begin_sharing();
   void end_sharing();
   // Removes up to `count_max` queued digests, and returns them concatenated.
   [[nodiscard]] std::string take_unshared(std::size_t count_max);
@@ -75,7 +78,8 @@ class LoginMemory {
   class Recent {
    public:
     explicit Recent(std::size_t max) : half_(max / 2) {}
-    bool put(const LoginDigest& digest);  // Returns true if the digest is new.
+    // Adds the digest. Returns true if it is new.
+    bool put(const LoginDigest& digest);
     [[nodiscard]] bool find(const LoginDigest& digest);
     void erase(const LoginDigest& digest);
     [[nodiscard]] std::size_t count() const { return young_.size() + old_.size(); }

@@ -49,11 +49,12 @@ class LoginThrottle {
     Instant slot;  // The expiry time of the slots that it occupies, which identifies them.
   };
 
-  // Admits a guess for checking. Returns nothing if the guess must be refused unchecked; it then
-  // does not count as a failure. A client with a session needs no slot of its network for its first
-  // guess.
+  // Decides whether a password guess may be checked now, and reserves its slots. Returns nothing if
+  // it must be refused unchecked, which does not count as a failure. A client with a session and no
+  // failures is admitted even if its network has no free slot.
   [[nodiscard]] std::optional<Attempt> admit(const Guess& guess, const Rules& rules, Instant now);
-  // Records a successful login: clears the client's failures, and forgives one of its network.
+  // Records a successful login: frees its slots, clears the client's failures, and lowers its
+  // network's failure count by one.
   void record_success(const Attempt& attempt);
   // Records a wrong guess, and returns how long the client has to wait for its response.
   Milliseconds record_failure(const Attempt& attempt, const Rules& rules, Instant now);

@@ -32,7 +32,8 @@ Result<PasswordEdit> change_user(std::string_view file, std::string_view user,
                                  std::string_view line);
 
 using UserLines = std::map<std::string, std::string, std::less<>>;  // Lines by user name.
-// Returns the file with these lines. Unless `replaces` is set, an existing user is an error.
+// Returns the text of the password file with `lines` added. An existing user's line is replaced if
+// `replaces` is set, and is an error otherwise. Also fails if the file is invalid.
 Result<std::string> add_users(std::string_view file, UserLines lines, bool replaces);
 
 }  // namespace tandemq

@@ -59,10 +59,11 @@ class PasswordFile {
   // attacker which users exist. It is as costly to check as the file's first entry of this kind, is
   // always the same for one user and key, and matches no password.
   PasswordEntry decoy(std::string_view user, PasswordKind kind) const;
-  // Sets the seed of decoys. It should survive changes of the file, as the salts of real users do.
+  // Sets the secret from which decoy() derives fake entries. It should survive changes of the file,
+  // as the salts of real users do.
   void set_decoy_key(std::string key) { secret_ = std::move(key); }
-  // Returns the kind of the user's decoy: that of some entry with a slow hash, always the same one.
-  // Without slow hashes it is sha512, and in an empty file scram_sha_256.
+  // Returns the hash type for an unknown user's fake entry: that of some entry with a slow hash,
+  // always the same one. Without slow hashes it is sha512, and in an empty file scram_sha_256.
   [[nodiscard]] PasswordKind kind_of_decoy(std::string_view user) const;
 
   std::size_t count() const { return entries_.size(); }
@@ -90,12 +91,14 @@ class PasswordFile {
 // deliberately slow, up to seconds, so never call it on a core or net thread.
 std::optional<bool> verify(const PasswordEntry& entry, std::string_view password);
 
-// These two return a line "USER:$argon2id$..." or "USER:$scram-sha-256$...", without a line feed.
-// They are as slow as verify(). The caller supplies a random salt, usually of 16 bytes. They fail
-// if the user name cannot appear in a line, or if a number is out of range. The password is hashed
-// as it is, without SASLprep (see scram.hpp).
+// Hashes the password and returns a line "USER:$argon2id$...", without a line feed. It is as slow
+// as verify(). The caller supplies a random salt, usually of 16 bytes. Fails if the user name
+// cannot appear in a line, or if the salt has an invalid size or memory runs out.
 Result<std::string> make_argon2id_entry(std::string_view user, std::string_view password,
                                         std::string_view salt);
+// Hashes the password and returns a line "USER:$scram-sha-256$...". It is as slow as verify(), and
+// applies no SASLprep (see scram.hpp). The caller supplies a random salt. Fails if the user name
+// cannot appear in a line, or if the salt's size or `iterations` is out of range.
 Result<std::string> make_scram_entry(std::string_view user, std::string_view password,
                                      std::string_view salt, std::uint32_t iterations);
 // Returns a line "USER:$6$...". The hash is fast, so the password must be too random to be guessed.

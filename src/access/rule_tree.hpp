@@ -55,15 +55,15 @@ class RuleTree {
  public:
   RuleTree();
 
-  // Adds a rule for a valid filter.
+  // Adds a rule for a valid topic filter. `line` is the rule's line number in the ACL file.
   void add_topic(std::string_view filter, RuleKind kind, std::uint32_t line);
   // Adds a rule in which %c stands for the client id and %u for the user name.
   void add_pattern(std::string_view pattern, RuleKind kind, std::uint32_t line);
 
   // Adds to `hits` every rule that matches the topic.
   void match(std::string_view topic, const PrincipalView& client, RuleHits& hits) const;
-  // Adds every read and write rule that matches some topic of the filter, and every subscribe and
-  // deny rule that matches all of them.
+  // Adds to `hits` every read and write rule that matches some topic of the filter, and every
+  // subscribe and deny rule that matches all of them.
   void overlap(std::string_view filter, const PrincipalView& client, RuleHits& hits) const;
   [[nodiscard]] bool empty() const { return nodes_.size() == 1; }  // Only the root exists.
   [[nodiscard]] bool has_subscribe_rules() const { return has_subscribe_rules_; }
@@ -85,7 +85,8 @@ class RuleTree {
 
   void add(std::string_view filter, bool is_pattern, RuleKind kind, std::uint32_t line);
   std::uint32_t obtain_child(std::uint32_t parent, std::string_view level, bool is_template);
-  // Adds a deny hit if a deny pattern needs a name of the client that is unsafe. See acl.hpp.
+  // Adds a deny rule to `hits` if a deny pattern uses %c or %u and the client's id or user name
+  // cannot be substituted for it (is_unsafe_name()).
   void deny_unsafe(const PrincipalView& client, RuleHits& hits) const;
 
   std::vector<Node> nodes_;

@@ -29,7 +29,8 @@ class ScramServer {
     std::string user;  // The authenticated user, on success.
   };
 
-  // `nonce` must be new for each exchange: at least 18 random printable ASCII characters, no ','.
+  // Begins an exchange. `nonce` must be new for each one: at least 18 random printable ASCII
+  // characters, without ','.
   explicit ScramServer(std::string nonce);
 
   // Processes the client's next message and returns the reply. Only the first step reads the

@@ -31,9 +31,11 @@ class VerifyKey {
   static Result<VerifyKey> from_secret(std::string secret);
   // Returns one key for each PEM block. Fails unless every block is a valid public key.
   static Result<std::vector<VerifyKey>> from_pem(std::string_view text);
-  // These three take the decoded members of a JWK, and fail for an invalid or weak key.
+  // Builds an RS256 key from a JWK's decoded n and e. Fails if the key is invalid or weak.
   static Result<VerifyKey> from_rsa(std::string_view modulus, std::string_view exponent);
+  // Builds an ES256 key from a JWK's decoded x and y, of 32 bytes each. Fails if it is invalid.
   static Result<VerifyKey> from_p256(std::string_view x, std::string_view y);
+  // Builds an EdDSA key from a JWK's decoded x. Fails if the key is invalid.
   static Result<VerifyKey> from_ed25519(std::string_view x);
 
   [[nodiscard]] SignatureAlgorithm algorithm() const { return algorithm_; }

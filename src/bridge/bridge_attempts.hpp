@@ -20,7 +20,8 @@ namespace tandemq {
 
 class BridgeAttempts {
  public:
-  // With `always_probes`, each round of dialects begins with a connection that ends at CONNACK.
+  // Starts with no knowledge of the address. With `always_probes`, each pass through the protocol
+  // versions begins with a trial connection that ends at CONNACK.
   explicit BridgeAttempts(const BridgeSettings& settings, bool always_probes = false);
 
   // Returns the options for the next connection, which point into this object. The caller adds the

@@ -9,12 +9,14 @@ namespace tandemq {
 
 class BridgeBackoff {
  public:
-  // Records how a connection ended. `was_stable` means that it worked for at least a minute.
+  // Adjusts the delay after a connection has ended: resets it if the connection made progress or
+  // `was_stable` (worked for a minute), and raises it if another client took over the client id.
   void record_end(const BridgeProtocol::End& end, bool was_stable);
-  // Returns the delay after a failure: 1 to 60 s, or 1 to 15 minutes if the login was `refused`.
+  // Doubles and returns the delay before the next attempt: 1 to 60 s, or 1 to 15 minutes if the
+  // login was `refused`.
   Milliseconds next_delay(bool refused);
-  // Returns true if the search for a harmful message (BridgeSuspects) may reconnect without delay.
-  // That is allowed 60 times in a row, and on average once every two seconds.
+  // Uses up one immediate reconnect for the search for a harmful message (BridgeSuspects). Returns
+  // false if none is left: 60 are allowed in a row, and on average one every two seconds.
   bool skip_delay(Instant now);
 
  private:

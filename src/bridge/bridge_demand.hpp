@@ -31,8 +31,14 @@ class BridgeDemand {
   explicit BridgeDemand(const std::vector<BridgeTopic>& topics);
 
   // These three return true if filters() may have changed.
-  bool want(std::string_view local_filter);   // Adds a valid, possibly shared, subscription.
-  bool keep(std::string_view remote_filter);  // Restores a filter after a restart or failover.
+  // Adds the remote filters that a local client's valid, possibly shared, subscription needs.
+  // Returns true if filters() may have changed.
+  bool want(std::string_view local_filter);
+  // Restores a remote filter after a restart or failover. Returns true if filters() may have
+  // changed.
+  bool keep(std::string_view remote_filter);
+  // Ends a scan of the local subscriptions, and forgets the filters that the last kScansKept scans
+  // have missed. Returns true if it forgot any.
   bool end_scan();
 
   [[nodiscard]] DemandedFilters filters() const;

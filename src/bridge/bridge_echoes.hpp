@@ -19,14 +19,16 @@ class BridgeEchoes {
  public:
   static std::uint64_t digest_of(const mqtt::Publish& packet);
 
-  // Starts a new connection. `is_certain` means that it has no bridge flag, so echoes will come.
+  // Records the start of a connection. `is_certain` means that its CONNECT has no bridge flag, so
+  // the remote broker is sure to send the bridge's messages back.
   void connect(bool is_certain);
   // Records an outgoing message that matches one of the bridge's remote subscriptions.
   void record_sent(const mqtt::Publish& packet);
-  // Returns whether an incoming message is an echo. Call it for every message.
+  // Returns whether an incoming message is one that the bridge sent itself. Call it once for every
+  // incoming message, because each sent message matches only one.
   bool is_echo(const mqtt::Publish& packet);
-  // Expires overdue echoes; call it once a second while connected. `is_quiet` means that the link
-  // has been idle for some seconds, so that no more echoes are expected.
+  // Forgets sent messages whose echo is overdue; call it once a second while connected. `is_quiet`
+  // means that the link has been idle for some seconds, and forgets all of them.
   void tick(bool is_quiet);
   [[nodiscard]] bool is_active() const { return is_certain_ || missed_ <= matched_; }
 

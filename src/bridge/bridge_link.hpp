@@ -90,8 +90,10 @@ class BridgeLink {
   void start() { dial(); }
   void retry_now();  // Connects at once if the link is waiting to retry.
   void reconnect();  // Ends the connection and starts again, such as after a pause or resume.
-  void tick();       // Checks timeouts and reports drops. The link calls it once a second.
-  // Adds subscriptions of local clients to the BridgeDemand. `ends_scan` marks a scan's last page.
+  // Checks timeouts and reports dropped messages. The link calls it once a second.
+  void tick();
+  // Adds local clients' filters to those that topic lines with `demand` subscribe to remotely.
+  // `ends_scan` marks the last part of a periodic scan of all local subscriptions.
   void add_demand(const std::vector<std::string>& filters, bool ends_scan);
   // Disconnects, and calls `done` when the last packets are sent or after a second at most.
   void stop(std::function<void()> done);
@@ -111,8 +113,9 @@ class BridgeLink {
   void close();
   void on_serving();
   void finish();
-  // Records the failure and tries the next address. After the last one, or if `refused` or `next`
-  // is set, it waits first and then dials `next` or the first address.
+  // Records a failed connection and schedules the next. Normally it dials the next address at once.
+  // If there is none, the login was `refused` or `next` is set, it waits for the backoff delay, and
+  // then dials the address with index `next`, or else the first.
   void fail(const std::string& error, bool refused = false, std::optional<std::size_t> next = {});
   void record_failure(const std::string& error, bool refused);
   void widen_window();

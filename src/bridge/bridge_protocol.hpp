@@ -76,7 +76,8 @@ struct BridgeCounts {
 std::string client_of(const BridgeSettings& settings);
 // Returns the local subscriptions for the outgoing topic lines.
 std::vector<mqtt::SubscribeEntry> local_subscriptions(const BridgeSettings& settings);
-// Returns the remote subscriptions that the session's marks record.
+// Returns the filters that the bridge has subscribed to at the remote broker, as recorded in its
+// local session ("$bridge/NAME/there/FILTER").
 std::vector<std::string> marked_remote_filters(const BridgeSettings& settings,
                                                const BridgeSession& session);
 
@@ -86,7 +87,8 @@ struct BridgeDialect {
   // 5 with a User Property, which some cloud brokers refuse.
   bool announces_bridge = false;
 };
-// Marks the CONNECT as that of a bridge; see BridgeDialect::announces_bridge.
+// Marks the CONNECT as that of a bridge: with Mosquitto's flag in MQTT 3, and with a User Property
+// in MQTT 5.
 void announce_bridge(mqtt::Connect& connect, const std::string& name);
 
 // Whether the remote broker's Session Present flag can be trusted. Some brokers always clear it,
@@ -189,13 +191,14 @@ class BridgeProtocol {
   void tick(Instant now);                    // Checks timeouts; call it about once a second.
   void fail(std::string error);              // Ends a connection that is lost or no longer wanted.
   void on_remote_closed(std::string error);  // Ends a connection that the remote broker closed.
-  // Sets whether the remote connection is backed up. If so, QoS 0 is dropped and the rest waits.
+  // Sets whether the remote connection is backed up. While it is, outgoing QoS 0 messages are
+  // dropped and the others wait.
   void set_congested(bool congested);
   void set_demand(DemandedFilters filters);  // Replaces all on-demand subscriptions, in any phase.
 
   Packets take_packets();
-  // Returns a pending request, if any. The caller passes the topics that both brokers have to
-  // on_comparison_result().
+  // Removes and returns the request to compare both brokers' retained messages, if one is ready.
+  // The caller passes the topics that both have to on_comparison_result().
   std::optional<BridgeComparison> take_comparison_request();
   void on_comparison_result(const std::set<std::string>& both);
   std::vector<std::string> take_warnings();  // Returns new messages for the log.
@@ -203,8 +206,8 @@ class BridgeProtocol {
   [[nodiscard]] const std::optional<End>& end() const { return end_; }
   [[nodiscard]] bool is_serving() const { return phase_ == Phase::serving && !end_; }
   [[nodiscard]] bool is_idle() const { return acks_.missing == 0 && acks_.waiting.empty(); }
-  // Describes the response that has been overdue for kStallThreshold, or returns an empty text. The
-  // connection is kept, because a mobile link often recovers.
+  // Describes how the remote broker has failed to respond for kStallThreshold, or returns an empty
+  // text if it has not. The connection is kept, because a mobile link often recovers.
   [[nodiscard]] std::string_view stall(Instant now) const;
   [[nodiscard]] bool was_accepted() const { return phase_ != Phase::connecting; }
   [[nodiscard]] const BridgeDialect& dialect() const { return options_.dialect; }
@@ -271,7 +274,8 @@ class BridgeProtocol {
   void join();
   void restore_remote_subscriptions(bool session_present);
   void subscribe_remote(std::vector<mqtt::SubscribeEntry> wanted, bool on_demand = false);
-  // Sends the entries in as many packets as needed. An `identifier` of 0 means none.
+  // Queues as many SUBSCRIBE packets for the remote broker as the entries need. `identifier` is
+  // their Subscription Identifier, or 0 for none.
   void send_subscribe(std::vector<mqtt::SubscribeEntry> wanted, std::uint32_t identifier);
   void unsubscribe_remote(const std::vector<std::string>& filters);
   void follow_demand();
@@ -300,7 +304,8 @@ class BridgeProtocol {
   void reject_local(const mqtt::Publish& packet, std::string_view error);
   void record_server_reference(const mqtt::Properties& properties);
   void on_remote_disconnect(const mqtt::Disconnect& packet);
-  void warn(std::string text);  // Keeps at most one warning per second.
+  // Queues a warning for take_warnings(), unless one was queued less than a second ago.
+  void warn(std::string text);
   void finish(End::Kind kind, std::string error);
   void expect_ack(std::uint16_t packet_id);
   void record_ack(std::uint16_t packet_id);

@@ -22,24 +22,27 @@ namespace tandemq {
 
 class BridgePublishCheck {
  public:
-  // `topic` is a valid topic name at the other site. `dialect` and `limits` are those of an earlier
-  // connection. `settings` must outlive the check.
+  // Plans a check under `topic`, a valid topic name at the other site. `dialect` and `limits` are
+  // those of an earlier connection. `settings` must outlive the check.
   BridgePublishCheck(const BridgeSettings& settings, std::string topic, BridgeDialect dialect,
                      SiteLimits limits, std::optional<std::string> password);
 
-  void on_connected(Instant now);  // Starts the next connection. The check must not be done.
+  // Queues the CONNECT for a newly opened connection. Must not be called once done() is true.
+  void on_connected(Instant now);
   void on_packet(const mqtt::Packet& packet, Instant now);
   void tick(Instant now);                  // Checks timeouts; call it once a second.
   void on_lost(const std::string& error);  // Ends the current connection with this error.
   std::vector<mqtt::Packet> take_packets();
 
-  // Returns false when the connection can be closed, after the last packets have been sent.
+  // Returns whether the check still needs the current connection. If not, the caller sends the
+  // remaining packets and closes it.
   [[nodiscard]] bool is_connected() const { return phase_ != Phase::closed; }
   [[nodiscard]] bool done() const { return next_ == plan_.size(); }
   [[nodiscard]] mqtt::Version version() const { return dialect_.version; }
   // Returns why the check could not be completed, or an empty text.
   [[nodiscard]] const std::string& error() const { return error_; }
-  // Returns the faults found so far, in the form of caveats_of(). They may also begin with "Topic".
+  // Returns one warning for each fault of the remote broker found so far. Each begins with its
+  // category, as in caveats_of(), or with "Topic".
   [[nodiscard]] const std::vector<std::string>& caveats() const { return caveats_; }
 
  private:

@@ -25,26 +25,28 @@ class BridgeSuspects {
  public:
   explicit BridgeSuspects(std::uint16_t window_max);
 
-  // Returns why the message, which has its remote topic, must not be sent, or an empty text. Set
-  // `may_lack_qos2` if the broker cannot announce its limits. A QoS 2 culprit then gets a second
-  // chance with QoS 1, unless the broker has accepted QoS 2 before.
+  // Returns why the message, which has its remote topic, must be withheld, or an empty text if it
+  // may be sent. Set `may_lack_qos2` if the broker cannot announce its limits. A QoS 2 message that
+  // caused disconnects is then retried with QoS 1, unless the broker has accepted QoS 2 before.
   std::string_view check(const mqtt::Publish& packet, Instant now, bool may_lack_qos2 = false);
   [[nodiscard]] bool lacks_qos2() const { return lowered_id_ != 0; }
   void record_qos2_accepted() { has_accepted_qos2_ = true; }
 
-  // Record the traffic of a connection. A response proves that the broker has read all earlier
-  // packets without disconnecting. Use packet id 0 for PINGRESP.
+  // Records the topic and payload sizes of a message that was sent to the remote broker.
   void record_sent(const mqtt::Publish& packet);
+  // Records that a PINGREQ was sent.
   void record_ping();
+  // Records an acknowledgement, or a PINGRESP with packet id 0. It proves that the broker has read
+  // all earlier packets without disconnecting.
   void record_response(std::uint16_t packet_id);
 
   // Records the end of a connection that carried messages; `was_stable` means for a minute or more.
   // Returns true if a message may have caused the end, so that the search should continue.
   bool record_end(const BridgeProtocol::End& end, bool was_stable, Instant now);
 
-  // Returns the window for the next connection.
+  // Returns how many messages may be in flight on the next connection.
   [[nodiscard]] std::uint16_t window() const { return window_; }
-  // Quadruples the window, up to the maximum.
+  // Quadruples the number of messages that may be in flight, up to the maximum.
   void widen_window();
 
  private:
@@ -62,7 +64,8 @@ class BridgeSuspects {
   };
 
   static Shape shape_of(const mqtt::Publish& packet);
-  // Bans the first measure that is above all accepted messages. Returns false if there is none.
+  // Adds a temporary ban to `bans` for the first measure in `shape`, such as the payload size, that
+  // exceeds all messages that the broker has accepted. Returns false if no measure does.
   bool ban(Bans& bans, const Shape& shape, Instant now) const;
   void blame_message(const mqtt::Publish& packet, Instant now);
 

@@ -45,7 +45,8 @@ class BridgeTester {
     ends_session,  // Deletes the bridge's own remote session. The bridge must be disconnected.
   };
 
-  // Starts at once with the first address. For `test_topic`, see BridgePublishCheck.
+  // Starts the test at once with the first address. Test messages are published under `test_topic`
+  // (see BridgePublishCheck), or not at all if it is empty.
   BridgeTester(asio::io_context& io, BridgeSettings settings, Depth depth,
                std::function<Instant()> now, std::string test_topic = "");
   ~BridgeTester();

@@ -23,9 +23,10 @@ struct CarriedTopic {
   const BridgeTopic* row = nullptr;  // The matching line, which points into the argument.
 };
 
-// Return the topic's name on the other side, or nothing if no line bridges it in that direction.
+// Returns a local topic's name at the remote broker, or nothing if no outgoing line matches it.
 std::optional<CarriedTopic> to_remote_topic(const std::vector<BridgeTopic>& rows,
                                             std::string_view local_topic);
+// Returns a remote topic's name at the local broker, or nothing if no incoming line matches it.
 std::optional<CarriedTopic> to_local_topic(const std::vector<BridgeTopic>& rows,
                                            std::string_view remote_topic);
 

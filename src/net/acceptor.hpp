@@ -23,7 +23,8 @@ namespace tandemq {
 
 class Acceptor {
  public:
-  // The hubs must outlive this object. `warn` is called at most once a second.
+  // Creates an acceptor for `hubs`, which must outlive it. It admits `newcomers_max` connections
+  // beyond max_connections. `warn` is called at most once a second.
   Acceptor(std::vector<Hub*> hubs, const ListenerLimits& limits, std::uint32_t newcomers_max,
            std::function<void(const std::string&)> warn);
 
@@ -41,12 +42,15 @@ class Acceptor {
 
   // Returns the number of connections of a listener, or of all listeners for 0.
   [[nodiscard]] std::uint64_t connections(std::uint16_t listener = 0) const;
-  [[nodiscard]] NetCounts events() const;  // Returns the sums over all hubs. Any thread.
-  [[nodiscard]] Traffic traffic() const;   // Returns the sums over all hubs. Any thread.
+  // Returns the count of each NetEvent, summed over all hubs. Any thread.
+  [[nodiscard]] NetCounts events() const;
+  // Returns the traffic counters, summed over all hubs. Any thread.
+  [[nodiscard]] Traffic traffic() const;
 
  private:
   void consume_budget(std::uint16_t listener);
-  // Listener 0 stands for the whole node.
+  // Returns whether a listener, or the whole node for 0, has reached its max_connections plus the
+  // spare slots for newcomers.
   [[nodiscard]] bool is_full(std::uint16_t listener) const;
   [[nodiscard]] AcceptBudget& budget_of(std::uint16_t listener) {
     return budgets_[listener < budgets_.size() ? listener : 0];

@@ -12,7 +12,8 @@ namespace tandemq {
 
 struct Config;
 
-// Loads the files of the node and of each listener. The error names the file and its fault.
+// Builds an Access from the password, ACL and token key files of the node and of each listener. The
+// error names the file and its fault.
 Result<std::shared_ptr<const Access>> load_access(const Config& config,
                                                   const FileContents& contents = {});
 

@@ -24,11 +24,12 @@ bool are_in_force(const State& state, const std::vector<BridgeSettings>& wanted)
 // Returns lines for the operator that say what set_bridges() would change and lose, if anything.
 std::vector<std::string> bridge_changes(const BrokerContext& context,
                                         const std::vector<BridgeSettings>& wanted);
-// Puts these in force, and returns the changes. Other bridges are removed, but keep their queues.
+// Makes `wanted` the active bridges, and returns lines for the operator that describe the changes.
+// Other bridges are removed, but keep their queues.
 std::vector<std::string> set_bridges(Step& step, const std::vector<BridgeSettings>& wanted);
 
-// Returns the bridge's session, and opens it if there is none. `entropy` is used to name this site
-// if it has no name yet.
+// Returns a snapshot of the bridge's local session, and creates the session if there is none.
+// `entropy` is used to name this site if it has no name yet.
 BridgeSession bridge_session(Primary& primary, const BridgeSettings& settings, Instant now,
                              const std::array<std::uint8_t, 16>& entropy);
 

@@ -28,7 +28,8 @@ std::vector<std::string> pause_bridges(Step& step, const std::string& cluster);
 
 class Bridges {
  public:
-  // `open_here` connects a link to this broker; see BridgeCallbacks.
+  // Creates the object without links. `open_here` returns a socket that connects a link to this
+  // broker.
   Bridges(Runner& runner, const Clock& clock, std::shared_ptr<spdlog::logger> log,
           std::uint32_t packet_size_max, std::function<Result<int>()> open_here);
   ~Bridges();

@@ -21,8 +21,8 @@ class ClientRegistry {
 
   void begin() { tuples_.begin(); }  // Starts a full update for a newly connected standby.
   void end() { tuples_.end(); }
-  // Sends the changes that the standby lacks, while the link's backlog is small. `link` may be
-  // null.
+  // Sends the standby the opened and closed connections that it does not know yet, as long as the
+  // link's backlog is small. `link` may be null.
   void send_changes(PeerLink* link);
 
  private:

@@ -60,22 +60,27 @@ class ConnectionSetup {
     std::function<void(const std::string&)> log;
   };
 
-  // `limits` are the node's limits, and must outlive this object.
+  // Keeps a reference to `limits`, the node's limits, which must outlive this object.
   ConnectionSetup(const LimitsConfig& limits, Callbacks callbacks);
 
-  // Starts the first stage, or calls `serve` at once if the transport has none.
+  // Starts the first stage of a new connection: PROXY header, TLS or WebSocket. If the transport
+  // has none, calls Callbacks::serve at once.
   void begin(ClientSocket& socket, std::unique_ptr<Origin> origin, const Transport& transport);
   void begin_turn() { handshake_steps_ = 0; }
   // Continues the PROXY header or the TLS handshake of a ready socket. `has_ended` says that the
   // peer has hung up. Returns true if the handshake is done and further input is already buffered.
   [[nodiscard]] bool advance(ClientSocket& socket, bool has_ended);
-  // Consumes the bytes of a WebSocket upgrade request, and returns the bytes that follow it.
+  // Consumes bytes of a WebSocket upgrade request, and responds once it is complete. Returns the
+  // bytes after an accepted request, and none if it is incomplete or refused.
   std::span<char> read_upgrade(ClientSocket& socket, std::span<char> bytes);
   [[nodiscard]] bool wants_input(const ClientSocket& socket) const;
   [[nodiscard]] bool has_newcomers() const { return !newcomers_.empty(); }
-  void check(ClientSocket& socket, TimePoint now);  // Refuses the connection if it is too slow.
+  // Refuses the connection if its setup has exceeded limits.connect_timeout_ms, or if its TLS
+  // handshake is stalled while others wait. Otherwise arranges another check.
+  void check(ClientSocket& socket, TimePoint now);
   void forget_queued();  // Removes closed connections from the handshake queue.
-  // Drops the state of a closed socket. Returns false if its setup was done, so the core knows it.
+  // Drops the setup state of a closed socket. Returns true if it was still in setup, so that the
+  // core never learned of it, and false otherwise.
   bool forget(const ClientSocket& socket);
 
  private:

@@ -26,7 +26,8 @@ class EventQueue {
   // Returns the events of this turn, which have not been handed over yet.
   [[nodiscard]] std::vector<Event>& pending() { return pending_; }
   void count_input(std::size_t bytes) { window_bytes_ += bytes; }
-  // Ends the current window if it has `bytes_max` of input, or kWindowBytes if that is less.
+  // Starts a new window of input bytes once the current one has `bytes_max`, or kWindowBytes if
+  // that is less. The queue is congested while the core has not processed two full windows.
   void end_window_if_full(std::uint64_t bytes_max) {
     if (window_bytes_ < std::min<std::uint64_t>(kWindowBytes, bytes_max)) return;
     window_bytes_ = 0;
@@ -48,7 +49,7 @@ class EventQueue {
   // Asks the core to report as soon as it has processed all events so far. Returns the number of
   // the last one.
   std::uint64_t await_all() { return awaited_ = last(); }
-  // Returns the last result of await_all(). Any thread.
+  // Returns the number of the last event whose processing the core must report at once. Any thread.
   [[nodiscard]] std::uint64_t awaited() const { return awaited_; }
   [[nodiscard]] bool is_processed(std::uint64_t event) const { return event <= processed_; }
   [[nodiscard]] bool congested() const {

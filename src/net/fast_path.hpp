@@ -72,13 +72,16 @@ class FastPath {
   Publisher& add(ClientSocket& socket, RouteRef route, std::string_view mount_point);
   void remove(ConnectionId id);  // Reports the client's forwarded messages, and drops its routes.
 
-  // Returns true if the client must not be read now, because its messages would go to the core. A
-  // publisher that never pauses would then never use its routes.
+  // Returns true if a client with QoS 0 routes must not be read now: the core has yet to process
+  // its last packet, or other hubs are behind. Without this wait, the messages of a publisher that
+  // never pauses would all go to the core.
   [[nodiscard]] bool must_wait(ClientSocket& socket);
-  // Passes the bytes to the client's Inbox, and sends each message that has a route along it. All
-  // other packets become events. Returns true if the client's routes bypass the core.
+  // Splits the client's bytes into packets, and sends each message that has a route along it. All
+  // other packets become events. Returns true if the client has QoS 0 routes, which bypass the
+  // core.
   bool cut_packets(ClientSocket& socket, ByteView bytes, std::uint32_t packet_size_max);
-  // Forwards `frame`, which is a whole packet. Returns false if it has to go to the core.
+  // Delivers the PUBLISH in `frame`, a whole packet, to the receivers of its route. Returns false,
+  // and does nothing, if no route applies and the packet has to go to the core.
   bool forward(Publisher& publisher, ByteView frame, std::size_t header_size,
                mqtt::Version version);
 
@@ -95,7 +98,7 @@ class FastPath {
     std::size_t work = 0;  // The work for which no confirmation has been requested yet.
   };
 
-  // Returns null if the client has no routes, or they were revoked.
+  // Returns the client's routes, or null if it has none. Revoked routes are dropped, and give null.
   [[nodiscard]] Publisher* find(ClientSocket& socket);
   void report(Publisher& publisher);
   void deliver(const FastRoute& route, ByteView payload);

@@ -36,7 +36,8 @@ class HttpLogins {
                                                   Callbacks callbacks);
   ~HttpLogins() { worker_.stop(); }  // Drops the pending logins.
 
-  // Starts to check a RemoteLogin. At most kAtOnce checks may be pending.
+  // Starts to check a login with auth.http_url, and later passes the result to
+  // Callbacks::on_result. At most kAtOnce checks may be pending.
   void check(LoginToCheck&& login);
 
  private:

@@ -92,8 +92,8 @@ class Hub {
   // Frees slots for waiting connections of this listener (0 for all listeners). Closes connections
   // that only wait for their peer to close, and those that sent no CONNECT in a second. Any thread.
   void make_room(std::uint16_t listener);
-  // Moves the hub to the core thread, or back to the loop that it was created with. A hub moves
-  // back by itself for a TLS handshake, and stays there while it sets up connections. Any thread.
+  // Moves the hub to the core thread if `shares` is set, and otherwise back to its own loop. A hub
+  // moves back by itself for a TLS handshake, and stays there during setups. Any thread.
   void share_core_thread(bool shares);
   [[nodiscard]] HubLoop& loop() { return loop_; }                                   // Any thread.
   [[nodiscard]] const HubCounters& counters() const { return counters_; }           // Any thread.
@@ -101,8 +101,8 @@ class Hub {
 
   // Executes the core's outputs, and skips those for connections that are closed or closing.
   void execute(Outputs&& outputs);
-  // Records that the core has processed `count` more events, and resumes reading if possible. Each
-  // hub must already have received those of their outputs that need not wait.
+  // Records that the core has processed `count` more events, and resumes reading if possible. The
+  // outputs of these events, except those held back, must already have reached their hubs.
   void events_processed(std::size_t count);
   void on_forwarded(const ForwardBatch& batch);
   void set_limits(const ListenerLimits& limits);
@@ -132,14 +132,15 @@ class Hub {
   // Tells the poller which events the socket needs now.
   void update_interest(ClientSocket& socket);
   void ready(ConnectionId id, Interest ready);
-  void read(ClientSocket& socket, bool has_ended = false);  // `has_ended`: the peer has hung up.
+  // Reads and processes a socket's input, and removes the socket if the connection has ended.
+  // `has_ended` says that the peer has hung up.
+  void read(ClientSocket& socket, bool has_ended = false);
   [[nodiscard]] ClientSocket::ReadResult read_once(ClientSocket& socket);
   void report_hangup(ClientSocket& socket, std::size_t at);
   // Turns MQTT bytes into events. Without bytes, retries the packets that the rate limit held back.
   void on_packet_bytes(ClientSocket& socket, ByteView bytes);
-  // Records the memory that a client's input occupies: all input before the login, and an
-  // incomplete packet after it. When the total is too large, clients with more than a little are
-  // closed.
+  // Records that a client's input now occupies `bytes` of memory: all input before the login, and
+  // an incomplete packet after it. holds_too_much() checks the totals against their limits.
   void hold(ClientSocket& socket, std::size_t bytes);
   [[nodiscard]] bool holds_too_much(const ClientSocket& socket) const;
   template <class OneEvent>
@@ -151,12 +152,15 @@ class Hub {
   void close_if_websocket_ended(ClientSocket& socket);
   void set_gate(ClientSocket& socket);
   void throttle(ClientSocket& socket);
-  bool resume(ConnectionId id);  // Ends a pause; see PublishThrottle.
+  // Resumes reading from a client that its rate limit has paused. Returns false if that must be
+  // retried later, because the core is behind or the broker forbids reading.
+  bool resume(ConnectionId id);
 
   // Output, in hub_output.cpp.
   void execute(ClientSocket& socket, Output& output, const Outputs& outputs);
   void deliver(ClientSocket& socket, const Deliver& delivery, const MessageRef& message);
-  // `message` has the payload. It may be null if the payload is small.
+  // Encodes a PUBLISH into the client's outbox, or drops it if it has QoS 0 and the outbox is full.
+  // A large payload is referenced in `message` instead of copied, unless that is null.
   void send_publish(ClientSocket& socket, mqtt::PublishParts& parts, const MessageRef& message);
   void send_ack(ClientSocket& socket, const mqtt::Ack& ack);
   void send_packet(ClientSocket& socket, const mqtt::Packet& packet);
@@ -173,7 +177,8 @@ class Hub {
   void note_newcomer(const ClientSocket& socket);
 
   // Turns and time.
-  void move_to(asio::io_context& io);  // Must be the last action of a handler.
+  // Moves the hub to the loop `io`. Must be the last action of a handler.
+  void move_to(asio::io_context& io);
   void schedule_turn();
   void end_turn();
   void flush_dirty();

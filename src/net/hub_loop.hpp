@@ -18,7 +18,7 @@ namespace tandemq {
 
 class HubLoop {
  public:
-  // `core` is the core thread's loop, or null if the hub never runs there.
+  // Starts on the loop `io`. `core` is the core thread's loop, or null if the hub never runs there.
   explicit HubLoop(asio::io_context& io, const asio::io_context* core = nullptr)
       : owner_(std::make_shared<Owner>(&io)), core_(core) {}
   ~HubLoop() { *owner_ = nullptr; }

@@ -54,7 +54,8 @@ class Inbox {
   void decode(ByteView frame, std::size_t header_size, ConnectionId from,
               std::vector<Event>& events);
   void fail(ConnectionId from, mqtt::DecodeError error, std::vector<Event>& events);
-  // Handles one oversized packet. Returns the bytes consumed, or 0 if the packet has to wait.
+  // Handles a packet above `size_max`: skips the payload of an MQTT 3 PUBLISH, and reports any
+  // other as Malformed. Returns the bytes consumed, or 0 to wait for more input or for the gate.
   std::size_t cut_too_large(ByteView rest, const mqtt::Frame& frame, std::uint32_t size_max,
                             ConnectionId from, std::vector<Event>& events, PublishGate* gate);
   void end_skipped(ConnectionId from, std::vector<Event>& events);

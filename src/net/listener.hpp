@@ -26,7 +26,7 @@ namespace tandemq {
 
 class Listener {
  public:
-  // `tls` is null for a listener without TLS.
+  // Creates a listener that is not bound yet. `tls` is null for a listener without TLS.
   Listener(asio::io_context& io, ListenerConfig config, Acceptor& acceptor,
            std::shared_ptr<const TlsContext> tls = nullptr);
 
@@ -62,7 +62,8 @@ class Listener {
   void wait(ListenSocket& listen_socket);
   void accept_later(ListenSocket& listen_socket, Milliseconds pause);
   void accept_waiting(ListenSocket& listen_socket);
-  // Accepts one connection. Returns false, after scheduling a retry, if none can be accepted now.
+  // Tries to accept one connection and pass it to the Acceptor. Returns true if the caller may try
+  // again at once, and false, after scheduling a retry, if none can be accepted now.
   bool accept_one(ListenSocket& listen_socket);
   [[nodiscard]] bool is_proxy(const asio::ip::tcp::endpoint& peer) const;
 

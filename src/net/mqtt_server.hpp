@@ -66,7 +66,8 @@ class MqttServer {
   // Returns how many password checks may be pending at once.
   [[nodiscard]] std::size_t password_checks_max() const;
 
-  void set_limits();  // Applies the limits again after the configuration has changed.
+  // Applies the configured limits to the running server after they have changed.
+  void set_limits();
   // Passes reloaded certificates to the listeners. Returns warnings for the operator.
   std::vector<std::string> set_certificates();
 
@@ -79,7 +80,8 @@ class MqttServer {
   [[nodiscard]] HubPlacement::Sample sample_load() const;
   // Moves the hubs according to the load, and repeats after each interval.
   void place_hubs(HubPlacement placement);
-  // Offers one end of a socket pair to a hub, and returns the other end. Any thread.
+  // Connects a bridge to this broker through a socket pair: gives one end to a hub, and returns the
+  // descriptor of the other. Any thread.
   Result<int> connect_bridge();
   HubCallbacks hub_callbacks(std::uint8_t sink);
   // Runs `work` on the thread that owns the listeners and the Acceptor, and waits for it.
@@ -99,8 +101,8 @@ class MqttServer {
   bool serves_ = false;
 };
 
-// Returns the settings with the values of limits.max_connections and memory.max_bytes that apply to
-// this process.
+// Returns a copy of `config` in which memory.max_bytes and limits.max_connections have their
+// effective values, given this process's memory and its limit on open files.
 Config with_clients_max(const Config& config);
 
 }  // namespace tandemq

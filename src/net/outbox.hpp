@@ -64,8 +64,8 @@ class Outbox {
 
   [[nodiscard]] bool empty() const { return pending_ == nullptr || pending_->unsent == 0; }
   [[nodiscard]] std::size_t size() const { return pending_ == nullptr ? 0 : pending_->unsent; }
-  // Returns the unsent bytes without the referenced payloads, which are in memory anyway until they
-  // are acknowledged.
+  // Returns the number of unsent bytes, not counting the referenced payloads, which are in memory
+  // anyway until they are acknowledged.
   [[nodiscard]] std::size_t owned_size() const;
   // Returns the number of referenced payloads that are not completely sent.
   [[nodiscard]] std::size_t shared_count() const;

@@ -35,8 +35,8 @@ class Poller {
   // `is_alone` says that no other socket is ready.
   using Ready = std::function<void(std::uint64_t tag, Interest ready, bool is_alone)>;
 
-  // On the core thread other handlers run after each TimeSlice, so a socket may be reported that
-  // is no longer ready or has been closed.
+  // Creates a poller that calls `ready` for each ready socket. On the core thread other handlers
+  // run after each TimeSlice, so it may report a socket that is no longer ready or is closed.
   Poller(HubLoop& loop, Ready ready);
   ~Poller();
 
@@ -51,7 +51,8 @@ class Poller {
   static constexpr int kReadyMax = 256;  // Sockets per epoll_wait(); others wait for the next turn.
 
   void wait();
-  void report(std::size_t first, std::size_t count);  // Reports a range of found_, then waits.
+  // Calls `ready_` for found_[first] up to but excluding found_[count], and then waits again.
+  void report(std::size_t first, std::size_t count);
 
   HubLoop& loop_;
   const Descriptor set_;

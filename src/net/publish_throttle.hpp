@@ -14,8 +14,8 @@ namespace tandemq {
 
 class PublishThrottle {
  public:
-  // `resume` is called at the end of a pause. It returns false if the client cannot be read from
-  // yet for another reason, and is then called again.
+  // Creates a throttle that calls `resume` at the end of each pause. If the client cannot be read
+  // from yet for another reason, `resume` returns false and is called again later.
   PublishThrottle(HubLoop& loop, std::function<bool(ConnectionId)> resume);
 
   // Pauses a client until its PublishGate opens, but for at least 100 ms, because shorter pauses

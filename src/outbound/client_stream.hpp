@@ -48,7 +48,9 @@ class ClientWebSocket {
  private:
   void add_frame(std::uint8_t opcode, ByteView payload);
   void flush();
-  void send(Done done, std::size_t payload_size);  // Writes `sending_`; `done` may be null.
+  // Writes the frames in `sending_`, and then calls `done`, unless it is null, with `payload_size`
+  // or an error.
+  void send(Done done, std::size_t payload_size);
 
   ClientStream& owner_;
   WebSocketInput input_{WebSocketInput::From::server};
@@ -64,7 +66,7 @@ class ClientWebSocket {
 struct ClientStream : std::enable_shared_from_this<ClientStream> {
   explicit ClientStream(asio::io_context& io) : socket(io) {}
 
-  // Calls `use` with the top layer.
+  // Calls `use` with the top layer of the stream: the WebSocket, else TLS, else the socket.
   template <class Use>
   void with(Use use) {
     if (websocket) return use(*websocket);

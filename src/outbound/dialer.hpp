@@ -65,8 +65,8 @@ class Dialer : public std::enable_shared_from_this<Dialer> {
   void tunnel();
   void secure();
   void upgrade();
-  // Sends an HTTP request, and calls `then` when the head in `response_` is complete or cannot
-  // grow.
+  // Sends an HTTP request, and reads the head of the response into `response_`. Calls `then` when
+  // the head is complete, invalid or too long, or the connection ends.
   void request(std::string text, std::function<void(Dialer&)> then);
   void read_response();
   void report_step(const std::string& found);

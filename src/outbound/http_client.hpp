@@ -26,7 +26,7 @@ class HttpClient {
   };
   using Done = std::function<void(tl::expected<HttpResponse, Failure>)>;
 
-  // `tls` is null for http.
+  // Creates a client for `url`, which connects at the first post(). `tls` is null for plain HTTP.
   HttpClient(asio::io_context& io, EtcdUrl url, std::shared_ptr<asio::ssl::context> tls);
   ~HttpClient();  // Closes the connection without calling `done`.
   HttpClient(HttpClient&&) noexcept;

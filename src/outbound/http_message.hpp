@@ -23,7 +23,8 @@ struct HttpRequest {
   std::string body;
 };
 
-// Returns the complete request. An empty `token` omits the Authorization header.
+// Returns the text of a POST request, with head and body. An empty `token` omits the Authorization
+// header.
 std::string http_text(const HttpRequest& request, const std::string& host,
                       const std::string& token);
 
@@ -55,9 +56,10 @@ struct HttpResponseHead {
 // Splits a request line and its header fields. Returns nothing if they are malformed, or if the
 // empty line is missing. The caller bounds the size of `text`.
 std::optional<HttpRequestHead> split_request_head(std::string_view text);
-// Does the same for a status line and its header fields.
+// Splits a status line and its header fields. Returns nothing if they are malformed, or if the
+// empty line is missing.
 std::optional<HttpResponseHead> split_response_head(std::string_view text);
-// Returns whether a head may contain all these bytes.
+// Returns whether all bytes are allowed in an HTTP head: no control characters but CR, LF and tab.
 bool is_http_text(std::string_view bytes);
 
 }  // namespace tandemq

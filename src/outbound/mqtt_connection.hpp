@@ -68,15 +68,16 @@ class MqttConnection : public std::enable_shared_from_this<MqttConnection> {
   void flush();
   // Starts one read, unless a read is under way or the socket is not open.
   void read();
-  // Returns the next packet that has arrived. Calls Handlers::failed if it is invalid.
+  // Returns the next received packet, or nothing if none is complete. For an invalid packet, calls
+  // Handlers::failed and returns nothing.
   std::optional<mqtt::Packet> next_packet();
 
   [[nodiscard]] bool is_open() const { return stream_->socket.is_open(); }
   [[nodiscard]] bool is_reading() const { return reading_; }
   // Returns the bytes that are queued or being written.
   [[nodiscard]] std::size_t backlog() const { return sending_.size() + queued_.size(); }
-  // Returns the queued bytes without PUBLISH and UNSUBSCRIBE. They grow without a bound if the
-  // broker sends packets and does not read the responses.
+  // Returns the size of the queued packets other than PUBLISH and UNSUBSCRIBE. It grows without a
+  // bound if the broker sends packets and does not read the responses.
   [[nodiscard]] std::size_t queued_response_bytes() const { return response_bytes_; }
   [[nodiscard]] ClientStream& stream() { return *stream_; }
 

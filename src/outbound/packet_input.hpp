@@ -16,11 +16,12 @@ namespace tandemq {
 
 class PacketInput {
  public:
-  // `packet_size_max` counts the bytes of a whole packet.
+  // Creates a decoder for packets of up to `packet_size_max` bytes, including the fixed header.
   PacketInput(mqtt::Version version, std::uint32_t packet_size_max)
       : version_(version), packet_size_max_(packet_size_max) {}
 
-  void append(ByteView bytes);  // Afterwards, call next() until it returns no packet.
+  // Buffers received bytes. Afterwards, call next() until it returns no packet.
+  void append(ByteView bytes);
 
   // Returns the next packet, or nothing if more bytes are needed. An error ends the connection;
   // its text is a clause without a subject: "sends a packet that ...".

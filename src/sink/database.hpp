@@ -24,7 +24,8 @@ class Database {
 
   explicit Database(const SinkSettings& settings);
 
-  // Stores the rows; see store_rows(). With no rows, only checks that writing would work.
+  // Inserts the rows, connecting first if necessary, and returns their count or the error; see
+  // store_rows(). With no rows, only checks that writing would work.
   StoredRows write(std::span<SinkRow> rows);
   // Returns the number of rows in the table of refused rows, up to kCountMax. write() updates it
   // every few seconds.

@@ -17,22 +17,26 @@ namespace tandemq {
 
 using ColumnArrays = std::vector<std::string>;
 
-// Return the parameters of insert_statement() and of keep_statement(), which adds the reason.
+// Returns the rows as one binary array per column: the parameters of insert_statement().
 ColumnArrays make_columns(std::span<const SinkRow> rows);
+// Returns one binary array per column and one of the reasons: the parameters of keep_statement().
 ColumnArrays make_columns(const RefusedRows& refused);
 
-// Returns the table name, NAME or SCHEMA.NAME, quoted for SQL. The next three quote it themselves.
+// Returns the table name, NAME or SCHEMA.NAME, quoted for SQL. The functions below take the
+// unquoted name.
 std::string quoted_table(std::string_view table);
 std::string insert_statement(std::string_view table);
 std::string create_statement(std::string_view table);
-// Returns SQL that begins the transaction of SinkTables::probe, which the caller must roll back.
-// Its result has one row unless the table is empty.
+// Returns SQL that tests whether the table accepts rows: it begins a transaction, which the caller
+// must roll back, and inserts a copy of the newest row with the present time, or Unix time
+// `time_ms` if that is later. Its result has one row unless the table is empty.
 std::string probe_statement(std::string_view table, std::int64_t time_ms);
 
 // Returns the name of the table that keeps the rows which `table` refuses.
 std::string refused_table(std::string_view table);
-// Return the INSERT and the CREATE TABLE for a table named by refused_table().
+// Returns the INSERT for the table of refused rows, whose name comes from refused_table().
 std::string keep_statement(std::string_view refused);
+// Returns the CREATE TABLE for the table of refused rows.
 std::string create_refused_statement(std::string_view refused);
 
 }  // namespace tandemq

@@ -47,7 +47,8 @@ class SinkLink {
   // Reports a problem to the broker, on this and later connections. An empty text clears it.
   void report(mqtt::SinkReport kind, const std::string& text);
   [[nodiscard]] bool connected() const { return served_; }
-  // Returns SinkProtocol::unsubscribed() as of the last call of Callbacks::changed.
+  // Returns the first filter that the broker refuses and the reason, or an empty text, as of the
+  // last call of Callbacks::changed.
   [[nodiscard]] const std::string& unsubscribed() const { return unsubscribed_; }
   // Returns why the last connection or attempt ended.
   [[nodiscard]] const std::string& last_error() const { return last_error_; }

@@ -28,7 +28,8 @@ class SinkQueue {
   // Removes and returns the next batch. Returns no rows if there are none or a batch is in
   // progress.
   std::vector<SinkRow> begin();
-  // Completes the batch, and returns the packet ids to acknowledge on the current connection.
+  // Records that the batch in progress is committed, and returns the packet ids to acknowledge on
+  // the current connection.
   std::vector<std::uint16_t> written();
   void failed(std::vector<SinkRow>&& batch);  // Puts the batch back at the front of the queue.
   void connection_lost();

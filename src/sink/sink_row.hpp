@@ -23,7 +23,8 @@ struct SinkRow {
   [[nodiscard]] std::size_t size() const { return topic.size() + payload.size() + json.size(); }
 };
 
-// Converts a message to a row. Returns nothing if it lacks an identity (mqtt/identity.hpp).
+// Converts a message to a row. Returns nothing if it lacks the identity that the broker attaches
+// for sinks (mqtt/identity.hpp).
 std::optional<SinkRow> make_row(mqtt::Publish&& message);
 
 }  // namespace tandemq

@@ -53,8 +53,9 @@ struct StoredRows {
   std::string refused;  // A warning for the log; empty if no row was refused.
 };
 
-// Stores the rows. After a failure it is safe to call it again with the same rows, because
-// duplicates are skipped. `attempt` counts the failures, and selects the rows to try singly.
+// Inserts the rows, and puts those that the table refuses into the table of refused rows. Returns
+// the number inserted, or the error. A retry with the same rows is safe, because duplicates are
+// skipped. `attempt` is the number of earlier failures, and selects the rows to try singly.
 StoredRows store_rows(std::span<SinkRow> rows, const SinkTables& tables, std::size_t attempt);
 
 }  // namespace tandemq

@@ -32,13 +32,15 @@ class TlsContext {
   [[nodiscard]] const ListenerContext& files() const { return files_; }
   // Returns the PSK identity of a completed handshake, or nothing if it used no pre-shared key.
   [[nodiscard]] static std::optional<std::string> identity_of(const SSL* connection);
-  // Returns the user that a completed handshake proves, if any. See Origin::certificate_user.
+  // Returns the user that the client's certificate or pre-shared key names in a completed
+  // handshake, if any. See Origin::certificate_user.
   [[nodiscard]] std::optional<std::string> user_of(const SSL* connection) const;
 
  private:
   TlsContext(ListenerContext files, const ListenerTls& settings,
              std::shared_ptr<const TicketKeys> keys);
-  // `protocol` is the ALPN list, which must be a constant.
+  // Sets OpenSSL's options and the callbacks for ALPN, session tickets, pre-shared keys and OCSP
+  // stapling. `protocol` is the ALPN list; its address is kept, so it must be a constant.
   void prepare(const std::string_view& protocol);
 
   struct Callbacks;  // The functions that OpenSSL calls.

@@ -46,13 +46,16 @@ class TlsStream {
   [[nodiscard]] HandshakeFailed::Kind failed_because() const { return failed_because_; }
   // Returns whether the client never began a handshake, as when a load balancer probes the port.
   [[nodiscard]] bool was_silent() const;
-  // Returns the user that the completed handshake proves, if any.
+  // Returns the user that the client's certificate or pre-shared key names, if any. The handshake
+  // must be complete.
   [[nodiscard]] std::optional<std::string> certificate_user() const;
   void give_up();  // Marks the stream as failed, without sending an alert.
 
-  // Works like ClientSocket::read(). After a failure, input is read and discarded.
+  // Reads once without blocking, and decrypts into `buffer`. A size of 0 without `ended` means that
+  // no data is available. After a failure, input is read and discarded.
   ClientSocket::ReadResult read(std::span<char> buffer);
-  // Works like ClientSocket::send(). `frames` is null without WebSocket.
+  // Encrypts and sends until the outbox is empty or the socket is full, and adds the unencrypted
+  // size to `bytes_sent`. `frames` is null without WebSocket.
   ClientSocket::SendResult send(Outbox& outbox, WebSocketOutput* frames, PendingPool& pool,
                                 std::uint64_t& bytes_sent);
   bool shut_output();  // Sends close_notify once. Returns false if the socket is full.

@@ -26,9 +26,10 @@ class WebSocketOutput {
   // Queues a close frame after the outbox's content. Only the first call has an effect.
   void close(std::uint16_t code);
 
-  // These work like those of Outbox, which they call. gather() starts new frames if none is
-  // pending.
+  // Points `views` at the next bytes to send, and returns the number of views filled. If no frame
+  // is pending, it first wraps the outbox's next packets in frames.
   std::size_t gather(Outbox& outbox, PendingPool& pool, std::span<iovec> views);
+  // Removes `size` sent bytes from the pending frames and from the outbox.
   void sent(std::size_t size, Outbox& outbox, PendingPool& pool);
   void clear();  // Discards all output. Call it together with Outbox::clear().
   [[nodiscard]] bool empty(const Outbox& outbox) const;

@@ -28,11 +28,12 @@ struct UpgradeResponse {
 // the number of bytes that an earlier call has already searched.
 std::size_t upgrade_size(ByteView received, std::size_t seen);
 
-// Returns whether `received` can be part of a request. It cannot if it has a byte that HTTP
+// Returns whether `received` can be part of an HTTP request. It cannot if it has a byte that HTTP
 // forbids, as the first bytes of plain MQTT and of TLS do.
 bool may_become_upgrade(ByteView received);
 
-// Accepts or refuses a complete request. `is_local` says that the listener has a loopback address.
+// Checks a complete upgrade request, and returns the HTTP response that accepts or refuses it.
+// `is_local` says that the listener has a loopback address.
 UpgradeResponse respond_to_upgrade(ByteView request, const ListenerWebSocket& rules,
                                    bool is_local = false);
 UpgradeResponse refuse_malformed_upgrade();  // Returns a response with status 400.
