@@ -12,8 +12,8 @@ struct FileBudget {
   std::uint32_t clients = 0;
 };
 
-// Returns the budget for a process that may open `files_max` files. Each share has a minimum, so
-// the sum can exceed a very low limit.
+// Divides a limit of `files_max` open files among table files, pending logins and clients. Each
+// share has a minimum, so the sum can exceed a very low limit.
 FileBudget split_file_limit(std::uint64_t files_max);
 
 }  // namespace tandemq

@@ -18,8 +18,9 @@ class Histogram {
     std::uint64_t sum = 0;
   };
 
-  // `bounds` must be strictly ascending. A value is counted in the first bucket whose bound it does
-  // not exceed. An extra bucket counts the values above the last bound.
+  // Creates a bucket for each of `bounds`, which must be strictly ascending. A value is counted in
+  // the first bucket whose bound it does not exceed. An extra bucket counts the values above the
+  // last bound.
   explicit Histogram(std::vector<std::uint64_t> bounds);
 
   void observe(std::uint64_t value);

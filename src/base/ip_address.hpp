@@ -52,7 +52,8 @@ struct FourTuple {
 
 // Reads 4 or 16 bytes in network order. Returns nothing for any other size.
 std::optional<IpAddress> ip_address_from(const void* bytes, std::size_t size);
-// Parses "192.0.2.10" or "2001:db8::1", without port, brackets or zone.
+// Parses "192.0.2.10" or "2001:db8::1". Returns nothing for other text, such as an address with a
+// port, brackets or a zone.
 std::optional<IpAddress> parse_ip_address(std::string_view text);
 // Parses ADDRESS or ADDRESS/BITS. The error quotes the text.
 Result<IpNetwork> parse_ip_network(std::string_view text);

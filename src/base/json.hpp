@@ -21,13 +21,15 @@ bool is_json(std::string_view text);
 // and escapes all control characters, so that the text is safe for logs and terminals.
 std::string json_text(const Json& value, int indent = -1);
 
-// Return the string member and the object member of this name; an empty one if it is missing.
+// Returns the string member `name` of `object`, or "" if it is missing.
 std::string text_of(const Json& object, const char* name);
+// Returns the object member `name` of `object`, or an empty object if it is missing.
 Json part_of(const Json& object, const char* name);
 
 // Stores `bytes` as a string under `key` if they are UTF-8, and otherwise under `key`_base64.
 void put_payload(Json& object, std::string_view key, std::string_view bytes);
-// Returns the bytes that put_payload() stored, or "" if neither key exists. Fails for bad base64.
+// Returns the string under `key`, or the decoded bytes under `key`_base64, or "" if neither key
+// exists. Fails for bad base64.
 Result<std::string> get_payload(const Json& object, std::string_view key);
 
 }  // namespace tandemq

@@ -21,8 +21,8 @@ class Mailbox {
   Mailbox(std::size_t count_max, std::function<void()> wake)
       : count_max_(count_max), wake_(std::move(wake)) {}
 
-  // Adds the value. Returns false if the mailbox is now full, in which case the sender should
-  // pause.
+  // Adds the value, even beyond the limit. Returns false if the mailbox is now full, in which case
+  // the sender should pause.
   bool put(T value) {
     bool first = false;
     bool room = false;

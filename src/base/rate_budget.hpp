@@ -17,10 +17,11 @@ class RateBudget {
   void set_rate(std::uint64_t per_second);
   // Adds the tokens that have accrued since the last call.
   void fill(Instant now);
-  // These three describe the bucket as of the last fill().
+  // Return whether the bucket has a whole token, and whether it is full, as of the last fill().
   [[nodiscard]] bool has_any() const { return rate_ == 0 || parts_ >= kOne; }
   [[nodiscard]] bool is_full() const { return rate_ == 0 || parts_ >= kOne * rate_; }
-  [[nodiscard]] Instant next_at() const;  // The time at which one token is available.
+  // Returns the time at which a token is available; that of the last fill() if there is one now.
+  [[nodiscard]] Instant next_at() const;
   void take(std::uint64_t count);
 
  private:

@@ -31,8 +31,8 @@ class Ring {
 
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] bool empty() const { return size_ == 0; }
-  // In a large translation unit g++ would not inline these, and each message uses them a dozen
-  // times.
+  // Return element `i`, where 0 is the oldest. In a large translation unit g++ would not inline
+  // these, and each message uses them a dozen times.
   [[gnu::always_inline]] T& operator[](std::size_t i) { return in_slot(slot_of(i)); }
   [[gnu::always_inline]] const T& operator[](std::size_t i) const { return in_slot(slot_of(i)); }
   T& front() { return (*this)[0]; }
@@ -49,7 +49,8 @@ class Ring {
 
   void pop_front() { erase(0); }
 
-  // Removes element `i` and keeps the order of the others. This is cheap near the front or the gap.
+  // Removes element `i` and keeps the order of the others. This is cheap near the front, and near
+  // the element that was erased last.
   void erase(std::size_t i) {
     ENSURE(i < size_, "only what is in the ring can be removed");
     if (i < kNear) {
@@ -94,7 +95,8 @@ class Ring {
     head_ &= capacity_ - 1;
   }
 
-  // Erases element `i` by moving the elements between it and the gap, which grows by one slot.
+  // Erases element `i` by moving the gap (the unused slots inside the ring) to its position. The
+  // gap grows by one slot.
   void erase_far(std::size_t i) {
     const std::size_t mask = capacity_ - 1;
     const auto at = static_cast<std::uint32_t>(i);

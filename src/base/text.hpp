@@ -17,10 +17,11 @@ inline constexpr std::string_view kBlanks = " \t";
 inline constexpr std::string_view kBlanksAndCr = " \t\r";  // For a line that may end with CR LF.
 inline constexpr std::string_view kWhitespace = " \t\r\n\v\f";
 
-// Returns `text` without these characters at both ends.
+// Returns `text` with all leading and trailing `characters` removed.
 std::string_view trim(std::string_view text, std::string_view characters = kWhitespace);
 
-// Returns `rest` up to the first separator, or all of it, and removes that and the separator.
+// Removes the text up to and including the first separator from `rest`, and returns it without the
+// separator. Takes all of `rest` if it has no separator.
 inline std::string_view take_until(std::string_view& rest, char separator) {
   const std::string_view part = rest.substr(0, rest.find(separator));
   rest.remove_prefix(part.size() + (part.size() < rest.size() ? 1 : 0));
@@ -30,7 +31,7 @@ inline std::string_view take_until(std::string_view& rest, char separator) {
 // whitespace around it.
 std::string_view take_word(std::string_view& rest);
 
-// Returns all fields, including empty ones: "a,,b," has four, and "" has one.
+// Splits `text` at each separator, and keeps empty fields: "a,,b," has four, and "" has one.
 std::vector<std::string_view> split(std::string_view text, char separator);
 // Returns the lines without their line feeds. The last line needs none, and "" has no line.
 std::vector<std::string_view> split_lines(std::string_view text);
@@ -41,7 +42,7 @@ std::vector<std::string> split_words(std::string_view text,
 // Appends `item` to `list`, after the separator unless the list is empty.
 void append_item(std::string& list, std::string_view item, std::string_view separator = ", ");
 
-// Returns "a, b, c". With more than `shown_max` items it returns "a, b and 7 more".
+// Joins the items: "a, b, c". Those after the first `shown_max` are counted: "a, b and 7 more".
 template <class Strings>
 std::string join(const Strings& items, std::string_view separator = ", ",
                  std::size_t shown_max = SIZE_MAX) {
@@ -57,7 +58,7 @@ std::string join(const Strings& items, std::string_view separator = ", ",
 
 // Puts `text` between single quotes, and escapes nothing.
 std::string quote(std::string_view text);
-// Returns "1 message" or "2 messages".
+// Returns the count and the noun, with an "s" unless the count is 1: "1 message", "2 messages".
 std::string plural(std::uint64_t count, std::string_view noun);
 
 std::string to_lower(std::string_view text);
@@ -65,7 +66,8 @@ std::string to_upper(std::string_view text);
 bool equals_ignoring_case(std::string_view one, std::string_view other);
 // Returns whether `text` consists of one or more decimal digits.
 bool is_digits(std::string_view text);
-// Returns whether `text` has only ASCII letters, digits and this punctuation. It may be empty.
+// Returns whether `text` has only ASCII letters, digits and characters of `punctuation`. An empty
+// text passes.
 bool is_alphanumeric_or(std::string_view punctuation, std::string_view text);
 
 // Parses the integer at the start of `rest` and removes it. Accepts a '-' if Number is signed, but
@@ -80,13 +82,15 @@ std::optional<Number> take_number(std::string_view& rest, int base = 10) {
   return value;
 }
 
-// Parses like take_number(), and ignores the text after the integer.
+// Parses the integer at the start of `text`, and ignores the rest. Returns nothing if there is no
+// integer or it does not fit.
 template <class Number>
 std::optional<Number> leading_number(std::string_view text, int base = 10) {
   return take_number<Number>(text, base);
 }
 
-// Parses like take_number(), but returns nothing if any text follows the integer.
+// Parses all of `text` as an integer. Returns nothing if it does not fit, or if the text has
+// anything else, even a '+' or whitespace.
 template <class Number>
 std::optional<Number> parse_number(std::string_view text, int base = 10) {
   const auto value = take_number<Number>(text, base);
@@ -104,7 +108,7 @@ std::string encode_hex(const Bytes& bytes) {
   for (const auto byte : bytes) text += format_hex(static_cast<unsigned char>(byte), 2);
   return text;
 }
-// Reverses encode_hex() for digits of either case. Returns nothing if `text` is anything else.
+// Converts pairs of hexadecimal digits, in either case, to bytes. Returns nothing for other text.
 std::optional<std::string> decode_hex(std::string_view text);
 
 }  // namespace tandemq

@@ -12,7 +12,8 @@ namespace tandemq {
 
 // Returns whether `text` is valid as a UTF-8 Encoded String of MQTT.
 bool is_mqtt_utf8(ByteView text);
-// Returns whether `payload` is valid with Payload Format Indicator 1, which also allows U+0000.
+// Returns whether `payload` is well-formed UTF-8, as Payload Format Indicator 1 requires. Unlike an
+// MQTT string, it may contain U+0000.
 bool is_payload_utf8(ByteView payload);
 
 // Returns whether well-formed text contains any of U+0000 to U+001F or U+007F to U+009F.
@@ -22,9 +23,10 @@ bool has_control_character(ByteView text);
 // characters and invalid UTF-8 become \xNN. Characters that change the writing direction or
 // separate lines become \uNNNN.
 std::string sanitize(ByteView text);
-// Does the same for text of several lines, and keeps line feeds and tabs.
+// Escapes control characters and invalid UTF-8 like sanitize(), but keeps line feeds and tabs.
 std::string sanitize_lines(ByteView text);
-// Does the same for serialized JSON. All escapes are \uNNNN, so the JSON value does not change.
+// Escapes the control characters in serialized JSON as \uNNNN, which makes it safe for a terminal
+// and does not change its value. Keeps line feeds.
 std::string sanitize_json(ByteView json);
 
 // Returns whether `text` is ASCII without U+0000 and wildcards. Most topics are, and their
@@ -36,7 +38,8 @@ namespace swar {
 inline constexpr std::uint64_t kEach = 0x0101010101010101U;
 inline constexpr std::uint64_t kHigh = 0x8080808080808080U;
 
-// Sets the high bit of each byte that is 0. It may also set that of bytes above a zero byte.
+// Returns a mask with the high bit of each byte that is 0 in `word`. Bytes above a zero byte may be
+// marked too.
 constexpr std::uint64_t zeros(std::uint64_t word) {
   return (word - kEach) & ~word & kHigh;
 }

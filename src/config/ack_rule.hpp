@@ -42,7 +42,7 @@ constexpr CommitLevel level_of(ReplicationMode mode) {
 // Returns whether records count as committed before they are flushed to disk. That is the case on a
 // single node whose store.sync is not "commit".
 bool commits_without_sync(const Config& config);
-// Returns the level for messages to which no rule and no listener parameter applies.
+// Returns the node's default commit level, for messages without an `ack` rule or listener level.
 CommitLevel node_level(const Config& config);
 
 }  // namespace tandemq

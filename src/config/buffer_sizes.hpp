@@ -21,8 +21,8 @@ struct BufferSizes {
   std::uint64_t input_bytes = 0;
 };
 
-// Returns the sizes for `memory.max_bytes`, where 0 means no limit. To follow the limit of the
-// cgroup or the machine, pass the result of with_memory_limit().
+// Returns the sizes of the buffers and caches as shares of `memory.max_bytes`, where 0 means no
+// limit. To follow the limit of the cgroup or the machine, pass the result of with_memory_limit().
 BufferSizes buffer_sizes(const MemoryConfig& memory);
 
 }  // namespace tandemq

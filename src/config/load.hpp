@@ -16,7 +16,8 @@ struct LoadedConfig {
   std::vector<Finding> findings;  // The findings from parsing and from check_config().
 };
 
-// Applies both lists and validates the result. Collects errors instead of stopping at the first.
+// Builds a Config from the defaults, the file's settings and the command line, in that order, and
+// validates it. Collects errors instead of stopping at the first.
 LoadedConfig make_config(const SettingList& file, const SettingList& command_line);
 
 }  // namespace tandemq

@@ -21,7 +21,8 @@ bool is_pair_setting(std::string_view key);
 bool is_shared(const ListenerConfig& listener, const Config& config);
 // Returns whether the option is the path of a file whose content is shared.
 bool names_file(const ConfigOption& option);
-// Returns the paths in all such options and in the listeners' parameters, without duplicates.
+// Returns the paths of the files whose content both nodes share, including the listeners' files,
+// without duplicates.
 std::vector<std::string> shared_files(const Config& config);
 
 // Returns the path in a listener parameter such as "cert", or an empty text if it is not set.

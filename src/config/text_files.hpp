@@ -18,12 +18,15 @@ inline constexpr ServiceUser kSinkServiceUser{"the sink", "tandemq-sink"};
 
 // Returns the content of the file. Fails beyond 64 MB, as for a device or a log named by mistake.
 Result<std::string> read_text_file(const std::string& path);
-// Does the same, and appends denied_remedy() to the error.
+// Returns the content of a file of at most 64 MB. If access is denied, the error says how to let
+// `user` read it.
 Result<std::string> read_service_file(const std::string& path, const ServiceUser& user = {});
-// Returns advice that begins with "; " if this process is denied access, or else an empty text.
+// Returns advice on how to let `user` read the file, beginning with "; ", if this process is denied
+// access to it. Otherwise returns an empty text.
 std::string denied_remedy(const std::string& path, const ServiceUser& user = {});
 
-// Returns the first line of replication.secret_file. Fails like read_secrets().
+// Returns the current secret, which is the first line of replication.secret_file. Fails if the file
+// is unreadable, or if a secret in it is shorter than 16 bytes.
 Result<std::string> read_secret(const std::string& path);
 // Returns the secret on the first line, and the previous one if there is a second line: both are
 // accepted while the secret is being rotated. Fails if either is shorter than 16 bytes.

@@ -16,8 +16,9 @@ namespace tandemq {
 
 using ConfigSnapshot = std::vector<std::shared_ptr<const ConfigPut>>;  // Sorted by key.
 
-// Return the keys of a block and of a version. Versions sort after all blocks, by number.
+// Returns the key of the entry that holds the block of a file with this hash.
 std::string config_block_key(std::string_view sha256);
+// Returns the key of the entry for this version. Versions sort after all blocks, by number.
 std::string config_version_key(std::uint64_t number);
 // Returns the number in a version's key, or 0 for any other key.
 std::uint64_t config_version_of(std::string_view key);

@@ -45,7 +45,7 @@ class StagedWriter {
   std::array<char, 256> staged_;  // Only the first size_ bytes are initialized.
 };
 
-// Write a varint of milliseconds. never() is written as 0, so the common case takes one byte.
+// Write a time as a varint of milliseconds. never(), the common case, is the single byte 0.
 void write_instant(Writer& writer, Instant at);
 void write_instant(StagedWriter& writer, Instant at);
 Instant read_instant(Reader& reader);

@@ -23,8 +23,8 @@ struct DecodeError {
 // Decodes `frame`, which is exactly one packet. `version` is the connection's version. It is
 // ignored for a CONNECT, which names its own; an unknown one is unsupported_protocol_version.
 tl::expected<Packet, DecodeError> decode(ByteView frame, Version version);
-// Decodes directly into `out`, which avoids a move. `header_size` comes from cut_frame(). Returns
-// the error, if any, and `out` is then unspecified.
+// Decodes the packet in `frame` into `out`, which avoids a move. `header_size` is the size of its
+// fixed header. Returns nothing on success, or else the error, and `out` is then unspecified.
 std::optional<DecodeError> decode_into(ByteView frame, std::size_t header_size, Version version,
                                        Packet& out);
 

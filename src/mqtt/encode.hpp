@@ -36,7 +36,7 @@ struct PublishParts {
 };
 
 void encode_publish(const PublishParts& parts, Version version, std::string& out);
-// Appends everything but the payload, which the caller sends from its own buffer.
+// Appends a PUBLISH without its payload, which the caller sends from its own buffer.
 void encode_publish_head(const PublishParts& parts, Version version, std::string& out);
 // Return the size of the whole encoded packet in bytes.
 std::size_t publish_size(const PublishParts& parts, Version version);

@@ -24,8 +24,9 @@ struct Frame {
   std::size_t header_size = 0;  // The size of the fixed header; 0 if that is incomplete.
 };
 
-// Examines the first packet in `input`. `size_max` applies to the whole packet, as Maximum Packet
-// Size does (3.1.2.11.4).
+// Returns the size of the first packet in `input`, and whether it is complete, incomplete,
+// malformed or too large. `size_max` applies to the whole packet, as Maximum Packet Size does
+// (3.1.2.11.4).
 Frame cut_frame(ByteView input, std::uint32_t size_max);
 
 // Returns whether the Remaining Length of a complete frame has more bytes than it needs. Only

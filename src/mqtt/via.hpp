@@ -34,15 +34,16 @@ struct Via {
   std::string_view origin;  // The first SITE.
 };
 
-// Parses the value of the property. The result points into `text`. Returns nothing if it is
-// malformed.
+// Parses the value of a tandemq-via property. The result points into `text`. Returns nothing if it
+// is malformed.
 std::optional<Via> parse_via(std::string_view text);
 // Returns whether the message has visited this site, or more than kSitesMax sites.
 bool has_visited(const Via& via, std::string_view site);
-// Returns the value for a message that leaves the site where it was published.
+// Returns the tandemq-via value "TIME ID SITE" for a message that leaves the site where it was
+// published.
 std::string first_via(std::int64_t published_ms, std::uint64_t id, std::string_view site);
-// Returns a value with a new identity at `site`, for a message whose `earlier` identity is not
-// trusted. It keeps the visited sites, unless their list is longer than kSitesMax real names.
+// Returns a tandemq-via value with a new identity at `site`, for a message whose `earlier` identity
+// is not trusted. The visited sites follow, unless their list is longer than kSitesMax real names.
 std::string renewed_via(std::int64_t now_ms, std::uint64_t id, std::string_view site,
                         const Via& earlier);
 

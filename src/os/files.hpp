@@ -23,9 +23,11 @@ namespace tandemq {
 // Returns the error "PATH cannot be ACTION: REASON", with the reason from errno.
 tl::unexpected<Error> file_failure(const std::string& path, const char* action);
 
-// Returns the content of the file. See Descriptor::read_all() for `size_max`.
+// Returns the content of the file. Fails if it is unreadable or has more than `size_max` bytes. For
+// a device or a pipe, kSmallFileMax applies too.
 Result<std::string> read_file(const std::string& path, std::size_t size_max = SIZE_MAX);
-// Creates a file that only its owner can read. Fails if the path exists.
+// Writes `bytes` to a new file that only its owner can read, and syncs it. Fails if the path
+// exists.
 Result<void> write_file(const std::string& path, std::string_view bytes);
 
 // The owner and mode of a new file. An id of -1 means the id of the calling process.
@@ -38,8 +40,9 @@ struct FileRights {
 // new one. A symbolic link at either name is replaced, not followed.
 Result<void> replace_file(const std::string& path, std::string_view bytes,
                           const FileRights& rights = {});
-// Does the same without a sync, so a power loss may leave the file empty. The umask applies to
-// `mode`. Fails if PATH.new is a symbolic link. Root must not use it in another user's directory.
+// Writes PATH.new and renames it to `path` without a sync, so a power loss may leave the file
+// empty. The umask applies to `mode`. Fails if PATH.new is a symbolic link. Root must not use it in
+// another user's directory.
 Result<void> replace_file_unsynced(const std::string& path, std::string_view bytes, mode_t mode);
 // Gives a file that is complete and synced its final name, and syncs the directory of that name.
 Result<void> rename_file(const std::string& from, const std::string& to);
@@ -59,7 +62,7 @@ Result<void> copy_directory(const std::string& from, const std::string& to, cons
 // Creates the directory and its parents if they are missing, without a sync. A new directory is
 // accessible only to its owner, because it will hold messages.
 Result<void> make_private_directory(const std::string& path);
-// Does the same, but fails if the directory has entries.
+// Creates a directory for its owner only, unless it exists. Fails if it exists and is not empty.
 Result<void> make_empty_directory(const std::string& path);
 // Fails if an entry of the directory is a symbolic link, which RocksDB would follow.
 Result<void> check_no_links(const std::string& directory);
@@ -67,7 +70,7 @@ Result<void> check_no_links(const std::string& directory);
 // An append-only file. Owned by one thread.
 class GrowingFile {
  public:
-  // Creates the file if it does not exist, and truncates it to `size` bytes.
+  // Opens the file for appending, creates it if necessary, and truncates it to `size` bytes.
   Result<void> open(const std::string& path, std::uint64_t size);
   Result<void> append(std::string_view bytes);
   // Syncs the appended bytes to disk. Fails if the file has been deleted.

@@ -8,12 +8,13 @@
 
 namespace tandemq {
 
-// Returns the user id that the kernel reports (sock_diag). Returns nothing if the other end is on
-// another machine or in another network namespace, or if the socket is not connected by TCP.
+// Returns the id of the user who owns the other end of a TCP connection (sock_diag). Returns
+// nothing if that end is on another machine or in another network namespace, or if the socket is
+// not connected by TCP.
 std::optional<std::uint32_t> local_peer_uid(int socket);
 
-// Returns whether the other end belongs to this user of /etc/passwd. Asks no directory service,
-// which could block the thread.
+// Returns whether the other end of a TCP connection is on this machine and belongs to `user`. Looks
+// the name up only in /etc/passwd, because a directory service could block the thread.
 bool is_local_peer_of(int socket, std::string_view user);
 
 }  // namespace tandemq

@@ -49,10 +49,11 @@ class OwnedPath {
   // the nearest parent if the file is missing. A directory of root that the group of a user may
   // write to counts as that user's. A thread that is not root gets its own user.
   [[nodiscard]] const UnixUser& owner() const { return owner_; }
-  // Returns the path to use as owner(). It also works below a directory that the owner may not
-  // enter, such as /root.
+  // Returns a path to the file for a thread that acts as owner(). It also works below a directory
+  // that the owner may not enter, such as /root.
   [[nodiscard]] std::string for_owner() const;
-  // Returns a path that no other user can redirect. Fails if it has a link of another user.
+  // Returns a path to the file that no other user can redirect. Fails if the original path has a
+  // link of another user, or if another user can change it and the file is missing.
   [[nodiscard]] Result<std::string> for_root() const;
   // Returns `message` with the result of for_owner() or for_root() replaced by the original path.
   [[nodiscard]] std::string with_original_path(std::string message) const;

@@ -12,8 +12,9 @@ std::uint64_t resident_bytes();
 std::uint64_t open_files_max();
 // Raises the soft limit on open files to the hard limit.
 void raise_open_files_max();
-// Returns the effective limits.max_connections: `wanted`, capped by the limit on open files. If
-// `wanted` is 0, returns as many as files and memory allow. A limit of 0 counts as unknown.
+// Returns the effective limits.max_connections: `wanted`, capped by the clients' share of
+// `files_max` open files. If `wanted` is 0, returns as many as files and memory allow. A
+// `files_max` or `memory_bytes` of 0 means unknown, and caps nothing.
 std::uint32_t clients_max(std::uint32_t wanted, std::uint64_t files_max,
                           std::uint64_t memory_bytes);
 // Returns whether CAP_NET_RAW is effective, or nothing if the kernel does not report it.

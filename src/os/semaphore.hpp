@@ -23,7 +23,8 @@ class Semaphore {
   void acquire() {
     while (::sem_wait(&count_) != 0) continue;  // Interrupted by a signal.
   }
-  // Waits like acquire(). Returns false if the deadline passes first.
+  // Waits until the count is positive, and decrements it. Returns false if the deadline comes
+  // first.
   bool try_acquire_until(std::chrono::steady_clock::time_point deadline) {
     const auto since = deadline.time_since_epoch();
     const auto seconds = std::chrono::floor<Seconds>(since);

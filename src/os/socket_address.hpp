@@ -26,10 +26,12 @@ class SocketAddress {
   sockaddr_storage storage_{};
 };
 
-// Returns nothing if `address` is null, or neither IPv4 nor IPv6. The zone is dropped.
+// Converts a socket address to an IP address and port, without the zone. Returns nothing if
+// `address` is null, or neither IPv4 nor IPv6.
 std::optional<IpEndpoint> endpoint_of(const sockaddr* address);
-// Return our end and the other end of a socket, or nothing on an error and for a unix socket.
+// Returns the socket's own address and port, or nothing on an error and for a unix socket.
 std::optional<IpEndpoint> local_endpoint(int socket);
+// Returns the address and port of the other end, or nothing on an error and for a unix socket.
 std::optional<IpEndpoint> peer_endpoint(int socket);
 
 struct InterfaceAddress {

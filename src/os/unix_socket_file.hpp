@@ -23,7 +23,8 @@ class UnixSocketFile {
   // Binds and listens, and returns the non-blocking socket.
   // No client can connect before the file has its mode. The error names the path.
   Result<Descriptor> open(int backlog);
-  // Removes a socket file that a dead process has left. Fails if anything else exists at the path.
+  // Removes a socket file on which no process listens. Succeeds if the path does not exist. Fails
+  // if a process listens there, or if the file is not a socket.
   [[nodiscard]] Result<void> remove_stale() const;
   // Removes the file that open() created, unless another process has replaced it.
   void remove();

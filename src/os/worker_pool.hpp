@@ -17,7 +17,7 @@ class WorkerPool {
  public:
   using Job = std::function<void()>;
 
-  // Each new thread runs `prepare` first, for example to set its name.
+  // Creates a pool without threads. Each new thread runs `prepare` first, such as to set its name.
   WorkerPool(std::size_t threads_max, Job prepare);
   ~WorkerPool();  // Waits for the running jobs and drops the queued ones.
   WorkerPool(const WorkerPool&) = delete;

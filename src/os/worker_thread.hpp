@@ -21,7 +21,8 @@ class WorkerThread {
   explicit WorkerThread(int concurrency_hint = 1) : io_(concurrency_hint) {}
   ~WorkerThread() { stop(); }
 
-  // Starts the thread, once. Jobs that were posted earlier run now. See name_thread() for `name`.
+  // Starts the thread and gives it a name of at most 15 bytes. Jobs that were posted earlier run
+  // now. Call it only once.
   void start(const char* name) {
     thread_ = std::thread([this, name] {
       name_thread(name);
@@ -40,7 +41,7 @@ class WorkerThread {
     exit_when_idle();
     if (thread_.joinable()) thread_.join();
   }
-  // Waits for the running job only. The queued jobs never run.
+  // Stops the thread, and waits for the running job to end. The queued jobs never run.
   void stop() {
     io_.stop();
     finish();

@@ -45,7 +45,7 @@ class FileDigest {
  public:
   FileDigest();
   void add(std::string_view bytes);
-  // Returns the line of SHA256SUMS, and begins the next file.
+  // Returns "DIGEST  NAME" for the bytes added so far, as in SHA256SUMS, and starts a new digest.
   std::string finish(const std::string& name);
 
  private:
@@ -56,7 +56,7 @@ class BackupWriter {
  public:
   explicit BackupWriter(std::FILE* output) : output_(output) {}
 
-  // Begins an entry. write() must then get exactly entry.size bytes.
+  // Writes the tar header of a file or directory. write() must then get exactly entry.size bytes.
   Result<void> begin(const TarEntry& entry);
   Result<void> write(std::string_view bytes);
   // Writes the checksums and the end of the archive, and syncs the file.
@@ -73,8 +73,9 @@ class BackupWriter {
   std::string sums_;
 };
 
-// Reads the file from its beginning, and checks all names and checksums. Unless `store_directory`
-// is empty, the files of the store are created and synced there.
+// Reads a backup's tar file from its beginning, and returns its backup.json and its configuration
+// files. Fails for a wrong name or checksum. Unless `store_directory` is empty, the files of the
+// store are created and synced there.
 Result<BackupContents> read_backup_file(std::FILE* input, const std::string& store_directory);
 
 }  // namespace tandemq

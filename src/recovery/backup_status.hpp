@@ -16,9 +16,11 @@ struct BackupStatus {
   std::string error;  // The error of the last attempt; empty if it succeeded.
 };
 
-// Reads the file, and returns nothing if no backup is scheduled. Fails if the file is damaged.
+// Reads data.dir/backup.status. Returns nothing if it does not exist, which means that no backup is
+// scheduled. Fails if it is damaged.
 Result<std::optional<BackupStatus>> read_backup_status(const std::string& data_dir);
-// Replaces the file, or removes it if `status` is empty. Root acts as the owner of data.dir.
+// Replaces data.dir/backup.status, or removes it if `status` is empty. Root acts as the owner of
+// data.dir.
 Result<void> write_backup_status(const std::string& data_dir,
                                  const std::optional<BackupStatus>& status);
 

@@ -28,8 +28,10 @@ namespace tandemq {
 // Creates the directory if necessary.
 Result<std::string> export_diverged(const Store& store, Lsn from, const Position& end,
                                     const std::string& directory);
-// Does the same for a log that is read by a function like Store::read().
+// A function that reads a log, like Store::read().
 using LogReadFunction = std::function<Result<void>(Lsn, const std::function<bool(Lsn, ByteView)>&)>;
+// Writes the records from `from` up to `end`, which `read_log` supplies, to a new file in the
+// directory, and returns the file's path.
 Result<std::string> export_diverged(const LogReadFunction& read_log, Lsn from, const Position& end,
                                     const std::string& directory);
 
@@ -54,8 +56,8 @@ struct DivergedTail {
   std::string damage;  // The read error, if any. The counts then cover only the part before it.
 };
 
-// Reads every tail in the directory, and returns them sorted by term and first record. Returns an
-// empty list if the directory does not exist.
+// Returns a summary of each saved log tail and store in the directory, sorted by term and first
+// record. Returns an empty list if the directory does not exist.
 Result<std::vector<DivergedTail>> list_diverged(const std::string& directory);
 // Returns the path of a tail. Fails if `name` is not a valid name, or if no such tail exists.
 Result<std::string> diverged_path(const std::string& directory, const std::string& name);

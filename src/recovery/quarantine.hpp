@@ -10,7 +10,7 @@
 
 namespace tandemq {
 
-// Writes `path`, which must not exist, and syncs it to disk.
+// Writes one line of JSON for each damaged item to `path`, which must not exist, and syncs it.
 Result<void> write_quarantine(const std::string& path, const std::vector<Damage>& damage);
 
 }  // namespace tandemq

@@ -43,11 +43,13 @@ struct RecoverOptions {
   std::function<void(const std::string&)> progress;
 };
 
+// Loads the store's tables into `state`, and replays the log. Returns the position that it has
+// reached, and the data that it had to skip.
 Recovery recover(const Store& store, State& state, const RecoverOptions& options);
 
-// Fails if a row or record has an unsupported format, or was unreadable for lack of a
-// permission or a resource. Such data are intact, so the caller must neither repair nor replace
-// them.
+// Checks whether the damage that recovery found may be repaired. Fails if a row or record has an
+// unsupported format, or was unreadable for lack of a permission or a resource. Such data are
+// intact, so the caller must neither repair nor replace them.
 Result<void> check_repairable(const Recovery& recovery);
 
 // Writes the whole State at position `at` into a new store. After damage was set aside, the old log

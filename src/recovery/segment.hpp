@@ -34,8 +34,8 @@ std::string segment_path(const std::string& directory, Lsn first, std::uint32_t 
 Result<std::vector<Segment>> list_segments(const std::string& directory);
 
 std::string segment_header(Lsn first);
-// Returns the first lsn. Fails if `header`, the start of the file at `path`, is not a segment
-// header or has another format.
+// Parses `header`, the start of the segment at `path`, and returns the LSN of its first record.
+// Fails if it is not a segment header or has another format.
 Result<Lsn> read_segment_header(const std::string& path, ByteView header);
 // Appends a record to `out`, preceded by its size.
 void put_frame(std::string& out, ByteView record);

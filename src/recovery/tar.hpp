@@ -26,9 +26,9 @@ struct TarEntry {
   bool operator==(const TarEntry&) const = default;
 };
 
-// Returns one block. Fails if a name is too long for ustar, or the file has 8 GB or more.
+// Returns the entry's 512-byte header. Fails if a name is too long, or the file has 8 GB or more.
 Result<std::string> encode_tar_header(const TarEntry& entry);
-// Parses one block. Fails if it is damaged, or describes neither a regular file nor a directory.
+// Parses a 512-byte header. Fails if it is damaged, or is not that of a regular file or directory.
 Result<TarEntry> decode_tar_header(std::string_view block);
 // Returns the number of zero bytes that follow a file of `size` bytes.
 std::size_t tar_padding(std::uint64_t size);

@@ -32,7 +32,7 @@ struct PackedMessage {
 // The index of one row of Table::messages. The row is deleted with its last message.
 class MessageRow {
  public:
-  // Both take at least one message, in the order of the ids.
+  // Build the index from at least one message, sorted by id.
   explicit MessageRow(const std::vector<MessageRef>& unpacked);
   explicit MessageRow(const std::vector<PackedMessage>& packed);
 
@@ -61,7 +61,7 @@ class MessageTable {
  public:
   using Rows = std::map<MessageId, MessageRow>;  // Keyed by each row's original first message.
 
-  // Returns null if the message is gone or packed.
+  // Returns the stored message, or null if it has been removed or is packed (only in its row).
   [[nodiscard]] StoredMessage* find_unpacked(MessageId id) {
     Part& part = part_of(id);
     const auto found = part.find(id);
@@ -91,9 +91,11 @@ class MessageTable {
   void pack_if_idle(const StoredMessage& stored) {
     if (!stored.body && stored.references == stored.packed_references) pack(stored);
   }
-  // Counts a new packed delivery of a message that the table holds, and leaves its form as it is.
+  // Counts a new packed delivery of a message that the table holds, and returns the message's
+  // summary. Neither packs nor unpacks the message.
   MessageSummary add_packed_reference(MessageId id);
-  // Turns the reference of a packed delivery into that of a DeliveryEntry.
+  // Turns the reference of a packed delivery into that of a DeliveryEntry. Unpacks the message if
+  // necessary, and returns it.
   StoredMessage& unpack_reference(MessageId id);
 
   [[nodiscard]] const Rows& rows() const { return rows_; }
@@ -101,13 +103,14 @@ class MessageTable {
   [[nodiscard]] Rows::iterator row_of(MessageId id) { return std::prev(rows_.upper_bound(id)); }
   // Returns true if no row has this message or a later one.
   [[nodiscard]] bool is_after_rows(MessageId id) const;
-  // Append a row after all others. The first overload is for messages that are already in the
-  // table; the second also adds the messages, in packed form.
+  // Appends a row with the key `first` after all others, for messages that are already in the
+  // table.
   void add_row(MessageId first, const std::vector<MessageRef>& unpacked);
+  // Appends a row with the key `first` after all others, and adds its messages in packed form.
   void add_row(MessageId first, const std::vector<PackedMessage>& packed);
   void erase_row(Rows::iterator row) { rows_.erase(row); }
-  // Removes the messages that are gone from the row, and returns the others. The result is empty if
-  // there is no such row.
+  // Drops the removed messages from the index of the row with the key `first`, and returns the ids
+  // of those that remain. The result is empty if there is no such row.
   std::vector<MessageId> trim_row(MessageId first);
   void clear_rows();  // No message may be packed.
 

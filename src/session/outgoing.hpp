@@ -40,9 +40,9 @@ class Outgoing {
     if (packed_count() > 0) return backlog_->packed.last_sequence() + 1;
     return deliveries_.size() == 0 ? 0 : deliveries_[deliveries_.size() - 1].sequence + 1;
   }
-  // Returns the messages of the deliveries that have the retain flag.
+  // Returns the message ids of the deliveries that have the retain flag.
   [[nodiscard]] std::vector<MessageId> retained_messages() const;
-  // Returns false if no queued delivery can have expired. Takes constant time.
+  // Returns whether a queued delivery may have expired; false is certain. Takes constant time.
   [[nodiscard]] bool may_hold_expired(Instant now) const {
     return backlog_ && backlog_->expiry.earliest <= now;
   }
@@ -51,16 +51,20 @@ class Outgoing {
   // pages.
   std::vector<std::uint64_t> find_expired(Instant now, std::size_t count);
 
-  // These three append a delivery, and return the bytes by which the queue grows. add() and
-  // restore() require that no delivery is packed. add() puts a delivery with a packet id directly
-  // in flight, which requires an empty queue.
+  // Appends a new delivery: to the queue, or directly in flight if it has a packet id, which
+  // requires an empty queue. Returns the bytes by which the queue grows. No delivery may be packed.
   std::size_t add(DeliveryEntry&& delivery);
-  std::size_t restore(DeliveryEntry&& delivery);  // Keeps the phase that the delivery has.
-  // Appends a queued delivery in packed form. See PackedQueue::push_back().
+  // Appends a delivery in the phase that it has. Returns the bytes by which the queue grows, which
+  // is 0 for one in flight. No delivery may be packed.
+  std::size_t restore(DeliveryEntry&& delivery);
+  // Appends a queued delivery in packed form, and counts its reference in `messages`. Returns the
+  // bytes by which the queue grows.
   std::size_t add_packed(DeliveryEntry&& delivery, MessageId message, MessageTable& messages);
-  // Puts the oldest queued delivery in flight. A QoS 0 delivery is removed and returned instead.
+  // Puts the oldest queued delivery in flight with this packet id, and returns an empty entry. A
+  // QoS 0 delivery, whose `packet_id` is 0, is removed and returned instead.
   DeliveryEntry send(std::uint16_t packet_id);
-  // Marks delivery `i` as released, and returns an entry with its reference to the message.
+  // Marks delivery `i` as released (PUBREC has arrived). Moves its reference to the message into
+  // the returned entry, because the delivery no longer needs it.
   DeliveryEntry release(std::size_t i);
   DeliveryEntry remove(std::size_t i);
   void set_has_row(std::size_t i);

@@ -23,11 +23,11 @@ class PackedQueue {
   // none.
   [[nodiscard]] std::size_t first_from(std::uint64_t sequence) const;
   [[nodiscard]] std::uint64_t last_sequence() const;  // The queue must not be empty.
-  // Appends the messages of the deliveries that have the retain flag.
+  // Appends to `ids` the message id of each delivery that has the retain flag.
   void list_retained(std::vector<MessageId>& ids) const;
 
-  // Appends a waiting delivery of this message, and counts the reference in `messages`. That table
-  // must be the same each time, and must not move.
+  // Appends a queued delivery of this message, counts the reference in `messages`, and returns a
+  // view of the delivery. That table must be the same each time, and must not move.
   Delivery push_back(DeliveryEntry&& entry, MessageId message, MessageTable& messages);
   // Removes and returns delivery `i`. The result takes over its reference to the message.
   DeliveryEntry take(std::size_t i);

@@ -29,7 +29,7 @@ constexpr std::uint64_t first_sequence(std::uint64_t block) {
 // Returns the bytes of memory that are charged for a body, including overhead.
 std::uint64_t body_cost(const StoredMessage& message);
 
-// Return true if the broker can index the value and put it into packets. A checksum does not prove
+// Return whether the broker can index the value and put it into packets. A checksum does not prove
 // that, so rows and mutations that come from files or from the other node are checked.
 bool is_usable_message(const Message& message);
 bool is_usable_will(const WillSet& will);

@@ -61,7 +61,7 @@ struct Session {
     return outgoing.packed_count() > 0 ||
            (persistent && outgoing.queued_count() >= (sending ? kUnpackedSending : kUnpackedIdle));
   }
-  // Returns null if the packet id is not in use.
+  // Returns the client's QoS 2 PUBLISH with this packet id if it still awaits PUBREL, or else null.
   [[nodiscard]] const IncomingPublish* find_incoming(std::uint16_t packet_id) const;
   [[nodiscard]] bool has_incoming(std::uint16_t packet_id) const {
     return find_incoming(packet_id) != nullptr;

@@ -57,8 +57,9 @@ class SiteMessages {
   SlotTable index_;  // The position of each digest, by its low 32 bits.
 };
 
-// Encode and decode the row of a block, whose key is block_key() of its number.
+// Returns the fields of the block's table row: its time and its digests.
 std::string site_block_fields(const SiteBlock& block);
+// Decodes a block from its table row, whose key is its number. Returns nothing if it is malformed.
 std::optional<SiteBlock> read_site_block(ByteView key, Reader& fields);
 
 }  // namespace tandemq

@@ -133,18 +133,19 @@ class State {
 
   // ---- The tables.
   [[nodiscard]] const TableMarks& marks() const { return marks_; }
-  // Returns the table changes since the last collection. `at` is this State's position in the log.
-  // Call tables_written() before the next collection.
+  // Returns the rows to write and delete since the last call, and clears their marks. `at` is this
+  // State's position in the log. Call tables_written() before the next call.
   [[nodiscard]] TableChanges collect_changes(const Position& at);
   // Marks everything as unwritten, so that the next collection returns the whole State. All bodies
   // must be in memory.
   void mark_all();
   // Records that the collected changes are in the tables, so their bodies may now be evicted.
   void tables_written();
-  // Load rows, in the order of the tables and their keys, before any mutation is applied. A
-  // retained message must be loaded with its body. An error means that the row, or a part of it,
-  // was skipped.
+  // Loads the next message id and the term history from the meta row. Call it before other rows.
   void restore(const TablesMeta& at);
+  // Loads one row. Rows must come in the order of the tables and their keys, before any mutation is
+  // applied, and a retained message must be loaded with its body. An error means that the row, or a
+  // part of it, was skipped.
   Result<void> restore(Table table, ByteView key, ByteView value);
   // Loads a row of Table::messages, but leaves the bodies on disk.
   Result<void> restore_without_bodies(ByteView key, ByteView value);
@@ -160,7 +161,8 @@ class State {
   // Caches a body that was read from the tables, unless the message is gone or already has one.
   void restore_body(const MessageRef& message);
 
-  // See Outgoing::find_expired().
+  // Scans the session's next `count` queued deliveries, and returns the sequences of the expired
+  // ones, which the caller must discard at once. Each call resumes where the last one ended.
   std::vector<std::uint64_t> find_expired(SessionId session, Instant now, std::size_t count) {
     return existing(session).outgoing.find_expired(now, count);
   }
@@ -206,7 +208,8 @@ class State {
   void mark(Session& session);
   void add_filter(Session& session, const std::string& filter);
   void set_retained(StoredMessage& stored);
-  void mark_retained(const StoredMessage& stored);  // After a change of StoredMessage::retained.
+  // Records for the next collection that the message has become retained or has ceased to be.
+  void mark_retained(const StoredMessage& stored);
 
   Result<void> restore_session(ByteView key, Reader& fields, ByteView value);
   Result<void> restore_subscription(ByteView key, Reader& fields);

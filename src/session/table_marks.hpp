@@ -43,7 +43,7 @@ struct TableMarks {
   void add_filter(SessionId session, const std::string& filter) {
     if (filters.emplace(session, filter).second) single_bytes += filter.size();
   }
-  // Marks the row of a will. `size` is the size of its message, or 0 if it was cleared.
+  // Marks the row of a will as out of date. `size` is its message's size, or 0 if it was cleared.
   void add_will(const std::string& client_id, std::size_t size) {
     wills.insert(client_id);
     single_bytes += client_id.size() + size;

@@ -65,9 +65,9 @@ struct ItemEdit {
   // value the edit replaces any content.
   std::optional<ItemBase> based_on{};
 };
-// Encode and decode edits for sending from tandemqctl or a standby to the primary. Decoding fails
-// for malformed bytes and for an unknown item.
+// Encodes edits for sending from tandemqctl or a standby to the primary.
 std::string encode_edits(const std::vector<ItemEdit>& edits);
+// Decodes the output of encode_edits(). Fails for malformed bytes and for an unknown item.
 Result<std::vector<ItemEdit>> decode_edits(std::string_view bytes);
 
 // The mutations of a new version.
@@ -82,15 +82,16 @@ std::uint64_t stamp_of(const ConfigEntries& entries);
 
 class ConfigHistory {
  public:
-  // Leaves out versions that cannot be decoded, and items of the newest one that lack a block. Both
-  // happen only after the repair of a damaged store.
+  // Decodes the versions in the snapshot. Leaves out those that cannot be decoded, and items of the
+  // newest one that lack a block. Both happen only after the repair of a damaged store.
   explicit ConfigHistory(const ConfigSnapshot& snapshot);
 
   [[nodiscard]] const std::vector<ConfigVersion>& versions() const { return versions_; }
-  // Return the newest version, the version with this number, and an item of the newest version. All
-  // three return null if there is none.
+  // Returns the newest version, or null if there is none.
   [[nodiscard]] const ConfigVersion* newest() const;
+  // Returns the version with this number, or null.
   [[nodiscard]] const ConfigVersion* find(std::uint64_t number) const;
+  // Returns the item as the newest version has it, or null.
   [[nodiscard]] const StoredItem* item(std::string_view name) const;
   [[nodiscard]] std::uint64_t number() const { return entries_.version(); }
   [[nodiscard]] std::uint64_t stamp() const { return stamp_of(entries_); }
@@ -98,13 +99,14 @@ class ConfigHistory {
   [[nodiscard]] const ConfigVersion* last_with(std::string_view name, std::string_view hash,
                                                std::uint64_t since = 0) const;
 
-  // Returns whether the item has had the content of `base` ever since. A change that was undone
-  // still counts: it may have reached a copy just before a crash, and an edit would then contain
-  // it.
+  // Returns whether the item has the hash of `base` in the newest version and in all versions after
+  // that of `base`. A change that was undone still counts as one: it may have reached a node's file
+  // just before a crash, and an edit would then contain it.
   [[nodiscard]] bool is_unchanged(std::string_view name, const ItemBase& base) const;
 
-  // Assemble the content of an item, or of all items of a version. They fail if a block is missing.
+  // Assembles an item's content from its blocks; null if it is unset. Fails if a block is missing.
   [[nodiscard]] Result<ItemContent> content(const StoredItem& item) const;
+  // Assembles the content of all items of a version. Fails if a block is missing.
   [[nodiscard]] Result<ItemContents> contents(const ConfigVersion& version) const;
   // Returns the item's content in the newest version, or null if it is unset or unknown.
   [[nodiscard]] ItemContent content(std::string_view name) const;
@@ -112,7 +114,8 @@ class ConfigHistory {
   [[nodiscard]] std::optional<ItemContent> content_with(std::string_view name,
                                                         std::string_view hash) const;
 
-  // Returns the edits that change something. Fails if one is based on outdated content.
+  // Returns the edits whose content differs from the newest version. Fails if the item of one has
+  // changed since the version on which the edit is based.
   [[nodiscard]] Result<std::vector<ItemEdit>> effective(std::vector<ItemEdit> edits) const;
   // Returns the mutations that add a version with these edits, and delete versions beyond the
   // limits.

@@ -46,17 +46,17 @@ bool is_setting(ItemKind kind);
 // Returns whether the content must be hidden, because it may have password hashes or keys.
 bool is_secret(std::string_view name, const ItemContent& content);
 
-// Returns whether the option's value, or the content of the file that it names, is an item.
+// Returns whether the log replicates the option's value, or the content of the file that it names.
 bool is_replicated(const ConfigOption& option);
 
 struct ItemFile {
   std::string name;
   std::string path;  // Empty: the item is unset.
 };
-// Returns the files that are items. A path that several listeners share is one item, which is named
-// after the lowest port.
+// Returns the item name and the path of each file that the log replicates. A path that several
+// listeners share is one item, which is named after the lowest port.
 std::vector<ItemFile> item_files(const Config& config);
-// Returns the values of the settings that are items.
+// Returns the values of the settings that the log replicates, by key, with one value on each line.
 ItemContents item_settings(const Config& config);
 
 // The prefix of the path of a file that exists only in the log, because this node names no copy.

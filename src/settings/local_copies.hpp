@@ -39,27 +39,28 @@ struct LocalCopy {
 };
 std::string_view name_of(LocalCopy::State state);
 
-// Returns the edits that a reload commits. Fails for an unreadable copy, and for a conflict unless
-// `force` is set.
+// Returns the edits that a reload commits: those of the node's files and settings that were edited.
+// Fails if one is unreadable, or if one conflicts with the log and `force` is not set.
 Result<std::vector<ItemEdit>> edits_of(const std::vector<LocalCopy>& reviewed,
                                        const ConfigHistory& history, bool force);
 
 class LocalCopies {
  public:
   LocalCopies() = default;
-  // Loads the output of to_text(). It ignores malformed lines, which is safe because a copy without
-  // a base is never applied.
+  // Loads the bases (the content last synchronized for each item) from the output of to_text(). It
+  // ignores malformed lines, which is safe because a copy without a base is never applied.
   explicit LocalCopies(std::string_view text);
   [[nodiscard]] std::string to_text() const;
 
-  // Sets the state of each copy, and moves the bases of those that are not edited. While the log
-  // has no version, every copy is its own base and counts as edited.
+  // Compares each copy with the log, and sets its `state` and `base`. A copy that equals the newest
+  // version becomes its item's base (the content last synchronized). While the log has no version,
+  // every copy is its own base and counts as edited.
   void review(std::vector<LocalCopy>& copies, const ConfigHistory& history);
-  // Records that the edits were committed as `version`, which makes them the new bases.
+  // Records that the edits were committed as `version`, so later edits are compared with them.
   void note_committed(const std::vector<ItemEdit>& edits, std::uint64_t version);
-  // Returns the files that `config pull` replaces with the newest version: outdated and unreadable
-  // ones, and with `discard` edited ones too. Until the next call, that content does not count as
-  // an edit, even if the log moves on before it is written.
+  // Returns the files that `config pull` should overwrite with the newest version: outdated and
+  // unreadable ones, and with `discard` edited and conflicting ones too. Remembers that version's
+  // content, so that it does not count as an edit even if the log changes before it is written.
   std::vector<LocalCopy> offer(const std::vector<LocalCopy>& reviewed, const ConfigHistory& history,
                                bool discard);
 

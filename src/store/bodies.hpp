@@ -19,7 +19,8 @@ struct BodiesRead {
   std::string error;  // The last read error; empty if all of `failed` are absent.
 };
 
-// Reads the bodies of the messages, and reports unreadable rows to Store::damage().
+// Reads the messages from the tables, and returns their bodies and the ids that could not be read.
+// Reports unreadable rows to Store::damage(). `request` is only copied to the result.
 BodiesRead read_bodies(const Store& store, const std::vector<MessageId>& ids,
                        std::uint64_t request = 0);
 

@@ -37,8 +37,8 @@ class DamageReport {
     listener_ = std::move(listener);
     if (found_) listener_(message_);
   }
-  // Withdraws the report after a clean scrub, unless count() has risen since the scrub began.
-  // Returns whether there was a report that is now withdrawn.
+  // Withdraws the report after a clean scrub, unless it is permanent or count() has risen above
+  // `count_before`, its value when the scrub began. Returns whether a report was withdrawn.
   bool clear(std::uint64_t count_before) {
     const std::scoped_lock lock(mutex_);
     if (permanent_ || count_ != count_before) return false;

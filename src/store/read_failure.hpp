@@ -16,7 +16,7 @@ inline constexpr const char* kRepairAdvice =
 // Returns `system` if the text of a failed read names an errno such as EMFILE or EACCES, and
 // otherwise `damage`.
 Error::Cause cause_of(const std::string& error);
-// Reports the error if its cause is damage.
+// Adds the error of a failed read to `damage`, unless it only names a lack of resources or rights.
 void report_read_failure(DamageReport& damage, const std::string& error);
 
 // Evicts the clean pages of the file from the page cache, so that the next read goes to the disk.

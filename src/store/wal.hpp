@@ -59,15 +59,19 @@ class Wal {
   Wal(const Wal&) = delete;
   Wal& operator=(const Wal&) = delete;
 
-  // These four behave like the methods of Store with the same names.
+  // Appends records with consecutive LSNs in one write, without a sync.
   void append(std::span<const Record> records);
+  // Syncs all appended records to disk, and blocks until that is done.
   void sync();
+  // Calls `visit` with each record from `from` on, until it returns false. Fails if a record has
+  // been trimmed or is unreadable.
   Result<void> read(Lsn from, const Visit& visit) const;
+  // Removes all records before `before`, and deletes the segments that have no others.
   void trim(Lsn before);
   // Removes all records from `from` on, even if it returns an error. The error means that a part of
   // the remaining log is unreadable.
   Result<void> cut(Lsn from);
-  // Returns a token. While it exists, trim() deletes no segment.
+  // Keeps trim() from deleting segment files for as long as the returned token exists.
   [[nodiscard]] std::shared_ptr<const void> hold() const { return held_; }
   // Copies the log to another directory, with hard links for complete segments where possible. The
   // caller must keep a token from hold() meanwhile.

@@ -27,7 +27,8 @@ struct WalEnd {
   Lsn synced = 0;          // The last record that was synced to disk.
   std::uint64_t salt = 0;  // The newest segment's salt, in case its header is damaged.
 
-  // Returns the last record that must exist. Only a restart of the machine loses unsynced writes.
+  // Returns the last record that the log must have: the last one written if the machine has not
+  // restarted since, and otherwise the last one synced.
   [[nodiscard]] Lsn required(std::uint64_t current_boot) const {
     return boot != 0 && boot == current_boot ? written : synced;
   }

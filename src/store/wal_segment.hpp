@@ -41,9 +41,10 @@ struct WalSegmentHeader {
 
 // Returns the header of a segment that begins with record `first`.
 std::string wal_segment_header(Lsn first, const WalSegmentHeader& header);
-// Append a header to `out`. `offset` is the position in the segment at which it will be written.
+// Appends the header of a group to `out`. `offset` is the header's position in the segment.
 void put_group_header(std::string& out, std::uint64_t salt, std::uint64_t offset, Lsn first,
                       Lsn synced);
+// Appends a record's size and checksum to `out`. `offset` is their position in the segment.
 void put_record_header(std::string& out, std::uint64_t salt, std::uint64_t offset, Lsn lsn,
                        ByteView bytes);
 
@@ -75,14 +76,15 @@ class WalSegmentReader {
   // Returns the number of bytes from `offset` to the last byte that is not zero.
   std::uint64_t data_bytes_from(std::uint64_t offset);
 
-  // The errno of the first failed open() or read, or 0. A file that ends early counts as EIO. The
-  // reader continues after such an error, and treats unreadable blocks as invalid data.
+  // Returns the errno of the first failed open() or read, or 0. A file that ends early counts as
+  // EIO. The reader continues after such an error, and treats unreadable blocks as invalid data.
   [[nodiscard]] int error() const { return error_; }
   [[nodiscard]] Lsn lsn() const { return lsn_; }  // The LSN of the next record.
-  // Return the start (including a group header) and the end of the last record from next().
+  // Returns the offset at which the last record from next() begins, including a group header.
   [[nodiscard]] std::uint64_t offset() const { return at_; }
+  // Returns the offset just after the last record from next().
   [[nodiscard]] std::uint64_t end_offset() const { return end_offset_; }
-  // Returns the highest `synced` of the group headers that have been read.
+  // Returns the last record that is known to have been synced, from the group headers read so far.
   [[nodiscard]] Lsn synced() const { return synced_; }
 
  private:

@@ -26,7 +26,7 @@ bool is_valid_filter(std::string_view filter, const TopicLimits& limits = {});
 bool has_wildcard(std::string_view filter);
 
 // Returns true for topics that no client, bridge, will, import or operator may publish to: $share/,
-// $bridge/, where the subscriptions that hold the state of a bridge are, and $SYS. The exception is
+// $sparkplug/, $bridge/ (which holds the state of bridges) and $SYS. The exception is
 // $SYS/broker/connection/ID/state, where a Mosquitto publishes whether its bridge is connected.
 bool is_reserved(std::string_view topic);
 inline constexpr std::string_view kReservedTopicError =

@@ -16,17 +16,19 @@ enum class NearMiss : std::uint8_t {
   level,        // One of them has an extra level, and the other levels agree.
 };
 
-// Classifies the difference. `filter` must be valid and not shared, and `topic` a valid name.
+// Returns the small difference that keeps `filter` from matching `topic`, or `none` if it matches
+// or is unrelated. `filter` must be valid and not shared, and `topic` a valid name.
 NearMiss near_miss(std::string_view filter, std::string_view topic);
 
-// Does the same in linear time, but returns `none` instead of `level`.
+// Returns the difference in case, spaces, slashes or hyphens that keeps `filter` from matching
+// `topic`, or `none`. Unlike near_miss(), it takes linear time and does not find an extra level.
 NearMiss misspelling(std::string_view filter, std::string_view topic);
 
 // Returns a phrase such as "differs in upper case", or "" for `none`.
 std::string_view describe_near_miss(NearMiss miss);
 
-// Returns false only if misspelling() would return `none`. It does not allocate, so a search uses
-// it as a first filter.
+// Returns whether `filter` may be a misspelling of `topic`; false means that it certainly is not.
+// It does not allocate, so a search calls it before misspelling().
 bool may_be_misspelled(std::string_view filter, std::string_view topic);
 
 }  // namespace tandemq

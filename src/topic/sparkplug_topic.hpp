@@ -40,7 +40,7 @@ struct SparkplugTopic {
   std::string_view device{};
 };
 
-// Returns true for all topics that parse_sparkplug() accepts, and some others. It is cheap.
+// Returns whether the topic begins with a Sparkplug prefix. This is a cheap test before parsing.
 inline bool may_be_sparkplug(std::string_view topic) {
   return topic.starts_with(kSparkplugPrefix) || topic.starts_with(kOldStatePrefix);
 }
@@ -48,7 +48,8 @@ inline bool may_be_sparkplug(std::string_view topic) {
 // Parses a Sparkplug topic. The result points into `topic`; its type is `none` for other topics.
 SparkplugTopic parse_sparkplug(std::string_view topic);
 
-// Returns the topic of the birth whose certificate has this topic; empty for any other topic.
+// Returns the NBIRTH or DBIRTH topic that follows "$sparkplug/certificates/" in `topic`, or an
+// empty text if `topic` has another form.
 std::string_view birth_of_certificate(std::string_view topic);
 
 }  // namespace tandemq

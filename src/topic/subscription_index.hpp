@@ -77,7 +77,7 @@ class SubscriptionIndex {
 
   // Returns the members of a group in the order in which they joined, or null if it has none.
   const std::vector<Subscription>* shared_members(std::uint64_t group_key) const;
-  // Does the same for the group "$share/GROUP/FILTER".
+  // Returns the members of "$share/GROUP/FILTER" in the order in which they joined, or null.
   const std::vector<Subscription>* shared_members(std::string_view filter) const;
   // Returns "$share/GROUP/FILTER" for a group, which must have members.
   const std::string& shared_filter(std::uint64_t group_key) const;

@@ -72,7 +72,8 @@ class TopicTree {
 
   // Returns the topic's number in `index_`, or 0.
   std::uint32_t number_of(std::string_view topic, std::uint32_t hash) const;
-  // Returns the first topic that is not before `name`. `passed` is before `name`.
+  // Returns the first topic that does not sort before `name`. The search starts at `passed`, which
+  // must sort before `name`.
   Topics::const_iterator skip_to(Topics::const_iterator passed, std::string_view name) const;
 
   Topics topics_;

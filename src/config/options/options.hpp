@@ -62,10 +62,10 @@ void copy_value(const Config& from, Config& to, const ConfigOption& option);
 
 // Returns the values in the form that set_value() accepts: one, or any number if repeatable.
 std::vector<std::string> values_of(const Config& config, const ConfigOption& option);
-// Returns values_of() joined by ", ".
+// Returns the option's value as text. The values of a repeatable option are joined by ", ".
 std::string value_of(const Config& config, const ConfigOption& option);
 std::string default_of(const ConfigOption& option);
-// Returns a phrase such as "a number from 1 to 65535".
+// Describes the values that the option accepts, such as "a number from 1 to 65535".
 std::string describe_allowed_values(const ConfigOption& option);
 
 // Parses a number that may end with K, M, G or T, which stand for powers of 1024.

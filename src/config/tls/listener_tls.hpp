@@ -32,8 +32,8 @@ struct ListenerContext {
   std::vector<std::string> notes{};  // All other warnings.
 };
 
-// Loads the files of a listener, which must use TLS. The error names the listener, the parameter
-// and its value.
+// Builds an OpenSSL context from the files of a listener, which must use TLS. The error names the
+// listener, the parameter and its value.
 Result<ListenerContext> make_listener_context(const ListenerConfig& listener,
                                               const FileContents& contents = {});
 
