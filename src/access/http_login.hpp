@@ -21,7 +21,7 @@
 namespace tandemq {
 
 std::string http_login_request(const RemoteLogin& login);  // Returns the JSON body of the request.
-// Converts the login service's response into a grant or a refusal. Any other response gives a
+// Converts the login service's response into a grant or a refusal. An invalid response gives a
 // refusal with `unavailable` set.
 CheckResult parse_http_login_response(const RemoteLogin& login, int status, std::string_view body);
 // Returns the result for a login that the service could not check. `reason` is a clause.
