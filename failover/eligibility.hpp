@@ -56,7 +56,8 @@ enum class PromotionBlocker : std::uint8_t {
 
 // Returns whether the log that ends at `one` may hold records that the other log lacks.
 bool is_ahead(const Position& one, const Position& other);
-// Returns whether the peer is damaged and this node has everything the peer may have acknowledged.
+// Returns whether this node may lead in place of a peer whose data are damaged: it is sound itself,
+// and has everything that the peer may have acknowledged.
 bool replaces_damaged_peer(const Eligibility& eligibility);
 // Returns why this node must not lead, or `none`. The usual reasons are that acknowledged messages
 // may be missing here, or that another node leads.
@@ -64,8 +65,9 @@ PromotionBlocker promotion_blocker(const Eligibility& eligibility);
 // Returns why this node must not write the witness's first record, which would let it lead, or
 // `none`. Only reasons that mean acknowledged messages may be missing here count.
 PromotionBlocker establish_blocker(const Eligibility& eligibility);
-// Returns whether this node leads by itself after a restart: it led last and no other node can have
-// led since, or its peer yields or is damaged. Always false for a node without data.
+// Returns whether this node may become the primary after a restart without an operator: either it
+// led last and no other node can have led since, or its peer is damaged or knows that it has less
+// data. Always false for a node without data.
 bool leads_again(const Eligibility& eligibility);
 // Returns a new term above `seen` for the node with the term number `number`. A forced promotion
 // skips 1,000 terms, so that it also outranks terms that the peer has begun unnoticed.

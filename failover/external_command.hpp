@@ -33,8 +33,9 @@ class ExternalCommand {
   ExternalCommand(const ExternalCommand&) = delete;
   ExternalCommand& operator=(const ExternalCommand&) = delete;
 
-  // Starts the program; no other may be running. Calls `done` once, never from within run() and
-  // never after cancel().
+  // Starts the program `words[0]` with the other words as arguments, and kills it after `timeout`.
+  // No other may be running. Calls `done` once with the outcome, never from within run() and never
+  // after cancel().
   void run(const std::vector<std::string>& words, Milliseconds timeout, Done done);
   // Kills the running program and its process group, if there is one.
   void cancel();

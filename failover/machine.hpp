@@ -88,8 +88,9 @@ struct Facts {
 
 // Returns the event that the facts imply for a node in `role`, or nothing if there is none.
 std::optional<Event> classify(Role role, const Facts& facts, const Settings& settings, Instant now);
-// Returns whether it is time to obtain the proof that the policy requires for a takeover or for
-// continuing alone. A stalled leader first waits until a standby would have claimed the lead.
+// Returns whether a standby that claims the lead, or a primary that has lost its standby, may now
+// start the check that the failover policy requires before it leads alone (witness, fence command
+// or none). The primary first waits until a live standby would have taken over.
 bool may_prove(Role role, const Facts& facts, const Settings& settings, Instant now);
 
 // Returns whether a gateway has responded within heartbeat.timeout_ms.
@@ -104,8 +105,8 @@ bool may_be_replaced(const Facts& facts, const Settings& settings);
 PromotionBlocker operator_promotion_blocker(const Facts& facts, const Settings& settings,
                                             Instant now);
 
-// Returns whether the proof requires the fence command. It does not if the peer is known to be
-// unable to take over.
+// Returns whether failover.fence_command must succeed before this node takes over or continues
+// alone. True for the policy `fence`, unless the peer is known to be unable to take over.
 bool needs_fence(Role role, const Facts& facts, const Settings& settings);
 
 // Returns whether the nodes have been out of contact for so long that this node must renew the
@@ -125,9 +126,9 @@ class Machine {
 
   explicit Machine(const Settings& settings) : settings_(settings) {}
 
-  // Detects a pause of this process and returns true after one. Call it many times a second, before
-  // classify(). A paused process has received nothing, so it must listen for a while before it
-  // trusts the peer's silence.
+  // Records that this process is running at `now`. Returns true if it was paused, that is, half of
+  // heartbeat.timeout_ms or more has passed since the last call. Call it many times a second,
+  // before classify(): after a pause, the peer's silence proves nothing for a while.
   bool wake(Instant now);
   [[nodiscard]] Instant awake_since() const { return awake_since_; }
   void use_witness(bool uses) { settings_.witness = uses; }

@@ -107,7 +107,7 @@ using PairAction = std::variant<RoleChanged, BeginTerm, ApplyQuorumChange, Begin
 // The reason in the offer of a primary whose disk is stalled or damaged.
 inline constexpr std::string_view kDiskFailed = "disk failed";
 
-// Records in node.state that this node leads alone in `term`.
+// Records in node.state that this node leads alone in `term`. Fails if the write fails.
 Result<void> record_lead(NodeFile& file, Term term);
 // Records in node.state that the store is damaged, so that a restart does not cancel the full sync.
 Result<void> record_damage(NodeFile& file);
@@ -127,8 +127,9 @@ class PairController {
   PairController(const PairController&) = delete;
   PairController& operator=(const PairController&) = delete;
 
-  // Returns the next action. After each call of a method below, call next() until it returns
-  // nothing. Do not call it from within a callback: the action may destroy the callback's owner.
+  // Removes and returns the next queued action, or nothing if there is none. After each call of a
+  // method below, call next() until it returns nothing. Do not call it from within a callback: the
+  // action may destroy the callback's owner.
   std::optional<PairAction> next();
 
   // Evaluates the facts and queues the resulting actions. Call it every kPollInterval, and whenever
@@ -142,19 +143,21 @@ class PairController {
   // Returns the Hello for a connection that this node has opened to `node`. Once a non-leading node
   // has sent it, the peer may begin to lead, so this node no longer takes over.
   Hello make_hello(const std::string& node);
-  // Handles the peer's response to that Hello.
+  // Records the peer's response to this node's Hello, and evaluates the failover rules again.
   void on_response(const Welcome& welcome);
   void on_response(const Refused& refused);
   // Handles the Hello of `node`, which has connected to this one. Returns the refusal to send, or
   // nothing if `node` is to be fed as the standby.
   std::optional<Refused> on_hello(const std::string& node, const Hello& hello);
-  // Handles a failed attempt to dial the peer. `refused`: no process listens on its port.
+  // Records that dialling the peer has failed, and evaluates the failover rules again. `refused`:
+  // the connection was refused, so the peer's process is dead.
   void on_unreachable(bool refused);
   // Queues a Restart, because another node has begun a newer term.
   void on_superseded(const std::string& why);
 
   // ---- The failover rules.
-  // Returns this node's rules, which it reports first on each link; see add_rules().
+  // Returns this node's failover policy, timeouts and use of the witness, which it reports to its
+  // peer first on each link.
   [[nodiscard]] NodeRules rules() const;
   void on_peer_rules(const Readiness& readiness);  // Stores the rules that the peer has reported.
   // Makes a standby stop using the witness as if witness.etcd were not set; its primary follows
@@ -165,9 +168,9 @@ class PairController {
   // ---- The second path.
   // Returns this node's state for the next heartbeat.
   [[nodiscard]] Beat own_beat() const;
-  // Returns whether the primary asks this node, over the second path, to record that it is
-  // outdated. If so, call Standby::outdated(), and call Heartbeat::confirm_outdated() once
-  // record_outdated() has succeeded.
+  // Returns whether the primary's heartbeats ask this standby to record that it is outdated. If so,
+  // call Standby::outdated(), and call Heartbeat::confirm_outdated() once record_outdated() has
+  // succeeded.
   [[nodiscard]] bool must_record_outdated() const;
 
   // ---- A standby's changes to node.state, which must be durable before it responds. Each fails if
@@ -176,19 +179,23 @@ class PairController {
   Result<void> record_outdated();
   Result<void> record_in_sync();
 
-  // Records `change` in node.state if it is permitted; a primary calls this with each batch.
-  // Returns true if it was recorded, and the caller then confirms it to the Feed. Fails if
-  // node.state cannot be written; acknowledgements then wait.
+  // Records in node.state that this primary now commits alone or with its standby, as `change`
+  // says. Returns true if it was recorded, and the caller then confirms it to the Feed; false if
+  // the failover rules do not permit it yet. Fails if node.state cannot be written;
+  // acknowledgements then wait. Call it with each batch.
   Result<bool> record_quorum_change(QuorumChange change);
 
   // ---- BeginTerm.
-  // Chooses the new term, records it in node.state and returns it. Call it after this node has
-  // stopped following.
+  // Chooses the new term, records it in node.state and returns it. Fails if the write fails. Call
+  // it after this node has stopped following.
   Result<Term> begin_term();
-  // Reports whether this node has begun to lead. After an error, it steps down.
+  // Completes a promotion; `done` is the result of the attempt to become the primary. If that is an
+  // error, or node.state cannot be updated, this node steps down.
   void on_term_begun(const Result<void>& done);
-  // Returns the response for the primary that offered the lead. `seen` is the highest term before
-  // begin_term(). Returns nothing if no response may be sent; the primary then restarts and asks.
+  // Returns the response for the primary that offered the lead: `taken` if this node has recorded a
+  // term above `seen`, its highest term before begin_term(), and otherwise `declined` with the
+  // error of `led`. With a witness, returns nothing instead of `declined`; the old primary then
+  // restarts and asks.
   [[nodiscard]] std::optional<HandOver> response_to_offer(Term seen, const Result<void>& led) const;
 
   // ---- A planned switchover.
@@ -196,10 +203,12 @@ class PairController {
   // `reach` is empty for an operator's request, a name_of(Reach) if clients cannot reach this node,
   // or kDiskFailed. The error is for the operator.
   Result<void> hand_over(std::string reach);
-  // Handles Switchover::take_failure(). Completes a pending demote() if no offer was sent.
+  // Handles a failed switchover. If an operator is demoting this node and the lead was not offered
+  // yet, steps down anyway; otherwise does nothing.
   void on_handover_failed();
-  // Handles the primary's offer of the lead; `reach` is as above. The caller then probes the disk:
-  // this node accepts only when PairView::disk_proved_at is not older than the offer.
+  // Starts to decide whether this standby accepts the primary's offer of the lead, for the reason
+  // `reach` (see hand_over()). The caller then probes the disk: this node accepts only when
+  // PairView::disk_proved_at is not older than the offer.
   void on_offer(const std::string& reach);
 
   // ---- The operator.
@@ -210,14 +219,16 @@ class PairController {
   // Fails while the role is changing.
   Result<void> promote(bool forced);
   [[nodiscard]] const std::string& refusal() const { return refusal_; }
-  // Stops leading: at once or, with `handing`, when the current switchover is over.
+  // Makes this primary step down: at once or, with `handing`, when the switchover in progress has
+  // ended, even in failure. Fails if node.state cannot be written.
   Result<void> demote(bool handing);
   // Records that this node gives up its restored backup and is an outdated standby.
   Result<void> discard_restored();
-  // Runs the fence command against the other node without asking the rules. The error says why not.
+  // Queues a run of failover.fence_command against the peer, whatever the failover rules say. Fails
+  // if the command is already running, or this node is about to stop.
   Result<void> fence();
-  // Asks the witness to store the first record, which lets this node lead. Fails if there is a
-  // record already.
+  // Asks the witness to store the first record, which lets this node lead. Fails if no witness is
+  // in use, it has not answered yet or has a record, or this node follows a primary.
   Result<void> establish();
 
   // ---- The results of RunFence and AskWitness.
@@ -225,10 +236,12 @@ class PairController {
   void on_witness_response(const WitnessOutcome& outcome);
 
   // ---- The end of this run of the node.
-  // Writes to node.state what the next run needs; `aside` is Restart::aside. Returns false if this
-  // run has already ended.
+  // Ends this run of the node. A primary records in node.state that it restarts as a standby,
+  // unless it may have to lead again, for example with `aside` (Restart::aside). Returns false, and
+  // does nothing, if this run has already ended.
   bool end_run(bool aside);
-  // Repeats the write of end_run(), which may have failed.
+  // Records the role `standby` in node.state if end_run() has chosen it, because the write of
+  // end_run() may have failed. Ignores errors.
   void write_last_role();
   // Gives up the lead at the witness, so that the standby can claim at once. Call it while clients
   // are being disconnected. has_released() turns true when the witness responds, which may never
@@ -240,7 +253,7 @@ class PairController {
   [[nodiscard]] const Machine& machine() const { return machine_; }
   [[nodiscard]] const Settings& settings() const { return machine_.settings(); }
   [[nodiscard]] const PeerKnowledge& peer() const { return peer_; }
-  // Returns null if witness.etcd is not set.
+  // Returns the state of the exchange with the witness, or null if witness.etcd is not set.
   [[nodiscard]] const WitnessProtocol* witness() const {
     return has_witness() ? &witness_.protocol() : nullptr;
   }

@@ -30,9 +30,10 @@ struct PeerKnowledge {
   Instant refused_at;  // The time at which the peer's port last refused a connection. Zero: never.
   std::optional<NodeRules> rules;  // The rules that the peer last reported.
 
-  // Handles the peer's Hello. This node has seen `term_seen`, and its log ends at `our_end`.
+  // Records what the peer's Hello says about its term, log and damage. This node has seen
+  // `term_seen`, and its log ends at `our_end`.
   void on_hello(const Hello& hello, Term term_seen, const Position& our_end, Instant now);
-  // Handles the peer's response to this node's Hello.
+  // Records the term and role that the peer reports in its response to this node's Hello.
   void on_response(const Welcome& welcome);
   void on_response(const Refused& refused);
 };

@@ -36,16 +36,16 @@ class RoleHistory {
   // Runs jobs in order, on any one thread, and completes them before the history is destroyed.
   using Run = std::function<void(std::function<void()>)>;
 
-  // Reads the file. `warn` receives log messages, also on the thread of `run`. Nothing is written
-  // before the first add().
+  // Loads the history from role.events in `directory`. `warn` receives log messages, also on the
+  // thread of `run`. Nothing is written before the first add().
   RoleHistory(const std::string& directory, std::function<void(const std::string&)> warn, Run run);
 
   void add(RoleEvent event);
   // Starts measuring the outage of a takeover from `at`, the last contact with the peer. Zero means
   // that there was no contact, and nothing is measured.
   void unserved_since(Instant at) { silent_since_ = at; }
-  // Ends that measurement, because clients are served since `at`, and stores it with the takeover's
-  // event. Later calls do nothing.
+  // Stores the time from unserved_since() to `at`, when clients are served again, as the outage of
+  // the last takeover. Does nothing unless such a measurement is running.
   void served(Instant at);
   // Returns the events, oldest first.
   [[nodiscard]] const std::deque<RoleEvent>& events() const { return events_; }

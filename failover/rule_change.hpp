@@ -22,14 +22,16 @@ struct NodeRules {
 
 NodeRules rules_of(const Settings& settings, bool suspended);
 
-// Appends the rules to Readiness::settings as one entry.
+// Appends the failover rules to Readiness::settings as one entry, for sending to the peer.
 void add_rules(const NodeRules& rules, Readiness& readiness);
-// Returns the rules that add_rules() has appended, or nothing if the peer sent none.
+// Returns the failover rules in the peer's `readiness`, or nothing if it sent none.
 std::optional<NodeRules> rules_in(const Readiness& readiness);
 
-// Returns whether the rules let the standby take over from this primary by itself.
+// Returns whether the two nodes' failover rules match closely enough for the standby to take over
+// without an operator.
 bool rules_agree(const NodeRules& standby, const NodeRules& primary);
-// Returns the value that NodeState::witness_suspended of a standby must have.
+// Returns whether the standby must neither ask the witness nor trust its record, given both nodes'
+// rules. The result is its NodeState::witness_suspended.
 bool standby_suspends(const NodeRules& standby, const NodeRules& primary);
 // Returns whether the primary must stop using its witness.
 bool primary_suspends(const NodeRules& primary, const NodeRules& standby);

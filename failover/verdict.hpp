@@ -25,15 +25,16 @@ struct LocalFaults {
 std::string blocker_of(Role role, const Facts& facts, const LocalFaults& faults,
                        const Settings& settings, Instant now);
 
-// Returns whether the blocker says that no gateway responds to its node.
+// Returns whether `blocker`, a result of blocker_of(), says that no gateway responds to its node.
 bool is_gateway_blocker(std::string_view blocker);
 
 // Withholds a blocker until its fault has persisted, so that a restart of keepalived raises no
 // alarm.
 class DebouncedBlocker {
  public:
-  // Updates the blocker with the current fault, `found`, and returns whether text() has changed.
-  // With `at_once`, the fault is reported without delay.
+  // Sets text() to the current fault `found` once faults have persisted for 2 s (1 s for a silent
+  // gateway if this node `leads`), or immediately with `at_once`. An empty `found` clears it.
+  // Returns whether text() has changed.
   bool update(std::string found, bool at_once, bool leads, Instant now);
   [[nodiscard]] const std::string& text() const { return text_; }
 

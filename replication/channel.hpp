@@ -43,9 +43,9 @@ class Channel {
   };
 
   Channel(Side side, Identity us);
-  // Sets the TLS channel binding (RFC 9266). The proofs cover it, so a relay between two
-  // connections fails. TLS then protects the frames, so they have no tag. Call it before the first
-  // receive().
+  // Sets the TLS channel binding (RFC 9266). The handshake's proofs cover it, so a relay between
+  // two connections fails. TLS then protects the frames, so they have no authentication tag. Call
+  // it before the first receive().
   void bind(std::string below) { below_ = std::move(below); }
 
   // Moves the pending output to the end of `out`.
@@ -74,7 +74,8 @@ class Channel {
   static constexpr std::size_t kTagBytes = 16;
   // The tag generator for one direction.
   struct Tags {
-    // Returns the tag of `frame`, which includes its length prefix.
+    // Returns the authentication tag of `frame`, which includes its length prefix, and advances the
+    // frame number.
     std::array<char, kTagBytes> next(ByteView frame);
 
     HmacSha256 hmac;

@@ -30,7 +30,8 @@ class ClientTuples {
 
   void begin();  // Queues all clients for a newly connected standby.
   void end();    // Stops queueing, because the standby has disconnected.
-  // Returns the next frame of changes, or nothing if the standby is up to date.
+  // Removes and returns the next frame of opened and closed client connections, or nothing if the
+  // standby is up to date.
   [[nodiscard]] std::optional<ClientEndpoints> take_piece();
   [[nodiscard]] std::size_t size() const { return here_.size(); }
 

@@ -29,19 +29,21 @@ class CommitPoint {
  public:
   enum class Phase : std::uint8_t { solo, admitting, paired };
 
-  // Everything up to `lsn` is committed. With `relaxed`, a node without a standby commits a record
-  // once it is written, without a flush.
+  // Starts without a standby, and with everything up to `lsn` committed. With `relaxed`, a node
+  // without a standby commits a record once it is written, without a flush.
   CommitPoint(ReplicationMode mode, bool relaxed, Lsn lsn);
 
   // Records how far this node has written and flushed its log.
   void local(Lsn written, Lsn flushed);
-  // Makes every commit need the standby, which has nearly caught up. `last` becomes the barrier.
+  // Makes every commit need the standby, which has nearly caught up. It may be declared in sync
+  // once it has the record `last`.
   void admit(Lsn last);
   // Records the standby's progress. Ignored in the phase `solo`.
   void standby(const Durable& progress);
   // In async mode: allows commits only up to `lsn`, which limits the standby's lag.
   void allow(Lsn lsn);
-  // Returns whether the standby is being admitted and has reached the barrier.
+  // Returns whether the standby is being admitted and has the record that was passed to admit(), so
+  // that it may be declared in sync.
   [[nodiscard]] bool has_barrier() const;
   void pair();
   // Records that the standby is lost. Commits still need it, and now also need this node's disk,
@@ -50,7 +52,7 @@ class CommitPoint {
   // Makes commits independent of the standby. The caller has ensured that this is allowed.
   void remove();
 
-  // Returns the last committed record at the node's level. It never decreases.
+  // Returns the last record that is committed as replication.mode requires. It never decreases.
   [[nodiscard]] Lsn committed() const { return levels_.at(level_); }
   [[nodiscard]] const Committed& levels() const { return levels_; }
   [[nodiscard]] Phase phase() const { return phase_; }

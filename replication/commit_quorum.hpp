@@ -25,40 +25,42 @@ enum class QuorumChange : std::uint8_t {
 
 class CommitQuorum {
  public:
-  // All of `log` is committed. For `relaxed`, see CommitPoint.
+  // Starts without a standby, and with all of `log` committed. With `relaxed`, a node without a
+  // standby commits a record once it is written, without a flush.
   CommitQuorum(const ReplicationConfig& config, bool relaxed, const RecentLog& log);
 
   // ---- This node.
   // Records how far this node has written and flushed its log.
   void local(Lsn written, Lsn flushed);
   void await(const Awaited& awaited) { awaited_ = awaited; }
-  // Stops counting this node's further writes, unless it leads alone, because it is giving up the
-  // lead.
+  // Stops committing further writes of this node, because it is giving up the lead. Has no effect
+  // if it leads alone.
   void stop_leading();
-  // Stops counting this node's further writes and drops a wanted change, because a newer term has
-  // begun.
+  // Stops committing further writes of this node and cancels wanted_change(), because another node
+  // has begun a newer term.
   void supersede();
 
   // ---- The standby.
   void standby(const Durable& acknowledged);
   // In async mode: limits commits so that the standby lacks at most replication.max_lag_bytes.
   void limit_lag(const Durable& acknowledged);
-  // Admits the standby once it has been near for long enough, and asks for `pair` once it has
-  // reached the barrier. `is_near`: the standby is connected and has almost everything.
+  // Makes commits need the standby once it has been connected and nearly caught up (`is_near`) for
+  // long enough. Once it has every record up to that moment, wanted_change() becomes `pair`.
   void admit(const Durable& acknowledged, bool is_near, Instant now);
-  // Handles the loss of the standby, and asks for `alone`. Returns false, without asking, if
-  // commits did not need the standby or the loss is already known.
+  // Records the loss of the standby, so that wanted_change() becomes `alone`, and returns true.
+  // Returns false if commits did not need the standby or the loss is already known.
   [[nodiscard]] bool lose_standby(Instant now);
 
-  // Returns the change that the owner should now permit and record.
+  // Returns the switch to committing alone or with the standby that the owner should now permit and
+  // record in node.state, or `none`.
   [[nodiscard]] QuorumChange wanted_change() const;
-  // Applies the wanted change, which is now durable. Returns true if the standby has become in
-  // sync.
+  // Applies wanted_change(), which the owner has recorded in node.state. Returns true if the
+  // standby has become in sync, and false for any other change or none.
   [[nodiscard]] bool confirm_change(Instant now);
 
   // ---- State.
   [[nodiscard]] CommitPoint::Phase phase() const { return point_.phase(); }
-  // Returns the last committed record at the node's level.
+  // Returns the last record that is committed as replication.mode requires.
   [[nodiscard]] Lsn committed() const { return point_.committed(); }
   [[nodiscard]] const Committed& levels() const { return point_.levels(); }
   // Returns the last record written on this node.
@@ -66,22 +68,26 @@ class CommitQuorum {
   [[nodiscard]] bool in_sync() const;
   // Returns whether some committed records are on the lost standby's disk but not yet on this one.
   [[nodiscard]] bool relies_on_lost_standby() const;
-  // Returns whether the whole log is committed and no output waits for another level.
+  // Returns whether the whole log is committed, and no acknowledgement waits for a stricter commit
+  // level.
   [[nodiscard]] bool is_settled() const;
-  // Returns whether a commit at the node's level requires a sync of this node's disk.
+  // Returns whether an ordinary commit currently requires a sync of this node's disk.
   [[nodiscard]] bool syncs_commits() const { return point_.needs_flush(); }
   // Returns the last record whose local write can advance a commit before the standby responds
   // again, or UINT64_MAX if there is no such limit.
   [[nodiscard]] Lsn write_awaited() const;
-  // Return whether something waits for a flush on this node, and on the standby.
+  // Returns whether a commit, or the switch to committing alone, needs a flush of this node's log.
   [[nodiscard]] bool needs_flush() const;
+  // Returns whether commits need the standby to flush its log.
   [[nodiscard]] bool needs_standby_flush() const;
   // Returns since when commits have waited for the standby, at the earliest since its admission.
   // Returns never if no commit waits.
   [[nodiscard]] Instant waiting_since() const;
-  // Returns the first record whose age or size may still decide about the standby.
+  // Returns the first record that the standby has yet to receive or acknowledge as required, or
+  // UINT64_MAX if commits do not need the standby.
   [[nodiscard]] Lsn first_unconfirmed() const;
-  // Returns when a standby that stays near can be admitted, or never.
+  // Returns when commits can begin to need a standby that stays nearly caught up. Returns never if
+  // there is no such standby, or commits need it already.
   [[nodiscard]] Instant admission_at() const;
 
  private:

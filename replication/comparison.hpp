@@ -31,13 +31,14 @@ class Comparison {
   [[nodiscard]] std::size_t next_session() const { return last_.last_session; }
 
   [[nodiscard]] Phase phase() const { return phase_; }
-  // Returns the log position of the first part.
+  // Returns the log position at which the first part of the State was compared.
   [[nodiscard]] Lsn first_lsn() const { return first_lsn_; }
-  // Returns the log position of the latest part.
+  // Returns the log position at which the latest part of the State was compared.
   [[nodiscard]] Lsn last_lsn() const { return last_.lsn; }
   [[nodiscard]] std::uint64_t parts() const { return parts_; }
-  // Return the combined digest of all parts so far, for this node and for the standby.
+  // Returns this node's combined digest of all parts compared so far.
   [[nodiscard]] std::uint64_t ours() const { return ours_; }
+  // Returns the standby's combined digest of all parts compared so far.
   [[nodiscard]] std::uint64_t theirs() const { return theirs_; }
   [[nodiscard]] const std::string& why() const { return why_; }
 

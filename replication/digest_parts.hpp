@@ -16,8 +16,8 @@ class DigestParts {
  public:
   explicit DigestParts(const State& state) : state_(state) {}
 
-  // Returns the next part in the rotation, or nothing within a second of the last one. Skips very
-  // large sessions.
+  // Returns the digest of the next range of sessions, in rotation. Returns nothing within a second
+  // of the last turn, or if it skips a very large session.
   [[nodiscard]] std::optional<StateDigest> next_due(Lsn lsn, Instant now);
   void postpone(Instant now);
 

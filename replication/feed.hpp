@@ -33,8 +33,8 @@ class Feed {
  public:
   using Phase = LogStream::Phase;
 
-  // This node's log ends at `end`, and all of it is committed. `term` is the term that begins now,
-  // and `seed` the number of the first snapshot. For `relaxed`, see CommitPoint.
+  // Starts `term` without a standby. This node's log ends at `end`, and all of it is committed.
+  // `seed` is the number of the first snapshot. For `relaxed`, see CommitPoint.
   Feed(const State& state, const ReplicationConfig& config, Term term, const Position& end,
        bool relaxed, std::uint64_t seed);
   Feed& operator=(Feed&&) = delete;  // The members refer to each other: no copies, no moves.
@@ -43,40 +43,49 @@ class Feed {
   void set_recent_bytes(std::uint64_t bytes) { recent_bytes_ = bytes; }
 
   // ---- This node's log.
-  // Appends the next record and sends it if possible. The State must include it, and no later one.
+  // Appends the next record, and sends it to the standby if possible. The State must include it,
+  // and no later one.
   void append(const Record& record, Instant now);
   void local(Lsn written, Lsn flushed) { quorum_.local(written, flushed); }
-  // While a write on this node's own disk is overdue, a switchover does not wait for that disk, and
-  // the standby is not given up for its slow disk: this node could not continue alone.
+  // Sets whether a write to this node's own disk is overdue. While it is, a switchover does not
+  // wait for that disk, and a slow standby is not given up: this node could not continue alone.
   void set_disk_late(bool late, Instant now);
-  // Sets the records that acknowledgements are waiting for. Call it before append().
+  // Sets the records that acknowledgements to clients are waiting for, at each commit level. Call
+  // it before append().
   void await(const Awaited& awaited) { quorum_.await(awaited); }
-  // Prepares to give up the lead; see CommitQuorum::stop_leading().
+  // Stops committing further records before this node gives up the lead, unless it leads alone.
   void end() { quorum_.stop_leading(); }
 
   // ---- The standby's connection.
-  // Starts a connection, replacing any previous one. `first_lsn` is the oldest record on disk.
+  // Starts to feed the standby that has sent `hello`, or queues a refusal. Replaces any previous
+  // connection. `first_lsn` is the oldest record on disk.
   void connected(const Hello& hello, Lsn first_lsn, Instant now);
   void receive(Frame&& frame, Instant now);
   void disconnected(Instant now);
-  // Handles the result of a FeedRequest.
+  // Passes on to the standby the records or snapshot rows that were read for a FeedRequest. A
+  // failed read ends the connection, or starts a full sync.
   void on_response(FeedResponse&& response, Instant now);
   // Handles timeouts and sends pings. Call it at next_due().
   void tick(Instant now);
   [[nodiscard]] Instant next_due() const { return due_; }
 
   // ---- A comparison of the whole State.
-  // Starts a comparison. Fails if one is running, or no standby is connected and caught up.
+  // Starts to compare this node's State with the standby's. Fails if a comparison is running, or no
+  // standby is connected and caught up.
   Result<void> begin_comparison();
-  // Sends the next part if the comparison needs one. The State must be at the end of the log.
+  // Sends the standby the digest of the next part of the State, if a running comparison needs one.
+  // The State must be at the end of the log.
   void send_comparison();
   [[nodiscard]] const Comparison& comparison() const { return comparison_; }
 
   // ---- A planned switchover.
-  // Starts draining. Fails if a switchover is in progress or no standby is in sync.
+  // Starts a switchover: new work waits while the standby gets the rest of the log. Fails if one is
+  // in progress or no standby is in sync.
   Result<void> begin_switchover(Instant now);
-  void offer_lead(std::string reach = {});  // Sends the offer. Requires the phase `drained`.
-  // Rejects the request that Switchover::take_request() has reported.
+  // Offers the lead to the standby; `reach` is the reason, empty for an operator's request.
+  // Requires the phase `drained`.
+  void offer_lead(std::string reach = {});
+  // Tells the standby, if it is connected, that its request for the lead is refused, and why.
   void refuse_switchover(const std::string& why);
   [[nodiscard]] const Switchover& switchover() const { return switchover_; }
   [[nodiscard]] Switchover& switchover() { return switchover_; }
@@ -91,12 +100,13 @@ class Feed {
     return std::exchange(output_.hang_up, std::nullopt);
   }
   [[nodiscard]] std::vector<std::string> take_alarms() { return std::exchange(output_.alarms, {}); }
-  // Applies CommitQuorum::wanted_change(), which is now durable.
+  // Switches to committing alone or with the standby, as CommitQuorum::wanted_change() asks. Call
+  // it once that is recorded in node.state.
   void confirm_change(Instant now);
 
   // ---- State.
   [[nodiscard]] const CommitQuorum& quorum() const { return quorum_; }
-  // Returns the last committed record at the node's level.
+  // Returns the last record that is committed as replication.mode requires.
   [[nodiscard]] Lsn committed() const { return quorum_.committed(); }
   // Returns the Hello of the current or most recent standby.
   [[nodiscard]] const Hello& standby_hello() const { return link_.hello(); }

@@ -14,7 +14,8 @@ namespace tandemq {
 class FeedSource {
  public:
   explicit FeedSource(const Store& store) : store_(store) {}
-  // Executes `request`. Returns nothing for DropSnapshot, and ReadFailed after an error.
+  // Reads the log records or the part of a snapshot that `request` asks for, and returns them, or
+  // ReadFailed after an error. For DropSnapshot, closes the snapshot and returns nothing.
   std::optional<FeedResponse> read(const FeedRequest& request);
 
  private:

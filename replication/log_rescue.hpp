@@ -30,17 +30,20 @@ class LogRescue {
     bool has_damage = false;  // Damage was found in the search for `last`.
   };
 
-  explicit LogRescue(Log log);  // Reads the whole log once.
+  // Reads the whole log once, to find its terms and its last gapless run of records.
+  explicit LogRescue(Log log);
 
   // Returns `node` marked as incomplete, with the position up to which its peer needs the log in
   // order to lead. Changes nothing if it is marked already.
   [[nodiscard]] NodeState mark_incomplete(NodeState node) const;
-  // Returns the frames that precede the Refused for `hello`: a Welcome and the next few megabytes
-  // of records, or a Welcome that cuts a tail off. Empty if this log cannot help the peer.
+  // Returns the frames that pass the records of this damaged node to the peer that sent `hello`: a
+  // Welcome and the next few megabytes of records, or a Welcome that makes the peer truncate its
+  // log. Empty if this log cannot help the peer. Send them before the Refused.
   [[nodiscard]] std::vector<Frame> frames_for(const Hello& hello, Term term_seen) const;
 
-  // first() to end() is the last gapless run of records. If there is none, end().lsn is 0.
+  // Returns the first record of the last gapless run of readable records.
   [[nodiscard]] Lsn first() const { return first_; }
+  // Returns the last readable record; its `lsn` is 0 if there is none.
   [[nodiscard]] const Position& end() const { return end_; }
   [[nodiscard]] const TermHistory& terms() const { return terms_; }
   [[nodiscard]] const Log& log() const { return log_; }
@@ -52,9 +55,10 @@ class LogRescue {
   TermHistory terms_;
 };
 
-// Returns the log of an open store, which must outlive the result.
+// Returns a reader for the log of an open store, which must outlive the result.
 LogRescue::Log log_of(const Store& store);
-// Returns the log in the directory of a store. Changes no file, and works without the tables.
+// Returns a reader for the log in a store's directory; its `read` is null if the log cannot be
+// opened. Changes no file, and works without the tables.
 LogRescue::Log log_in(const std::string& directory, ReadAt read_at = ::pread);
 
 }  // namespace tandemq

@@ -34,7 +34,8 @@ class LogStream {
     FeedOutput& output;
   };
 
-  // `term` is the term in which this node leads, and `seed` the number of the first snapshot.
+  // Starts without a standby. `term` is the term in which this node leads, and `seed` the number of
+  // the first snapshot.
   LogStream(const State& state, Term term, std::uint64_t seed, std::uint64_t snapshot_bytes_per_s,
             const Parts& parts);
 
@@ -45,11 +46,12 @@ class LogStream {
   // impossible.
   [[nodiscard]] bool acknowledge(const Durable& durable);
   void acknowledge(const SnapshotTaken& taken) { snapshot_.acknowledge(taken); }
-  // Handles the result of a read, unless it belongs to an earlier connection. After an error, the
-  // caller must close the connection.
+  // Passes on to the standby the records or snapshot rows that were read from disk, unless they
+  // were for an earlier connection. After an error, the caller must close the connection.
   Result<void> on_response(FeedResponse&& response, Instant now);
 
-  // Sends as many records as the window allows, and requests those that are not in memory.
+  // Sends the standby further records until about 8 MB are in flight, and requests a disk read for
+  // those that are not in memory.
   void send_records();
   // Requests the next piece of the snapshot, if one may be sent now.
   void request_rows(Instant now);
@@ -77,7 +79,8 @@ class LogStream {
     return unreceived_bytes_ + log_.bytes_from(next_);
   }
   [[nodiscard]] const SnapshotSender& snapshot() const { return snapshot_; }
-  [[nodiscard]] Lsn needed_from() const;  // See Feed::needed_from().
+  // Returns the first record that the standby still needs, or UINT64_MAX if none is kept for it.
+  [[nodiscard]] Lsn needed_from() const;
 
  private:
   struct Sent {

@@ -22,7 +22,7 @@ struct NodeState {
   enum class Role : std::uint8_t { standby, primary, solo };  // Solo: a primary without a standby.
   enum class Sync : std::uint8_t {
     none,
-    receiving,   // A snapshot is being written to data.dir/store.snapshot.
+    receiving,   // A snapshot is being written to data.dir/store.image.
     installing,  // The snapshot is complete and verified, and is replacing data.dir/store.
     installed,   // The replaced data stay in data.dir/store.old until this node is in sync.
   };
@@ -54,15 +54,16 @@ struct NodeState {
 void mark_installed(NodeState& state);
 
 std::string encode(const NodeState& state);
-// Parses the file's contents. Fails if they are damaged or have another format.
+// Parses the contents of node.state. Fails if they are damaged or have another format.
 Result<NodeState> decode_node_state(ByteView bytes);
 
 // Reads node.state from `directory`. Returns nothing if the file does not exist. The error names
 // the file and the remedy.
 Result<std::optional<NodeState>> read_node_state(const std::string& directory);
-// Returns whether reading the file gives an I/O error, or bytes that no version can have written.
+// Returns whether reading node.state in `directory` gives an I/O error, or bytes that no version
+// can have written. A missing file is not damaged.
 bool is_node_state_damaged(const std::string& directory);
-// Replaces the file atomically. On success, the new contents are durable.
+// Replaces node.state in `directory` atomically. On success, the new contents are durable.
 Result<void> write_node_state(const std::string& directory, const NodeState& state);
 
 // Returns a node's number in a Term: a checksum of its node.id, never 0.

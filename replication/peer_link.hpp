@@ -36,7 +36,8 @@ class PeerLink {
     std::function<void(const std::string& why, bool refused)> closed;
   };
 
-  // `socket` must be connected. The handshake must finish within `timeout`.
+  // Takes over the connected `socket`; `tls` is null for no encryption. After start(), the
+  // handshake must finish within `timeout`.
   PeerLink(asio::ip::tcp::socket socket, std::shared_ptr<asio::ssl::context> tls,
            Channel::Side side, const Channel::Identity& us, Milliseconds timeout);
   ~PeerLink();  // Calls close().
@@ -57,10 +58,12 @@ class PeerLink {
   [[nodiscard]] const std::string& peer() const;  // Returns the peer's node.id.
   // Returns the peer's address, such as "127.0.0.1:7400".
   [[nodiscard]] const std::string& address() const;
-  // Return the totals since start(), without TLS overhead.
+  // Returns the bytes sent since start(), without TLS overhead.
   [[nodiscard]] std::uint64_t sent_bytes() const;
+  // Returns the bytes received since start(), without TLS overhead.
   [[nodiscard]] std::uint64_t received_bytes() const;
-  // Returns the time since any bytes were last processed, or 0 while unread bytes are waiting.
+  // Returns the time since bytes from the peer were last processed, or 0 while unread bytes are
+  // waiting.
   [[nodiscard]] Milliseconds silence() const;
 
  private:
@@ -97,7 +100,7 @@ class PeerDialler {
   void cancel();
   // Returns whether every address refused the last failed dial, so that no process listens there.
   [[nodiscard]] bool was_refused() const;
-  // Returns whether the most recently resolved name has this address.
+  // Returns whether `address` is among the addresses of the last dialled host that was resolved.
   [[nodiscard]] bool has_resolved_to(const asio::ip::address& address) const;
 
  private:

@@ -20,6 +20,7 @@ namespace tandemq {
 // follow "the peer ".
 class PeerTls {
  public:
+  // Creates one end of a TLS connection; `secrets` are used if `context` has no certificates.
   // Encrypted bytes, including those of the handshake and alerts, are appended to `output`.
   PeerTls(SSL_CTX* context, bool is_client, const std::vector<std::string>& secrets,
           std::string& output);

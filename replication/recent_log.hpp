@@ -13,7 +13,8 @@ namespace tandemq {
 
 class RecentLog {
  public:
-  // The log ends at `end`. `keeps_records`: false if no standby can ever ask for them.
+  // Creates an empty cache for a log that ends at `end`. Without `keeps_records`, for a node that
+  // can have no standby, only the end is tracked.
   RecentLog(const Position& end, bool keeps_records);
 
   void append(const Record& record, Instant now);
@@ -30,7 +31,8 @@ class RecentLog {
   [[nodiscard]] Instant appended_at(Lsn lsn) const { return records_[lsn - first()].at; }
   // Returns the total size of the records in memory from `from` on.
   [[nodiscard]] std::uint64_t bytes_from(Lsn from) const;
-  // Returns the last record up to which the records in memory from `from` on total at most `bytes`.
+  // Returns the highest LSN such that the records in memory from `from` up to it total at most
+  // `bytes`.
   [[nodiscard]] Lsn last_within(Lsn from, std::uint64_t bytes) const;
 
  private:

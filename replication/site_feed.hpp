@@ -54,11 +54,12 @@ class SiteFeed {
   void connected(const Hello& hello, Lsn committed, Instant now);
   void on_frame(const Frame& frame, Instant now);
   void disconnected(Instant now);
-  // Sends as much as the follower can accept, and handles timeouts. Call it periodically, and when
-  // more is committed.
+  // Sends the follower as much as it can accept of the snapshot, or of the log up to `committed`,
+  // and handles pings and timeouts. Call it periodically, and when more is committed.
   void advance(Lsn committed, Instant now);
 
-  // Sends a message from SiteHandover, unless the link on which the follower asked is gone.
+  // Queues a handover message for the follower. Does nothing unless the follower has asked for the
+  // lead on the current link.
   void send(const HandOver& message);
 
   [[nodiscard]] std::vector<HandoverUpdate> take_updates() { return std::exchange(updates_, {}); }

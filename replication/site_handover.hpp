@@ -46,12 +46,14 @@ class SiteHandover {
     std::string step_down;  // The reason to restart as a follower. Empty: there is none.
   };
 
-  // `switchover` must be the one that the runner consults to make clients wait.
+  // Starts with no handover under way. `switchover` must be the one that the runner consults to
+  // make clients wait.
   SiteHandover(Switchover& switchover, NodeFile& file) : switchover_(switchover), file_(file) {}
 
   void on_update(const std::string& node, const HandoverUpdate& update, Instant now);
-  // Advances the handover. Call it after on_update() when all changes are sealed, and periodically
-  // while is_under_way().
+  // Advances the handover: offers the lead once the follower has the whole log, and gives up or
+  // steps down after a timeout or a lost link. Call it after on_update() when all changes are
+  // sealed, and periodically while is_under_way().
   void poll(const View& view);
   [[nodiscard]] Output take_output() { return std::exchange(output_, {}); }
 

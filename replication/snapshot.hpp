@@ -65,16 +65,17 @@ class SnapshotSource {
 
 class SnapshotTarget {
  public:
-  // `store` must be empty or, if the snapshot is resumed, hold the rows stored so far, which are
-  // read here. The next call returns any read error.
+  // Prepares to write the snapshot `begin` into `store`, which must be empty or, if the snapshot is
+  // resumed, hold the rows stored so far. Reads those rows; write() and finish() return any error.
   SnapshotTarget(Store& store, const SnapshotBegin& begin);
 
   // Stores one piece in a single write. Fails, and writes nothing, if the rows are invalid or out
   // of order.
   Result<void> write(const SnapshotRows& rows);
-  // Writes the meta row and syncs. Fails if rows are missing or the checksum differs.
+  // Completes the snapshot: writes the meta row, which holds its log position, and syncs the
+  // tables. Fails if rows are missing or the checksum differs.
   Result<void> finish(const SnapshotEnd& end);
-  // Returns the progress, without the meta row, which only finish() writes.
+  // Returns how much of the snapshot is stored, without the meta row, which only finish() writes.
   [[nodiscard]] SnapshotProgress progress() const;
 
  private:

@@ -21,11 +21,12 @@ class SnapshotSender {
     Instant began_at;
   };
 
-  // `number` is the number of the first snapshot; later ones count up from it.
+  // Limits full syncs to `bytes_per_s` (0: no limit). `number` is the number of the first snapshot;
+  // later ones count up from it.
   SnapshotSender(std::uint64_t number, std::uint64_t bytes_per_s);
 
-  // Returns the request that opens a new snapshot, or resumes the held one if `progress` refers to
-  // it.
+  // Starts a full sync. Returns the request that resumes the open snapshot if the standby's
+  // `progress` refers to it, and otherwise one that opens a new snapshot.
   [[nodiscard]] OpenSnapshot begin(const std::optional<SnapshotProgress>& progress, Instant now);
   void opened(const SnapshotBegin& begin, std::uint64_t rows_before);
   // Returns the request for the next piece. Returns nothing if all is sent, 16 pieces are in
@@ -36,13 +37,15 @@ class SnapshotSender {
   void sent_all() { sent_all_ = true; }
   void acknowledge(const SnapshotTaken& taken);
 
-  // Ends the full sync. Returns true if the shell holds a snapshot, which it must now drop.
+  // Ends the full sync. Returns true if a snapshot is still open; the caller must then request
+  // DropSnapshot.
   [[nodiscard]] bool release();
-  // Records that the log after the snapshot has been sent too.
+  // Records that the standby has also been sent the log after the snapshot, so that no extra log is
+  // kept for it.
   void caught_up() { log_allowance_ = 0; }
   void disconnected(Instant now) { disconnected_at_ = now; }
-  // Applies the time limits while no standby is connected. Returns true if the shell must drop the
-  // snapshot.
+  // Gives up the snapshot after one minute without a standby, and the log after it after ten.
+  // Returns true if the caller must now request DropSnapshot.
   [[nodiscard]] bool expire(Instant now);
   [[nodiscard]] Instant expires_at() const;
 
@@ -50,7 +53,7 @@ class SnapshotSender {
   // Returns whether the log after the snapshot must be kept, even while no standby is connected.
   [[nodiscard]] bool keeps_log() const { return is_open_ || sent_all_; }
   [[nodiscard]] Lsn log_needed_from() const { return sent_.snapshot.at.lsn + 1; }
-  // See Feed::log_allowance().
+  // Returns how many bytes of log beyond replication.log_keep_bytes are kept during a full sync.
   [[nodiscard]] std::uint64_t log_allowance() const { return log_allowance_; }
 
  private:

@@ -23,11 +23,11 @@ class StandbyLink {
   [[nodiscard]] Ping ping(Lsn committed, bool in_sync, Instant now);
   // Returns whether a Ping with this number, or a higher one, was sent on this connection.
   [[nodiscard]] bool has_sent(std::uint64_t number) const { return number <= pings_; }
-  // Records the reply to this Ping and to all earlier ones.
+  // Records the standby's reply to the Ping with this number, and to all earlier ones.
   void on_ping_response(std::uint64_t number);
 
   [[nodiscard]] Instant next_ping_at() const { return pinged_at_ + ping_interval_; }
-  // While no standby is connected, these describe the last connection.
+  // Returns the standby's Hello on the current or, if there is none, the last connection.
   [[nodiscard]] const Hello& hello() const { return hello_; }
   [[nodiscard]] Instant last_frame_at() const { return last_frame_at_; }
   // Returns when the last Ping that got a reply was sent, or zero.

@@ -18,7 +18,7 @@ namespace tandemq {
 
 class StandbyReplay {
  public:
-  // The State is at `end`, and the log is on disk up to there.
+  // Starts to replay after `end`. `state` must be at that position, and the log on disk up to it.
   StandbyReplay(State& state, const Position& end);
 
   // Prepares for records from the primary of `term`.
@@ -33,7 +33,8 @@ class StandbyReplay {
   // Records how far this node has written and flushed its log.
   void local(Lsn written, Lsn flushed);
 
-  // Returns the applied records, which the caller must append in order.
+  // Removes and returns the records applied to the State, which the caller must append to the log
+  // in order.
   [[nodiscard]] std::vector<Record> take_records() { return std::exchange(records_, {}); }
   [[nodiscard]] Durable progress() const { return progress_; }
   [[nodiscard]] const Position& end() const { return end_; }

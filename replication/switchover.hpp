@@ -24,10 +24,11 @@ class Switchover {
 
   void begin(Instant now);
   void offer() { phase_ = Phase::offered; }
-  // Handles a message from the standby. Returns false if it is not valid in this phase.
+  // Records the standby's request for the lead, or its response to the offer. Returns false if the
+  // message is not valid in this phase.
   [[nodiscard]] bool receive(const HandOver& message);
-  // Reports that the standby is lost or too slow. This cancels draining, but not an offer, which
-  // the standby may have accepted.
+  // Records for take_failure() that the standby is lost or too slow. Cancels the switchover unless
+  // the lead was offered already, because the standby may have accepted.
   void fail(const std::string& why);
 
   [[nodiscard]] Phase phase() const { return phase_; }

@@ -47,7 +47,8 @@ class GatewayProbe {
   void stop();
 
   [[nodiscard]] const GatewayRecord& record() const { return record_; }
-  // Returns whether a gateway has responded recently, within the allowed gap.
+  // Returns whether a gateway has answered a ping sent within the last Config::gap plus
+  // Config::interval.
   [[nodiscard]] bool responds() const;
 
  private:

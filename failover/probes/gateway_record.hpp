@@ -11,7 +11,7 @@ namespace tandemq {
 
 class GatewayRecord {
  public:
-  // `gap` is the longest time between two answered pings that still counts as uninterrupted.
+  // Creates an empty record. Two answered pings at most `gap` apart count as uninterrupted.
   explicit GatewayRecord(Milliseconds gap) : gap_(gap) {}
 
   // Records a reply to the ping that was sent at `sent_at`.
@@ -19,7 +19,8 @@ class GatewayRecord {
 
   // Returns when the last answered ping was sent, or zero if none was answered.
   [[nodiscard]] Instant responded_at() const { return responded_at_; }
-  // Returns since when the gateways have responded without a gap, or never.
+  // Returns the start of the latest uninterrupted run of answered pings, or never if none was
+  // answered.
   [[nodiscard]] Instant since() const { return since_; }
 
  private:

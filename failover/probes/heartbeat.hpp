@@ -69,12 +69,14 @@ class Heartbeat {
   // Delays in the network or in a queue do not advance this time.
   [[nodiscard]] Instant round_trip_at() const { return round_trip_at_; }
 
-  // On a standby: returns whether the primary of `term` has an unconfirmed request to record that
-  // this node is outdated.
+  // Returns whether the primary of `term` asks this standby to record that it is outdated, and
+  // confirm_outdated() has not been called for that request.
   [[nodiscard]] bool is_outdate_requested(Term term) const;
-  // Confirms that request in the following datagrams. Call it once the record is durable.
+  // Makes the following heartbeats tell the primary that this standby has recorded that it is
+  // outdated. Call it once that is durable in node.state.
   void confirm_outdated();
-  // On a primary: returns whether the standby has confirmed the request for this loss.
+  // Returns whether the standby has confirmed that it recorded being outdated after this primary
+  // lost it for the `loss`th time.
   [[nodiscard]] bool has_confirmed_outdated(std::uint64_t loss) const;
 
  private:

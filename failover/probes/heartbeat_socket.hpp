@@ -42,7 +42,8 @@ class HeartbeatSocket {
   void stop();
   // Sends a heartbeat if this node's state differs from the one that was sent last.
   void send_if_changed();
-  // Sends a heartbeat now, or first resolves the peer's name.
+  // Sends a heartbeat now. If the peer's name is not resolved yet, starts to resolve it, and sends
+  // the heartbeat afterwards.
   void send();
 
   [[nodiscard]] Heartbeat& heartbeat() { return heartbeat_; }

@@ -33,7 +33,8 @@ inline constexpr Milliseconds kAddressGone = 400ms;
 inline constexpr Milliseconds kSteadyTime = 1s;
 
 Reach reach_of(const Facts& facts, const Settings& settings, Instant now);
-// Returns whether a primary's Reach is below the best that its configuration allows.
+// Returns whether clients may be unable to reach this primary: its carrier or virtual IP is gone,
+// or gateways are configured and none responds.
 bool lacks_reach(const Facts& facts, const Settings& settings, Instant now);
 // Returns whether clients reach this standby better than a primary that has reported `theirs`, a
 // name_of(Reach).

@@ -20,7 +20,8 @@ struct KeepalivedConfig {
   std::string claim_file;       // vip.claim_file
 };
 
-// Returns the text of the file. The error names the invalid field and the allowed values.
+// Returns the contents of keepalived.conf for `config`. The error names the invalid field and the
+// allowed values.
 Result<std::string> keepalived_config(const KeepalivedConfig& config);
 
 }  // namespace tandemq

@@ -25,13 +25,14 @@ class Tickler {
  public:
   using Log = std::function<void(const std::string&)>;
 
-  // `vip` is vip.address; only clients of those addresses are woken. If it is empty, the clients of
-  // every address on this machine are woken.
+  // Creates a tickler for the clients that were connected to an address in `vip` (vip.address) or,
+  // if that is empty, to any address on this machine.
   Tickler(asio::io_context& io, const std::string& vip, Log log);
 
   // Checks that this process may send raw TCP segments. The error says what is missing.
   static Result<void> check();
-  // Starts waking `clients`, and cancels an earlier call. Call it once the listeners are open.
+  // Starts sending TCP ACKs to `clients`, the old primary's connections, so that they reconnect at
+  // once. Cancels an earlier call. Call it once the listeners are open.
   void tickle(std::vector<FourTuple> clients);
   void stop();
   // Returns the total number of segments sent.
@@ -41,7 +42,8 @@ class Tickler {
   void later(Milliseconds pause, void (Tickler::*step)());
   void await_address();
   void send_some();
-  // Returns a raw socket that is bound to our address of the connection, or -1.
+  // Returns a raw socket bound to the local address of `client`'s connection, or -1 if it cannot be
+  // opened.
   int socket_of(const FourTuple& client);
 
   asio::steady_timer timer_;

@@ -32,13 +32,14 @@ std::string vrrp_sockets();
 
 class Vip {
  public:
-  // Checks the settings and writes both files. If an earlier run left 1 in the role file, that
-  // stays and the claim file gets -50. Otherwise both get 0. The error names the setting and the
-  // remedy.
+  // Checks the settings, and writes keepalived's role file and claim file. If an earlier run left 1
+  // in the role file, that stays and the claim file gets -50. Otherwise both get 0. The error names
+  // the setting and the remedy.
   static Result<Vip> open(const VipConfig& config);
 
-  // Write the role file and the claim file, even if unchanged, so that a deleted file is restored.
+  // Writes 1 or 0 to keepalived's role file, even if unchanged, so that a deleted file is restored.
   Result<void> set_role(bool may_hold);
+  // Writes `claim`, the change of priority, to keepalived's claim file, even if unchanged.
   Result<void> set_claim(int claim);
 
   // Returns whether the role file contained 1 at open().
@@ -51,8 +52,9 @@ class Vip {
     bool carrier = true;
     bool keepalived = true;  // keepalived runs here, or is not used.
   };
-  // Inspects the machine's interfaces. Returns nothing if vip.address is not set or the addresses
-  // cannot be read. Under systemd this needs AF_NETLINK.
+  // Checks whether this machine has the virtual addresses, a carrier and a running keepalived.
+  // Returns nothing if vip.address is not set or the interfaces cannot be read. Under systemd this
+  // needs AF_NETLINK.
   [[nodiscard]] std::optional<Presence> observe() const;
 
  private:
@@ -64,8 +66,9 @@ class Vip {
   bool was_held_ = false;
 };
 
-// Blocks until the other node has taken the address, at most for VipBid::kYieldTime, and then
-// writes 0 to the role file. Does nothing unless that file contains 1. Call it at process exit.
+// Blocks until the virtual IP has left this machine, at most for VipBid::kYieldTime, and then
+// writes 0 to keepalived's role file. Does nothing unless that file contains 1. Call it at process
+// exit.
 void leave_address(const VipConfig& config);
 
 }  // namespace tandemq

@@ -22,17 +22,21 @@ class VipBid {
   // The amount added to both nodes' base priority of 200. keepalived's maximum is 254.
   static constexpr int kClaim = 50;
 
-  // Starts a run. `held`: an earlier run, which crashed or handed over, left 1 in the role file.
+  // Sets the initial state when the node starts. `held`: an earlier run left 1 in the role file, so
+  // this node keeps the virtual IP at a lowered priority for up to kYieldTime.
   void begin(bool held, Instant now);
   void on_role_changed(Role role);
-  // Ends this run of the node. `heir`: the other node leads, or is about to.
+  // Withdraws the bid for the virtual IP, because this node stops. If it was serving and the other
+  // node leads or is about to (`heir`), it keeps the address at a lowered priority.
   void stop(bool heir);
-  // Stops yielding once the address has left or kYieldTime is over. `here` is empty if unknown.
+  // Gives up a virtual IP that is kept only for the other node to take, once it has left this
+  // machine (`here` is false; empty: unknown) or kYieldTime has passed since begin().
   void on_presence(std::optional<bool> here, Instant now);
 
-  // Returns the value for the role file.
+  // Returns whether this node may hold the virtual IP, which is the value for the role file.
   [[nodiscard]] bool may_hold() const { return serves_ || yields_; }
-  // Returns the value for the claim file.
+  // Returns the change of keepalived's priority for the claim file: kClaim to outbid the other
+  // node, -kClaim to let it take the address, and otherwise 0.
   [[nodiscard]] int claim() const { return claims_ ? kClaim : yields_ ? -kClaim : 0; }
   [[nodiscard]] bool serves() const { return serves_; }
   [[nodiscard]] bool yields() const { return yields_; }

@@ -28,7 +28,8 @@ class VipCommand {
   // A cloud API responds within seconds or not at all.
   static constexpr Milliseconds kTimeout = 10s;
 
-  // `words` is the result of parse_command(vip.command).
+  // Prepares to run `words`, the result of parse_command(vip.command), for `addresses`. `ended`
+  // gets the outcome of each run.
   VipCommand(asio::io_context& io, std::vector<std::string> words,
              std::vector<std::string> addresses, Ended ended, Milliseconds timeout = kTimeout);
 

@@ -32,34 +32,41 @@ class VirtualIp {
     std::function<void(const LogLine&)> log;
   };
 
-  // `command` is vip.command as split by parse_command().
+  // Creates the object without writing any file; see open(). `command` is vip.command as split by
+  // parse_command().
   VirtualIp(asio::io_context& io, VipConfig config, const std::vector<std::string>& command,
             Callbacks callbacks);
 
-  // Checks the settings and writes both files. The error is for the operator.
+  // Checks the vip.* settings, and writes keepalived's role file and claim file. The error is for
+  // the operator.
   Result<void> open();
-  // Updates the bid for `role`, rewrites both files, and runs vip.command if needed.
+  // Rewrites keepalived's role file and claim file for this node's new `role`. If the node starts
+  // or stops serving clients, also runs vip.command `take` or `release`.
   void on_role_changed(Role role);
-  // Writes the role file again, unchanged. Call it only after open() has succeeded.
+  // Writes keepalived's role file again, unchanged. Call it only after open() has succeeded.
   Result<void> write_role() { return files_->set_role(bid_.may_hold()); }
-  // Checks where the address is, at most ten times a second except while yielding. Call it more
-  // often than that.
+  // Checks whether this machine has the virtual IP and a carrier, and logs a lasting mismatch with
+  // the role. Writes 0 to keepalived's role file once a former primary has lost the address or kept
+  // it too long. Checks at most every 100 ms, except while it waits for that; call it more often.
   void watch();
-  // Gives up the address at the end of this run, once the clients are gone. For `heir`, see
-  // VipBid::stop().
+  // Gives up the virtual IP through keepalived's files and vip.command; call it at the end of this
+  // run, once the clients are gone. With `heir` (the other node leads, or is about to), the address
+  // stays until that node takes it.
   void release(bool heir);
 
   // Returns whether vip.address is on this machine, or nothing if that is unknown.
   [[nodiscard]] std::optional<bool> is_here() const { return here_; }
-  // Returns whether the address has arrived since this node began to serve, or nothing if it may
-  // still arrive.
+  // Returns true if the virtual IP has arrived on this machine since this node began to serve,
+  // false if it has not within 5 s, and otherwise nothing.
   [[nodiscard]] std::optional<bool> came() const {
     return came_ || never_came_ ? std::optional(came_) : std::nullopt;
   }
   // Returns whether the last vip.command was a `take` that failed.
   [[nodiscard]] bool take_fails() const { return take_fails_; }
-  // See Facts.
+  // Returns when the virtual IP's interface lost its carrier, or never if it has one.
   [[nodiscard]] Instant carrier_gone_at() const { return carrier_gone_at_; }
+  // Returns since when a primary has lacked the virtual IP, or a standby a running keepalived.
+  // Returns never if there is no such fault.
   [[nodiscard]] Instant address_gone_at() const { return address_gone_at_; }
 
  private:

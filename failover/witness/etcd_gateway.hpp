@@ -14,15 +14,17 @@
 
 namespace tandemq {
 
-// Returns "/tandemq/CLUSTER".
+// Returns the etcd key of the cluster's witness record: "/tandemq/CLUSTER".
 std::string witness_key(const std::string& cluster);
 
 HttpRequest read_request(const std::string& key);
-// Returns a transaction that writes `record` if nothing has changed since `expected_revision`, and
-// otherwise reads both keys.
+// Returns an etcd transaction that writes `record` to `key` and the heir's record to `key`/heir, if
+// neither has changed since `expected_revision`. Otherwise it reads those two keys.
 HttpRequest swap_request(const std::string& key, std::uint64_t expected_revision,
                          const WitnessRecord& record);
-// Like swap_request(), but deletes one key. etcd accepts that even when its database is full.
+// Returns an etcd transaction that deletes `key` or `key`/heir, as `removed` says, if both exist
+// and are unchanged since `expected_revision`. It reads the two keys in any case. etcd accepts it
+// even when its database is full.
 HttpRequest delete_request(const std::string& key, std::uint64_t expected_revision,
                            WitnessKey removed);
 HttpRequest authenticate_request(const std::string& user, const std::string& password);
@@ -37,7 +39,9 @@ struct EtcdRefusal {
 // Parses the response to read_request(). A value that is not a valid record gives WitnessUnknown.
 tl::expected<WitnessOutcome, EtcdRefusal> parse_read(const HttpResponse& reply,
                                                      const std::string& key);
-// Parses the response to swap_request(), or to delete_request() if `record` is empty.
+// Parses etcd's response to swap_request() for `record`, or to delete_request() if `record` is
+// empty. Returns WitnessDone if the change was made, and WitnessConflict if the revision did not
+// match.
 tl::expected<WitnessOutcome, EtcdRefusal> parse_change(const HttpResponse& reply,
                                                        const std::string& key,
                                                        const std::optional<WitnessRecord>& record);

@@ -59,11 +59,13 @@ class Witness {
   virtual ~Witness() = default;
   // Reads the record. The outcome is WitnessDone or WitnessUnknown.
   virtual void read(Callback callback) = 0;
-  // Writes `record` if the revision is `expected_revision`. 0 expects that there is no record.
+  // Writes `record` if the stored revision is `expected_revision` (0: there is no record). The
+  // outcome is WitnessDone, WitnessConflict if the revision differs, or WitnessUnknown.
   virtual void swap(std::uint64_t expected_revision, const WitnessRecord& record,
                     Callback callback) = 0;
-  // Deletes one key on the same condition. Without the heir's key the primary is listed alone.
-  // Without the primary's key the heir's record applies.
+  // Deletes the primary's or the heir's key if the stored revision is `expected_revision`; the
+  // outcomes are those of swap(). Without the heir's key the primary is listed alone. Without the
+  // primary's key the heir's record applies.
   virtual void remove_key(std::uint64_t expected_revision, WitnessKey removed,
                           Callback callback) = 0;
 };

@@ -26,7 +26,8 @@ struct WitnessFacts {
 WitnessFacts witness_facts(const WitnessProtocol& protocol, const Eligibility& eligibility,
                            std::uint64_t term_number, Instant now);
 
-// Returns this node's claim, for a term above every term that it knows of.
+// Returns the request with which this node would claim the lead at the witness, for a term above
+// every term that it knows of.
 WitnessProtocol::Claim claim_of(const WitnessProtocol& protocol, const Eligibility& eligibility,
                                 std::uint64_t term_number);
 

@@ -71,13 +71,16 @@ class WitnessProtocol {
   void watch();
   void claim(const Claim& claim);
   void hold();
-  // A leader that is listed alone needs no renewals, so the renewal period starts with this call.
+  // Sets the goal of listing `standby` as in sync in the witness's record. A leader that is listed
+  // alone needs no renewals, so its renewal period starts at `now`.
   void admit(const WitnessMember& standby, Instant now);
   void alone();
   void release();
-  // Writes `record` whatever is stored: a leader's record of its term, or a cluster's first one.
+  // Sets the goal of writing `record` to the witness, whatever is stored there: a leader's record
+  // of its term, or a cluster's first one.
   void establish(const WitnessRecord& record);
-  // Replaces only an older record that names this node or `standby` as the primary. Any other
+  // Sets the goal of writing `record` for a primary that has led without the witness. It replaces
+  // only a record that is no newer and names this node or `standby` as the primary. Any other
   // record is reported by error() until it is gone.
   void adopt(const WitnessRecord& record, const std::string& standby);
   // Sets whether a missing or old record is an error. It is not while the witness is suspended.
@@ -94,20 +97,21 @@ class WitnessProtocol {
 
   // ---- State.
   [[nodiscard]] const WitnessMember& us() const { return us_; }
-  // Returns the term of the last claim.
+  // Returns the term that this node last claimed at the witness, whether or not it succeeded.
   [[nodiscard]] Term ours() const { return ours_; }
   [[nodiscard]] Goal goal() const { return goal_; }
-  // Returns the state of the current goal.
+  // Returns whether the current goal is pending, done or refused.
   [[nodiscard]] Verdict verdict() const { return verdict_; }
   // Returns the reason why the goal was refused.
   [[nodiscard]] const std::string& why() const { return why_; }
-  // Returns whether entry() is known. It is not before the first response.
+  // Returns whether entry() holds what the witness stores; false before its first response.
   [[nodiscard]] bool knows_entry() const { return knows_entry_; }
   [[nodiscard]] const WitnessEntry& entry() const { return entry_; }
   [[nodiscard]] Instant unchanged_since() const { return unchanged_since_; }
   // Returns the time of the last valid response, or zero.
   [[nodiscard]] Instant responded_at() const { return responded_at_; }
-  // Returns when the last successful swap of this term was sent, or zero.
+  // Returns when the last request that confirmed this node's lead at the witness was sent, or zero
+  // if there was none.
   [[nodiscard]] Instant renewed_at() const { return renewed_at_; }
   // Returns whether the record has a newer term than this node's last claim.
   [[nodiscard]] bool superseded() const;

@@ -53,7 +53,8 @@ Result<WitnessRecord> parse_witness_record(std::string_view text);
 
 // Returns a settled record that lists only `us`, for a cluster that has no record yet.
 WitnessRecord first_record(const WitnessMember& us, Term term, ReplicationMode mode);
-// Returns the record that replaces `record` when `leader` begins `term`. Checks nothing.
+// Returns the record that replaces `record` when `leader` begins `term`: it lists only `leader`.
+// Does not check whether that node may lead.
 WitnessRecord claimed_record(const WitnessRecord& record, const WitnessMember& leader, Term term,
                              ReplicationMode mode);
 
@@ -61,10 +62,11 @@ WitnessRecord claimed_record(const WitnessRecord& record, const WitnessMember& l
 // is listed, the primary itself after a restart.
 WitnessRecord heir_of(const WitnessRecord& record);
 enum class WitnessKey : std::uint8_t { primary, heir };
-// Returns the key whose deletion turns `record` into the equivalent of `wanted`, or nothing if no
-// deletion does.
+// Returns which of the witness's two keys to delete so that `record` turns into the equivalent of
+// `wanted`, or nothing if no deletion does that.
 std::optional<WitnessKey> key_to_remove(const WitnessRecord& record, const WitnessRecord& wanted);
-// Returns the record that applies after the key `removed` is deleted.
+// Returns the record that applies after one of the witness's two keys is deleted: the heir's record
+// without the primary's key, and `record` without its standby otherwise.
 WitnessRecord without(WitnessKey removed, const WitnessRecord& record);
 
 // Returns the record with which `us` leads alone in `term`. Fails unless `us` is listed and `term`
@@ -75,17 +77,19 @@ WitnessRecord without(WitnessKey removed, const WitnessRecord& record);
 Result<WitnessRecord> claim(const WitnessRecord& record, const WitnessMember& us, Term term,
                             bool pair_here = false);
 
-// The following functions are for the primary of the term `ours`. They fail if the record has
-// another term or is released.
-
-// Removes the standby. This must happen before anything is acknowledged without it (I4).
+// Returns `record` without its standby, which must be stored before anything is acknowledged
+// without that node (I4). Fails if the record's term is not `ours`, or it is released.
 Result<WitnessRecord> go_alone(const WitnessRecord& record, Term ours);
-// Lists `standby`. It must have every committed record, and every commit must wait for it as `mode`
-// requires.
+// Returns `record` with `standby` listed as in sync. That node must have every committed record,
+// and every commit must wait for it as `mode` requires. Fails if the record's term is not `ours`,
+// it is released, or `standby` has the primary's node.id.
 Result<WitnessRecord> admit(const WitnessRecord& record, Term ours, const WitnessMember& standby,
                             ReplicationMode mode);
+// Returns `record` settled and with its renewal count raised. Fails if its term is not `ours`, or
+// it is released.
 Result<WitnessRecord> renewed(const WitnessRecord& record, Term ours);
-// Returns the last record of a primary that no longer serves clients.
+// Returns `record` marked as released, for a primary that no longer serves clients. Fails if its
+// term is not `ours`, or it is released already.
 Result<WitnessRecord> release(const WitnessRecord& record, Term ours);
 
 }  // namespace tandemq

@@ -29,12 +29,14 @@ class WitnessRequests {
     std::string why{};  // The reason for the verdict on a proof, or for a refusal.
   };
 
-  // `us` is this run of the node. For `term_number`, see term_number_of().
+  // Starts by only reading the witness's record. `us` identifies this run of the node, and
+  // `term_number` is term_number_of() its node.id.
   WitnessRequests(const Machine& machine, WitnessMember us, ReplicationMode mode,
                   std::uint64_t term_number);
 
   // ---- Requests. Each one replaces the previous one.
-  // Asks to continue alone if this node is stalled, and to lead otherwise.
+  // Asks the witness to let this node continue alone if it is a primary that has lost its standby,
+  // and to let it take over otherwise. take_decision() returns the answer.
   void prove(const Facts& facts);
   // Asks to lead by an operator's order. `forced`: acknowledged messages may be missing here.
   void promote(const Facts& facts, bool forced);
@@ -42,20 +44,22 @@ class WitnessRequests {
   void claim_offer(const Eligibility& eligibility);
   // Asks to list the standby as in sync.
   void admit(const WitnessMember& standby, Instant now);
-  // Keeps the claimed record from now on, because this node leads.
+  // Keeps and renews this node's record at the witness from now on, because this node leads.
   void hold() { protocol_.hold(); }
-  // Gives up the lead. Returns false if this node never held it, or has given it up already.
+  // Asks the witness to mark the lead as given up, so that the standby need not wait. Returns
+  // false, and does nothing, if this node never held the lead there or has given it up already.
   bool release();
   // Asks to write the first record. `standby` is set if this node leads with a standby in sync.
   // The error is for the operator.
   Result<void> establish(const Eligibility& eligibility,
                          const std::optional<WitnessMember>& standby);
-  // Advances the first record of a primary that leads in `term` without the witness. Call it
-  // repeatedly; returns true when the record is written.
+  // Asks the witness to store the first record of a primary that has led in `term` without it. Call
+  // it repeatedly; returns true when the record is written.
   bool adopt(Term term, const std::string& standby, Instant now);
 
   // ---- Events.
-  // Forgets the proof and the admission of the role `before`, and withdraws an abandoned claim.
+  // Forgets any pending prove() or admit(), because the node has left the role `before`. Withdraws
+  // its claim to the lead if it was claiming and is not being promoted.
   void on_role_changed(Role before);
   // Stops using the witness. Returns true if a standby was waiting for its admission.
   bool suspend();
@@ -65,21 +69,24 @@ class WitnessRequests {
   // Handles the outcome of a request. Returns a log line when an error begins or ends, and when a
   // failing witness stops or starts to respond.
   std::optional<LogLine> on_response(const WitnessOutcome& outcome, Instant now);
-  // Returns each decision once; its purpose is `none` if there is no new one. After a refused
-  // admission, call admit() again.
+  // Returns the witness's answer to the last request, once; its purpose is `none` if there is no
+  // new answer. After a refused admission, call admit() again.
   Decision take_decision(Instant now);
 
   // ---- State.
   [[nodiscard]] const WitnessProtocol& protocol() const { return protocol_; }
-  // Returns `promotion` or `offer` while such a claim awaits its decision, and `none` otherwise.
+  // Returns `promotion` or `offer` while promote() or claim_offer() awaits the witness's answer,
+  // and `none` otherwise.
   [[nodiscard]] Purpose open_claim() const { return open_claim_; }
   // Returns true while a promotion or an offer awaits its decision, and after release().
   [[nodiscard]] bool is_busy() const { return open_claim_ != Purpose::none || releases_; }
   [[nodiscard]] bool may_prove(Instant now) const { return !is_busy() && now >= retry_at_; }
-  // Returns false while a release awaits its response, which may never come.
+  // Returns false while release() awaits the witness's response, which may never come. Returns true
+  // otherwise, even if release() was never called.
   [[nodiscard]] bool has_released() const;
   [[nodiscard]] const std::optional<Term>& claimed_term() const { return claimed_term_; }
-  // Returns true if the fence command must follow the last claim once the witness agrees.
+  // Returns whether failover.fence_command must run before this node leads, once the witness has
+  // accepted its last claim.
   [[nodiscard]] bool needs_fence() const { return needs_fence_; }
 
  private:

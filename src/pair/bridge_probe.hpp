@@ -28,13 +28,16 @@ class BridgeProbe {
   explicit BridgeProbe(const NodeParts& node) : node_(node) {}
 
   void schedule() { due_at_ = Instant{}; }  // Makes the next probe due at once.
-  // Requests a probe from the standby. `reply` gets the steps of all bridges, or an error if the
-  // link is lost or another request replaces this one. Only for the primary.
+  // Asks the standby to test its connections to the bridges' remote sites. `reply` gets the steps
+  // of all bridges, or an error if the link is lost or another request replaces this one. Only for
+  // the primary.
   void request(Reply reply);
   void on_link_lost();  // Fails the pending request, if there is one.
-  // Returns the frames to send to the peer now. On the standby it also advances the probe.
+  // Returns the frames to send to the peer now: the primary's request for a probe of the bridges,
+  // or the standby's result. On the standby it also advances the probe.
   std::vector<Frame> frames_to_send(bool is_standby);
-  // Handles a request or a result from the peer. Returns false for any other frame.
+  // Handles a BridgeProbes frame, the peer's request or result, and returns true. Returns false for
+  // any other frame.
   bool on_frame(const Frame& frame);
 
   // Returns a message for each step that failed in the standby's last probe.

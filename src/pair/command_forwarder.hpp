@@ -43,7 +43,8 @@ class CommandForwarder {
     const std::uint64_t number_;
   };
 
-  // `is_follower`: this node is a follower at another site, which forwards nothing.
+  // Creates the forwarder without a link. With `is_follower`, for a follower at another site, it
+  // forwards nothing.
   CommandForwarder(asio::io_context& core, bool is_follower)
       : core_(core), is_follower_(is_follower) {}
 
@@ -51,7 +52,8 @@ class CommandForwarder {
   [[nodiscard]] bool is_active() const { return !leads_ && !is_follower_; }
 
   // ---- Core thread.
-  // Inspects each frame from the primary. Returns true if it has consumed the frame.
+  // Consumes a part of a forwarded command's response and returns true; returns false for any other
+  // frame. A Welcome also makes `link` the one on which commands are forwarded.
   bool on_frame(Frame& frame, const std::shared_ptr<PeerLink>& link);
   void disconnect();   // Fails the commands under way.
   void on_promoted();  // Stops forwarding, because this node is now the primary.

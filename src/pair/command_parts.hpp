@@ -20,7 +20,8 @@ namespace tandemq {
 
 // A message in parts. The core thread never joins them, as a large copy would delay heartbeats.
 using PartedText = std::deque<std::string>;
-PartedText split_into_parts(std::string_view text);  // Returns at least one part.
+// Splits `text` into parts of at most CommandPart::kBytesMax bytes. Returns at least one part.
+PartedText split_into_parts(std::string_view text);
 std::string join_parts(const PartedText& parts);
 
 class CommandParts {

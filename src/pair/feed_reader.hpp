@@ -14,7 +14,8 @@ class FeedReader {
  public:
   FeedReader(const Store& store, std::function<void(FeedResponse)> on_response);
 
-  // Starts a read. If no thread can be started, reads and responds on the calling thread.
+  // Reads the log records or snapshot rows of `request` on the worker thread, and passes them to
+  // `on_response`. If no thread can be started, does both on the calling thread.
   void read(FeedRequest request);
 
  private:

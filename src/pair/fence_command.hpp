@@ -22,12 +22,13 @@ class FenceCommand {
   FenceCommand(const NodeParts& node, failover::PairController& controller, PairService& pair)
       : node_(node), controller_(controller), pair_(pair), command_(node.io) {}
 
-  // Parses the setting. Fails if it is not a valid command line.
+  // Parses failover.fence_command without running it. Fails if it is not a valid command line.
   Result<void> start();
   // Fences the peer for an operator, and replies with the command's outcome and output. Refuses a
   // peer that is in sync unless `force` is set.
   void request(bool force, PairReply reply);
-  void run();  // Starts the command; see failover::RunFence.
+  // Starts failover.fence_command, and reports its outcome to the controller when it has exited.
+  void run();
   void cancel() { command_.cancel(); }
 
  private:

@@ -40,8 +40,11 @@ class ForwardedCommands {
 
   // Accepts commands from this link from now on, and ends those of the previous link.
   void connect(const std::shared_ptr<PeerLink>& link);
-  void disconnect();  // Ends the streams. A command that has begun runs to completion.
-  // Handles a part of a command from the standby. Returns false for any other frame.
+  // Forgets the link, and discards the pending responses. A command that has begun runs to
+  // completion.
+  void disconnect();
+  // Consumes a part of a command from the standby and returns true. Returns false for any other
+  // frame.
   bool on_frame(Frame& frame);
 
  private:

@@ -26,8 +26,8 @@ struct InterfaceFacts {
   std::vector<std::string> addresses;
 };
 
-// Returns the instance that tracks the role file, preferably one that has vip.address. Returns
-// nothing if there is none, or if the file may mean more than it says (includes, variables).
+// Returns the VRRP instance in keepalived.conf that tracks vip.role_file, preferably one that has
+// vip.address. Returns nothing if there is none, or if `file` uses includes or variables.
 std::optional<doctor::KeepalivedFile::Instance> instance_for(const doctor::KeepalivedFile& file,
                                                              const VipConfig& config);
 // Returns why the instance would not assign `vip` (a value of vip.address); empty if it would.
@@ -36,13 +36,15 @@ std::string fault_of(const doctor::KeepalivedFile::Instance& instance, const std
 
 class KeepalivedWatch {
  public:
-  // `write_role` rewrites the role file with its current content.
+  // Creates the watch; call start() next. `write_role` must rewrite keepalived's role file with its
+  // current content.
   KeepalivedWatch(VipConfig config, std::function<Result<void>()> write_role);
 
   // Sets up inotify. If that fails, poll() still works, but does not notice a hung keepalived.
   Result<void> start();
-  // Runs the checks if 100 ms have passed, so call it more often. A primary sees the virtual IP
-  // directly, and never has a fault. Returns whether router_id() has changed.
+  // Checks whether keepalived would assign the virtual IP here, and updates fault(), which stays
+  // empty if this node `leads`. Checks at most every 100 ms, so call it more often. Returns whether
+  // the virtual_router_id in keepalived.conf has changed.
   bool poll(bool leads, Instant now);
 
   // Returns why keepalived would not assign the virtual IP, as a clause; empty if it would.

@@ -23,11 +23,12 @@ class ListenerProbe {
 
   explicit ListenerProbe(Callbacks callbacks) : callbacks_(std::move(callbacks)) {}
 
-  // Probes if a second has passed since the last probe. Must not be called on a primary.
+  // Tests whether the listeners can be opened and updates blocker(), if a second has passed since
+  // the last test. Must not be called on a primary.
   void poll(Instant now);
-  // Probes at once, for a decision that needs a current result.
+  // Tests at once whether the listeners can be opened, updates blocker(), and reports a change.
   void probe_now(Instant now);
-  // Returns the last result of try_listeners().
+  // Returns why the listeners could not be opened at the last test; empty if they could.
   [[nodiscard]] const std::string& blocker() const { return blocker_; }
 
  private:

@@ -38,15 +38,16 @@ class LogReceiver {
 
   // Returns whether this node has no link, and is ready to follow over a new one.
   [[nodiscard]] bool wants_link() const;
-  // Starts to follow over `link`, by sending `hello`; see PairController::make_hello().
+  // Starts to follow the primary over `link`, by sending `hello` (PairController::make_hello()).
   void attach_link(PeerConnector::Link link, Hello&& hello);
-  // Closes the link, and opens no new one, while the disk is nearly full.
+  // Sets whether the disk is nearly full. If it is, closes the link to the primary, and opens no
+  // new one until that is over.
   void set_disk_low(bool low);
   // Sets whether the disk is slow to respond. While it is, this node opens no link, and records
   // only in memory that it is outdated.
   void set_disk_late(bool late);
-  // Handles the primary's notice, sent on the second path, that it continues alone. Returns whether
-  // this node has recorded that it is outdated.
+  // Marks this standby as outdated, because the primary's heartbeats say that it continues alone.
+  // Returns true if that is recorded in node.state or, while the disk is slow, in memory.
   bool mark_outdated();
   // Asks the primary to hand over to this node. Fails if this node is not following a primary.
   Result<void> request_switchover();
@@ -61,12 +62,13 @@ class LogReceiver {
   [[nodiscard]] Standby& standby() { return standby_; }
   [[nodiscard]] const Standby& standby() const { return standby_; }
   [[nodiscard]] bool has_link() const { return link_ != nullptr; }
-  // Returns the time of the last frame from the primary, or of the end of its connection, which its
-  // kernel reports when the process dies. Returns zero if there was neither.
+  // Returns the later of two times: the primary's last frame, and the closing of its connection,
+  // which its kernel reports when the process dies. Returns zero if there was neither.
   [[nodiscard]] Instant last_contact() const {
     return std::max(standby_.last_frame_at(), closed_at_);
   }
-  // Returns PeerLink::silence(). Requires a link.
+  // Returns the time since the last bytes from the primary, or 0 while some are unread. Requires a
+  // link.
   [[nodiscard]] Milliseconds silence() const { return link_->silence(); }
   // Returns why this node cannot sync with the primary; empty if it can.
   [[nodiscard]] const std::string& sync_error() const { return sync_error_; }

@@ -34,7 +34,8 @@ class LogSender {
 
   // Starts to feed the standby that has sent `hello` on this link. Closes any earlier link.
   void attach_link(PeerConnector::Link link, Hello&& hello);
-  // Sends everything that is due. Called once for each batch of the Runner.
+  // Sends the standby all frames that are due, starts the Feed's disk reads, and applies a
+  // permitted quorum change. Called once for each batch of the Runner.
   void replicate(Instant now);
   // Sends `hello` on a link that this primary has dialled, and closes the link after the response,
   // which shows whether a newer term has superseded this node.
@@ -52,8 +53,10 @@ class LogSender {
   void poll_later();
   void report_superseded(const std::string& reason);  // Only the first call has an effect.
   void send(std::vector<Frame>&& frames);
-  // Send the logins and the notes that the standby lacks, unless the link has a backlog.
+  // Sends the standby the verified logins that it lacks, unless the link has a backlog.
   void share_logins();
+  // Sends the standby new client problems, connection history and console samples, at most once a
+  // second and unless the link has a backlog.
   void share_notes(Instant now);
 
   const NodeParts& node_;

@@ -24,11 +24,12 @@ class NetworkProbes {
                 PairService& pair)
       : node_(node), controller_(controller), pair_(pair) {}
 
-  // Starts the configured probes. `silent_after` is the heartbeat timeout. Fails if a probe cannot
-  // be set up.
+  // Starts the heartbeats and the pings to the gateways, each if it is configured. `silent_after`
+  // is heartbeat.timeout_ms. Fails if a socket cannot be set up.
   Result<void> start(Milliseconds silent_after);
   void stop();
-  void reload();    // Applies the current secrets to the second path.
+  // Applies the current secrets to the heartbeats.
+  void reload();
   void announce();  // Sends a heartbeat at once if its content has changed.
 
   void add_to(failover::PairView& view) const;

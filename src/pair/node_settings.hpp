@@ -29,13 +29,16 @@ struct NodeSettings {
   std::vector<std::string> follower_keys{};  // See load_follower_keys().
 };
 
-// Reads the files that `config` names. The error names the file and its problem.
+// Returns `config` with the users, access rules, bridges and secrets from the files that it names.
+// The error names the file and its problem.
 Result<NodeSettings> load_settings(const Config& config, const FileContents& files = {});
-// Recomputes `digests` after the configuration or one of its files has changed.
+// Recomputes `settings.digests`, by which the nodes compare their settings, after the configuration
+// or one of its files has changed.
 void renew_digests(NodeSettings& settings, const FileContents& files);
 
-// Returns the keys whose digests differ, and ignores keys that only one node knows. If the secrets
-// differ, returns only their key, because all other digests depend on the secret.
+// Returns the names of the settings whose digests differ, and ignores those that only one node
+// knows. If the secrets differ, returns only replication.secret_file, because all other digests
+// depend on the secret.
 std::vector<std::string> differing_settings(const Readiness::Digests& ours,
                                             const Readiness::Digests& theirs);
 

@@ -38,10 +38,12 @@ class OtherSites {
   void lead(Term term, Feed& feed);
   // Allows the records up to `lsn` to be sent to the followers.
   void committed(Lsn lsn);
-  // Applies a changed follower.listen, or changed keys.
+  // Reopens the listener if follower.listen has changed, and otherwise applies the current follower
+  // keys. Does nothing unless this node is the primary.
   void reload();
   void stop() { sender_.reset(); }
-  // Advances a handover to a follower. Returns the reason to step down, or an empty string.
+  // Advances the handover of the lead to a follower, if there is one. Returns why this node must
+  // now step down, or an empty string if it need not.
   [[nodiscard]] std::string poll_handover(bool is_stopping);
   [[nodiscard]] bool is_handing_over() const { return handover_ && handover_->is_under_way(); }
 
@@ -58,8 +60,8 @@ class OtherSites {
   // Returns the instructions for the operator after the promotion.
   [[nodiscard]] std::string_view next_steps() const;
 
-  // Fills in the followers and the other site. `follows_peer` says that this node is the standby of
-  // a pair, and is connected to its primary.
+  // Adds this node's followers, the followed site and any second primary to `status`.
+  // `follows_peer`: this node is the standby of a pair, and is connected to its primary.
   void add_to(PairStatus& status, bool follows_peer) const;
 
  private:

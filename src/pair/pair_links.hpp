@@ -35,7 +35,8 @@ class PairLinks {
   // Applies the current secrets to future connections.
   void reload();
   void set_disk_low(bool low);
-  void set_disk_late(bool late);  // See DiskGuard::is_late().
+  // Sets whether a write to this node's disk is overdue; see DiskGuard::is_late().
+  void set_disk_late(bool late);
   // Switches to feeding a standby. From now on, call replicate() for each batch of the Runner.
   void lead(const Primary& primary, Feed& feed, LogSender::Shared shared);
   void replicate(Instant now) { sender_->replicate(now); }
@@ -51,8 +52,9 @@ class PairLinks {
   [[nodiscard]] ClientRegistry& clients() { return clients_; }
   // Returns the receiver, which still exists, stopped, after a promotion.
   [[nodiscard]] LogReceiver& receiver() const { return *receiver_; }
-  // Return the Feed, and the node.id of the standby. Only for a primary.
+  // Returns the Feed. Only for a primary.
   [[nodiscard]] Feed& feed() const { return *feed_; }
+  // Returns the standby's node.id; empty if it has never been seen. Only for a primary.
   [[nodiscard]] const std::string& standby() const { return sender_->peer(); }
 
   void add_to(failover::PairView& view) const;

@@ -53,18 +53,22 @@ class PairRequests {
   void switchover(PairReply reply) { parts_.switchover.request(std::move(reply)); }
   // Makes this follower the primary in place of the promoted node that it follows.
   void site_handover(PairReply reply) { parts_.switchover.request_site(std::move(reply)); }
-  // Makes this node a standby, and hands over first if it can. On a node with restored data, gives
-  // up those data in favour of the peer's.
+  // Makes this primary a standby, after a switchover if one is possible, and replies when that is
+  // done. On a node with a restored backup, instead gives up the backup in favour of the peer's
+  // data. Replies with an error on any other standby.
   void demote(PairReply reply);
   // Runs failover.fence_command. Refuses a peer that is in sync unless `force` is set.
   void fence(bool force, PairReply reply) { parts_.fence.request(force, std::move(reply)); }
-  // Replies with a row for each step of the standby's probe of the bridges. The list is empty if
-  // this node is the standby itself.
+  // Has the standby test its connections to the bridges' remote sites, and replies with a row for
+  // each step, or with an error if it is not connected. The list is empty if this node is the
+  // standby itself.
   void probe_bridges(PairReply reply);
   // Returns the status of the witness. With `establish`, also starts to write the witness's first
   // record. Fails if no witness is configured, or if this node may not establish it.
   Result<Json> witness(bool establish);
-  Result<Json> leave_witness();  // See PairController::leave_witness().
+  // Makes this standby stop using the witness, and returns whether the primary still uses it, as
+  // "primary_uses_witness". For the errors, see PairController::leave_witness().
+  Result<Json> leave_witness();
 
   // Sends this error to the operator who is waiting for a promotion, if there is one.
   void fail_promotion(const Error& error) { finish_promotion(tl::unexpected(error)); }

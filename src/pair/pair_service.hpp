@@ -86,22 +86,26 @@ class PairService {
   // Starts to feed the standby and the followers. Returns the function for Runner::Role::replicate.
   std::function<void(Instant)> feed(const Primary& primary, Feed& feed, LogSender::Shared shared);
   void tickle_clients();  // Makes the previous primary's idle clients reconnect at once.
-  // Returns true in a drill, during which the other site's primary still runs the bridges.
+  // Returns whether this node was promoted for a drill, in which the other site's primary still
+  // runs the bridges.
   [[nodiscard]] bool must_pause_bridges() const { return sites_.is_drill(); }
 
   // ---- The end of this run of the node.
-  void begin_stop();   // Starts to release the witness, while the clients disconnect.
+  // Starts to give up the lead at the witness, while the clients disconnect.
+  void begin_stop();
   void release_vip();  // Gives up the virtual IP, once the clients have left or timed out.
   [[nodiscard]] bool has_released_witness() const { return controller_.has_released(); }
   void stop();
 
-  // Return the two ends of the transport for commands that a standby forwards to its primary.
+  // Returns the standby's end of the transport for commands that it forwards to its primary.
   [[nodiscard]] CommandForwarder& forwarder() { return forwarder_; }
+  // Returns the primary's end of the transport for commands that its standby forwards.
   [[nodiscard]] ForwardedCommands& forwarded() { return forwarded_; }
 
   [[nodiscard]] PairRequests& requests() { return requests_; }
-  // Updates the observations, and lets the controller decide. Runs every
-  // PairController::kPollInterval; also call it when something may have changed.
+  // Checks the listeners, disk, virtual IP and peer, lets the PairController decide, and schedules
+  // its actions. Runs every PairController::kPollInterval; also call it when something may have
+  // changed.
   void poll();
   [[nodiscard]] PairStatus status() const;
   [[nodiscard]] ClientRegistry& clients() { return links_.clients(); }
@@ -119,8 +123,8 @@ class PairService {
   [[nodiscard]] PairSwitchover& switchover() { return switchover_; }
   // Schedules the controller's actions. Call it after each controller call that may cause some.
   void schedule_actions();
-  // Ends this run of the node, so that the next run starts in its new role. `aside` is passed to
-  // PairController::end_run().
+  // Ends this run of the node, so that the next run starts in its new role. With `aside`, a primary
+  // leads again if its peer has not led meanwhile. Only the first call has an effect.
   void restart(const std::string& why, bool aside = false);
   // Adds an event to the role history.
   void record_role_event(std::string from, std::string_view event, std::string to, std::string why);

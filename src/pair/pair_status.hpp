@@ -30,8 +30,9 @@ struct ReceiverView {
   std::optional<SnapshotStatus> snapshot;  // The full sync under way, if any.
 };
 
-// Fill in `peer` and `replication`, for a primary and for a standby.
+// Fills in `status.peer` and `status.replication` for a primary.
 void add(PairStatus& status, const LeadingView& view);
+// Fills in `status.peer` and `status.replication` for a standby.
 void add(PairStatus& status, const ReceiverView& view, Instant now);
 
 // Returns the role, its last change, and the forecast for a failure of the peer. `events` is the

@@ -29,10 +29,11 @@ class PairSwitchover {
   void request_site(PairReply reply);
   // Starts a switchover that the standby has requested, or sends a refusal. Only for the primary.
   void on_standby_request();
-  // Starts the handover on the primary. Fails if the controller or the Feed refuses it. See
-  // TakeOver for `reach`.
+  // Starts to hand the lead to the standby, which pauses the clients. `reach` is the reason, empty
+  // for an operator's request. Fails if no standby is in sync, a switchover is in progress, this
+  // node is stopping, or the witness is unusable.
   Result<void> begin(const std::string& reach = {});
-  // Registers the receiver of the switchover's outcome, and fails any earlier one.
+  // Stores `reply` to receive the switchover's outcome. An earlier waiting reply gets an error.
   void await(PairReply reply);
 
   // ---- Actions of the controller.
@@ -43,8 +44,8 @@ class PairSwitchover {
   void execute(const failover::OfferLapsed& action);
 
   // ---- The outcome.
-  // Reports to the old primary and to the operator whether this node has taken over after the offer
-  // on `link`, and closes that link. See PairController::response_to_offer() for `seen`.
+  // Reports to the old primary and to the operator whether this node has taken over (`led`) after
+  // the offer on `link`, and closes that link. `seen` is the highest term before the attempt.
   void on_lead_attempt(const PeerConnector::Link& link, Term seen, const Result<void>& led);
   // Sends this error to the waiting operator, if there is one.
   void fail(const std::string& reason);
@@ -52,7 +53,8 @@ class PairSwitchover {
   void end_run();  // Reports the outcome of an offered handover, before this run of the node ends.
 
  private:
-  // Like begin(), but refuses without pausing the clients if the standby could not serve them.
+  // Starts a switchover like begin(), but fails without pausing the clients if the standby could
+  // not serve them.
   Result<void> begin_if_ready();
   void respond(const Result<Json>& result);
   // Returns the response for a successful switchover. `first` is the new primary's first record.

@@ -27,7 +27,8 @@ namespace tandemq {
 
 class PairLinks;
 
-// Returns the identity that this node presents on a new connection, with the secret at `index`.
+// Returns the identity that this node presents on a new connection, with a fresh nonce and
+// `secrets[index]`. A second secret, if there is one, is accepted too.
 Channel::Identity make_identity(const Config& config, const std::vector<std::string>& secrets,
                                 std::size_t index, Entropy& entropy);
 

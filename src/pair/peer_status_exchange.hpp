@@ -42,12 +42,15 @@ class PeerStatusExchange {
 
   explicit PeerStatusExchange(Callbacks callbacks) : callbacks_(std::move(callbacks)) {}
 
-  // Makes the status due at once. Called for a new link, and when the status has changed.
+  // Makes the next frames_to_send() return this node's status. Called for a new link, and when the
+  // status has changed.
   void resend();
   void execute(const failover::ReportRules&) { resend(); }
-  // Returns the frames to send now: every 10 s, and when the virtual IP has come or gone.
+  // Returns the frames with this node's status if they are due: every 10 s, after resend(), and
+  // when the virtual IP has come or gone. Otherwise returns none.
   std::vector<Frame> frames_to_send(Instant now);
-  // Handles a status frame from the peer `node`. Returns false for any other frame.
+  // Consumes a status frame from the peer `node` and returns true. Returns false for any other
+  // frame.
   bool on_frame(const Frame& frame, const std::string& node, Instant now);
 
   // Returns the last NodeInfo from the peer, on any link; nothing before the first one.
@@ -56,11 +59,11 @@ class PeerStatusExchange {
   [[nodiscard]] std::optional<bool> peer_has_vip() const;
   // Returns the peer's wall clock minus this node's.
   [[nodiscard]] Milliseconds clock_offset() const { return clock_offset_; }
-  // Returns the last blocker that the peer has sent; see failover::blocker_of().
+  // Returns why the peer could not serve clients, as it last reported; empty if it could.
   [[nodiscard]] const std::string& blocker() const { return readiness_.blocker; }
   // Returns the keys of the settings that differ between the nodes.
   [[nodiscard]] std::vector<std::string> differences() const;
-  // Returns whether the peer has reported a virtual IP that is not in this vip.address.
+  // Returns whether the peer's vip.address has an address that is missing from `vip_address`.
   [[nodiscard]] bool has_other_vip(const std::string& vip_address) const;
 
  private:

@@ -34,13 +34,14 @@ class SiteLogSender {
     std::function<void(const std::string& node, const HandoverUpdate&)> handover;
   };
 
-  // Starts the thread. `secrets` are NodeSettings::follower_keys.
+  // Starts the thread that listens on follower.listen and feeds the followers. `secrets` are
+  // NodeSettings::follower_keys.
   SiteLogSender(const Store& store, const Clock& clock, const Config& config,
                 std::vector<std::string> secrets, SiteFeed::Lead lead,
                 std::shared_ptr<spdlog::logger> log, Callbacks callbacks);
   ~SiteLogSender();
 
-  // Allows the records up to `lsn` to be sent.
+  // Allows the records up to `lsn` to be sent to the followers.
   void committed(Lsn lsn) { committed_.store(lsn, std::memory_order_relaxed); }
   // Sets the keys for future connections.
   void reload(std::vector<std::string> secrets);

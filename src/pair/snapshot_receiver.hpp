@@ -31,8 +31,9 @@ class SnapshotReceiver {
   // nothing once a snapshot is complete.
   void begin(const SnapshotBegin& begin);
   void write(SnapshotRows rows);
-  // Completes and verifies the snapshot, and then calls `save_old`, unless it is null. Reports
-  // `installed` if all of that succeeds, and `failed` otherwise.
+  // Completes and verifies the snapshot, and then calls `save_old`, unless it is null, to save the
+  // data that it will replace. Calls Callbacks::installed if all of that succeeds, and
+  // Callbacks::failed otherwise.
   void finish(const SnapshotEnd& end, std::function<Result<void>()> save_old);
 
  private:
