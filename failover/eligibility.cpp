@@ -100,33 +100,33 @@ Term next_term(Term seen, std::uint64_t number, bool forced) {
 std::string_view describe(PromotionBlocker blocker) {
   switch (blocker) {
     case PromotionBlocker::none:
-      return "It can be promoted.";
+      return "This node can be promoted.";
     case PromotionBlocker::follows:
       return "A primary is connected: 'tandemqctl switchover' moves the leadership here without "
              "loss.";
     case PromotionBlocker::cannot_serve:
-      return "Its listeners cannot be opened, or its disk does not respond.";
+      return "This node cannot open its listeners, or its disk does not respond.";
     case PromotionBlocker::damaged:
       return "The data of this node are damaged: it needs a full sync from the other node.";
     case PromotionBlocker::peer_damaged:
       return "The other node is damaged, and may have acknowledged messages that are missing here.";
     case PromotionBlocker::incomplete:
-      return "Its data are incomplete: it needs a full sync.";
+      return "The data of this node are incomplete: it needs a full sync.";
     case PromotionBlocker::restored:
       return "This node has a restored backup: 'promote --force' takes both nodes back to it, "
              "'tandemqctl demote' discards it.";
     case PromotionBlocker::outdated:
-      return "The primary went on without this node: acknowledged messages may be missing.";
+      return "The primary continued without this node: acknowledged messages may be missing.";
     case PromotionBlocker::peer_has_more:
       return "The other node has newer data: promote that one.";
     case PromotionBlocker::peer_returns:
-      return "The other node led last, has started again, and leads in a moment.";
+      return "The other node was the last primary, has restarted, and is about to become primary.";
     case PromotionBlocker::empty:
-      return "This node has no data, and the other node, which may have them, has not answered: "
+      return "This node has no data, and the other node, which may have them, has not responded: "
              "start that one first.";
     case PromotionBlocker::alone:
-      return "The primary may have gone on alone since the last contact: acknowledged "
-             "messages may be missing.";
+      return "The primary may have continued alone since the last contact: acknowledged messages "
+             "may be missing.";
     case PromotionBlocker::older:
       return "The witness knows of a newer term: acknowledged messages are missing.";
     case PromotionBlocker::unknown:

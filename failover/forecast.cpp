@@ -7,7 +7,7 @@
 namespace tandemq::failover {
 namespace {
 
-constexpr const char* kGateway = "a failover.gateway answers";
+constexpr const char* kGateway = "a failover.gateway is reachable";
 constexpr const char* kFence = "when failover.fence_command has stopped the other node";
 
 // Describes the delay after the peer's process dies, and after its machine dies.
@@ -28,7 +28,7 @@ std::string describe_delay(Milliseconds timeout, FailoverPolicy policy) {
 }
 
 constexpr const char* kNoWitness =
-    "the witness does not answer: 'tandemqctl witness show' says why";
+    "the witness does not respond: 'tandemqctl witness show' says why";
 
 Forecast forecast_listed_standby(const Facts& facts, const Settings& settings) {
   if (!facts.witness.responds)
@@ -42,7 +42,7 @@ Forecast forecast_listed_standby(const Facts& facts, const Settings& settings) {
 }
 
 Forecast forecast_primary_with_witness(const Facts& facts) {
-  if (facts.witness.responds) return {true, "goes on alone as soon as the witness agrees"};
+  if (facts.witness.responds) return {true, "continues alone as soon as the witness agrees"};
   return {false, std::string("stops, because ") + kNoWitness};
 }
 
@@ -52,7 +52,7 @@ bool lacks_gateway(const Facts& facts, const Settings& settings, Instant now) {
   return settings.policy == FailoverPolicy::gateway && !gateway_responds(facts, settings, now);
 }
 
-constexpr const char* kNoGateway = "no failover.gateway answers it";
+constexpr const char* kNoGateway = "no failover.gateway is reachable";
 
 Forecast forecast_standby(Role role, const Facts& facts, const Settings& settings, Instant now) {
   if (!facts.eligibility.can_serve)
@@ -72,13 +72,14 @@ Forecast forecast_standby(Role role, const Facts& facts, const Settings& setting
     return {true, "takes over: " + describe_delay(takeover_time(facts, settings), settings.policy)};
   const char* why = manual ? "because failover.policy is manual" : "because it has no primary";
   return {false,
-          fmt::format("does not take over by itself, {}: 'tandemqctl promote' makes it lead", why)};
+          fmt::format("does not take over by itself, {}: 'tandemqctl promote' makes it the primary",
+                      why)};
 }
 
 Forecast forecast_syncing(const Facts& facts) {
   if (facts.eligibility.outdated)
     return {false,
-            "does not take over: the primary went on without it, and it lacks acknowledged "
+            "does not take over: the primary continued without it, and it lacks acknowledged "
             "messages until it is in sync"};
   return {false, "does not take over: it is catching up, and not in sync yet"};
 }
@@ -96,7 +97,7 @@ std::string wait_reason(Role role, const Facts& facts, const Settings& settings,
   const Eligibility& eligibility = facts.eligibility;
   const bool asked = facts.peer_dialled || eligibility.restored;
   constexpr const char* kWithoutWitness =
-      "This node sees no primary, and the witness does not answer: 'tandemqctl witness show' says "
+      "This node sees no primary, and the witness does not respond: 'tandemqctl witness show' says "
       "why.";
   const bool lacks_witness = settings.witness && !facts.witness.responds;
   if (eligibility.follows) return {};
@@ -113,26 +114,27 @@ std::string wait_reason(Role role, const Facts& facts, const Settings& settings,
       return "This node has a restored backup and waits: 'tandemqctl promote --force' takes both "
              "nodes back to it, 'tandemqctl demote' discards it.";
     case PromotionBlocker::peer_has_more:
-      return "No node leads, and the other one has newer data: 'tandemqctl promote' there.";
+      return "No node is the primary, and the other one has newer data: 'tandemqctl promote' "
+             "there.";
     case PromotionBlocker::damaged:
       return "The data of this node are damaged, and it waits for a full sync. Start the other "
-             "node. Only if that one is lost or cannot lead: 'tandemqctl promote --force' leads "
-             "here with the data that could be read.";
+             "node. Only if that one is lost or cannot become primary: 'tandemqctl promote "
+             "--force' makes this node the primary with the data that could be read.";
     case PromotionBlocker::peer_damaged:
       return "The other node is damaged, and may have acknowledged messages that are missing here. "
              "If this persists, run 'tandemqctl promote --force' here; the other node then keeps "
              "the readable ones in 'tandemqctl diverged list'.";
     case PromotionBlocker::peer_returns:
-      return "The other node has started again and leads in a moment.";
+      return "The other node has restarted and is about to become primary.";
     case PromotionBlocker::empty:
       return fmt::format(
-          "This node has no data, and the other one does not answer. {}starts this node without "
+          "This node has no data, and the other one does not respond. {}starts this node without "
           "data.",
           kOtherFirst);
     default:
       return fmt::format(
           "The last acknowledged messages may be missing here; the other node may have them. "
-          "{}leads here without them.",
+          "{}makes this node the primary without them.",
           kOtherFirst);
   }
 }
@@ -155,29 +157,31 @@ Forecast forecast_of(Role role, const Facts& facts, const Settings& settings, In
     case Role::promoting:
       return {true, "is about to serve"};
     case Role::solo:
-      return {true, "goes on alone, as it does now"};
+      return {true, "continues alone, as it does now"};
     case Role::paired:
       if (settings.witness) return forecast_primary_with_witness(facts);
       if (settings.policy == FailoverPolicy::gateway && facts.standby_lacks_gateway)
-        return {true, "goes on alone: " +
+        return {true, "continues alone: " +
                           describe_delay(settings.replication_timeout, FailoverPolicy::heartbeat)};
       if (lacks_gateway(facts, settings, now)) return {false, std::string("stops: ") + kNoGateway};
       return {true,
-              "goes on alone: " + describe_delay(settings.replication_timeout, settings.policy)};
+              "continues alone: " + describe_delay(settings.replication_timeout, settings.policy)};
     case Role::stalled:
       if (settings.witness) return forecast_primary_with_witness(facts);
       if (may_be_replaced(facts, settings))
-        return {false, "stops and waits for the other node, which may have led during a pause"};
-      return {true, "holds its acknowledgements already, and goes on alone: " +
+        return {
+            false,
+            "stops and waits for the other node, which may have been the primary during a pause"};
+      return {true, "holds its acknowledgements already, and continues alone: " +
                         describe_delay(settings.replication_timeout, settings.policy)};
     case Role::handover:
-      return {
-          false,
-          "stops and waits for the other node, which may lead already: it was offered the lead"};
+      return {false,
+              "stops and waits for the other node, which may already be the primary: it was asked "
+              "to take over"};
     case Role::demoting:
       break;
   }
-  return {false, "is stepping down, and follows the node that leads"};
+  return {false, "is stepping down, and becomes the standby"};
 }
 
 }  // namespace tandemq::failover

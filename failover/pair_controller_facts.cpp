@@ -58,7 +58,7 @@ std::optional<Refused> PairController::on_hello(const std::string& node, const H
     peer_.tried = true;
     poll();
   } else if (seen < hello.term_seen) {
-    on_superseded(fmt::format("the node {} leads in a newer term", node));
+    on_superseded(fmt::format("the node {} is the primary in a newer term", node));
   }
   // A peer that calls between the decision to lead and the first record must not lead as well, even
   // if its log is longer. So the response already names the position of that record.
@@ -69,7 +69,7 @@ std::optional<Refused> PairController::on_hello(const std::string& node, const H
       file_.state().damage == NodeState::Damage::incomplete && !is_about_to_lead();
   return Refused{is_old ? Refused::Why::superseded : Refused::Why::not_primary, seen,
                  is_incomplete ? file_.state().needed_end : end,
-                 is_old ? "a newer term has begun" : "this node does not lead"};
+                 is_old ? "a newer term has begun" : "this node is not the primary"};
 }
 
 void PairController::on_unreachable(bool refused) {

@@ -29,7 +29,7 @@ Result<void> PairController::hand_over(std::string reach) {
   // Clients pause while an offer is out, and a damaged primary can still serve them.
   const bool can_wait = reach.empty() || (reach == kDiskFailed && view.disk == Disk::damaged);
   if (can_wait && uses_witness() && !witness.responds)
-    return failure("The witness does not answer, and without it the standby could not lead.");
+    return failure("The witness does not respond, and without it the standby could not take over.");
   if (witness.full)
     return failure(
         "The witness accepts no writes, so this node could not get back in sync afterwards.");
@@ -44,17 +44,16 @@ void PairController::offer_if_better() {
   offer_.pause = std::clamp(2 * offer_.pause, kOfferPauseMin, kOfferPauseMax);
   offer_.again_at = now() + offer_.pause;
   if (current.disk != Disk::sound) {
-    log(Severity::warning,
-        fmt::format(
-            "failover: the disk of this node is {}: the standby leads if its own disk is sound",
-            current.disk == Disk::stalled ? "stalled" : "damaged"));
+    log(Severity::warning, fmt::format("failover: the disk of this node is {}: the standby takes "
+                                       "over if its own disk is sound",
+                                       current.disk == Disk::stalled ? "stalled" : "damaged"));
     actions_.emplace_back(BeginHandover{std::string(kDiskFailed)});
     return;
   }
   const std::string reach(name_of(offer_.reach));
   log(Severity::warning,
       fmt::format(
-          "failover: clients may not reach this node ({}): the standby leads if they reach it",
+          "failover: clients may not reach this node ({}): the standby takes over if they reach it",
           reach));
   actions_.emplace_back(BeginHandover{reach});
 }
@@ -81,7 +80,7 @@ std::string PairController::reason_to_decline(const std::string& reach) const {
   const Facts current = facts();
   // The offer may have been delayed for so long that the peer has restarted and leads again.
   if (machine_.role() != Role::insync || !current.eligibility.in_sync)
-    return "it may lack records, or it has allowed its peer to lead";
+    return "it may lack records, or it has allowed its peer to take over";
   // A primary that uses the witness leads again unless the record names another node.
   if (peer_.rules && peer_.rules->uses_witness() != uses_witness())
     return "only one of the two nodes uses the witness at the moment";
@@ -94,7 +93,7 @@ std::string PairController::reason_to_decline(const std::string& reach) const {
     return "clients do not reach it any better";
   // If keepalived adds the address on neither node, the nodes must not pass the lead to and fro.
   if (view.lacked_address && reach == name_of(Reach::lost))
-    return "it had no virtual IP either when it led last";
+    return "it had no virtual IP either when it was last the primary";
   const bool gets_address = current.address_gone_at.is_never();
   if ((reach.empty() || for_disk) && !gets_address && view.peer_has_address == true)
     return "keepalived does not work there, so it would not get vip.address";
@@ -119,7 +118,7 @@ void PairController::ask_for_lead() {
   if (!reason_to_decline(std::string(name_of(Reach::lost))).empty()) return;
   log(Severity::warning,
       "failover: the virtual IP is on neither node, and keepalived runs here again: this node asks "
-      "to lead");
+      "to take over");
   actions_.emplace_back(AskForLead{});
 }
 

@@ -19,7 +19,7 @@ Result<void> PairController::leave_witness() {
   if (left_witness_) return {};
   const Role role = machine_.role();
   if ((role != Role::insync && role != Role::syncing) || witness_.open_claim() != Purpose::none)
-    return failure("This node is not a standby that follows its primary.");
+    return failure("This node is not a standby that is connected to its primary.");
   if (auto written = set_suspended(true); !written) return written;
   left_witness_ = true;
   actions_.emplace_back(ReportRules{});

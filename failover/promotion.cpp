@@ -22,8 +22,8 @@ PromotionStep step_against(const PromotionView& view) {
     return refuse_promotion(std::string(describe(view.promotion_blocker)), true);
   if (view.is_follower)
     return refuse_promotion(
-        "The site that this node follows leads, and is connected. For a drill beside it, run "
-        "'promote --force' with clients of the drill only: bridges are paused here then.");
+        "The site that this node follows has a primary, and is connected. For a drill beside it, "
+        "run 'promote --force' with clients of the drill only: bridges are paused here then.");
   return refuse_promotion(std::string(describe(view.promotion_blocker)));  // --force does not help.
 }
 
@@ -50,8 +50,8 @@ PromotionStep next_step(const PromotionView& view) {
     return refuse_promotion(fmt::format("The witness does not agree: {}.", view.refusal), true);
   if (view.has_time) return {Kind::wait};
   return refuse_promotion(
-      "This node does not lead yet: the witness has not answered. It leads as soon as the witness "
-      "agrees: see 'tandemqctl witness show'.");
+      "This node is not the primary yet: the witness has not responded. It becomes primary as soon "
+      "as the witness agrees: see 'tandemqctl witness show'.");
 }
 
 }  // namespace tandemq::failover

@@ -58,17 +58,18 @@ constexpr Row stay(std::uint32_t from, Event event, std::string_view why, Action
 
 constexpr Row kRows[] = {
     go(kStandbys, E::following, R::syncing, A::none,
-       "it follows a primary and fetches what is missing here"),
-    stay(kAll & ~kStandbys, E::following, "it leads, or it is restarting"),
+       "this node is a standby and fetches what it lacks"),
+    stay(kAll & ~kStandbys, E::following, "this node is the primary, or is restarting"),
 
     go(set({R::syncing, R::insync}), E::in_sync, R::insync, A::none,
-       "it has every acknowledged message"),
-    stay(kAll & ~set({R::syncing, R::insync}), E::in_sync, "it no longer follows that primary"),
+       "this node has every acknowledged message"),
+    stay(kAll & ~set({R::syncing, R::insync}), E::in_sync,
+         "this node is no longer the standby of that primary"),
 
     go(set({R::reconciling, R::syncing}), E::link_lost, R::reconciling, A::none,
        "the link to the primary is lost, and acknowledged messages may be missing here"),
     stay(set({R::insync, R::claiming}), E::link_lost,
-         "it has every acknowledged message until the primary continues alone"),
+         "this node has every acknowledged message until the primary continues alone"),
     stay(kAll & ~kStandbys, E::link_lost, "the link belonged to its earlier role"),
 
     go(set({R::syncing, R::insync}), E::outdated, R::syncing, A::none,
@@ -77,33 +78,34 @@ constexpr Row kRows[] = {
        "acknowledged messages may be missing here from now on"),
     stay(kAll & ~kStandbys, E::outdated, "this was about its earlier role"),
 
-    go(set({R::insync}), E::primary_gone, R::claiming, A::prove, "the primary does not answer"),
+    go(set({R::insync}), E::primary_gone, R::claiming, A::prove, "the primary does not respond"),
     stay(kAll & ~set({R::insync}), E::primary_gone, "only a standby in sync takes over"),
 
     go(set({R::claiming}), E::confirmed, R::promoting, A::lead,
-       "the primary does not answer, and no other node can lead"),
+       "the primary does not respond, and no other node can become primary"),
     go(set({R::stalled}), E::confirmed, R::solo, A::go_alone,
        "the standby is lost and cannot take over, so this node continues alone"),
-    stay(kAll & ~set({R::claiming, R::stalled}), E::confirmed, "the answer came too late"),
+    stay(kAll & ~set({R::claiming, R::stalled}), E::confirmed, "the response came too late"),
 
-    go(set({R::claiming}), E::denied, R::insync, A::none, "another node may lead"),
+    go(set({R::claiming}), E::denied, R::insync, A::none, "another node may be the primary"),
     go(set({R::stalled}), E::denied, R::demoting, A::step_down,
        "the standby is lost and may have taken over"),
-    stay(kAll & ~set({R::claiming, R::stalled}), E::denied, "the answer came too late"),
+    stay(kAll & ~set({R::claiming, R::stalled}), E::denied, "the response came too late"),
 
     go(set({R::reconciling}), E::was_primary, R::promoting, A::lead,
-       "it has every acknowledged message, and no other node has led since"),
-    stay(kAll & ~set({R::reconciling}), E::was_primary, "a node leads, or is about to"),
+       "this node has every acknowledged message, and no other node has been the primary since"),
+    stay(kAll & ~set({R::reconciling}), E::was_primary, "a node is the primary, or is about to be"),
 
     go(set({R::reconciling}), E::witness_allows, R::claiming, A::prove,
        "the witness confirms that it has every acknowledged message"),
-    stay(kAll & ~set({R::reconciling}), E::witness_allows, "a node leads, or is about to"),
+    stay(kAll & ~set({R::reconciling}), E::witness_allows,
+         "a node is the primary, or is about to be"),
 
-    go(kStandbys, E::promote, R::promoting, A::lead, "an operator promoted it"),
-    stay(kAll & ~kStandbys, E::promote, "it leads, or it is restarting"),
+    go(kStandbys, E::promote, R::promoting, A::lead, "an operator promoted this node"),
+    stay(kAll & ~kStandbys, E::promote, "this node is the primary, or is restarting"),
 
-    go(set({R::promoting}), E::serving, R::solo, A::take_vip, "its listeners are open"),
-    stay(kAll & ~set({R::promoting}), E::serving, "its listeners were open before"),
+    go(set({R::promoting}), E::serving, R::solo, A::take_vip, "the listeners are open"),
+    stay(kAll & ~set({R::promoting}), E::serving, "the listeners were open before"),
 
     go(set({R::solo}), E::standby_caught_up, R::paired, A::pair,
        "each commit waits for the standby from now on"),
@@ -114,57 +116,59 @@ constexpr Row kRows[] = {
        "the standby is lost: acknowledgements wait until it cannot take over any more"),
     stay(set({R::stalled}), E::standby_lost, "the standby was lost before"),
     go(set({R::handover}), E::standby_lost, R::demoting, A::step_down,
-       "the standby is lost and may lead by now; this node leads again if it does not"),
-    stay(kAll & ~kLeaders, E::standby_lost, "it has no standby"),
+       "the standby is lost and may have taken over; if not, this node becomes primary again"),
+    stay(kAll & ~kLeaders, E::standby_lost, "this node has no standby"),
 
     go(set({R::paired, R::stalled}), E::isolated, R::demoting, A::step_aside,
        "this node was cut off or paused, so the standby may have taken over"),
-    stay(set({R::handover}), E::isolated, "it serves no clients while the standby decides"),
+    stay(set({R::handover}), E::isolated, "this node serves no clients while the standby decides"),
     stay(kAll & ~set({R::paired, R::stalled, R::handover}), E::isolated,
          "no standby can take over from it"),
 
     go(kLeaders | set({R::promoting}), E::superseded, R::demoting, A::step_down,
-       "another node leads in a newer term"),
-    stay(kStandbys, E::superseded, "it does not lead"),
-    stay(set({R::demoting}), E::superseded, "it is restarting"),
+       "another node is the primary in a newer term"),
+    stay(kStandbys, E::superseded, "this node is not the primary"),
+    stay(set({R::demoting}), E::superseded, "this node is restarting"),
 
     go(set({R::paired, R::stalled, R::handover}), E::cut_off, R::demoting, A::step_down,
-       "neither the witness nor the standby answers, so the standby may have taken over"),
+       "neither the witness nor the standby responds, so the standby may have taken over"),
     stay(kAll & ~set({R::paired, R::stalled, R::handover}), E::cut_off,
          "the witness lists no other node"),
 
-    go(kLeaders, E::demote, R::demoting, A::step_down, "an operator demoted it"),
-    stay(kAll & ~kLeaders, E::demote, "it does not lead"),
+    go(kLeaders, E::demote, R::demoting, A::step_down, "an operator demoted this node"),
+    stay(kAll & ~kLeaders, E::demote, "this node is not the primary"),
 
     stay(set({R::paired}), E::clients_lost,
-         "clients cannot reach it; the standby leads if they reach that one", A::hand_over),
+         "clients cannot reach this node; the standby takes over if they reach that one",
+         A::hand_over),
     stay(kAll & ~set({R::paired}), E::clients_lost, "no standby is in sync"),
 
     stay(set({R::paired}), E::disk_failed,
-         "its disk is stalled or damaged; the standby leads if its own disk is sound",
+         "the disk of this node is stalled or damaged; the standby takes over if its own disk is "
+         "sound",
          A::hand_over),
     stay(kAll & ~set({R::paired}), E::disk_failed, "no standby is in sync"),
 
     go(set({R::paired}), E::drained, R::handover, A::offer,
-       "a switchover: the standby has every acknowledged message and may lead"),
+       "a switchover: the standby has every acknowledged message and may take over"),
     stay(kAll & ~set({R::paired}), E::drained, "no standby is in sync"),
 
     go(set({R::handover}), E::taken_over, R::demoting, A::step_down,
-       "a switchover: the standby leads"),
+       "a switchover: the standby has taken over"),
     stay(kAll & ~set({R::handover}), E::taken_over, "this was about its earlier role"),
 
     go(set({R::handover}), E::declined, R::paired, A::none,
-       "the standby did not take the lead, so this node keeps it"),
+       "the standby did not take over, so this node remains the primary"),
     stay(kAll & ~set({R::handover}), E::declined, "this was about its earlier role"),
 
     go(set({R::insync}), E::handed_over, R::promoting, A::lead,
-       "a switchover: the primary waits for this node to lead"),
+       "a switchover: the primary waits for this node to take over"),
     stay(kAll & ~set({R::insync}), E::handed_over,
-         "messages may be missing here, or its peer may lead"),
+         "messages may be missing here, or its peer may be the primary"),
 
     go(kAll & ~set({R::demoting}), E::failed, R::demoting, A::step_down,
        "an error ended its role; it restarts with what is on its disk"),
-    stay(set({R::demoting}), E::failed, "it is restarting"),
+    stay(set({R::demoting}), E::failed, "this node is restarting"),
 };
 
 constexpr bool covers(const Row& row, Role role, Event event) {
@@ -215,13 +219,13 @@ static_assert(holds_for_all([](const Rule& rule) {
                 return leads(rule.from) || !leads(rule.to) || rule.to == R::promoting;
               }),
               "a node begins a new term before it serves clients");
-static_assert(holds_for_all([](const Rule& rule) {
-                return rule.to != R::promoting || rule.from == R::promoting ||
-                       rule.event == E::confirmed || rule.event == E::was_primary ||
-                       rule.event == E::promote ||
-                       (rule.event == E::handed_over && rule.from == R::insync);
-              }),
-              "only a proof, its past, an operator or an offer makes a node lead (invariant I5)");
+static_assert(
+    holds_for_all([](const Rule& rule) {
+      return rule.to != R::promoting || rule.from == R::promoting || rule.event == E::confirmed ||
+             rule.event == E::was_primary || rule.event == E::promote ||
+             (rule.event == E::handed_over && rule.from == R::insync);
+    }),
+    "only a proof, its past, an operator or an offer makes a node the primary (invariant I5)");
 static_assert(holds_for_all([](const Rule& rule) {
                 return rule.to != R::claiming || rule.from == R::claiming ||
                        rule.from == R::insync || rule.event == E::witness_allows;
@@ -238,7 +242,7 @@ static_assert(holds_for_all([](const Rule& rule) {
                        rule.to == R::demoting ||
                        (rule.to == R::paired && rule.event == E::declined);
               }),
-              "a primary that has offered the lead serves again only when the offer was declined");
+              "a primary that has offered its role serves again only when the offer was declined");
 static_assert(holds_for_all([](const Rule& rule) {
                 return (rule.action == A::go_alone) ==
                        (rule.from == R::stalled && rule.to == R::solo);
@@ -252,7 +256,7 @@ static_assert(holds_for_all([](const Rule& rule) {
                 return !leads(rule.from) || leads(rule.to) || rule.action == A::step_down ||
                        rule.action == A::step_aside;
               }),
-              "a node that stops leading stops serving first (invariant I9)");
+              "a primary that steps down stops serving first (invariant I9)");
 static_assert(holds_for_all([](const Rule& rule) {
                 return kTraits[index(rule.from)].may_hold_vip ||
                        !kTraits[index(rule.to)].may_hold_vip || rule.event == E::serving;

@@ -95,7 +95,7 @@ std::string blocker_of(Role role, const Facts& facts, const LocalFaults& faults,
   if (!leads && !faults.listeners.empty()) return with_remedy(faults.listeners, kRunDoctor);
   if (std::string blocker = address_blocker(leads, facts, faults); !blocker.empty()) return blocker;
   if (!leads && settings.witness && !facts.witness.responds)
-    return "the witness does not answer it. Run 'tandemqctl witness show' on that node";
+    return "the witness does not respond to it. Run 'tandemqctl witness show' on that node";
   if (facts.has_gateways && reach_of(facts, settings, now) != Reach::gateway)
     return std::string(kGatewayBlocker);
   if (role != Role::insync || !facts.eligibility.follows) return {};

@@ -146,7 +146,7 @@ void Feed::tick(Instant now) {
   }
   const Milliseconds timeout = config_.timeout;
   const std::string limit = fmt::format("{} ms", timeout.count());
-  if (now - silent_since() >= timeout) return hang_up("it has not answered for " + limit, now);
+  if (now - silent_since() >= timeout) return hang_up("it has not responded for " + limit, now);
   if (switchover_.phase() == Switchover::Phase::draining && now - switchover_.began_at() >= timeout)
     switchover_.fail("not everything was acknowledged within " + limit);
   // Pings continue while records flow: each reply is a promise not to take over, counted from now.
@@ -214,7 +214,7 @@ Switchover::Phase Feed::switchover_phase() const {
 
 void Feed::offer_lead(std::string reach) {
   ENSURE(switchover_phase() == Switchover::Phase::drained,
-         "a standby that is offered the lead has the whole log");
+         "a standby that is asked to take over has the whole log");
   switchover_.offer();
   output_.frames.emplace_back(HandOver{HandOver::Kind::offered, log_.end(), std::move(reach)});
 }

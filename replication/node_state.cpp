@@ -114,7 +114,7 @@ Result<std::optional<NodeState>> read_node_state(const std::string& directory) {
   return failure(
       "{} cannot be used: {}; if the other node is the primary, move {} aside and start this one, "
       "which gets a copy of everything; if there is no primary, remove this file alone, and this "
-      "node goes on with what its log says",
+      "node continues with what its log says",
       path, state.error().text, directory);
 }
 

@@ -82,7 +82,7 @@ void PeerDialler::Call::resolve(const HostPort& parsed) {
       if (self->step == begun) self->connect();
     });
   }
-  limit(deadline - std::chrono::steady_clock::now(), "no answer from the name server");
+  limit(deadline - std::chrono::steady_clock::now(), "no response from the name server");
   resolver.async_resolve(
       parsed.host, std::to_string(parsed.port), tcp::resolver::numeric_service,
       [self = shared_from_this(), begun = step](const asio::error_code& error,

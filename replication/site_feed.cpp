@@ -45,8 +45,9 @@ void SiteFeed::connected(const Hello& hello, Lsn committed, Instant now) {
 void SiteFeed::begin(const Hello& hello) {
   if (lead_.term < hello.term_seen) {
     status_.newer_term = hello.term_seen.counter;
-    return refuse(Refused::Why::not_primary,
-                  "this node leads, too, in an older term: one of the two sites has to stop");
+    return refuse(
+        Refused::Why::not_primary,
+        "this node is also a primary, in an older term: one of the two sites has to stop");
   }
   if (auto refusal = hello_refusal(hello)) return refuse(refusal->why, std::move(refusal->text));
   const CatchUp catch_up =
@@ -148,7 +149,7 @@ void SiteFeed::advance(Lsn committed, Instant now) {
   // A record that is not written yet cannot be read back.
   committed_ = std::max(committed_, std::min(committed, store_.last_lsn()));
   if (status_.connected && now - status_.last_frame_at >= kSiteTimeout)
-    return hang_up(fmt::format("it has not answered for {} s", kSiteTimeout / 1s));
+    return hang_up(fmt::format("it has not responded for {} s", kSiteTimeout / 1s));
   if (is_forgotten(now)) {
     holds_log_ = false;
     drop_snapshot();

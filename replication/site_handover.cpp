@@ -27,13 +27,13 @@ void SiteHandover::on_request(const std::string& node, Instant now) {
   last_update_ = {};
   deadline_ = now + kDrainTimeout;
   switchover_.begin(now);
-  output_.warnings.push_back(node + " asks to lead at the other site; clients wait");
+  output_.warnings.push_back(node + " asks to take over at the other site; clients wait");
 }
 
 void SiteHandover::on_response(const HandOver& response) {
   if (!switchover_.receive(response)) return;
   if (response.kind == HandOver::Kind::taken)
-    return step_down(fmt::format("{} leads at the other site, in term {}", successor_,
+    return step_down(fmt::format("{} is the primary at the other site, in term {}", successor_,
                                  response.end.term.counter));
   successor_.clear();
   if (const auto recorded = record_role(NodeState::Role::solo); !recorded)
@@ -47,11 +47,11 @@ void SiteHandover::poll(const View& view) {
   if (switchover_.has_offered_lead()) {
     if (is_late || !last_update_.connected)
       step_down(successor_ +
-                " was offered the lead and has not responded. If it does not lead, run 'tandemqctl "
-                "promote --force' here");
+                " was asked to take over and has not responded. If it is not the primary, run "
+                "'tandemqctl promote --force' here");
     return;
   }
-  if (view.stops) return give_up("the node that leads is about to stop");
+  if (view.stops) return give_up("the primary is about to stop");
   if (!last_update_.connected)
     return give_up(fmt::format("the connection to {} was lost", successor_));
   if (view.settled && last_update_.received == view.end.lsn) return offer(view);

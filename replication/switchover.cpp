@@ -23,17 +23,17 @@ bool Switchover::receive(const HandOver& message) {
   }
   if (message.kind != HandOver::Kind::declined) return false;
   phase_ = Phase::none;
-  failure_ = "The standby does not lead: " + message.text;
+  failure_ = "The standby did not take over: " + message.text;
   return true;
 }
 
 void Switchover::fail(const std::string& why) {
   if (phase_ == Phase::draining) {
     phase_ = Phase::none;
-    failure_ = fmt::format("This node leads as before: {}.", why);
+    failure_ = fmt::format("This node remains the primary: {}.", why);
   } else if (phase_ == Phase::offered) {
     failure_ = fmt::format(
-        "It is not known whether the standby leads now, so this node asks it: {}.", why);
+        "It is not known whether the standby is the primary now, so this node asks it: {}.", why);
   }
 }
 

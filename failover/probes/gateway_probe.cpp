@@ -115,8 +115,8 @@ void GatewayProbe::log_change() {
   if (number_ * config_.interval <= config_.gap || responds() == logged_responding_) return;
   logged_responding_ = !logged_responding_;
   callbacks_.warn(logged_responding_
-                      ? "a gateway answers again (failover.gateway)"
-                      : "no gateway answers (failover.gateway): this node may be cut off");
+                      ? "a gateway is reachable again (failover.gateway)"
+                      : "no gateway is reachable (failover.gateway): this node may be cut off");
 }
 
 // ---------------------------------------------------------------- receiving

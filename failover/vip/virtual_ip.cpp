@@ -111,14 +111,15 @@ void VirtualIp::log_mismatch() {
   if (unexpected_ == kUnexpectedPolls)
     callbacks_.log(
         {Severity::error,
-         fmt::format("failover: vip.address {} is on this machine, and this node does not lead: is "
-                     "keepalived dead? 'systemctl restart keepalived' removes the address",
-                     config_.address)});
+         fmt::format(
+             "failover: vip.address {} is on this machine, and this node is not the primary: is "
+             "keepalived dead? 'systemctl restart keepalived' removes the address",
+             config_.address)});
   if (missing_ == kMissingPolls && !has_command_)
     callbacks_.log({Severity::error,
-                    fmt::format("failover: this node leads, and vip.address {} is not on this "
-                                "machine, so no client reaches it: is keepalived running, and does "
-                                "it read vip.role_file? 'tandemqctl doctor' checks both",
+                    fmt::format("failover: this node is the primary, and vip.address {} is not on "
+                                "this machine, so no client reaches it: is keepalived running, and "
+                                "does it read vip.role_file? 'tandemqctl doctor' checks both",
                                 config_.address)});
 }
 

@@ -100,7 +100,7 @@ void EtcdQueue::begin() {
 }
 
 std::string EtcdQueue::overdue() const {
-  return fmt::format("no answer from etcd within {} ms", config_.timeout.count());
+  return fmt::format("no response from etcd within {} ms", config_.timeout.count());
 }
 
 void EtcdQueue::try_endpoint() {
@@ -108,7 +108,7 @@ void EtcdQueue::try_endpoint() {
   const std::string so_far = job.failures.empty() ? "" : fmt::format(" ({})", job.failures);
   if (Clock::now() >= job.deadline) return finish(WitnessUnknown{overdue() + so_far});
   if (job.tried == endpoints_.size())
-    return finish(WitnessUnknown{"no endpoint of etcd answers" + so_far});
+    return finish(WitnessUnknown{"no endpoint of etcd responds" + so_far});
   if (!config_.user.empty() && token_.empty()) return authenticate();
   send();
 }

@@ -15,7 +15,7 @@ constexpr std::uint64_t kNoRevision = UINT64_MAX;
 
 const std::string kNoRecord =
     "The witness has no record of this cluster: 'tandemqctl witness init' on the node that is to "
-    "lead writes the first one, 'tandemqctl witness repair' one that was lost";
+    "become primary writes the first one, 'tandemqctl witness repair' one that was lost";
 
 const std::string kOld =
     "The record at the witness is older than what this node knows: the witness was restored from a "
@@ -227,7 +227,7 @@ void WitnessProtocol::on_outcome(const WitnessOutcome& outcome, Instant now) {
     if (damaged_revision_ != 0) knows_entry_ = true;  // It is known that there is no valid record.
     again_at_ = now + kUnknownRetryDelay;
     const bool offered = goal_ == Goal::claim && claim_.offered && first_swap_at_.ms == 0;
-    if (offered && verdict_ == Verdict::pending) refuse("it does not answer: " + unknown->why);
+    if (offered && verdict_ == Verdict::pending) refuse("it does not respond: " + unknown->why);
     return;
   }
   if (last_request_.writes) full_ = false;
@@ -274,7 +274,7 @@ void WitnessProtocol::on_conflict() {
     verdict_ = Verdict::done;
     hold_since(first_swap_at_);
   } else if (!claim_.peer_dead && !claim_.forced) {
-    refuse("the record has changed: the primary is running, or another node leads");
+    refuse("the record has changed: the primary is running, or another node is the primary");
   }
 }
 

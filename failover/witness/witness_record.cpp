@@ -116,8 +116,10 @@ Result<void> check_kept(const WitnessRecord& record, const WitnessMember& listed
 
 Result<WitnessRecord> next_of(const WitnessRecord& record, Term ours) {
   if (record.term != ours)
-    return failure("node '{}' leads at the witness, in term {}, and not this node in term {}",
-                   record.primary, record.term.counter, ours.counter);
+    return failure(
+        "node '{}' is the primary according to the witness, in term {}, and not this node in term "
+        "{}",
+        record.primary, record.term.counter, ours.counter);
   if (record.released) return failure("this node has released its leadership at the witness");
   ENSURE(is_pair(record), "a record is checked where it comes in");
   WitnessRecord next = record;

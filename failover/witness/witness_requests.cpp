@@ -67,7 +67,7 @@ Result<void> WitnessRequests::establish(const Eligibility& eligibility,
     return failure(
         "The primary writes the record by itself as soon as both nodes have witness.etcd.");
   if (!protocol_.knows_entry())
-    return failure("The witness has not answered yet: " + protocol_.error());
+    return failure("The witness has not responded yet: " + protocol_.error());
   if (protocol_.entry().record)
     return failure("The witness has a record of this cluster; 'tandemqctl witness show' shows it.");
   if (eligibility.follows) return failure("A primary is connected: do this there.");
@@ -121,7 +121,7 @@ std::optional<LogLine> WitnessRequests::on_response(const WitnessOutcome& outcom
   const std::string& error = protocol_.warning();
   const bool had_error = std::exchange(had_error_, !error.empty());
   const bool had_responded = std::exchange(responded_, unknown == nullptr || unknown->full);
-  if (error.empty() && had_error) return LogLine{Severity::info, "witness: it answers"};
+  if (error.empty() && had_error) return LogLine{Severity::info, "witness: it responds"};
   if (error.empty() || (had_error && responded_ == had_responded)) return std::nullopt;
   return LogLine{Severity::warning, "witness: " + error};
 }

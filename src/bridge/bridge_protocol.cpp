@@ -187,7 +187,8 @@ void BridgeProtocol::on_remote_packet(mqtt::Packet&& packet, Instant now) {
   if (phase_ == Phase::joining) return on_packet_while_joining(std::move(packet));
   if (phase_ == Phase::comparing) return on_packet_while_comparing(std::move(packet));
   const auto* connack = std::get_if<mqtt::Connack>(&packet);
-  if (connack == nullptr) return finish(End::Kind::lost, "it does not answer CONNECT with CONNACK");
+  if (connack == nullptr)
+    return finish(End::Kind::lost, "the other site does not respond to CONNECT with CONNACK");
   on_connack(*connack);
 }
 
@@ -205,13 +206,14 @@ bool BridgeProtocol::is_own(const mqtt::Publish& packet) {
 
 void BridgeProtocol::on_remote_disconnect(const mqtt::Disconnect& packet) {
   const bool taken_over = packet.reason == ReasonCode::session_taken_over;
-  finish(End::Kind::lost,
-         fmt::format("it ends the connection: {}{}", name(packet.reason),
-                     taken_over
-                         ? fmt::format("; another client has the client id '{}': does the other "
-                                       "node of the pair lead, too? If not, set another client_id",
-                                       settings_.client_id)
-                         : ""));
+  finish(
+      End::Kind::lost,
+      fmt::format(
+          "it ends the connection: {}{}", name(packet.reason),
+          taken_over ? fmt::format("; another client has the client id '{}': does the other node "
+                                   "of the pair act as primary, too? If not, set another client_id",
+                                   settings_.client_id)
+                     : ""));
   end_->taken_over = taken_over;
   end_->closed_by_remote = true;
   end_->reason_code = packet.reason;

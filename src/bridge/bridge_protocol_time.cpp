@@ -51,7 +51,7 @@ void BridgeProtocol::check_deadlines() {
         phase_ != Phase::joining &&
         now_ - begun_at_ > (phase_ == Phase::connecting ? kResponseTimeout : kComparingMax);
     if (silence > kConnectSilenceMax || is_ignored || is_endless)
-      finish(End::Kind::lost, "it does not answer CONNECT and SUBSCRIBE in time");
+      finish(End::Kind::lost, "the other site does not respond to CONNECT and SUBSCRIBE in time");
     return;
   }
   const Milliseconds keep_alive = Seconds(limits_.keep_alive_s);

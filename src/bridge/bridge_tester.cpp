@@ -82,7 +82,7 @@ struct BridgeTester::Login final : Exchange {
   void on_tick() override {
     protocol.tick(tester.now_());
     if (++elapsed == kLoginTimeout)
-      protocol.fail("it does not answer SUBSCRIBE and PINGREQ in 30 s");
+      protocol.fail("it does not respond SUBSCRIBE and PINGREQ in 30 s");
   }
 
   void on_lost(std::string error, bool closed_by_remote) override {
@@ -199,7 +199,8 @@ void BridgeTester::dial() {
 }
 
 void BridgeTester::on_dial_failed(const std::string& dial_error) {
-  const std::string error = dial_error == kDialTimedOut ? "it does not answer in 10 s" : dial_error;
+  const std::string error =
+      dial_error == kDialTimedOut ? "it does not respond in 10 s" : dial_error;
   if (!check_) {
     add(connection_->failed_step(), false, error);
     return next_address();

@@ -31,7 +31,7 @@ Error no_broker(const std::string& socket_path) {
     text += std::string(": ") + std::strerror(errno);
     if (errno == EACCES) text += ". Run as root, or as a member of the group of the socket";
   } else {
-    text += ": no broker answers there";
+    text += ": no broker responds there";
   }
   text +=
       ". Is tandemqd running? --socket=PATH or TANDEMQ_SOCKET names another socket, as "
@@ -102,7 +102,7 @@ Result<void> AdminClient::run(std::string_view command, const Json& arguments, b
   if (result.error() == httplib::Error::Connection) return tl::unexpected(no_broker(socket_path_));
   if (status == 0)
     return failure(
-        fmt::format("the broker on '{}' does not answer. It may be stopping, or reading its data "
+        fmt::format("the broker on '{}' does not respond. It may be stopping, or reading its data "
                     "for a new role. Try again; 'systemctl status tandemq' shows what it is doing.",
                     socket_path_),
         Error::Cause::no_broker);

@@ -218,7 +218,7 @@ void add_unapplied_edits(const AdminClient& client, std::vector<Finding>& findin
     if (state == "edited" || state == "conflict")
       findings.push_back(
           {Finding::Severity::warning,
-           item + " has an edit that is not in force: see 'tandemqctl config diff'"});
+           item + " has an edit that is not in effect: see 'tandemqctl config diff'"});
   }
 }
 

@@ -53,15 +53,15 @@ std::string missing_sessions(std::uint64_t before, std::uint64_t now, const std:
 void evaluate_switchover(const DrillSnapshot& before, const DrillSwitchover& move,
                          std::vector<std::string>& out) {
   if (move.term <= before.term)
-    out.push_back(fmt::format("{} led in term {}, which is not newer than {}.", move.to, move.term,
-                              before.term));
+    out.push_back(fmt::format("{} became primary in term {}, which is not newer than {}.", move.to,
+                              move.term, before.term));
   if (const std::uint64_t lost = lost_records(before, move); lost > 0)
-    out.push_back(fmt::format("{} records of {} were missing when {} began to lead.", lost,
+    out.push_back(fmt::format("{} records of {} were missing when {} became primary.", lost,
                               before.node, move.to));
   if (!move.gap)
     out.push_back(fmt::format(
-        "No client was served when {} led: is its listener, or the virtual address, reachable from "
-        "here? --probe=HOST:PORT,HOST:PORT names the addresses that clients use.",
+        "No client was served when {} became primary: is its listener, or the virtual address, "
+        "reachable from here? --probe=HOST:PORT,HOST:PORT names the addresses that clients use.",
         move.to));
 }
 
@@ -152,24 +152,24 @@ DrillVerdict evaluate_drill(const Drill& drill) {
 
 std::string drill_failure_advice(const std::string& began_as, const std::optional<Json>& status) {
   if (!status)
-    return "This node does not answer. 'tandemqctl status' on the other one says whether it leads; "
-           "if it does, clients are served.";
+    return "This node does not respond. 'tandemqctl status' on the other one says whether it is "
+           "the primary; if it is, clients are served.";
   const DrillSnapshot snapshot = drill_snapshot_of(*status);
   const bool other_leads = text_of(part_of(*status, "peer"), "role") == "primary";
   if (snapshot.is_primary)
-    return fmt::format("The node {} leads now{}, and serves the clients; {}", snapshot.node,
-                       snapshot.node == began_as ? ", as before" : "",
+    return fmt::format("The node {} is the primary now{}, and serves the clients; {}",
+                       snapshot.node, snapshot.node == began_as ? ", as before" : "",
                        snapshot.in_sync
                            ? "its standby is in sync."
                            : "its standby is not in sync yet: 'tandemqctl wait --in-sync'.");
   if (other_leads)
     return fmt::format(
-        "The node {} leads now and serves the clients; {}{} To make it lead again: 'tandemqctl "
-        "wait --in-sync --timeout=10m && tandemqctl switchover' on either node.",
+        "The node {} is the primary now and serves the clients; {}{} To make it the primary again: "
+        "'tandemqctl wait --in-sync --timeout=10m && tandemqctl switchover' on either node.",
         snapshot.peer, snapshot.node, snapshot.in_sync ? " is in sync." : " is not in sync yet.");
-  return "This node does not lead, and does not see that the other one does: ask 'tandemqctl "
-         "status' on both. If neither leads within a minute, 'tandemqctl promote' on the one with "
-         "the higher log position.";
+  return "This node is not the primary, and does not see the other node as primary: ask "
+         "'tandemqctl status' on both. If neither becomes primary within a minute, 'tandemqctl "
+         "promote' on the one with the higher log position.";
 }
 
 Result<std::vector<DrillTarget>> drill_targets(const Config& config, const std::string& named) {
@@ -217,7 +217,7 @@ std::vector<Json> rows_of(const char* step, const DrillSnapshot& before,
           drill_row(step, "move, ms", move.took.count()),
           drill_row(step, "time without service, ms", move.gap ? Json(move.gap->count()) : Json()),
           drill_row(step, "probes", move.probes),
-          drill_row(step, "- answered", move.responses),
+          drill_row(step, "- responses", move.responses),
           drill_row(step, "in sync again after, ms", move.sync_time.count())};
 }
 

@@ -161,7 +161,7 @@ Result<DrillSnapshot> DrillRun::move(const WantedState& wanted, DrillSwitchover&
   made.term = moved->value("term", std::uint64_t{0});
   made.lsn = moved->value("lsn", std::uint64_t{0});
   made.took = Milliseconds(moved->value("took_ms", std::int64_t{0}));
-  progress(made.to + " leads; waiting for clients and for the pair to be in sync");
+  progress(made.to + " is the primary; waiting for clients and for the pair to be in sync");
   const Steady::time_point deadline = moved_at + timeout_;
   bool served = false;
   std::optional<DrillSnapshot> snapshot;

@@ -222,18 +222,18 @@ Result<EditedFile> file_in_force(const AdminClient& client) {
 // applies.
 Result<std::string> reload_broker(const AdminClient& client) {
   const auto reloaded = client.ask_rows("config reload");
-  if (reloaded) return std::string("In force on this node.");
+  if (reloaded) return std::string("In effect on this node.");
   if (reloaded.error().cause == Error::Cause::no_broker)
     return std::string(
         "No broker runs here, so only the file has changed. It applies when this broker starts. In "
         "a pair, run the command on the other node too.");
-  return failure("The file is changed, but not in force: " + reloaded.error().text);
+  return failure("The file is changed, but not in effect: " + reloaded.error().text);
 }
 
 Result<Json> ask_password_item(const AdminClient& client, const std::string& item) {
   auto rows = client.ask_rows("config items", Json{{"name", item}});
   if (!rows || rows->empty())
-    return failure(rows ? "No password file is in force." : rows.error().text);
+    return failure(rows ? "No password file is in effect." : rows.error().text);
   return rows->front();
 }
 

@@ -20,9 +20,9 @@ std::string restart_refusal(const Json& status) {
           ? fmt::format(": {}. {}", text_of(verdict, "reason"), text_of(verdict, "remedy"))
           : "";
   return fmt::format(
-      "Not restarted: this node leads and the other one cannot take over{}. The broker keeps "
-      "running. Run 'tandemqctl restart' again when 'tandemqctl status' shows that the other node "
-      "can take over.",
+      "Not restarted: this node is the primary and the other one cannot take over{}. The broker "
+      "keeps running. Run 'tandemqctl restart' again when 'tandemqctl status' shows that the other "
+      "node can take over.",
       reason);
 }
 
@@ -37,7 +37,7 @@ RestartProblem restart_problem(const Json* status) {
 std::string restart_problem_text(RestartProblem problem) {
   switch (problem) {
     case RestartProblem::no_response:
-      return "Restarted, but the broker does not answer: 'journalctl -u tandemq' says why.";
+      return "Restarted, but the broker does not respond: 'journalctl -u tandemq' says why.";
     case RestartProblem::peer_disconnected:
       return "Restarted, but the other node is not connected: run 'tandemqctl doctor' there.";
     case RestartProblem::not_in_sync:

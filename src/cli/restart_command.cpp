@@ -59,8 +59,8 @@ class RestartRun {
     if (waited() < next_attempt_ && waited() < timeout_) return {};
     if (switchovers_ == kSwitchoversMax)
       return failure(
-          "Not restarted: the other node gives the lead back after each switchover. The broker "
-          "keeps running. Run 'tandemqctl doctor' there.");
+          "Not restarted: the other node hands the primary role back after each switchover. The "
+          "broker keeps running. Run 'tandemqctl doctor' there.");
     const auto moved = client_.ask("switchover");
     if (moved) ++switchovers_;
     if (!moved && (++refusals_ == kRefusalsMax || waited() >= timeout_))

@@ -23,7 +23,7 @@ std::string describe_status(const Result<Json>& status) {
   const Json state = state_of(*status);
   const std::string role = state["role"];
   const std::string failover = state["failover"];
-  return fmt::format("It is {} ({}), {}", role, failover,
+  return fmt::format("This node is {} ({}), {}", role, failover,
                      state["in_sync"] == true ? "in sync." : "not in sync.");
 }
 

@@ -123,10 +123,10 @@ std::string followers_of(const Json& status) {
     std::string lag = format_count(one.value("lag_records", std::uint64_t{0})) + " records";
     const Milliseconds lag_time(one.value("lag_ms", std::int64_t{0}));
     if (lag_time > 0ms) lag += fmt::format(" ({})", format_duration(lag_time));
-    add(text, sanitize(one.value("node", "")) + (one.contains("promoted_in_term") ? " leads, too"
-                                                 : one.value("connected", false)
-                                                     ? fmt::format(", {} behind", lag)
-                                                     : fmt::format(" is away, {} behind", lag)));
+    add(text, sanitize(one.value("node", "")) +
+                  (one.contains("promoted_in_term") ? " is also a primary"
+                   : one.value("connected", false)  ? fmt::format(", {} behind", lag)
+                                                    : fmt::format(" is away, {} behind", lag)));
   }
   return text;
 }
@@ -141,7 +141,7 @@ std::string node_problems_of(const Json& status) {
   std::string text;
   const std::string verdict = text_at(status, "/failover/verdict/state");
   if (status.contains(Json::json_pointer("/other_site/other_primary"))) {
-    add(text, "the other site leads, too");
+    add(text, "the other site also has a primary");
   } else if (was_promoted(status)) {
     // The site that it used to follow is expected to be unreachable.
   } else if (status.contains("peer") && !status["peer"].value("connected", false)) {

@@ -236,7 +236,7 @@ class Checker {
       error(
           "failover.policy = 'fence': set failover.fence_command, which shuts the other node down");
     if (failover.policy == FailoverPolicy::gateway && failover.gateways.empty())
-      error("failover.policy = 'gateway': set failover.gateway, an address that answers a ping");
+      error("failover.policy = 'gateway': set failover.gateway, an address that responds to pings");
     if (failover.heartbeat_timeout < 2 * replication.heartbeat_interval)
       error(fmt::format(
           "heartbeat.timeout_ms = '{}': expected at least twice heartbeat.interval_ms, which is {}",

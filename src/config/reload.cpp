@@ -26,7 +26,7 @@ Config merged(Config running, const Config& wanted) {
 
 std::string describe_change(const ReloadChange& change) {
   return fmt::format("{}: '{}' to '{}', {}", change.key, change.running, change.wanted,
-                     change.live ? "in force" : "needs a restart");
+                     change.live ? "in effect" : "needs a restart");
 }
 
 }  // namespace tandemq

@@ -24,7 +24,8 @@ async function send(path, body, abort) {
   });
   if (response.ok) return response;
   const said = await response.json().catch(() => null);
-  const error = new Error(said?.error?.text ?? `The node answered with status ${response.status}.`);
+  const error = new Error(
+    said?.error?.text ?? `The node responded with status ${response.status}.`);
   if (response.status === 401) {
     setSession(null);
     refused.value = error.message;

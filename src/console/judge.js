@@ -8,7 +8,7 @@ export function judge(status, answeredAt, now) {
   const silentMs = now - answeredAt;
   if (silentMs > TIMEOUT_MS) {
     return {
-      level: 'bad', title: `No node has answered since ${moment(answeredAt)}`,
+      level: 'bad', title: `No node has responded since ${moment(answeredAt)}`,
       text: `No response for ${duration(silentMs)}. This page keeps trying. If this continues, check on both `
         + 'machines whether tandemqd runs, and start it:',
       command: 'systemctl start tandemq',

@@ -265,8 +265,8 @@ Result<NodeState> adopt_unused(const Config& config, const NodeState& old, spdlo
 // Must precede any repair, after which the store would look intact.
 Result<NodeState> note_incomplete(const Config& config, NodeState node, spdlog::logger& log) {
   log.error(
-      "the data of this node are incomplete: it does not lead, and gets a full sync from the other "
-      "node");
+      "the data of this node are incomplete: it does not become primary, and gets a full sync from "
+      "the other node");
   node = LogRescue(log_in(config.data_dir + "/store")).mark_incomplete(std::move(node));
   if (auto written = write_node_state(config.data_dir, node); !written)
     return tl::unexpected(written.error());

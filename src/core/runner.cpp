@@ -53,7 +53,7 @@ Runner::Runner(asio::io_context& io, const Clock& clock, ConnectionLog& log)
     : io_(io), clock_(clock), log_(log), batches_(io), closures_(io), timer_(io) {}
 
 void Runner::lead(const Config& config, Role role) {
-  ENSURE(!role_, "a node leads once");
+  ENSURE(!role_, "a node becomes primary once");
   role_.emplace(std::move(role));
   role_->primary.broker().context().ongoing.slice_is_over = [this] { return slice_.is_over(); };
   committer_.emplace(

@@ -82,7 +82,7 @@ void Standby::on_frame(Frame&& frame, Instant now) {
 void Standby::outdated() {
   in_sync_ = false;
   actions_.emplace_back(PersistOutdated{});
-  if (phase_ != Phase::absent) hang_up("the primary goes on alone");
+  if (phase_ != Phase::absent) hang_up("the primary continues alone");
 }
 
 void Standby::on(Welcome&& welcome) {

@@ -124,7 +124,7 @@ void ConfigService::follow() {
         build_config(view.in_force.local, view.history, view.in_force)
             .and_then([&](BuiltConfig built) { return install(std::move(built), nullptr); });
     if (const ConfigVersion* const version = view.history.newest(); lines && version != nullptr)
-      parts_.log->info("configuration version {} is in force: {}", version->number,
+      parts_.log->info("configuration version {} is in effect: {}", version->number,
                        version->summary);
     return lines;
   };
@@ -166,7 +166,7 @@ Result<std::vector<ConfigPut>> ConfigService::prepare_lead() {
       puts.insert(puts.end(), proposal->change.commit.begin(), proposal->change.commit.end());
       return puts;
     }
-    parts_.log->error("the edits were not applied, and version {} stays in force: {}",
+    parts_.log->error("the edits were not applied, and version {} stays in effect: {}",
                       history.number(), proposal.error().text);
   }
   auto built = build_config(in_force.local, history, in_force);
@@ -308,7 +308,7 @@ Result<ConfigService::Outcome> ConfigService::send_to_primary(const View& view,
   PairService* const pair = parts_.node.pair();
   const Result<Rows> rows =
       pair != nullptr ? forward_for_all_rows(pair->forwarder(), "config commit", arguments)
-                      : failure("This node does not lead.");
+                      : failure("This node is not the primary.");
   if (!rows)
     return failure("Only the primary changes {}. {}", edits.front().name, rows.error().text);
   if (rows->empty()) return failure("The primary's response is empty.");
@@ -351,7 +351,7 @@ Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
                 fmt::format("clients of removed users disconnected: {}", count));
           const auto report = [=, this, version = parts_.entries.version()] {
             swapped->second.push_back(
-                fmt::format("version {} is in force{}", version,
+                fmt::format("version {} is in effect{}", version,
                             holders(parts_.node.pair(), configuration_.in_force.settings.config)));
             respond();
           };

@@ -77,7 +77,7 @@ ConfigRows list_differences(const std::vector<LocalCopy>& reviewed, const Config
     const auto base = history.content_with(copy.name, copy.base);
     if (copy.state == LocalCopy::State::conflict && base) {
       add_diff("this node: ", *base, copy.content);
-      add_diff("in force: ", *base, in_force);
+      add_diff("current: ", *base, in_force);
     } else {
       add_diff("", in_force, copy.content);
     }
@@ -132,7 +132,7 @@ Result<ConfigRows> ConfigService::change(const View& view, std::vector<ItemEdit>
                                          const Json& arguments) {
   const std::string in_force = fmt::format("version {}", view.history.number());
   if (arguments.value("if_version", view.history.number()) != view.history.number())
-    return failure("Nothing was changed: {} is in force, not the expected one.", in_force);
+    return failure("Nothing was changed: {} is in effect, not the expected one.", in_force);
   const auto refused = [](const Error& error) {
     return failure(std::string(kUnchanged) + error.text);
   };
@@ -146,7 +146,7 @@ Result<ConfigRows> ConfigService::change(const View& view, std::vector<ItemEdit>
   Lines lines = proposal->setting_lines;
   lines.insert(lines.end(), proposal->file_lines.begin(), proposal->file_lines.end());
   Outcome outcome{
-      {fmt::format("{}{} stays in force", differs ? "dry run: " : "unchanged: ", in_force)},
+      {fmt::format("{}{} stays in effect", differs ? "dry run: " : "unchanged: ", in_force)},
       view.history.number()};
   if (differs && !arguments.value("dry_run", false)) {
     auto committed = commit(view, std::move(*proposal));
@@ -166,7 +166,7 @@ Result<ConfigRows> ConfigService::change_password(const View& view, const Json& 
   const std::string name = text_of(arguments, "name");
   const ItemContent file = view.history.content(name);
   if (kind_of_item(name) != ItemKind::users || !file)
-    return failure("No password file '{}' is in force.", name);
+    return failure("No password file '{}' is in effect.", name);
   auto edit = change_user(*file, text_of(arguments, "user"), text_of(arguments, "payload"));
   if (!edit) return tl::unexpected(std::move(edit.error()));
   auto rows = change(view, {{name, make_content(std::move(edit->file))}}, arguments);

@@ -78,12 +78,12 @@ std::string outdated_note(const LocalCopy& reviewed, const ConfigHistory& histor
     return fmt::format("{} of this node is outdated; 'tandemqctl config show' shows {}",
                        reviewed.name, version);
   if (reviewed.path.empty())
-    return fmt::format("{} of {} is in force, though this node names no such file", reviewed.name,
+    return fmt::format("{} of {} is in effect, though this node names no such file", reviewed.name,
                        version);
   if (!needs_pull(reviewed, history))
     return fmt::format("{} is not used: {} has no {}", reviewed.path, version, reviewed.name);
   return fmt::format(
-      "{} is outdated, and {} is in force; 'tandemqctl config pull' updates the file",
+      "{} is outdated, and {} is in effect; 'tandemqctl config pull' updates the file",
       reviewed.path, version);
 }
 

@@ -388,7 +388,7 @@ void Node::wait_for_disk() {
   const bool responds = disk_guard_.proved_at() >= began_at && !disk_guard_.is_late();
   if (after_run_ != AfterRun::restart || responds) return io_.stop();
   if (disk_guard_.is_late() && !runner_.is_retired()) {
-    log_->warn("this node has stopped leading, and restarts when its disk responds");
+    log_->warn("this node has stepped down, and restarts when its disk responds");
     pair_->release_vip();
     pair_->stop();
     runner_.retire();

@@ -44,10 +44,10 @@ void Node::reload_bridges(std::vector<std::string> lines, Reloaded reloaded) {
   const auto respond = [this, leads, reloaded = std::move(reloaded)](std::vector<std::string> all) {
     if (bridge_file_differs())
       all.push_back(
-          fmt::format("bridge.file differs from the bridges in force, and was not applied: {}: "
+          fmt::format("bridge.file differs from the active bridges, and was not applied: {}: "
                       "tandemqctl bridge apply {}",
                       leads ? "it has not changed since this node last read it. Run"
-                            : "this node does not lead. On the primary, run",
+                            : "this node is not the primary. On the primary, run",
                       shell_argument(config_.bridge_file)));
     reloaded(all);
   };

@@ -154,7 +154,8 @@ Result<void> Node::lead() {
     replicate = pair_->feed(*primary_, *feed_, {context.logins.known, context.telemetry.notes});
   runner_.lead(config_, {*primary_, *feed_, *data_.store, archived(), std::move(replicate),
                          [this](LoginToCheck&& check) { server_->check_login(std::move(check)); }});
-  log_->info("leading in term {}, from log position {}", term.counter, record->position.lsn);
+  log_->info("this node is the primary in term {}, from log position {}", term.counter,
+             record->position.lsn);
   server_->serve();
   start_bridges();
   if (pair_) pair_->tickle_clients();

@@ -92,19 +92,20 @@ void Dialer::resolve() {
 
 void Dialer::connect(const std::vector<tcp::endpoint>& endpoints) {
   step_ = kDialTcp;
-  asio::async_connect(stream_->socket, endpoints,
-                      step([](Dialer& self, const asio::error_code& error, const auto&) {
-                        if (error) return self.fail("it cannot be reached: " + error.message());
-                        tcp::socket& socket = self.stream_->socket;
-                        asio::error_code gone;  // A later read detects a closed connection.
-                        const tcp::endpoint end = socket.remote_endpoint(gone);
-                        self.report_step(fmt::format(
-                            "{} port {} answers", end.address().to_string(), self.first_hop_.port));
-                        ::fcntl(socket.native_handle(), F_SETFD, FD_CLOEXEC);
-                        socket.set_option(tcp::no_delay(true), gone);
-                        enable_keepalive(socket);
-                        self.tunnel();
-                      }));
+  asio::async_connect(
+      stream_->socket, endpoints,
+      step([](Dialer& self, const asio::error_code& error, const auto&) {
+        if (error) return self.fail("it cannot be reached: " + error.message());
+        tcp::socket& socket = self.stream_->socket;
+        asio::error_code gone;  // A later read detects a closed connection.
+        const tcp::endpoint end = socket.remote_endpoint(gone);
+        self.report_step(fmt::format("{} port {} is reachable", end.address().to_string(),
+                                     self.first_hop_.port));
+        ::fcntl(socket.native_handle(), F_SETFD, FD_CLOEXEC);
+        socket.set_option(tcp::no_delay(true), gone);
+        enable_keepalive(socket);
+        self.tunnel();
+      }));
 }
 
 void Dialer::tunnel() {

@@ -71,7 +71,7 @@ void HttpClient::Impl::post(const HttpRequest& request, const std::string& token
   timer.async_wait(step([](Impl& self, const asio::error_code& error) {
     if (error) return;
     self.reused = false;  // A timeout does not mean that the connection was stale.
-    self.fail("no answer in time");
+    self.fail("no response in time");
   }));
   if (reused) return send();
   dial();
@@ -92,7 +92,8 @@ void HttpClient::Impl::send() {
   connection->with([&](auto& stream) {
     asio::async_write(stream, asio::buffer(outgoing),
                       step([](Impl& self, const asio::error_code& error, std::size_t) {
-                        if (error) return self.fail("it has hung up: " + error.message());
+                        if (error)
+                          return self.fail("it has closed the connection: " + error.message());
                         self.read();
                       }));
   });
@@ -104,7 +105,7 @@ void HttpClient::Impl::read() {
                            step([](Impl& self, const asio::error_code& error, std::size_t size) {
                              const bool ended = error == asio::error::eof;
                              if (error && !ended)
-                               return self.fail("it has hung up: " + error.message());
+                               return self.fail("it has closed the connection: " + error.message());
                              self.on_data(size, ended);
                            }));
   });

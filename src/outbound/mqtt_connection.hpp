@@ -28,7 +28,7 @@
 namespace tandemq {
 
 // The error of a dial that has not finished within 10 seconds.
-inline constexpr std::string_view kDialTimedOut = "it does not answer in time";
+inline constexpr std::string_view kDialTimedOut = "it does not respond in time";
 
 class MqttConnection : public std::enable_shared_from_this<MqttConnection> {
  public:

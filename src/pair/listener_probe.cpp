@@ -17,8 +17,9 @@ void ListenerProbe::probe_now(Instant now) {
   if (before == blocker_) return;
   if (blocker_.empty())
     return callbacks_.changed({failover::Severity::info, "this node could serve clients now"});
-  callbacks_.changed({failover::Severity::error,
-                      "this node could not serve clients, so it does not lead: " + blocker_});
+  callbacks_.changed(
+      {failover::Severity::error,
+       "this node could not serve clients, so it does not become primary: " + blocker_});
 }
 
 }  // namespace tandemq

@@ -141,7 +141,8 @@ Result<void> LogReceiver::request_switchover() {
 
 void LogReceiver::decline(const std::string& reason) {
   if (stopped_ || !std::exchange(offered_, false)) return;
-  log_->warn("replication: {} has offered this node the lead, and it declines: {}", peer_, reason);
+  log_->warn("replication: {} has asked this node to take over, and this node declines: {}", peer_,
+             reason);
   standby_.decline(reason);
   drain();
 }
@@ -350,7 +351,7 @@ bool LogReceiver::has_room(const SnapshotBegin& snapshot) {
       "it is waiting for disk space for a full sync: {} must be free on the disk of data.dir, but "
       "only {} are: make room ('tandemqctl diverged list', data.dir/quarantine, old backups)",
       format_bytes(wanted), format_bytes(free));
-  if (is_new) log_->error("replication: this node does not follow yet: {}", sync_error_);
+  if (is_new) log_->error("replication: this node does not replicate yet: {}", sync_error_);
   drop_link("there is no room for a full sync");
   return false;
 }
@@ -424,7 +425,7 @@ void LogReceiver::stop() {
   retry_sync_at_ = {};  // Ends save_then(): a promoted node must discard nothing.
   timer_.cancel();
   if (std::exchange(stopped_, true)) return;
-  drop_link("this node stops following");
+  drop_link("this node stops replicating");
   committer_.stop();
 }
 

@@ -179,7 +179,7 @@ void LogSender::query_peer(const PeerConnector::Link& link, Hello&& hello) {
     peer_end_ = refused->end;
     pair_.sites().on_other_primary(peer_);
     if (refused->why == Refused::Why::superseded)
-      report_superseded(fmt::format("the node {} leads in a newer term", peer_));
+      report_superseded(fmt::format("the node {} is the primary in a newer term", peer_));
   };
   handlers.closed = [this](const std::string&, bool) { query_link_.reset(); };
   query_link_->set_handlers(std::move(handlers));

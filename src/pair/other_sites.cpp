@@ -115,20 +115,20 @@ void OtherSites::on_other_primary(const std::string& node) {
   other_primary_ = node;
   if (!is_new) return;
   node_.log->error(
-      "followers: the node {} leads, too, at the site that this node has followed. Clients of the "
-      "two sites do not see each other's messages. Stop one of the two: see "
+      "followers: the node {} is also a primary, at the site that this node has followed. Clients "
+      "of the two sites do not see each other's messages. Stop one of the two: see "
       "docs/guides/going-home.md",
       node);
 }
 
 std::string_view OtherSites::next_steps() const {
   if (is_drill_)
-    return "The other site leads, too. Bridges are paused here: 'tandemqctl bridge resume' is only "
-           "for when the other site has stopped. To end the drill, stop this node, delete its "
-           "data.dir and start it.";
+    return "The other site also has a primary. Bridges are paused here: 'tandemqctl bridge resume' "
+           "is only for when the other site has stopped. To end the drill, stop this node, delete "
+           "its data.dir and start it.";
   return "Let clients connect to this site. Before the other site starts again, keep tandemqd from "
-         "starting there ('systemctl disable tandemq'), or both lead. Then let its nodes follow "
-         "this one: see docs/guides/going-home.md.";
+         "starting there ('systemctl disable tandemq'), or both sites have a primary. Then let its "
+         "nodes follow this one: see docs/guides/going-home.md.";
 }
 
 // A standby knows only the problems that its primary shares.

@@ -70,8 +70,9 @@ Result<void> PairService::start() {
   if (auto started = probes_.start(controller_.settings().heartbeat_timeout); !started)
     return started;
   if (auto opened = virtual_ip_->open(); !opened) return opened;
-  node_.log->info("replication: this node follows, at log position {}; {}", node_.data.position.lsn,
-                  node_.is_follower() ? "it leads only when an operator promotes it"
+  node_.log->info("replication: this node is a standby, at log position {}; {}",
+                  node_.data.position.lsn,
+                  node_.is_follower() ? "it becomes primary only when an operator promotes it"
                                       : "listening on " + node_.config().replication.listen);
   if (node_.data.restored) node_.log->error("failover: {}", waits_for());
   poll();
@@ -180,7 +181,8 @@ void PairService::poll() {
 std::string PairService::waits_for() const {
   // The primary is alive, so the advice to promote this node would be wrong.
   if (!links_.leads() && links_.receiver().is_paused())
-    return fmt::format("This node cannot follow its primary: {}.", links_.receiver().sync_error());
+    return fmt::format("This node cannot replicate from its primary: {}.",
+                       links_.receiver().sync_error());
   return failover::wait_reason(controller_.machine().role(), controller_.facts(),
                                controller_.settings(), node_.clock.now());
 }

@@ -77,11 +77,11 @@ void PairSwitchover::execute(const failover::AskForLead&) {
 
 void PairSwitchover::execute(const failover::DeclineOffer& action) {
   links_.receiver().decline(action.why);
-  fail("This node does not lead: " + action.why);
+  fail("This node did not take over: " + action.why);
 }
 
 void PairSwitchover::execute(const failover::OfferLapsed& action) {
-  fail("This node does not lead: " + action.why);
+  fail("This node did not take over: " + action.why);
 }
 
 // ---------------------------------------------------------------- the outcome
@@ -130,10 +130,10 @@ void PairSwitchover::end_run() {
   if (!links_.leads() || !links_.feed().switchover().has_offered_lead()) return;
   if (node_.is_follower()) return;  // The operator waits at the other site.
   if (links_.feed().switchover_phase() != Switchover::Phase::accepted)
-    return fail("Whether the standby leads now is not known: see 'tandemqctl status'.");
+    return fail("Whether the standby is the primary now is not known: see 'tandemqctl status'.");
   const Position& successor = links_.feed().switchover().successor_begin();
-  node_.log->info("switchover: {} leads in term {}, from log position {}", links_.standby(),
-                  successor.term.counter, successor.lsn);
+  node_.log->info("switchover: {} is the primary in term {}, from log position {}",
+                  links_.standby(), successor.term.counter, successor.lsn);
   respond(success_report(node_.config().node_id, links_.standby(), successor));
 }
 

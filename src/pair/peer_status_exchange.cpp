@@ -112,7 +112,7 @@ void PeerStatusExchange::check_vip(Instant now) {
   if (std::exchange(vip_on_both_logged_, stays) || !stays) return;
   callbacks_.warn(
       fmt::format("vip.address is on this machine and on that of {}: run 'tandemqctl doctor' on "
-                  "both, and 'systemctl restart keepalived' on the one that does not lead",
+                  "both, and 'systemctl restart keepalived' on the one that is not the primary",
                   node_));
 }
 

@@ -158,9 +158,9 @@ void SiteLogSender::on_hello(const Link& link, const Hello& hello) {
                hello.end.lsn);
   } else if (!known) {
     log_->error(
-        "followers: {} leads, too, in the newer term {}: an operator has promoted it. Clients of "
-        "the two sites do not see each other's messages. Stop this site, or that one: see "
-        "docs/guides/going-home.md",
+        "followers: {} is also a primary, in the newer term {}: an operator has promoted it. "
+        "Clients of the two sites do not see each other's messages. Stop this site, or that one: "
+        "see docs/guides/going-home.md",
         node, newer);
   }
   flush(remote);

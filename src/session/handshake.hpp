@@ -37,7 +37,7 @@ inline constexpr std::array kHandshake = {
     HandshakeRow{mqtt::QoS::at_least_once, DeliveryPhase::sent, AckKind::puback, AckOutcome::done,
                  "[MQTT-4.3.2-3] PUBACK ends QoS 1, also with an error"},
     HandshakeRow{mqtt::QoS::exactly_once, DeliveryPhase::sent, AckKind::pubrec, AckOutcome::release,
-                 "[MQTT-4.3.3-4] PUBREC below 0x80 is answered by PUBREL"},
+                 "[MQTT-4.3.3-4] PUBREC below 0x80 is followed by PUBREL"},
     HandshakeRow{mqtt::QoS::exactly_once, DeliveryPhase::sent, AckKind::pubrec_error,
                  AckOutcome::done, "4.3.3: PUBREC of 0x80 or more ends the handshake"},
     HandshakeRow{mqtt::QoS::exactly_once, DeliveryPhase::released, AckKind::pubrec,

@@ -33,12 +33,12 @@ std::string conflict_text(const LocalCopy& copy, const ConfigHistory& history) {
     text += fmt::format(" was set to its content of version {}, which has been replaced since",
                         passed->number);
   } else {
-    text += " was edited, but the version in force has changed too";
+    text += " was edited, but the current version has changed too";
     if (const auto before = history.content_with(copy.name, copy.base))
       text += fmt::format(" ({})", diff_of(copy.name, *before, history.content(copy.name)).summary);
   }
   return fmt::format(
-      "{}. 'tandemqctl config diff' shows both changes. {}, or overwrite the version in force with "
+      "{}. 'tandemqctl config diff' shows both changes. {}, or overwrite the current version with "
       "'tandemqctl config reload --force'.",
       text,
       can_pull(copy, history)

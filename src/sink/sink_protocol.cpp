@@ -168,7 +168,7 @@ void SinkProtocol::tick(Instant now, bool reads) {
   if (!end_.empty()) return;
   if (!reads) received_at_ = now;
   if (phase_ != Phase::serving && now - begun_at_ > kConnectTimeout)
-    return fail("the broker does not answer CONNECT and SUBSCRIBE in time");
+    return fail("the broker does not respond to CONNECT and SUBSCRIBE in time");
   constexpr Milliseconds kSilenceMax = kKeepAlive_s * 1'500ms;
   if (now - received_at_ > kSilenceMax)
     return fail(fmt::format("the broker has sent nothing for {} s", kSilenceMax / 1s));

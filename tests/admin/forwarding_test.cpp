@@ -118,8 +118,8 @@ TEST_CASE("a forwarded request of 64 MB never fills the link") {
 TEST_CASE("a primary checks the command, its arguments and the rights of a console again") {
   ForwardingPair pair;
   pair.welcome();
-  CHECK(pair.run("of tomorrow").starts_with("The primary does not take 'of tomorrow'"));
-  CHECK(pair.run("backup stream").starts_with("The primary does not take 'backup stream'"));
+  CHECK(pair.run("of tomorrow").starts_with("The primary does not accept 'of tomorrow'"));
+  CHECK(pair.run("backup stream").starts_with("The primary does not accept 'backup stream'"));
   CHECK(pair.run("clients kick") == "'clients kick' needs CLIENT.");
   AdminCall browser;
   browser.console = "192.0.2.7:50123";

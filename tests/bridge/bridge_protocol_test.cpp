@@ -215,7 +215,8 @@ TEST_CASE("a site that says nothing, or acknowledges nothing, is given up") {
   Talk talk({{"#", out, 1, "", ""}});
   SUBCASE("while it is greeted") {
     talk.protocol.tick(talk.now + 11s);
-    CHECK(talk.protocol.end()->error == "it does not answer CONNECT and SUBSCRIBE in time");
+    CHECK(talk.protocol.end()->error ==
+          "the other site does not respond to CONNECT and SUBSCRIBE in time");
   }
   SUBCASE("later") {
     talk.begin();
@@ -284,7 +285,7 @@ TEST_CASE("a site that ends the connection may say why") {
     goodbye.reason = ReasonCode::session_taken_over;
     talk.answer(std::move(goodbye));
     CHECK(talk.protocol.end()->taken_over);
-    CHECK(talk.protocol.end()->error.find("does the other node of the pair lead") !=
+    CHECK(talk.protocol.end()->error.find("does the other node of the pair act as primary") !=
           std::string::npos);
   }
   SUBCASE("a message is too large for it") {

@@ -113,7 +113,7 @@ TEST_CASE("a new primary that begins behind what was acknowledged has lost somet
   CHECK(evaluate_drill(drill).problems.empty());
   drill.switchover.lsn = 99;
   CHECK(evaluate_drill(drill).rpo_records == 2);
-  CHECK(trouble_of(drill) == "2 records of a were missing when b began to lead.");
+  CHECK(trouble_of(drill) == "2 records of a were missing when b became primary.");
 }
 
 TEST_CASE("records that were cut off are lost") {
@@ -147,7 +147,7 @@ TEST_CASE("whatever is not as before is told") {
   CHECK(has(trouble_of(drill), "not newer than 4"));
   drill = whole();
   drill.switchover.gap.reset();
-  CHECK(has(trouble_of(drill), "No client was served when b led"));
+  CHECK(has(trouble_of(drill), "No client was served when b became primary"));
   CHECK_FALSE(evaluate_drill(drill).rto.has_value());
 }
 
@@ -159,11 +159,11 @@ TEST_CASE("more sessions, and a log that has grown, are no trouble") {
 }
 
 TEST_CASE("after a failure it is said who leads and what to do") {
-  CHECK(has(drill_failure_advice("a", status("primary", true)), "a leads now, as before"));
+  CHECK(has(drill_failure_advice("a", status("primary", true)), "a is the primary now, as before"));
   const std::string other = drill_failure_advice("a", status("standby", true));
-  CHECK(has(other, "b leads now and serves the clients; a is in sync."));
+  CHECK(has(other, "b is the primary now and serves the clients; a is in sync."));
   CHECK(has(other, "tandemqctl switchover"));
-  CHECK(has(drill_failure_advice("a", std::nullopt), "does not answer"));
+  CHECK(has(drill_failure_advice("a", std::nullopt), "does not respond"));
   Json nobody = status("standby", false);
   nobody["peer"]["role"] = "standby";
   CHECK(has(drill_failure_advice("a", nobody), "tandemqctl promote"));

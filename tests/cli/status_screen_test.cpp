@@ -11,24 +11,25 @@ using namespace tandemq;
 namespace {
 
 Json pair_status() {
-  return {
-      {"version", "1.0"},
-      {"node", "a"},
-      {"role", "primary"},
-      {"uptime_ms", 90'000},
-      {"connections", 2},
-      {"sessions", 3},
-      {"listeners", "mqtt on port 1883"},
-      {"memory", {{"pressure", "none"}}},
-      {"vip", {{"address", "192.0.2.9/24"}}},
-      {"failover",
-       {{"role", "paired"}, {"if_peer_dies", "goes on alone"}, {"verdict", {{"state", "ready"}}}}},
-      {"peer",
-       {{"node", "b"},
-        {"address", "192.0.2.2:7201"},
-        {"connected", true},
-        {"role", "standby"},
-        {"in_sync", true}}}};
+  return {{"version", "1.0"},
+          {"node", "a"},
+          {"role", "primary"},
+          {"uptime_ms", 90'000},
+          {"connections", 2},
+          {"sessions", 3},
+          {"listeners", "mqtt on port 1883"},
+          {"memory", {{"pressure", "none"}}},
+          {"vip", {{"address", "192.0.2.9/24"}}},
+          {"failover",
+           {{"role", "paired"},
+            {"if_peer_dies", "continues alone"},
+            {"verdict", {{"state", "ready"}}}}},
+          {"peer",
+           {{"node", "b"},
+            {"address", "192.0.2.2:7201"},
+            {"connected", true},
+            {"role", "standby"},
+            {"in_sync", true}}}};
 }
 
 }  // namespace
@@ -39,7 +40,7 @@ TEST_CASE("status begins with role, health and the other node, and leaves zeros 
       "role:        primary, serves clients\n"
       "health:      good\n"
       "other node:  b at 192.0.2.2:7201, standby, in sync\n"
-      "failover:    b takes over if this node fails. If b fails, this node goes on alone\n"));
+      "failover:    b takes over if this node fails. If b fails, this node continues alone\n"));
   CHECK(text.find("clients:     2 connected, 1 away\n") != std::string::npos);
   CHECK(text.find("messages:") == std::string::npos);
   CHECK(text.find("queues:") == std::string::npos);

@@ -17,7 +17,7 @@ TEST_CASE("a change names its key, both values, and whether it can be taken at o
   const auto changes = compare({}, wanted);
   REQUIRE(changes.size() == 2);
   CHECK(describe_change(changes[0]) == "threads.net: 'auto' to '4', needs a restart");
-  CHECK(describe_change(changes[1]) == "log.level: 'info' to 'debug', in force");
+  CHECK(describe_change(changes[1]) == "log.level: 'info' to 'debug', in effect");
 }
 
 TEST_CASE("the default listener is not a change of the one that is written out") {

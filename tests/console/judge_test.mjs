@@ -36,5 +36,5 @@ for (const [what, status, level, title] of [
 
 test('a silence is none before a failover has had its time', () => {
   assert.equal(judge(primary, NOW, NOW + 2900).level, 'alone');
-  assert.match(judge(primary, NOW, NOW + 3100).title, /^No node has answered since /);
+  assert.match(judge(primary, NOW, NOW + 3100).title, /^No node has responded since /);
 });

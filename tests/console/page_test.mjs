@@ -167,7 +167,7 @@ test('the page goes on at the other node when the one that served it dies', asyn
   await shoot(page, 'no-standby');
 
   await other.end('SIGKILL');
-  await page.getByRole('heading', { name: 'No node has answered since' }).waitFor();
+  await page.getByRole('heading', { name: 'No node has responded since' }).waitFor();
   await shoot(page, 'silence');
   await Promise.all(pair.nodes.map((node) => node.start()));
   await page.getByRole('heading', { name: `${other.name} serves the clients, ${dying.name} takes over` }).waitFor();

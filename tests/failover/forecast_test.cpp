@@ -46,14 +46,14 @@ TEST_CASE(
     const Forecast forecast = forecast_of(Role::insync, facts, settings, kNow);
     CHECK_FALSE(forecast.serves);
     CHECK(forecast.text ==
-          "does not take over: Its listeners cannot be opened, or its disk does not respond.");
+          "does not take over: This node cannot open its listeners, or its disk does not respond.");
   }
 }
 
 TEST_CASE("with a fence the command comes before a standby leads or a primary goes on alone") {
   for (const Role role : {Role::insync, Role::claiming, Role::paired, Role::stalled})
     CHECK(says(forecast_of(role, following(), kFence, kNow),
-               "when failover.fence_command has ended"));
+               "when failover.fence_command has stopped the other node"));
 }
 
 TEST_CASE("with gateways one of them has to answer before a node acts") {
@@ -62,7 +62,7 @@ TEST_CASE("with gateways one of them has to answer before a node acts") {
   facts.gateway_at = kNow;
   facts.gateway_since = kNow - 1'000ms;
   for (const Role role : {Role::insync, Role::claiming, Role::paired, Role::stalled})
-    CHECK(says(forecast_of(role, facts, kGateway, kNow), "if a failover.gateway answers"));
+    CHECK(says(forecast_of(role, facts, kGateway, kNow), "if a failover.gateway is reachable"));
 }
 
 TEST_CASE("a node in sync that no gateway answers says that it would not serve") {
@@ -70,7 +70,7 @@ TEST_CASE("a node in sync that no gateway answers says that it would not serve")
   for (const Role role : {Role::insync, Role::paired}) {
     const Forecast forecast = forecast_of(role, following(), kGateway, kNow);
     CHECK_FALSE(forecast.serves);
-    CHECK(says(forecast, "no failover.gateway answers"));
+    CHECK(says(forecast, "no failover.gateway is reachable"));
   }
 }
 
@@ -90,8 +90,8 @@ TEST_CASE("a standby that may lack something does not take over, and says why") 
   for (const Role role : {Role::reconciling, Role::syncing, Role::insync}) {
     const Forecast forecast = forecast_of(role, outdated, kHeartbeat, kNow);
     CHECK_FALSE(forecast.serves);
-    CHECK(says(forecast, "the primary went on without") +
-              says(forecast, "The primary went on without") ==
+    CHECK(says(forecast, "the primary continued without") +
+              says(forecast, "The primary continued without") ==
           1);
   }
   CHECK(says(forecast_of(Role::syncing, following(), kHeartbeat, kNow), "it is catching up"));
@@ -127,7 +127,7 @@ TEST_CASE("with a witness the forecast is what the witness makes possible") {
   Settings settings = kHeartbeat;
   settings.witness = true;
   Facts facts = following();
-  CHECK(says(forecast_of(Role::insync, facts, settings, kNow), "the witness does not answer"));
+  CHECK(says(forecast_of(Role::insync, facts, settings, kNow), "the witness does not respond"));
   CHECK_FALSE(forecast_of(Role::paired, facts, settings, kNow).serves);
   facts.witness.responds = true;
   CHECK(says(forecast_of(Role::insync, facts, settings, kNow), "does not list it"));
@@ -146,7 +146,7 @@ TEST_CASE("a standby that has lost both its primary and the witness says so") {
     Facts facts = following();
     CHECK(wait_reason(role, facts, settings, kNow).empty());
     facts.eligibility.follows = false;
-    CHECK(wait_reason(role, facts, settings, kNow).find("witness does not answer") !=
+    CHECK(wait_reason(role, facts, settings, kNow).find("witness does not respond") !=
           std::string::npos);
     facts.witness.responds = true;
     CHECK(wait_reason(role, facts, settings, kNow).empty());

@@ -86,7 +86,7 @@ TEST_CASE(
   PromotionView view;
   view.begun = true;
   view.has_time = false;
-  CHECK(refusal_of(view).find("the witness has not answered") != std::string::npos);
+  CHECK(refusal_of(view).find("the witness has not responded") != std::string::npos);
   view.refusal = "b is in sync, and this node is not";
   CHECK(refusal_of(view) == "The witness does not agree: b is in sync, and this node is not.");
   CHECK(next_step(view).by_force);

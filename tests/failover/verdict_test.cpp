@@ -57,7 +57,7 @@ TEST_CASE("a blocker names the fault, and only one that counts in the role") {
   const std::string lacks_vip = blocker(Role::insync, facts, {"", "", false, true});
   CHECK((lacks_vip.starts_with("its vip.address lacks") && judged(lacks_vip).may_switch));
   CHECK(blocker(Role::solo, facts, {"", "", false, true}).empty());
-  CHECK(blocker(Role::insync, facts, {}, kWitness).starts_with("the witness does not answer"));
+  CHECK(blocker(Role::insync, facts, {}, kWitness).starts_with("the witness does not respond"));
   CHECK(blocker(Role::paired, facts, {}, kWitness).empty());
   facts.witness.responds = true;
   CHECK(blocker(Role::insync, facts, {}, kWitness).starts_with("the witness does not list"));

@@ -109,7 +109,7 @@ TEST_CASE("a server that errs, is silent, says too much or is gone lets nobody i
   CHECK(refused([](const std::string&) { return http_message("x", "500 Oh"); }) ==
         "auth.http_url: it responds with HTTP 500");
   CHECK(refused([](const std::string&) { return std::nullopt; }, 300ms) ==
-        "auth.http_url: no answer in time");
+        "auth.http_url: no response in time");
   CHECK(refused([](const std::string&) {
           return http_message(std::string(kHttpResponseMax, ' '));
         }).starts_with("auth.http_url: a response that is too long"));

@@ -54,7 +54,7 @@ TEST_CASE("a node that serves no clients says so, with what to do, until there i
     for (int i = 0; i < 10; ++i)
       note_waiting(problems, "b", waits, (start + Seconds(from_s)) + i * 500ms);
   };
-  wait("The other node has started again and leads in a moment.", 0);
+  wait("The other node has restarted and is about to become primary.", 0);
   CHECK(problems.list().empty());
   wait("This node sees no primary. If the other node is off: run 'tandemqctl promote' here.", 10);
   REQUIRE(problems.list().size() == 1);

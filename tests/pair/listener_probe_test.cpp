@@ -25,7 +25,7 @@ TEST_CASE("a standby tries its listeners every second, and logs only a changed r
   CHECK(probe.blocker() == blocker);
   REQUIRE(lines.size() == 1);
   CHECK(lines[0].severity == failover::Severity::error);
-  CHECK(lines[0].text.ends_with("so it does not lead: port 1883 is in use"));
+  CHECK(lines[0].text.ends_with("so it does not become primary: port 1883 is in use"));
 
   blocker.clear();
   probe.poll(start + 2'000ms);

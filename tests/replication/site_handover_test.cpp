@@ -67,7 +67,7 @@ TEST_CASE("a site offers the lead when the follower has the whole log and nothin
   CHECK(site.file.state().role == NodeState::Role::standby);
   site.get(Kind::taken, kEnd.lsn);
   CHECK(site.poll().empty());
-  CHECK(site.output.step_down == "a leads at the other site, in term 1002");
+  CHECK(site.output.step_down == "a is the primary at the other site, in term 1002");
 }
 
 TEST_CASE("a site keeps serving after each failure before the offer") {

@@ -95,7 +95,7 @@ TEST_CASE("a standby that declines leaves all as it was") {
   Offered lab;
   lab.feed.receive(HandOver{Kind::declined, lab.log.end(), "it is busy"}, lab.now);
   CHECK_FALSE(lab.feed.switchover().is_under_way());
-  CHECK(lab.feed.switchover().take_failure() == "The standby does not lead: it is busy");
+  CHECK(lab.feed.switchover().take_failure() == "The standby did not take over: it is busy");
   CHECK_FALSE(lab.feed.switchover().take_failure());
   lab.append();
   lab.acknowledge();
@@ -113,7 +113,7 @@ TEST_CASE("an offer stands when the standby is lost, because it may have been ta
   CHECK(lab.feed.switchover().has_offered_lead());
   CHECK(lab.feed.quorum().wanted_change() == QuorumChange::alone);
   CHECK(lab.feed.switchover().take_failure().value_or("").starts_with(
-      "It is not known whether the standby leads now"));
+      "It is not known whether the standby is the primary now"));
 }
 
 TEST_CASE("a switchover without an offer ends with its standby, or when it takes too long") {
@@ -130,8 +130,8 @@ TEST_CASE("a switchover without an offer ends with its standby, or when it takes
     }
   }
   CHECK_FALSE(lab.feed.switchover().is_under_way());
-  CHECK(
-      lab.feed.switchover().take_failure().value_or("").starts_with("This node leads as before: "));
+  CHECK(lab.feed.switchover().take_failure().value_or("").starts_with(
+      "This node remains the primary: "));
 }
 
 TEST_CASE("the standby's operator may ask, and learns why not") {

@@ -128,7 +128,7 @@ TEST_CASE("it ends with a reason that says what to do") {
   }
   SUBCASE("no answer") {
     protocol.tick(kStart + 31s, true);
-    part = "does not answer";
+    part = "does not respond";
   }
   CAPTURE(protocol.end());
   CHECK(protocol.end().find(part) != std::string::npos);

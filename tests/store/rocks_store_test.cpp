@@ -350,7 +350,7 @@ TEST_CASE("a store belongs to one process, has a place, and says what is wrong w
   CHECK(says(open_error(options), "there is no store in " + directory.path() + "/nowhere"));
   std::ofstream(directory.path() + "/file") << "not a directory";
   CHECK(says(open_error(options_of(directory.path() + "/file")), "cannot be opened"));
-  CHECK(says(open_error(options_of(directory.path() + "/no/parent")), "its parent has to exist"));
+  CHECK(says(open_error(options_of(directory.path() + "/no/parent")), "its parent must exist"));
 }
 
 TEST_CASE("a copy that is made while others write has a log that leads on from its tables") {

@@ -12,8 +12,8 @@ constexpr CommandArgument kChangeAlone =
 constexpr CommandArgument kCheckOnly = flag("dry_run", "Only check the change.");
 constexpr CommandArgument kTailName = word("name", "A name from 'diverged list'.");
 
-constexpr Columns kMoveColumns = {{"from", "led until now"},
-                                  {"to", "leads"},
+constexpr Columns kMoveColumns = {{"from", "old primary"},
+                                  {"to", "new primary"},
                                   {"term", "term", Show::count},
                                   {"lsn", "log position", Show::count},
                                   {"took_ms", "after", Show::duration}};
@@ -170,7 +170,7 @@ constexpr Command kPairCommands[] = {
 
     {.name = "site handover",
      .group = Group::internal,
-     .description = "Used by 'site switchover' to take the lead from the promoted follower.",
+     .description = "Used by 'site switchover' to take over from the promoted follower.",
      .effect = Effect::changes,
      .place = Place::node,
      .columns = kMoveColumns},

@@ -64,7 +64,8 @@ Result<RowSource> list_bridges(const AdminContext& admin, const Json&) {
   for (const BridgeReport& one : *reports) rows.push_back(to_json(one));
   if (rows.empty())
     rows.push_back(
-        Json{{"note", "No bridge runs on this node: none is set up, or the other node leads."}});
+        Json{{"note",
+              "No bridge runs on this node: none is set up, or the other node is the primary."}});
   return single_page(std::move(rows));
 }
 
@@ -213,7 +214,7 @@ Result<RowSource> apply_bridges(const AdminContext& admin, const Json& arguments
   const bool dry_run = arguments.value("dry_run", false);
   auto lines = dry_run ? ask(admin.runner, compare) : change_settings(admin, set);
   if (!lines) return tl::unexpected(lines.error());
-  if (lines->empty()) return note_rows({"These bridges are in force already."});
+  if (lines->empty()) return note_rows({"These bridges are already in effect."});
   if (dry_run) lines->emplace_back("This was a dry run. Nothing was changed.");
   return note_rows(*lines);
 }

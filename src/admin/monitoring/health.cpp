@@ -8,10 +8,11 @@ namespace tandemq {
 namespace {
 
 std::string describe_primary(const NodeStatus& status) {
-  if (!status.pair) return "It serves the clients; it has no peer.";
+  if (!status.pair) return "This node serves the clients; it has no peer.";
   const failover::Verdict& verdict = status.pair->failover.verdict;
-  if (verdict.is_standby_fit()) return "It serves the clients, its standby is in sync.";
-  return fmt::format("It serves the clients, its standby could not take over: {}.", verdict.text());
+  if (verdict.is_standby_fit()) return "This node serves the clients; its standby is in sync.";
+  return fmt::format("This node serves the clients; its standby could not take over: {}.",
+                     verdict.text());
 }
 
 std::string describe_memory(const NodeStatus& status) {
@@ -23,10 +24,10 @@ std::string describe_memory(const NodeStatus& status) {
 
 std::string describe_standby(const PairStatus& pair) {
   const failover::Verdict& verdict = pair.failover.verdict;
-  if (verdict.is_standby_fit()) return "It follows the primary and is in sync.";
+  if (verdict.is_standby_fit()) return "This node is the standby and is in sync.";
   if (pair.replication.phase == "no primary")
-    return "Neither node leads: see 'tandemqctl status' on both.";
-  return fmt::format("It could not take over: {}.", verdict.text());
+    return "Neither node is the primary: see 'tandemqctl status' on both.";
+  return fmt::format("This node could not take over: {}.", verdict.text());
 }
 
 }  // namespace
@@ -35,18 +36,18 @@ HealthReport health_of(const Result<NodeStatus>& status, bool stopping) {
   if (!status) return {false, false, false, "unknown", status.error().text};
   HealthReport health{true, false, false, status->leads ? "primary" : "standby", {}};
   if (status->disk_stalled_for > 0ms) {
-    health.reason = "Its disk is stalled, so it cannot store messages.";
+    health.reason = "The disk of this node is stalled, so it cannot store messages.";
   } else if (stopping) {
-    health.reason = "It is stopping.";
+    health.reason = "This node is stopping.";
   } else if (status->pair && !status->pair->other_primary.empty()) {
     health.primary = status->leads;  // A load balancer must not cut off the clients of this site.
-    health.reason =
-        fmt::format("Two sites lead: clients here do not see the messages of those of {}.",
-                    status->pair->other_primary);
+    health.reason = fmt::format(
+        "Two sites have a primary: clients here do not see the messages of those of {}.",
+        status->pair->other_primary);
   } else if (status->leads && status->pair && !status->pair->failover.verdict.unreachable.empty()) {
     health.primary = true;  // A keepalived that tracks this must be able to add the address.
-    health.reason =
-        "It leads, but clients cannot reach it: " + status->pair->failover.verdict.unreachable;
+    health.reason = "This node is the primary, but clients cannot reach it: " +
+                    status->pair->failover.verdict.unreachable;
   } else if (status->leads) {
     health.ready = health.primary = true;
     health.reason = describe_primary(*status) + describe_memory(*status);

@@ -234,7 +234,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "The certificate of this listener expires in {detail}; then clients refuse to connect.",
      "Renew it, then run 'tandemqctl tls reload'; in a pair, on both nodes."},
     {Kind::bridge_file, "bridge_file", 1, 10s, 10s,
-     "Its bridge.file differs from the bridges in force.",
+     "Its bridge.file differs from the active bridges.",
      "If the file is wrong, replace it with the output of 'tandemqctl bridge settings', and "
      "reload. "
      "If it is right, run: tandemqctl bridge apply {detail argument}"},

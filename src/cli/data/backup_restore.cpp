@@ -240,7 +240,7 @@ class MachineRestore {
     if (keeps_old_ || error) record["config_moved_to"] = old_config_;
     if (saved_.empty())
       print_note(
-          "The backup's users and rules are in force. A file that differs is rewritten, and saved "
+          "The backup's users and rules are in effect. A file that differs is rewritten, and saved "
           "as NAME.old. To use that content, copy it back and run 'tandemqctl config reload'.");
     if (!config_.replication.peer.empty())
       print_note(

@@ -38,7 +38,7 @@ void check_daemon(const Facts& facts, Report& report) {
     return report.warning(
         fmt::format("tandemqd is {}, tandemqctl is {}: restart tandemqd after an upgrade",
                     facts.version, facts.own_version));
-  report.ok(fmt::format("tandemqd {} answers", facts.version));
+  report.ok(fmt::format("tandemqd {} responds", facts.version));
 }
 
 void check_configuration(const Facts& facts, Report& report) {
@@ -237,7 +237,7 @@ void check_peer(const Facts& facts, Report& report) {
   if (facts.peer_connected)
     return report.ok(fmt::format("the other node at {} is connected", peer));
   if (facts.phase == kNoPrimaryPhase)
-    return report.ok(fmt::format("the other node at {} answers", peer));
+    return report.ok(fmt::format("the other node at {} is reachable", peer));
   const std::string advice =
       "check that tandemqd is running there, and that its firewall allows " + peer;
   report.error(fmt::format("the other node at {} is not connected: {}", peer,
@@ -249,8 +249,8 @@ void check_pair(const Facts& facts, Report& report) {
   if (!facts.waiting_for.empty()) return report.error(facts.waiting_for);
   if (facts.phase == kNoPrimaryPhase)
     return report.error(
-        "neither node leads: compare 'tandemqctl status' on both, and run 'tandemqctl promote' on "
-        "the one with the higher log position");
+        "neither node is the primary: compare 'tandemqctl status' on both, and run 'tandemqctl "
+        "promote' on the one with the higher log position");
   const TakeoverFacts& takeover = facts.takeover;
   const std::string why_not =
       fmt::format("the standby could not take over: {}. {}", takeover.reason, takeover.remedy);
@@ -290,9 +290,10 @@ void check_witness(const Facts& facts, Report& report) {
   if (!facts.witness_available) return;
   if (*facts.witness_available && !facts.witness_problem.empty())
     return report.error(facts.witness_problem);
-  if (*facts.witness_available) return report.ok("the witness answers");
-  report.error("the witness does not work, so after a failure neither node would serve clients: " +
-               (facts.witness_problem.empty() ? "it has not answered yet" : facts.witness_problem));
+  if (*facts.witness_available) return report.ok("the witness responds");
+  report.error(
+      "the witness does not work, so after a failure neither node would serve clients: " +
+      (facts.witness_problem.empty() ? "it has not responded yet" : facts.witness_problem));
 }
 
 // Explains the limits of the failover policy for a pair without a witness.
@@ -303,11 +304,11 @@ void check_policy(const Facts& facts, Report& report) {
     case FailoverPolicy::heartbeat:
       return report.ok(
           "failover.policy heartbeat: if the connection between the nodes is cut and both are "
-          "alive, both lead until it is back");
+          "alive, both are primary until it is back");
     case FailoverPolicy::gateway:
       return report.ok(
           "failover.policy gateway: if the nodes lose each other and both still reach a gateway, "
-          "both lead until they meet again");
+          "both are primary until they meet again");
     case FailoverPolicy::fence:
       return report.ok(
           "failover.policy fence: the standby takes over only if failover.fence_command succeeds; "

@@ -12,15 +12,15 @@ constexpr Milliseconds kFollowerBehind = 60s;
 void check_followed(const Facts& facts, Report& report) {
   if (!facts.other_primary.empty())
     return report.error(
-        fmt::format("the node {} leads, too, at the site that this node used to follow: stop one "
-                    "of the two sites, see docs/guides/going-home.md",
+        fmt::format("the node {} is also a primary, at the site that this node used to follow: "
+                    "stop one of the two sites, see docs/guides/going-home.md",
                     facts.other_primary));
   if (facts.is_primary)
-    return report.ok("this node was promoted, and the site that it used to follow does not lead");
+    return report.ok("this node was promoted, and the site that it used to follow has no primary");
   if (!facts.peer_connected)
     return report.error(
         fmt::format("this node is not following a primary: {}; if the other site is lost, "
-                    "'tandemqctl promote' makes this node lead",
+                    "'tandemqctl promote' makes this node the primary",
                     facts.peer_problem));
   if (!facts.in_sync)
     return report.warning("this node has not caught up with the site that it follows");
@@ -43,8 +43,8 @@ void check_followers(const Facts& facts, Report& report) {
         fmt::format("it lacks {} records, {} s", one.lag_records, one.lag_time / 1s);
     if (one.is_primary) {
       report.error(
-          fmt::format("the follower {} was promoted and leads, too: stop one of the two sites, see "
-                      "docs/guides/going-home.md",
+          fmt::format("the follower {} was promoted and is also a primary: stop one of the two "
+                      "sites, see docs/guides/going-home.md",
                       one.node));
     } else if (!one.connected) {
       report.warning(fmt::format("the follower {} is away: {}", one.node, lacks));

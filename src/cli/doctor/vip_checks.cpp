@@ -27,22 +27,23 @@ void check_vip_location(const Facts& facts, Report& report) {
   const bool here = *facts.vip_assigned;
   const bool there = facts.peer_vip_assigned == true;
   if (here && there)
-    return report.error(
-        fmt::format("{} is on both nodes: {} on the one that does not lead, which removes it there",
-                    vip, kRestart));
+    return report.error(fmt::format(
+        "{} is on both nodes: {} on the one that is not the primary, which removes it there", vip,
+        kRestart));
   if (!here && facts.peer_vip_assigned == false)
     return report.error(vip +
                         " is on neither node, so no client reaches the pair: on the primary, check "
                         "that keepalived is running and reads vip.role_file");
   if (facts.is_primary && !here)
     return report.error(fmt::format("{} {}: {} on both nodes", vip,
-                                    there ? "is on the other node, which does not lead"
-                                          : "is not here although this node leads",
+                                    there ? "is on the other node, which is not the primary"
+                                          : "is not here although this node is the primary",
                                     kRestart));
   if (!facts.is_primary && here)
     return report.error(fmt::format(
-        "{} is here, and this node does not lead: {} removes it at once", vip, kRestart));
-  report.ok(vip + (here ? " is here, and this node leads" : " is not here, and this node follows"));
+        "{} is here, and this node is not the primary: {} removes it at once", vip, kRestart));
+  report.ok(vip + (here ? " is here, and this node is the primary"
+                        : " is not here, and this node is the standby"));
 }
 
 bool tracks(const KeepalivedFile::Instance& instance, const std::string& name) {

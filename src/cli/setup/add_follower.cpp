@@ -113,7 +113,7 @@ int AddFollower::run() {
   const Json peer = part_of(*status, "peer");
   other_node_ = text_of(peer, "node");
   if (text_of(*status, "role") != "primary")
-    return print_error(other_node_ + " leads: run this command there.");
+    return print_error(other_node_ + " is the primary: run this command there.");
   if (!peer.value("in_sync", false))
     return print_error("The nodes of the pair are not in sync: try again when they are.");
   if (const auto fit = follower_settings("", {}, config_); !fit) return print_error(fit.error());

@@ -36,7 +36,7 @@ Result<JoiningMachine> receive_machine(PairWire& wire, const Invitation& invitat
                          hello->value("discard", false)};
   const std::vector<std::string> blockers = invitation.check(machine);
   if (blockers.empty()) return machine;
-  static_cast<void>(wire.send({{"objections", blockers}}));
+  static_cast<void>(wire.send({{"blockers", blockers}}));
   return failure(join(blockers, "\n"));
 }
 

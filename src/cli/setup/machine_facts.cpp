@@ -80,7 +80,7 @@ void add_broker_facts(const AdminClient& client, const std::vector<std::uint16_t
   const auto settings = ask_settings(client);
   if (!status || !settings) {
     const Error& reason = status ? settings.error() : status.error();
-    facts.blockers.push_back("tandemqd does not answer: " + reason.text);
+    facts.blockers.push_back("tandemqd does not respond: " + reason.text);
     return;
   }
   facts.sessions = status->value("sessions", std::uint64_t{0});
@@ -99,11 +99,11 @@ Json to_json(const MachineFacts& facts) {
   Json addresses = Json::array();
   for (const NetworkAddress& one : facts.addresses)
     addresses.push_back({one.interface, one.address, one.prefix});
-  return {{"node", facts.node},          {"version", facts.version},
-          {"clock_ms", facts.clock_ms},  {"addresses", addresses},
-          {"gateways", facts.gateways},  {"sessions", facts.sessions},
-          {"messages", facts.messages},  {"peer", facts.peer},
-          {"obstacles", facts.blockers}, {"keepalived", facts.has_keepalived}};
+  return {{"node", facts.node},         {"version", facts.version},
+          {"clock_ms", facts.clock_ms}, {"addresses", addresses},
+          {"gateways", facts.gateways}, {"sessions", facts.sessions},
+          {"messages", facts.messages}, {"peer", facts.peer},
+          {"blockers", facts.blockers}, {"keepalived", facts.has_keepalived}};
 }
 
 Result<MachineFacts> parse_machine_facts(const Json& object) {
@@ -118,7 +118,7 @@ Result<MachineFacts> parse_machine_facts(const Json& object) {
     object.at("sessions").get_to(facts.sessions);
     object.at("messages").get_to(facts.messages);
     object.at("peer").get_to(facts.peer);
-    object.at("obstacles").get_to(facts.blockers);
+    object.at("blockers").get_to(facts.blockers);
     object.at("keepalived").get_to(facts.has_keepalived);
     return facts;
   } catch (const Json::exception& error) {

@@ -148,8 +148,8 @@ Result<std::string> change_node(const AdminClient& client, const Request& reques
     return std::string("Dry run: the change is possible, and nothing was changed.");
   if (is_alone)
     print_note(
-        "The other node keeps its old settings. If it comes back with them, both nodes may lead: "
-        "change it before you connect it.");
+        "The other node keeps its old settings. If it comes back with them, both nodes may become "
+        "primary: change it before you connect it.");
   if (auto done = roll_out(client, *before, *change, is_alone); !done)
     return tl::unexpected(done.error());
   return "Now " + outcome_of(client, *change);

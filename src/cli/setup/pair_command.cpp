@@ -124,8 +124,8 @@ Result<std::string> PairCreator::form(PairWire& wire, PairNode& node, const Mach
   if (done && !files.empty()) done = node.restart(false);
   if (done) done = node.await_pair(kSyncTimeout, [&] { return wire.check_waiting(); });
   const std::string text = fmt::format(
-      "The pair serves on {}:1883. {} leads, {} takes over: at once if only {}'s process dies, "
-      "within 1.3 s if its machine does.",
+      "The pair serves on {}:1883. {} is the primary, {} takes over: at once if only {}'s process "
+      "dies, within 1.3 s if its machine does.",
       plan->vip, first.node, second.node, first.node);
   if (done) done = wire.finish(text);
   if (!done) return tl::unexpected(done.error());
@@ -225,8 +225,8 @@ int run_pair_join(const AdminClient& client, const Request& request) {
     return print_refusal({sent.error().text});
   const auto response = wire->receive(kStepTimeout);
   if (!response) return print_refusal({response.error().text});
-  if (response->contains("objections"))
-    return print_refusal(response->at("objections").get<std::vector<std::string>>());
+  if (response->contains("blockers"))
+    return print_refusal(response->at("blockers").get<std::vector<std::string>>());
   if (response->contains("failed")) return print_refusal({text_of(*response, "failed")});
 
   PairNode node(client);

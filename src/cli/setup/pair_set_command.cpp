@@ -55,7 +55,7 @@ Result<void> check_connects(const std::string& address, const std::string& node)
 
 Result<void> check_pings(const std::string& address) {
   if (responds_to_ping(address)) return {};
-  return failure(address + " does not answer a ping from this machine.");
+  return failure(address + " does not respond to a ping from this machine.");
 }
 
 // Fails during an upgrade, because the two versions may apply the change differently.
@@ -107,7 +107,7 @@ Result<void> check_removal(const NodeBefore& before) {
   if (text_of(status, "role") == "primary" && peer.value("connected", false) &&
       !part_of(status, "witness").value("available", true) &&
       std::ranges::count(differences, Json("witness.etcd")) == 0)
-    return failure("The witness does not answer. Run this command on the standby first.");
+    return failure("The witness does not respond. Run this command on the standby first.");
   return check_same_version(before);
 }
 

@@ -254,7 +254,7 @@ Result<Descriptor> connect_to_inviter(const std::string& host, std::uint16_t por
       error != 0)
     return failure("'{}' has no address: {}.", host, ::gai_strerror(error));
   const CPtr<addrinfo, ::freeaddrinfo> owner(list);
-  std::string reason = "no answer";
+  std::string reason = "no response";
   for (const addrinfo* one = list; one != nullptr; one = one->ai_next) {
     Descriptor socket(::socket(one->ai_family, one->ai_socktype | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     if (::connect(socket.number(), one->ai_addr, one->ai_addrlen) != 0 && errno != EINPROGRESS) {

@@ -57,7 +57,7 @@ Result<WitnessOutcome> swap_record(const Config& config, std::uint64_t revision,
   asio::io_context io;
   const auto witness = make_witness(io, config, kRemoteProbeTimeout);
   if (!witness) return tl::unexpected(witness.error());
-  WitnessOutcome outcome = WitnessUnknown{"it does not answer"};
+  WitnessOutcome outcome = WitnessUnknown{"it does not respond"};
   const WitnessRecord record = first_record({config.node_id, 0, {}}, term, config.replication.mode);
   (*witness)->swap(revision, record, [&](const WitnessOutcome& response) {
     outcome = response;

@@ -140,8 +140,8 @@ Result<void> check_ready_to_lead(const Config& config, const Json& status) {
                    entry.error().text, kPairConf);
   if (entry->record && entry->record->term.counter > status.value("term", std::uint64_t{0}))
     return failure(
-        "The witness has a newer term than the other site: a node of the pair has led since, or "
-        "another pair uses this cluster.id.");
+        "The witness has a newer term than the other site: a node of the pair has been the primary "
+        "since, or another pair uses this cluster.id.");
   return {};
 }
 
@@ -225,7 +225,7 @@ Result<std::string> hand_over_only(const AdminClient& client, const Json& argume
   if (auto done = *step == SiteStep::take_over ? request_handover(client) : Result<void>(); !done)
     return tl::unexpected(done.error());
   return std::string(
-      "This node leads. Restart it with the settings of its pair, then the other node.");
+      "This node is the primary. Restart it with the settings of its pair, then the other node.");
 }
 
 }  // namespace

@@ -40,8 +40,9 @@ LoadedConfig with_follow_conf(SettingList settings, const std::string& text) {
 Result<void> check_site_term(const NodeState& state, Term term) {
   if (state.term_seen < term || (state.is_follower && state.term_seen == term)) return {};
   return failure(
-      "The other site leads in term {}, and this node has seen term {}. A node follows only a site "
-      "that was promoted after it: see 'If something goes wrong' in docs/guides/going-home.md.",
+      "The other site has a primary in term {}, and this node has seen term {}. A node follows "
+      "only a site that was promoted after it: see 'If something goes wrong' in "
+      "docs/guides/going-home.md.",
       term.counter, state.term_seen.counter);
 }
 
@@ -52,7 +53,8 @@ bool runs_as_follower(const Json& status) {
 Result<SiteStep> next_site_step(const Json& status, PeerPort peer, bool alone) {
   if (part_of(status, "other_site").contains("other_primary"))
     return failure(
-        "Both sites lead. Run 'tandemqctl site follow HOST' on both nodes of the old site first.");
+        "Both sites have a primary. Run 'tandemqctl site follow HOST' on both nodes of the old "
+        "site first.");
   if (!runs_as_follower(status)) return SiteStep::none;
   if (text_of(status, "role") == "primary") return SiteStep::lead;
   if (peer == PeerPort::has_taken_over) return SiteStep::join;
@@ -60,8 +62,8 @@ Result<SiteStep> next_site_step(const Json& status, PeerPort peer, bool alone) {
   if (text_of(site, "role") != "primary")
     return failure(
         "This node is not connected to the site that it follows, and the other node of the pair "
-        "has not taken over. Check 'tandemqctl status' on all machines. If none leads, run "
-        "'tandemqctl promote --force' at the other site.");
+        "has not taken over. Check 'tandemqctl status' on all machines. If none is the primary, "
+        "run 'tandemqctl promote --force' at the other site.");
   if (peer == PeerPort::open)
     return failure(
         "The other node of the pair does not follow the other site, and could become a second "

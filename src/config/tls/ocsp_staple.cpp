@@ -65,7 +65,7 @@ Result<OcspStaple> read_ocsp_staple(const TlsFile& file, const X509* certificate
   }
   if (const int status = OCSP_response_status(response.get());
       status != OCSP_RESPONSE_STATUS_SUCCESSFUL)
-    return refused(std::string("the responder has refused to answer: ") +
+    return refused(std::string("the responder has refused the request: ") +
                    OCSP_response_status_str(status));
   const Basic basic(OCSP_response_get1_basic(response.get()));
   ERR_clear_error();

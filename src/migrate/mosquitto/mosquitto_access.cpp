@@ -201,8 +201,8 @@ class AccessTranslator {
     files_.note(
         Kind::left_out,
         fmt::format(
-            "{}your access rules in {} are left out: NONE of them is in force, and all access is "
-            "refused. If the plugin {} does not restrict access, put them in force with: cp {} {}",
+            "{}your access rules in {} are left out: NONE of them is in effect, and all access is "
+            "refused. If the plugin {} does not restrict access, activate them with: cp {} {}",
             source.place, source.value, name, unused_rules, access_.acl_file));
   }
 

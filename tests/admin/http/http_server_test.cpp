@@ -148,10 +148,10 @@ TEST_CASE("a node is alive, ready and primary each on its own, but not without b
 
 TEST_CASE("a status that cannot be had is told with its reason") {
   auto callbacks = callbacks_saying({});
-  callbacks.status = []() -> Result<Json> { return failure("The broker does not answer."); };
+  callbacks.status = []() -> Result<Json> { return failure("The broker does not respond."); };
   const Served served(kLong, callbacks);
   CHECK(served.get("/status").status == 503);
-  CHECK(served.get("/status").body == "{\"error\":\"The broker does not answer.\"}\n");
+  CHECK(served.get("/status").body == "{\"error\":\"The broker does not respond.\"}\n");
 }
 
 TEST_CASE("what a port throws is an answer and not the end") {

@@ -48,7 +48,7 @@ TEST_CASE("no node is ready while two sites lead, but a primary keeps its client
     const HealthReport health = health_of(status, false);
     CHECK_FALSE(health.ready);
     CHECK(health.primary == status.leads);
-    CHECK(health.reason.starts_with("Two sites lead"));
+    CHECK(health.reason.starts_with("Two sites have a primary"));
   }
 }
 
@@ -60,26 +60,26 @@ TEST_CASE("a node that leads is ready, with its standby or without") {
     CHECK(health.primary);
     CHECK(health.role == "primary");
   }
-  CHECK(health_of(alone(), false).reason == "It serves the clients; it has no peer.");
+  CHECK(health_of(alone(), false).reason == "This node serves the clients; it has no peer.");
   CHECK(health_of(primary(true, true), false).reason ==
-        "It serves the clients, its standby is in sync.");
+        "This node serves the clients; its standby is in sync.");
   CHECK(health_of(primary(true, false), false)
-            .reason.starts_with(
-                "It serves the clients, its standby could not take over: it is not in sync yet."));
+            .reason.starts_with("This node serves the clients; its standby could not take over: it "
+                                "is not in sync yet."));
   CHECK(health_of(primary(false, false), false)
-            .reason.starts_with(
-                "It serves the clients, its standby could not take over: it is not connected."));
+            .reason.starts_with("This node serves the clients; its standby could not take over: it "
+                                "is not connected."));
 }
 
 TEST_CASE("a primary that is short of memory is ready, and says so") {
   NodeStatus status = primary(true, true);
   status.memory_pressure = "none";
-  CHECK(health_of(status, false).reason == "It serves the clients, its standby is in sync.");
+  CHECK(health_of(status, false).reason == "This node serves the clients; its standby is in sync.");
   status.memory_pressure = "publishers";
   CHECK(health_of(status, false).ready);
   CHECK(health_of(status, false).reason ==
-        "It serves the clients, its standby is in sync. Memory is short: the broker does not read "
-        "from the clients that publish most.");
+        "This node serves the clients; its standby is in sync. Memory is short: the broker does "
+        "not read from the clients that publish most.");
   status.memory_pressure = "connections";
   CHECK(health_of(status, false).reason.ends_with("Memory is short: new clients are refused."));
 }
@@ -91,12 +91,14 @@ TEST_CASE("a standby is ready when it follows and is in sync, and never primary"
     const char* reason;
   };
   const Row rows[] = {
-      {standby("following", true), true, "It follows the primary and is in sync."},
-      {standby("following", false), false, "It could not take over: it is not in sync yet."},
-      {standby("no connection", true), false, "It could not take over: it has no connection"},
-      {standby("no primary", true), false, "Neither node leads: see 'tandemqctl status' on both."},
+      {standby("following", true), true, "This node is the standby and is in sync."},
+      {standby("following", false), false, "This node could not take over: it is not in sync yet."},
+      {standby("no connection", true), false,
+       "This node could not take over: it has no connection"},
+      {standby("no primary", true), false,
+       "Neither node is the primary: see 'tandemqctl status' on both."},
       {standby("following", true, "port 1883 is in use. Free it"), false,
-       "It could not take over: port 1883 is in use. Free it."}};
+       "This node could not take over: port 1883 is in use. Free it."}};
   for (const Row& row : rows) {
     const HealthReport health = health_of(row.status, false);
     CHECK(health.live);
@@ -113,17 +115,17 @@ TEST_CASE("a node that stops is alive and nothing else") {
     CHECK(health.live);
     CHECK_FALSE(health.ready);
     CHECK_FALSE(health.primary);
-    CHECK(health.reason == "It is stopping.");
+    CHECK(health.reason == "This node is stopping.");
   }
 }
 
 TEST_CASE("a core that does not answer is not alive") {
-  const HealthReport health = health_of(failure("The broker does not answer."), false);
+  const HealthReport health = health_of(failure("The broker does not respond."), false);
   CHECK_FALSE(health.live);
   CHECK_FALSE(health.ready);
   CHECK_FALSE(health.primary);
   CHECK(health.role == "unknown");
-  CHECK(health.reason == "The broker does not answer.");
+  CHECK(health.reason == "The broker does not respond.");
 }
 
 }  // namespace tandemq

@@ -209,7 +209,7 @@ TEST_CASE("a peer that is not connected is told with the reason, or with where t
   facts.peer_problem.clear();
   CHECK(found(facts, "peer", Diagnosis::Level::error, "firewall"));
   facts.phase = "no primary";
-  CHECK(found(facts, "peer", Diagnosis::Level::ok, "answers"));
+  CHECK(found(facts, "peer", Diagnosis::Level::ok, "is reachable"));
 }
 
 TEST_CASE("a node alone has nothing that is about a pair") {
@@ -228,7 +228,7 @@ TEST_CASE("a pair without a leader, without a standby in sync or with held ackno
   facts.failover_role = "stalled";
   CHECK(found(facts, "pair", Diagnosis::Level::error, "clients wait for their acknowledgements"));
   facts.phase = "no primary";
-  CHECK(found(facts, "pair", Diagnosis::Level::error, "neither node leads"));
+  CHECK(found(facts, "pair", Diagnosis::Level::error, "neither node is the primary"));
   facts.waiting_for = "This node has no data";
   CHECK(found(facts, "pair", Diagnosis::Level::error, "has no data"));
 }
@@ -254,7 +254,7 @@ TEST_CASE("clocks a second apart are a warning, a minute apart an error") {
 TEST_CASE("of each policy it is said what it cannot promise") {
   Facts facts = sound_facts();
   FailoverConfig& failover = facts.config->failover;
-  CHECK(found(facts, "policy", Diagnosis::Level::ok, "both lead until it is back"));
+  CHECK(found(facts, "policy", Diagnosis::Level::ok, "both are primary until it is back"));
   failover.gateways = {"192.0.2.1"};
   CHECK(found(facts, "policy", Diagnosis::Level::ok, "both still reach a gateway"));
   failover.policy = FailoverPolicy::heartbeat;
@@ -279,12 +279,12 @@ TEST_CASE("a witness that does not answer, or has no record, is an error") {
   Facts facts = sound_facts();
   CHECK_FALSE(found(facts, "witness", Diagnosis::Level::ok, ""));
   facts.witness_available = true;
-  CHECK(found(facts, "witness", Diagnosis::Level::ok, "answers"));
+  CHECK(found(facts, "witness", Diagnosis::Level::ok, "responds"));
   facts.witness_problem = "it takes no writes";
   CHECK(found(facts, "witness", Diagnosis::Level::error, "takes no writes"));
   facts.witness_problem.clear();
   facts.witness_available = false;
-  CHECK(found(facts, "witness", Diagnosis::Level::error, "has not answered yet"));
+  CHECK(found(facts, "witness", Diagnosis::Level::error, "has not responded yet"));
   facts.witness_problem = "connection refused";
   CHECK(found(facts, "witness", Diagnosis::Level::error, "connection refused"));
 }

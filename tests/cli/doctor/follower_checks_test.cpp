@@ -21,7 +21,7 @@ TEST_CASE("a follower at another site that is away, behind or leads is named") {
   facts.followers[0].connected = false;
   CHECK(found(facts, "followers", Level::warning, "the follower far is away"));
   facts.followers[0].is_primary = true;
-  CHECK(found(facts, "followers", Level::error, "far was promoted and leads, too"));
+  CHECK(found(facts, "followers", Level::error, "far was promoted and is also a primary"));
 }
 
 TEST_CASE("a follower at another site says whether it follows, and what to do if not") {
@@ -38,5 +38,5 @@ TEST_CASE("a follower at another site says whether it follows, and what to do if
   facts.is_primary = true;
   CHECK(found(facts, "followers", Level::ok, "this node was promoted"));
   facts.other_primary = "a";
-  CHECK(found(facts, "followers", Level::error, "the node a leads, too"));
+  CHECK(found(facts, "followers", Level::error, "the node a is also a primary"));
 }

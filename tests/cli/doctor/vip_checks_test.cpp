@@ -27,8 +27,8 @@ Facts placed(bool is_primary, bool here, std::optional<bool> there) {
 }  // namespace
 
 TEST_CASE("the address is where the primary is, and anywhere else it is an error") {
-  CHECK(found(placed(true, true, false), "vip", kOk, "is here, and this node leads"));
-  CHECK(found(placed(false, false, true), "vip", kOk, "is not here, and this node follows"));
+  CHECK(found(placed(true, true, false), "vip", kOk, "is here, and this node is the primary"));
+  CHECK(found(placed(false, false, true), "vip", kOk, "is not here, and this node is the standby"));
   CHECK(found(placed(false, false, std::nullopt), "vip", kOk, "is not here"));
   CHECK(found(placed(true, true, true), "vip", kError, "is on both nodes"));
   CHECK(found(placed(false, true, true), "vip", kError, "is on both nodes"));
@@ -36,7 +36,7 @@ TEST_CASE("the address is where the primary is, and anywhere else it is an error
   CHECK(found(placed(false, false, false), "vip", kError, "is on neither node"));
   CHECK(found(placed(true, false, true), "vip", kError, "is on the other node"));
   CHECK(found(placed(true, false, std::nullopt), "vip", kError, "is not here although"));
-  CHECK(found(placed(false, true, false), "vip", kError, "this node does not lead"));
+  CHECK(found(placed(false, true, false), "vip", kError, "this node is not the primary"));
 }
 
 TEST_CASE("the directory of a role or claim file that is missing is told, without a broker too") {

@@ -116,7 +116,7 @@ TEST_CASE("a code stays valid after a refusal, and is replaced once it has fetch
   auto status = std::async(std::launch::async, [&] { return invite(invitation); });
 
   const std::string code = first_code.get();
-  CHECK(ask(code, "unfit").value().contains("objections"));
+  CHECK(ask(code, "unfit").value().contains("blockers"));
   CHECK(ask(code, "leaves").value().contains("files"));
   const std::string next = second_code.get();
   REQUIRE_FALSE(ask(code, "b"));

@@ -74,7 +74,7 @@ TEST_CASE("a site switchover continues from the state that it finds") {
   Json promoted = follower_status("primary", "unknown", false);
   CHECK(next_site_step(promoted, PeerPort::closed, false).value() == SiteStep::lead);
   promoted["other_site"]["other_primary"] = "far";
-  CHECK(refuses(next_site_step(promoted, PeerPort::closed, false), "Both sites lead"));
+  CHECK(refuses(next_site_step(promoted, PeerPort::closed, false), "Both sites have a primary"));
   const Json orphan = follower_status("standby", "unknown", true);
   CHECK(next_site_step(orphan, PeerPort::has_taken_over, false).value() == SiteStep::join);
   const Json unaware = follower_status("standby", "primary", true);  // It has not noticed yet.

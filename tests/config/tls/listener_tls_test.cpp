@@ -145,7 +145,7 @@ TEST_CASE("an OCSP response that is not valid is refused, and one is shown only 
   }
   // tryLater(3): RFC 6960 section 4.2.1.
   std::ofstream(listener.tls->ocsp, std::ios::trunc) << "\x30\x03\x0A\x01\x03";
-  CHECK(complaint_about(listener).find("refused to answer: trylater") != std::string::npos);
+  CHECK(complaint_about(listener).find("refused the request: trylater") != std::string::npos);
   const OcspStaple staple{"", 100, 200};
   CHECK(staple_date_error(staple, 99).starts_with("is not valid yet"));
   CHECK(staple_date_error(staple, 100).empty());

@@ -97,14 +97,15 @@ def test_an_edit_of_an_outdated_acl_is_refused_until_it_is_repeated_on_the_curre
     a, b = plant.a, plant.b
     plant.file(a, "acl").write_text(STRICT_RULES)
     assert "- 1: pattern readwrite #" in ctl_of(a).text("config", "diff")
-    assert "version 2 is in force on a and b" in reload(a)
+    assert "version 2 is in effect on a and b" in reload(a)
     assert states(b) == {"acl": "outdated"}
     assert "is outdated" in reload(b)
     plant.pair.until((b.directory / "config-outdated").exists, "the request for a pull")
 
     rule = "user carl\ntopic readwrite yard/#\n"
     append(plant.file(b, "acl"), rule)
-    assert "was edited, but the version in force has changed" in ctl_of(b).refused("config", "reload")
+    refusal = ctl_of(b).refused("config", "reload")
+    assert "was edited, but the current version has changed" in refusal
     assert states(b) == {"acl": "conflict"} and not may_publish(a, "carl", "hall/1")
     plant.pair.until(lambda: refusals(b), "the refusal to be a problem")
     ctl_of(b).text("config", "pull", "--keep-edits")
@@ -114,7 +115,7 @@ def test_an_edit_of_an_outdated_acl_is_refused_until_it_is_repeated_on_the_curre
     assert plant.file(b, "acl.old").read_text() == OPEN_RULES + rule
     plant.pair.until(lambda: not refusals(b), "the problem to end")
     append(plant.file(b, "acl"), rule)
-    assert "version 3 is in force on a and b" in reload(b)
+    assert "version 3 is in effect on a and b" in reload(b)
     for _ in range(2):
         primary = plant.pair.primary
         assert may_publish(primary, "carl", "yard/1") and not may_publish(primary, "carl", "hall/1")
@@ -177,7 +178,7 @@ def test_a_tool_that_reaches_the_second_node_late_brings_no_user_back(plant, tmp
 def test_settings_are_shared_and_an_edit_applies_at_a_start_too(plant):
     a, b = plant.a, plant.b
     append(plant.file(a, "tandemq.conf"), "limits.max_inflight = 7\nlog.level = debug\n")
-    assert "limits.max_inflight: '100' to '7', in force" in reload(a)
+    assert "limits.max_inflight: '100' to '7', in effect" in reload(a)
     b.restart()
     plant.pair.await_sync()
     assert (value(b, "limits.max_inflight"), value(b, "log.level")) == ("7", "info")
@@ -231,7 +232,7 @@ def test_export_apply_history_and_rollback(plant, tmp_path):
     (exported / "acl").write_text(STRICT_RULES)
     append(exported / "settings.conf", "queue_full = block topic orders/#\n")
     assert "+ 2: topic readwrite hall/#" in ctl.text("config", "apply", exported, "--dry-run")
-    assert "version 1 is in force" in ctl.refused("config", "apply", exported, "--if-version=7")
+    assert "version 1 is in effect" in ctl.refused("config", "apply", exported, "--if-version=7")
     assert ctl.rows("config", "apply", exported, "--if-version=1", "--author=anna")[-1]["changed"]
     assert versions(plant.a)[-1]["author"] == "anna"
     assert plant.file(plant.b, "acl").read_text() == STRICT_RULES
@@ -245,7 +246,7 @@ def test_export_apply_history_and_rollback(plant, tmp_path):
         (wrong / name).write_text(text)
         assert words in ctl.refused("config", "apply", wrong)
     assert "There is no version 9" in ctl.refused("config", "rollback", "9")
-    assert "version 3 is in force" in ctl.text("config", "rollback", "1")
+    assert "version 3 is in effect" in ctl.text("config", "rollback", "1")
     assert may_publish(plant.a, "carl", "hall/1") and value(plant.a, "queue_full") == ""
 
 

@@ -114,14 +114,14 @@ def vip_options(directory, address):
 def test_a_virtual_address_on_neither_node_is_told(node, tmp_path):
     one = node("a", *vip_options(tmp_path, "203.0.113.10/24"))
     assert one.ctl("promote", "--force").returncode == 0
-    await_finding(one, "vip", ERROR, "is not here although this node leads")
+    await_finding(one, "vip", ERROR, "is not here although this node is the primary")
     one.await_text("vip.address 203.0.113.10/24 is not on this machine")
 
 
 def test_a_virtual_address_on_a_node_that_does_not_lead_is_told(node, tmp_path):
     one = node("a", *vip_options(tmp_path, "127.0.0.1"))
-    await_finding(one, "vip", ERROR, "is here, and this node does not lead")
-    one.await_text("is on this machine, and this node does not lead")
+    await_finding(one, "vip", ERROR, "is here, and this node is not the primary")
+    one.await_text("is on this machine, and this node is not the primary")
 
 
 def test_a_virtual_address_on_both_nodes_is_told(pair, tmp_path):

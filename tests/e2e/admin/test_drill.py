@@ -44,7 +44,7 @@ def test_a_drill_under_load_ends_as_it_began(pair):
         assert rows[step]["primary"] == to
         assert rows[step]["time without service, ms"] > 0
         assert rows[step]["records lost"] == 0
-        assert rows[step]["- answered"] > 0
+        assert rows[step]["- responses"] > 0
     terms = [rows[step]["term"] for step in ("before", "switchover", "switchback")]
     assert terms == [terms[0], terms[0] + 1, terms[0] + 2]
     for step in ("before", "after"):
@@ -117,7 +117,7 @@ def test_a_drill_waits_for_a_frozen_node_no_longer_than_its_timeout(pair):
         code, _, said = drill(one, frozen, "--timeout=500ms")
     finally:
         frozen.go_on()
-    assert code == 1 and "does not answer" in said
+    assert code == 1 and "does not respond" in said
 
 
 def test_a_broker_alone_has_nothing_to_rehearse(daemon):

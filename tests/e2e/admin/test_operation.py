@@ -29,7 +29,7 @@ def test_a_reload_takes_what_it_can_and_names_what_it_cannot(daemon, tmp_path):
         path.write_text("limits.max_packet_size = 1000\nnode.id = second\n")
         hang_up(one, "users and rights were read again")
         text = one.text()
-        assert "limits.max_packet_size: '5000' to '1000', in force" in text
+        assert "limits.max_packet_size: '5000' to '1000', in effect" in text
         assert "node.id: 'first' to 'second', needs a restart" in text
         with one.client() as client:
             assert client.connect().props["max_packet_size"] == 1000

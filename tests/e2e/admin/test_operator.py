@@ -27,7 +27,7 @@ def test_the_status_says_why_a_node_has_its_role_and_what_it_would_do(pair):
     assert primary["event"] == "standby caught up" and primary["reason"]
     assert primary["since"] <= time.time() * 1000 + 1000
     assert primary["serves_if_peer_dies"]
-    assert primary["if_peer_dies"].startswith("goes on alone: at once if only its process dies")
+    assert primary["if_peer_dies"].startswith("continues alone: at once if only its process dies")
     standby = one.standby.status()["failover"]
     assert standby["role"] == "insync" and standby["event"] == "in sync"
     assert standby["if_peer_dies"].startswith("takes over: at once if only its process dies")

@@ -379,7 +379,7 @@ def test_problems_and_visits_survive_a_failover(pair, symptoms):
          "This node is the standby and takes no clients: they connect to node 'b'.")])
     both.kill()
     symptoms.expect(both.standby, [
-        (2, "connection refused: no node leads", PROBLEMS,
+        (2, "connection refused: no node is the primary", PROBLEMS,
          "a Serves no clients. ... 'tandemqctl promote")])
 
 

@@ -68,7 +68,7 @@ def test_a_site_that_hangs_while_only_qos_0_goes_out_is_reported(daemon, edge, t
 def test_a_first_connection_that_gets_no_response_is_reported(daemon, tmp_path):
     with socket.create_server(("127.0.0.1", 0)) as silent:
         file = write_bridge(tmp_path / "b.conf", silent.getsockname()[1], "t in 1", scheme="mqtts")
-        await_problem(daemon(f"--bridge.file={file}"), "does not answer in time")
+        await_problem(daemon(f"--bridge.file={file}"), "does not respond in time")
 
 
 def test_a_message_at_which_the_site_closes_does_not_hold_up_the_others(daemon, tmp_path):

@@ -33,7 +33,7 @@ def test_apply_shows_what_changes_and_survives_a_crash(daemon, tmp_path):
         device.publish("b", "goes", 1)
         reader.take("goes")
     file.write_text(ctl.text("bridge", "settings"))
-    assert "in force already" in ctl.text("bridge", "apply", str(file))
+    assert "in effect already" in ctl.text("bridge", "apply", str(file))
 
 
 def test_a_start_applies_the_file_only_if_it_has_changed(daemon, tmp_path):
@@ -80,7 +80,7 @@ def test_an_old_file_of_the_standby_brings_nothing_back(pair, daemon, tmp_path):
     write_bridge(tmp_path / "a", there.port, "new out 1")
     assert "+ topic = new out 1" in ctl_of(one.primary).text("config", "reload")
     wait_until(lambda: topics_of(one.standby) == ["new out 1"], "the settings on the standby")
-    assert "does not lead" in ctl_of(one.standby).text("config", "reload")
+    assert "is not the primary" in ctl_of(one.standby).text("config", "reload")
     one.kill()
     one.launch()
     ctl = ctl_of(one.primary)

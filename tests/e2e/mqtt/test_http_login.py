@@ -73,13 +73,13 @@ def test_user_and_roles(daemon, tmp_path, version):
 ALLOW = b'{"result":"allow"}'
 
 
-@rule("whatever is no answer lets nobody in and is no wrong password", BOTH)
+@rule("whatever is no response lets nobody in and is no wrong password", BOTH)
 @pytest.mark.parametrize("answer, why", [
     (lambda login: (500, ALLOW), "it responds with HTTP 500"),
     (lambda login: (200, b"garbage\xff"), "its response cannot be used"),
     (lambda login: (200, b'{"result":"maybe"}'), "neither allow nor deny"),
     (lambda login: (200, b" " * 1_000_000 + ALLOW), "too long"),
-    (lambda login: None, "no answer in time"),
+    (lambda login: None, "no response in time"),
 ], ids=["500", "garbage", "maybe", "huge", "slow"])
 def test_no_answer(daemon, version, answer, why):
     with backend(answer) as server:

@@ -52,16 +52,17 @@ def bring_back(a, b, far):
     for one in (a, b):
         one.boot()
     for one in (a, b, far):
-        wait_until(lambda one=one: "Two sites lead" in one.call("tandemqctl", "health").stdout,
+        wait_until(lambda one=one: "Two sites have a primary"
+                   in one.call("tandemqctl", "health").stdout,
                    f"{one.host} to report two sites", one.text)
         assert one.call("tandemqctl", "health").returncode == 1
-        assert "the other site leads, too" in one.run("tandemqctl", "status")
+        assert "the other site also has a primary" in one.run("tandemqctl", "status")
         wait_until(lambda one=one: "two_primary_sites" in one.run("tandemqctl", "--json", "problems"),
                    f"a problem on {one.host}", one.text)
 
 
 def check_follow_refusals(a):
-    assert "Both sites lead" in a.call("tandemqctl", "site", "switchover").stderr
+    assert "Both sites have a primary" in a.call("tandemqctl", "site", "switchover").stderr
     assert "No site accepts" in a.call("tandemqctl", "site", "follow", f"{FAR}:1").stderr
     assert "Dry run" in a.run("tandemqctl", "site", "follow", FAR, "--dry-run")
     assert a.call("test", "-e", f"{SETTINGS}/conf.d/95-follower.conf").returncode == 1

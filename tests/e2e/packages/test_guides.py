@@ -134,7 +134,7 @@ async def change_the_pair(pair, etcd):
 
 def test_gateway_addresses_and_witness_change_under_load(machines):
     a, b = pair_with_user(machines)
-    for words, refusal in (("pair set gateway 192.0.2.254", "does not answer a ping"),
+    for words, refusal in (("pair set gateway 192.0.2.254", "does not respond to a ping"),
                            ("pair set address b 192.0.2.7", "Run this command on b first"),
                            ("witness add http://203.0.113.3:2379", "cannot write to the witness")):
         assert refusal in a.call("tandemqctl", *words.split()).stderr

@@ -31,7 +31,8 @@ def bare(machines):
 def test_two_commands_make_a_pair_that_survives_the_loss_of_a_machine(bare, tmp_path):
     a, b = bare
     add_user(a)
-    sentence = f"The pair serves on {VIP}:1883. a leads, b takes over: at once if only a's process"
+    sentence = (f"The pair serves on {VIP}:1883. a is the primary, b takes over: "
+                "at once if only a's process")
     assert all(sentence in said for said in pair_up(a, b))
     for one in bare:  # Root trusts the settings, so the broker must not be able to change them.
         assert one.run("find", "/etc/tandemq", "-name", "*.conf", "-not", "-user", "root") == ""

@@ -116,7 +116,7 @@ def test_row_22_keepalived_that_starts_on_the_standby_alone_brings_the_lead_ther
     pair.until(lambda: a.says(OFFER) >= OFFERS, "long pauses between the offers")
     pair.keepalived["b"].start()
     pair.until(b.leads, "b to lead")
-    assert b.says("keepalived runs here again: this node asks to lead") == 1
+    assert b.says("keepalived runs here again: this node asks to take over") == 1
     pair.await_leader(b)
     pair.write()
     pair.keepalived["a"].start()

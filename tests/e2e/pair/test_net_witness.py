@@ -233,7 +233,7 @@ def test_a_switchover_moves_the_lead_at_the_witness_too(witnessed):
         old, heir = pair.primary, pair.standby
         pair.write()
         asked = heir if turn % 2 else old
-        done = switch_over(pair, asked, "does not answer")
+        done = switch_over(pair, asked, "does not respond")
         assert done.returncode == 0, done
         assert heir.leads(), pair.text()
         pair.await_leader(heir)
@@ -246,8 +246,8 @@ def test_without_the_witness_a_switchover_is_refused_and_the_primary_goes_on(wit
     a, b = pair.nodes
     pair.network.cut("b", "witness", network="witness")
     with pair.connect("client") as client:
-        declined = switch_over(pair, a, "The witness does not answer, and")
-        assert declined.returncode == 1 and "does not lead" in declined.stderr, declined
+        declined = switch_over(pair, a, "The witness does not respond, and")
+        assert declined.returncode == 1 and "did not take over" in declined.stderr, declined
         client.ping()  # On its connection.
     pair.write()
     pair.heal()
@@ -255,7 +255,7 @@ def test_without_the_witness_a_switchover_is_refused_and_the_primary_goes_on(wit
     pair.until(lambda: "problem" in a.status()["witness"], "a to miss the witness")
     for node in pair.nodes:
         refused = node.ctl("switchover")
-        assert refused.returncode == 1 and "does not answer" in refused.stderr, refused
+        assert refused.returncode == 1 and "does not respond" in refused.stderr, refused
     pair.write()
     pair.etcd.start()
     pair.await_rest(a)

@@ -74,7 +74,8 @@ def test_a_primary_that_is_demoted_alone_does_not_lead_again_by_itself(pair):
             writer.publish("flood", bytes(100_000), qos=1)
         assert old.ask("demote") == {"role": "standby"}
         assert not old.leads()
-    one.until(lambda: old.says("this node follows") >= 2, "another life of the old primary")
+    one.until(lambda: old.says("this node is a standby, at") >= 2,
+              "another life of the old primary")
     new.launch()
     one.until(lambda: all(node.status()["replication"]["phase"] == "no primary"
                           for node in one.nodes), "the two to have met")

@@ -99,7 +99,7 @@ def test_all_nodes_report_two_leading_sites_until_the_old_one_follows(sites):
         sites.until(lambda node=node: reports_two_sites(node), f"a problem on {node.name}")
         assert node.status()["other_site"]["other_primary"]
         health = node.ctl("health")
-        assert health.returncode == 1 and "Two sites lead" in health.stdout, health.stdout
+        assert health.returncode == 1 and "Two sites have a primary" in health.stdout, health.stdout
     assert a.ctl("health", "--serving").returncode == 0
     for node in (b, a):
         follow_far(sites, node)

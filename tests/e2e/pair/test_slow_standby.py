@@ -21,7 +21,7 @@ def is_alone(one):
 
 def timeouts(one):
     """Counts how often the primary has given its standby up after replication.timeout_ms."""
-    return one.primary.says(f"the standby is lost: it has not answered for {TIMEOUT_MS} ms")
+    return one.primary.says(f"the standby is lost: it has not responded for {TIMEOUT_MS} ms")
 
 
 def lag_bytes(one):
@@ -142,12 +142,12 @@ def test_a_standby_that_missed_something_leads_only_if_it_is_forced(pair, proxy)
 
     done = new.ctl("promote")
     assert done.returncode == 1, done.stdout
-    for part in ("went on without this node", f"Here the log ends at {here} of term 1",
+    for part in ("continued without this node", f"Here the log ends at {here} of term 1",
                  "the peer's was last seen at ", "'promote --force'"):
         assert part in done.stderr, done.stderr
     new.kill()
     new.launch()
-    assert "went on without this node" in new.ctl("promote").stderr  # It is written down.
+    assert "continued without this node" in new.ctl("promote").stderr  # It is written down.
 
     one.promote(new, "--force")
     with new.connected() as client:

@@ -86,7 +86,7 @@ def test_both_keep_their_roles_while_both_disks_hang(on_disks, pair):
     with Flow(one, rate=100) as flow:
         await_progress(one, flow)
         with one.standby.disk.frozen(), primary.disk.frozen():
-            one.until(lambda: primary.says("The standby does not lead") >= 2,
+            one.until(lambda: primary.says("The standby did not take over") >= 2,
                       "the standby to decline twice")
             for node in one.nodes:
                 expect_report(node)

@@ -13,7 +13,8 @@ from support.paths import ROOT
 RATE = 400  # Messages a second, all publishers together.
 SYN_S = 10  # A client waits for its kernel, which sends a lost SYN again after 1 s.
 PAUSE_S = 3  # A harm lasts at least this long.
-OFFER = "the standby leads if they reach it"  # In the log of a primary that clients cannot reach.
+# In the log of a primary that clients cannot reach.
+OFFER = "the standby takes over if they reach it"
 
 # What is done to the primary, and how it is undone. The other node leads then.
 Harm = collections.namedtuple("Harm", "do undo")

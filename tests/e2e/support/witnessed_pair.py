@@ -15,7 +15,7 @@ from support.daemon import stop_and_remove
 from support.etcd import Etcd
 from support.netns import MQTT_PORT, NetPair, address
 
-LEASE_LAPSED = "neither the witness nor the standby answers"
+LEASE_LAPSED = "neither the witness nor the standby responds"
 LEASE_SLACK_S = 0.5  # A lease lasts 0.8 s and is renewed every 0.25 s.
 STALL_POLL_S = 0.1
 WATCH_POLL_S = 0.02
@@ -85,7 +85,7 @@ class WitnessedPair(NetPair):
         stalled = bool(node.says(LEASE_LAPSED)) and self.stalls.longest_s() > LEASE_SLACK_S
         if stalled:
             warnings.warn(f"the machine stalled and ended the lease of {node.name}, so this run "
-                          "does not show which node leads")
+                          "does not show which node is the primary")
         return stalled
 
     def await_alone(self, node):

@@ -178,12 +178,12 @@ TEST_CASE("while etcd is stopped all is unknown in time, and known again when it
   lab.read(*in_haste);  // Leaves it with an open connection, unless etcd is slow.
 
   etcd.pause();
-  CHECK(contains(why_of(lab.swap(*in_haste, created.revision, record_of("a", 2))), "no answer"));
+  CHECK(contains(why_of(lab.swap(*in_haste, created.revision, record_of("a", 2))), "no response"));
   // The timeout of a request includes its time in the queue: these expire before they are sent,
   // so their reason names no endpoint.
   int unsent = 0;
   const auto count = [&](const WitnessOutcome& outcome) {
-    CHECK(why_of(outcome) == "no answer from etcd within 300 ms");
+    CHECK(why_of(outcome) == "no response from etcd within 300 ms");
     ++unsent;
   };
   for (int i = 0; i < 10; ++i) in_haste->swap(created.revision, record_of("a", 2), count);
@@ -295,7 +295,7 @@ TEST_CASE("over TLS etcd and the witness prove themselves, or nothing is known")
   config.urls = {"https://localhost:" + std::to_string(etcd.port())};
   config.cert.clear();
   config.key.clear();
-  CHECK(contains(why_of(lab.read(*lab.connect(config))), "no endpoint of etcd answers"));
+  CHECK(contains(why_of(lab.read(*lab.connect(config))), "no endpoint of etcd responds"));
 }
 
 TEST_CASE("an answer that is garbage is unknown, and says what came") {
@@ -330,9 +330,9 @@ TEST_CASE("whoever does not speak, or no TLS, is given up in time") {
   Lab lab;
   FakeHttpServer silent(lab.io, silence);
   EtcdWitnessConfig config = hasty({silent.url(), nobody()});
-  CHECK(contains(why_of(lab.read(*lab.connect(config))), "no answer in time"));
+  CHECK(contains(why_of(lab.read(*lab.connect(config))), "no response in time"));
   config.urls = {"https" + silent.url().substr(4)};
-  CHECK(contains(why_of(lab.read(*lab.connect(config))), "no answer in time"));
+  CHECK(contains(why_of(lab.read(*lab.connect(config))), "no response in time"));
   FakeHttpServer begins(lab.io, [](const std::string&) { return "HTTP/1.1 200 OK\r\n"; });
   config = config_of({begins.url()});
   CHECK(contains(why_of(lab.read(*lab.connect(config))), "ends before it is complete"));

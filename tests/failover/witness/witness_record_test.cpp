@@ -220,7 +220,7 @@ TEST_CASE("a release says so, and leaves who is in sync as it was") {
 TEST_CASE("whoever led in another term changes nothing") {
   const WitnessRecord others = claim(pair(), kB, kNext).value();
   for (const Term term : {kOurs, Term{6, 199}, Term{7, 200}}) {
-    CHECK(contains(error_of(go_alone(others, term)), "node 'b' leads"));
+    CHECK(contains(error_of(go_alone(others, term)), "node 'b' is the primary"));
     CHECK_FALSE(admit(others, term, kA, Mode::written).has_value());
     CHECK_FALSE(renewed(others, term).has_value());
     CHECK_FALSE(release(others, term).has_value());
