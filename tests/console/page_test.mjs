@@ -105,7 +105,7 @@ test('a part of a name finds clients and topics, and headings sort them', async 
 test('what the doctor has found on both machines', async () => {
   // As `doctor` does when root runs it.
   const findings = JSON.stringify([{ state: 'warning', check: 'disk', finding: 'The disk is slow.' }]);
-  for (const node of pair.nodes) node.ctl('findings', 'take', findings);
+  for (const node of pair.nodes) node.ctl('findings', 'store', findings);
   const page = await browser.open(pair.link());  // Not before: ctl() blocks the page's address.
   await page.getByRole('link', { name: 'Doctor' }).click();
   for (const { name } of pair.nodes) {

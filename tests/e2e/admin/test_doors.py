@@ -59,7 +59,7 @@ def test_each_cell_of_the_table_is_held_by_a_test():
     rows = [row.strip("|").split(" | ") for row in re.findall(r"^\| .*`.*\|$", table, re.MULTILINE)]
     assert [row[0].strip() for row in rows] == list(HELD_BY)
     assert all(len(row) == 1 + len(HELD_BY[row[0].strip()]) and all(row) for row in rows)
-    tests = "".join(path.read_text() for kind in ("e2e/**/test_*.py", "*/*_test.cpp")
+    tests = "".join(path.read_text() for kind in ("e2e/**/test_*.py", "**/*_test.cpp")
                     for path in (ROOT / "tests").glob(kind))
     for cells in HELD_BY.values():
         for name in sum(cells, []):
