@@ -77,7 +77,8 @@ class PeerListener {
   ~PeerListener();
   PeerListener(const PeerListener&) = delete;
   PeerListener& operator=(const PeerListener&) = delete;
-  // Listens on "host:port"; port 0 picks a free one. The error is for the operator.
+  // Listens on "host:port"; port 0 picks a free one. The error begins with the quoted address, so
+  // that the caller can put the name of its setting in front.
   Result<void> open(const std::string& address);
   void close();
   [[nodiscard]] std::uint16_t port() const;

@@ -27,7 +27,7 @@ bool is_missing_family(const asio::error_code& error) {
 
 Error explain(const std::string& address, const tcp::endpoint& endpoint,
               const asio::error_code& error) {
-  const std::string start = fmt::format("replication.listen = '{}': ", address);
+  const std::string start = fmt::format("'{}': ", address);
   const std::string at = text_of(endpoint);
   if (error == asio::error::address_in_use) {
     return {
@@ -85,14 +85,12 @@ struct PeerListener::ListenSockets : std::enable_shared_from_this<ListenSockets>
 
 Result<void> PeerListener::ListenSockets::open(const std::string& address) {
   const Result<HostPort> parsed = parse_host_port(address);
-  if (!parsed) return failure("replication.listen = " + parsed.error().text);
+  if (!parsed) return tl::unexpected(parsed.error());
   asio::error_code error;
   const auto found =
       tcp::resolver(io).resolve(parsed->host, std::to_string(parsed->port),
                                 tcp::resolver::passive | tcp::resolver::numeric_service, error);
-  if (error)
-    return failure("replication.listen = '{}': the name has no address: {}", address,
-                   error.message());
+  if (error) return failure("'{}': the name has no address: {}", address, error.message());
   for (const auto& entry : found) {
     ListenSocket& one = all.emplace_back(io);
     error = listen(one.acceptor, entry.endpoint());
@@ -102,9 +100,7 @@ Result<void> PeerListener::ListenSockets::open(const std::string& address) {
       return tl::unexpected(explain(address, entry.endpoint(), error));
     all.pop_back();
   }
-  if (all.empty())
-    return failure("replication.listen = '{}': no address of that name belongs to this machine",
-                   address);
+  if (all.empty()) return failure("'{}': no address of that name belongs to this machine", address);
   for (ListenSocket& one : all) wait(one);
   return {};
 }

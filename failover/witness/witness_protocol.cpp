@@ -232,9 +232,10 @@ void WitnessProtocol::on_outcome(const WitnessOutcome& outcome, Instant now) {
   }
   if (last_request_.writes) full_ = false;
   if (const auto* conflict = std::get_if<WitnessConflict>(&outcome)) {
-    const bool in_vain = last_request_.swaps && !last_request_.writes && conflict->entry == entry_;
+    const bool had_no_effect =
+        last_request_.swaps && !last_request_.writes && conflict->entry == entry_;
     remember(conflict->entry, now);
-    if (!in_vain || verdict_ != Verdict::pending) return on_conflict();
+    if (!had_no_effect || verdict_ != Verdict::pending) return on_conflict();
     full_ = false;  // There may be space by now. The next swap tries a write to find out.
     return refuse(kFull);
   }

@@ -15,8 +15,8 @@ constexpr Milliseconds kBridgeCompareInterval = 1s;
 }  // namespace
 
 void BridgeProbe::request(Reply reply) {
-  on_link_lost();
-  reply_ = std::move(reply);
+  if (const Reply replaced = std::exchange(reply_, std::move(reply)))
+    replaced(failure("another 'bridge test' began before the standby responded"));
   request_unsent_ = true;
   ++last_request_;
 }

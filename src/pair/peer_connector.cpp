@@ -67,7 +67,7 @@ Result<void> PeerConnector::start() {
   if (!config_.follower.of.empty()) {
     addresses_ = config_.follower.of;
   } else if (auto opened = listener_.open(replication.listen); !opened) {
-    return opened;
+    return failure("replication.listen = {}", opened.error().text);
   } else {
     open_fallbacks();
   }

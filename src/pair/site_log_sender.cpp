@@ -77,6 +77,7 @@ void SiteLogSender::open() {
   if (auto tls = make_peer_context(config_.replication)) {
     tls_ = std::move(*tls);
     opened = listener_.open(config_.follower.listen);
+    if (!opened) opened = failure("follower.listen = {}", opened.error().text);
   } else {
     opened = tl::unexpected(tls.error());
   }

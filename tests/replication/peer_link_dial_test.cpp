@@ -170,13 +170,13 @@ TEST_CASE("a listener that cannot be opened says why and what to do") {
   TwoNodes nodes;
   const std::string taken = "127.0.0.1:" + std::to_string(nodes.listener.port());
   CHECK(listen_error(taken) ==
-        "replication.listen = '" + taken + "': " + taken +
+        "'" + taken + "': " + taken +
             " is in use by another process; stop that one ('ss -ltnp' shows it), or choose "
             "another port");
   CHECK(listen_error("192.0.2.1:0") ==
-        "replication.listen = '192.0.2.1:0': no interface of this machine has the address "
+        "'192.0.2.1:0': no interface of this machine has the address "
         "192.0.2.1");
-  CHECK(listen_error("7400").find("replication.listen = '7400': expected HOST:PORT") == 0);
+  CHECK(listen_error("7400").find("'7400': expected HOST:PORT") == 0);
 }
 
 }  // namespace tandemq
