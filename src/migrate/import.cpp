@@ -313,7 +313,7 @@ Result<Importer::Outcome> Importer::import_line(Step& step, const WillLine& line
   will.qos = line.will.message->qos;
   will.retain = line.will.message->retain;
   const mqtt::ReasonCode problem =
-      will_problem(step.context, step.context.policy.config.limits, will);
+      will_error(step.context, step.context.policy.config.limits, will);
   if (problem != mqtt::ReasonCode::success)
     return failure("The will cannot be accepted: {}.", name(problem));
   if (step.state.wills().contains(client)) clear_will(step, client);
