@@ -36,19 +36,18 @@ Result<Json> parse_page(const Result<PartedText>& parts) {
 // ---------------------------------------------------------------- the threads that wait
 
 Result<Json> CommandForwarder::fetch(std::uint64_t number, PartedText request) {
-  using Clock = std::chrono::steady_clock;
   const auto waiter = std::make_shared<Waiter>();
   auto page = waiter->page.get_future();
   asio::post(core_, [this, number, request = std::move(request), waiter]() mutable {
     send(number, std::move(request), waiter);
   });
-  Clock::time_point deadline = Clock::now() + kForwardTimeout;
+  auto deadline = std::chrono::steady_clock::now() + kForwardTimeout;
   for (std::uint64_t seen = 0; page.wait_for(kForwardPoll) != std::future_status::ready;) {
     if (core_.stopped())
       return unknown_outcome("This node is stopping, or restarting with a new role.");
     if (const std::uint64_t frames = waiter->frames; std::exchange(seen, frames) != frames)
-      deadline = Clock::now() + kForwardTimeout;
-    if (Clock::now() >= deadline)
+      deadline = std::chrono::steady_clock::now() + kForwardTimeout;
+    if (std::chrono::steady_clock::now() >= deadline)
       return unknown_outcome(
           fmt::format("The primary has not responded for {} s.", kForwardTimeout.count()));
   }

@@ -35,10 +35,12 @@ struct ForwardingPair {
     };
     primary.start(forwarded_command_handler(
         std::move(handlers), [this](AdminCall&& call) { audited = std::move(call); }));
-    nodes.dialler.when_frame = [this](Frame&& frame) { standby.take(frame, nodes.dialler.link); };
+    nodes.dialler.when_frame = [this](Frame&& frame) {
+      standby.on_frame(frame, nodes.dialler.link);
+    };
     nodes.acceptor.when_frame = [this](Frame&& frame) {
       unsent_max = std::max(unsent_max, nodes.dialler.link->unsent_bytes());
-      CHECK(primary.take(frame));
+      CHECK(primary.on_frame(frame));
     };
     nodes.open();
     primary.connect(nodes.acceptor.link);
@@ -51,7 +53,7 @@ struct ForwardingPair {
 
   void welcome() {
     Frame frame = Welcome{};
-    CHECK_FALSE(standby.take(frame, nodes.dialler.link));
+    CHECK_FALSE(standby.on_frame(frame, nodes.dialler.link));
   }
   // Returns the record or the rows as text, or the error.
   std::string forward(const char* name, const Json& arguments, const AdminCall& caller) {
