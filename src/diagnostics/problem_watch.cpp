@@ -58,23 +58,10 @@ std::string limit_text(const BrokerContext& context, Limit limit) {
 
 void check_limit_hits(BrokerContext& context, Instant now) {
   for (const LimitHits::Hit& hit : context.telemetry.limit_hits.take_recent()) {
-    switch (hit.limit) {
-      case Limit::max_connections:  // note_refusal() knows more.
-      case Limit::connections_per_address:
-      case Limit::connections_per_user:
-      case Limit::connect_rate_per_address:
-      case Limit::memory_connections:
-      case Limit::max_sessions:
-      case Limit::sessions_per_user:
-      case Limit::max_will_bytes:
-      case Limit::max_packet_size:
-      case Limit::receive_maximum:
-        continue;
-      default:
-        break;
-    }
-    const bool slows = hit.limit == Limit::message_rate || hit.limit == Limit::byte_rate ||
-                       hit.limit == Limit::memory_publishers;
+    const LimitEffect effect = effect_of(hit.limit);
+    const bool slows = effect == LimitEffect::pauses_publisher;
+    // The other effects are reported where they happen, with more details (problem_notes.cpp).
+    if (!slows && effect != LimitEffect::refuses_request) continue;
     const std::string text = limit_text(context, hit.limit);
     context.telemetry.notes.problems.record({slows ? ProblemKind::rate_limited : ProblemKind::limit,
                                              hit.subject,

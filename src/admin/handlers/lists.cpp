@@ -126,7 +126,8 @@ std::string key_of_heading(const std::string& word) {
   return word;
 }
 
-// Returns the top rows, largest first, if sorting is requested, and otherwise `source` itself.
+// Returns the top rows, largest first, if the arguments or `default_column` name a column to sort
+// by. Otherwise returns `source` itself.
 RowSource in_order(RowSource source, const Json& arguments, const std::string& default_column) {
   constexpr std::uint64_t kDefaultTopCount = 20;
   constexpr std::uint64_t kTopMax = 10'000;

@@ -96,9 +96,9 @@ class Admission {
   std::vector<std::uint32_t> clients_;  // The clients by listener; element 0 is the total.
 };
 
-// All limits except those per user apply before the password is checked, because a user name alone
-// proves nothing. A client that is already connected replaces its connection, so it gets in even
-// when the broker is full.
+// The limits on connections apply before the password is checked, except the one per user, because
+// a user name alone proves nothing. Those on sessions and wills apply after the login. A client
+// that is already connected replaces its connection, so it gets in even when the broker is full.
 
 // Counts a new connection. Closes it at once if many from its address are already being refused.
 void admit(Step& step, Connection& connection);

@@ -10,27 +10,29 @@ namespace {
 struct LimitRow {
   std::string_view name;
   std::string_view key;
+  LimitEffect effect;
 };
 
 // In the order of Limit.
 constexpr LimitRow kLimitRows[] = {
-    {"max_connections", "limits.max_connections"},
-    {"connections_per_address", "limits.connections_per_address"},
-    {"connections_per_user", "limits.connections_per_user"},
-    {"connect_rate_per_address", "limits.connect_rate_per_address"},
-    {"message_rate", "limits.message_rate"},
-    {"byte_rate", "limits.byte_rate"},
-    {"max_packet_size", "limits.max_packet_size"},
-    {"receive_maximum", "limits.receive_maximum"},
-    {"max_topic_levels", "limits.max_topic_levels"},
-    {"max_subscriptions", "limits.max_subscriptions"},
-    {"max_retained_messages", "limits.max_retained_messages"},
-    {"max_retained_bytes", "limits.max_retained_bytes"},
-    {"max_sessions", "limits.max_sessions"},
-    {"sessions_per_user", "limits.sessions_per_user"},
-    {"max_will_bytes", "limits.max_will_bytes"},
-    {"memory_publishers", "memory.max_bytes"},
-    {"memory_connections", "memory.max_bytes"},
+    {"max_connections", "limits.max_connections", LimitEffect::refuses_connection},
+    {"connections_per_address", "limits.connections_per_address", LimitEffect::refuses_connection},
+    {"connections_per_user", "limits.connections_per_user", LimitEffect::refuses_connection},
+    {"connect_rate_per_address", "limits.connect_rate_per_address",
+     LimitEffect::refuses_connection},
+    {"message_rate", "limits.message_rate", LimitEffect::pauses_publisher},
+    {"byte_rate", "limits.byte_rate", LimitEffect::pauses_publisher},
+    {"max_packet_size", "limits.max_packet_size", LimitEffect::discards_packet},
+    {"receive_maximum", "limits.receive_maximum", LimitEffect::disconnects},
+    {"max_topic_levels", "limits.max_topic_levels", LimitEffect::refuses_request},
+    {"max_subscriptions", "limits.max_subscriptions", LimitEffect::refuses_request},
+    {"max_retained_messages", "limits.max_retained_messages", LimitEffect::refuses_request},
+    {"max_retained_bytes", "limits.max_retained_bytes", LimitEffect::refuses_request},
+    {"max_sessions", "limits.max_sessions", LimitEffect::refuses_connection},
+    {"sessions_per_user", "limits.sessions_per_user", LimitEffect::refuses_connection},
+    {"max_will_bytes", "limits.max_will_bytes", LimitEffect::refuses_connection},
+    {"memory_publishers", "memory.max_bytes", LimitEffect::pauses_publisher},
+    {"memory_connections", "memory.max_bytes", LimitEffect::refuses_connection},
 };
 static_assert(std::size(kLimitRows) == kLimits);
 
@@ -42,6 +44,10 @@ std::string_view name(Limit limit) {
 
 std::string_view key(Limit limit) {
   return kLimitRows[static_cast<std::size_t>(limit)].key;
+}
+
+LimitEffect effect_of(Limit limit) {
+  return kLimitRows[static_cast<std::size_t>(limit)].effect;
 }
 
 void LimitHits::add(Limit limit, std::string_view subject) {

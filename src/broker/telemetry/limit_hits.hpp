@@ -36,10 +36,20 @@ enum class Limit : std::uint8_t {
 
 constexpr std::size_t kLimits = static_cast<std::size_t>(Limit::count);
 
+// The broker's reaction when a limit is reached. The log line and the problem follow from it.
+enum class LimitEffect : std::uint8_t {
+  refuses_connection,
+  disconnects,
+  discards_packet,  // An MQTT 5 client is also disconnected.
+  pauses_publisher,
+  refuses_request,
+};
+
 // Returns the limit's label in the metrics.
 std::string_view name(Limit limit);
 // Returns the name of the limit's setting.
 std::string_view key(Limit limit);
+LimitEffect effect_of(Limit limit);
 
 class LimitHits {
  public:

@@ -11,7 +11,8 @@
 
 namespace tandemq {
 
-// The kinds, worst first. A comment names the subject if it is not simply a client id.
+// The kinds, in the order in which `problems` lists them. A comment names the subject if it is not
+// simply a client id.
 enum class ProblemKind : std::uint8_t {
   no_primary,     // A node that is not primary and sees no primary.
   disk_full,      // A node.
