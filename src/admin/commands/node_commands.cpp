@@ -108,7 +108,6 @@ constexpr Command kNodeCommands[] = {
                  {"dropped.refused", "- refused", Show::count},
                  {"dropped.session_ended", "- session ended", Show::count},
                  {"dropped.purged", "- purged", Show::count},
-                 {"dropped.damaged", "- damaged", Show::count},
                  {"dropped.disk_full", "- disk full", Show::count},
                  {"store_damage", "store damage"},
                  {"scrubbed_ms_ago", "since the last scrub", Show::duration},
