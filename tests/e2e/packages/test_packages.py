@@ -182,7 +182,8 @@ def test_three_commands_lead_from_a_broker_to_rows_in_postgresql(machines, tmp_p
     # The query fails until the sink has made its table.
     wait_until(lambda: machine.call("su", "postgres", "-c", query).stdout == row,
                "the row", lambda: machine.run("journalctl", "--unit=tandemq-sink-postgresql"))
-    assert machine.unit("StatusText", of="tandemq-sink-postgresql")[:3] == ["Writes", "to", "mqtt:"]
+    status = machine.unit("StatusText", of="tandemq-sink-postgresql")
+    assert status[:3] == ["Writing", "to", "mqtt:"]
     machine.run("systemd-analyze", "security", "--threshold=19", "tandemq-sink-postgresql")
     expect_own_user(machine)
 
