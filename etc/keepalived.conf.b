@@ -3,15 +3,15 @@
 # See docs/OPERATIONS.md.
 
 global_defs {
-    # What keepalived calls this node in its log.
+    # The name of this node in keepalived's log.
     router_id b
     # Version 3 of VRRP has intervals below a second.
     vrrp_version 3
-    # Before all others when the machine is busy: it works with tenths of a second.
+    # Run at high priority, because the timers are tenths of a second.
     vrrp_priority -20
 
-    # Where the directory of the role file does not exist when keepalived starts, keepalived forgets
-    # the file and takes the virtual IP whatever tandemqd says. So it makes the directory.
+    # If the directory of the role file does not exist when keepalived starts, keepalived ignores
+    # the file and takes the virtual IP whatever tandemqd says. So create the directory first.
     script_user root
     enable_script_security
     startup_script "/usr/bin/mkdir -p -m 0755 /run/tandemq"
@@ -63,7 +63,7 @@ vrrp_instance tandemq {
         tandemq_claim
     }
 
-    # What the clients connect to; vip.address of tandemqd.
+    # The addresses that clients connect to: vip.address of tandemqd.
     virtual_ipaddress {
         192.0.2.10/24
     }
