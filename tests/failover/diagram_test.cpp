@@ -1,4 +1,4 @@
-// TANDEMQ_WRITE_DIAGRAM=1 writes failover/README.md anew where it holds what is compared here.
+// `make docs` rewrites the parts of failover/README.md that are compared here.
 #include "tests/failover/diagram.hpp"
 
 #include "config/files.hpp"
@@ -28,12 +28,13 @@ std::string replaced(std::string page, const std::string& begin, const std::stri
 
 }  // namespace
 
-TEST_CASE("the page of the failover holds the table and the graph of its rules") {
+TEST_CASE("the page of the failover holds the table and the graph of its rules" *
+          doctest::test_suite("generated")) {
   const auto page = read_text_file(kPage);
   REQUIRE(page);
   std::string wanted =
       replaced(*page, "<!-- rules -->\n", "<!-- end of the rules -->", rules_as_markdown());
   wanted = replaced(wanted, "```dot\n", "```", rules_as_dot());
-  if (std::getenv("TANDEMQ_WRITE_DIAGRAM") != nullptr) std::ofstream(kPage) << wanted;
+  if (std::getenv("TANDEMQ_WRITE_DOCS") != nullptr) std::ofstream(kPage) << wanted;
   CHECK(*page == wanted);
 }

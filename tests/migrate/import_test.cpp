@@ -195,7 +195,7 @@ TEST_CASE("a session that is here stays, and all lines of its client are refused
   const Lines lines = {session_line("c"), message_line(1), queued_line("c", 1), will_line("c")};
   const Lines reasons = import_into(lab, lines);
   CHECK(reasons.size() == 3);
-  CHECK(has(reasons, "The client 'c' has a session here. --replace"));
+  CHECK(has(reasons, "The client 'c' has a session here. Use --replace"));
   CHECK(has(reasons, "has a session that this import did not create"));
   CHECK(lab.state().find_session("c")->outgoing.size() == 0);
   CHECK(lab.state().message_count() == 0);
