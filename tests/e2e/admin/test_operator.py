@@ -123,7 +123,7 @@ def test_wait_gives_up_in_time_and_says_what_it_has_seen(pair):
     def names_the_role():
         done = one.standby.ctl("wait", "--role=primary", "--timeout=100ms")
         assert done.returncode == 1 and "after 100ms waiting for primary. " in done.stderr
-        return "for primary. It is standby (" in done.stderr
+        return "for primary. This node is standby (" in done.stderr
 
     one.until(names_the_role, "a response within the timeout")  # A busy node may be too late.
     assert one.standby.ctl("wait", "--timeout=soon").returncode == 2

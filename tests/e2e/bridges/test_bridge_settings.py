@@ -33,7 +33,7 @@ def test_apply_shows_what_changes_and_survives_a_crash(daemon, tmp_path):
         device.publish("b", "goes", 1)
         reader.take("goes")
     file.write_text(ctl.text("bridge", "settings"))
-    assert "in effect already" in ctl.text("bridge", "apply", str(file))
+    assert "already in effect" in ctl.text("bridge", "apply", str(file))
 
 
 def test_a_start_applies_the_file_only_if_it_has_changed(daemon, tmp_path):
