@@ -5,6 +5,7 @@
 #include "base/version.hpp"
 #include "config/text_files.hpp"
 #include "sink/sink_columns.hpp"
+#include "sink/sink_link.hpp"
 #include "sink/sink_service.hpp"
 #include "sink/sink_settings.hpp"
 
@@ -94,7 +95,11 @@ int run(int argc, char** argv) {
   if (!text) return fail(text.error().text);
   const auto settings = parse_sink_settings(*text, path);
   if (!settings) return fail(settings.error().text);
-  if (action == "--check-config") return std::puts("The configuration is valid.") < 0 ? 1 : 0;
+  if (action == "--check-config") {
+    if (settings->broker_tls)
+      if (const auto tls = make_broker_tls(*settings); !tls) return fail(tls.error().text);
+    return std::puts("The configuration is valid.") < 0 ? 1 : 0;
+  }
   if (action == "--print-schema") {
     const std::string schema = create_statement(settings->table) +
                                create_refused_statement(refused_table(settings->table));

@@ -24,6 +24,11 @@ Instant wall_clock() {
 
 }  // namespace
 
+Result<std::shared_ptr<asio::ssl::context>> make_broker_tls(const SinkSettings& settings) {
+  return make_client_context(
+      {"broker.", settings.ca, settings.cert, settings.key, kSinkServiceUser});
+}
+
 SinkLink::SinkLink(asio::io_context& io, const SinkSettings& settings, Callbacks callbacks)
     : io_(io), settings_(settings), callbacks_(std::move(callbacks)), retry_timer_(io) {}
 
@@ -47,8 +52,7 @@ void SinkLink::report(mqtt::SinkReport kind, const std::string& text) {
 Result<void> SinkLink::load_tls_files() {
   const auto now = std::chrono::steady_clock::now();
   if (!settings_.broker_tls || (tls_ && now - tls_loaded_at_ < kTlsReloadInterval)) return {};
-  auto context = make_client_context(
-      {"broker.", settings_.ca, settings_.cert, settings_.key, kSinkServiceUser});
+  auto context = make_broker_tls(settings_);
   if (!context) return tl::unexpected(std::move(context.error()));
   tls_ = std::move(*context);
   tls_loaded_at_ = now;
@@ -58,11 +62,12 @@ Result<void> SinkLink::load_tls_files() {
 void SinkLink::dial() {
   if (const auto loaded = load_tls_files(); !loaded) return on_ended(loaded.error().text, true);
   connection_ = std::make_shared<MqttConnection>(io_);
-  connection_->dial({settings_.broker_host, settings_.broker_port, tls_},
-                    [this](const Result<void>& dialed) {
-                      if (!dialed) return on_ended(dialed.error().text, false);
-                      begin();
-                    });
+  connection_->dial(
+      {settings_.broker_host, settings_.broker_port, tls_}, [this](const Result<void>& dialed) {
+        if (dialed) return begin();
+        const bool is_closed = connection_->failed_step() == kDialTcp;
+        on_ended(dialed.error().text + (is_closed ? " (normal on a standby)" : ""), false);
+      });
 }
 
 // The password is read each time, so that a new one needs no restart.

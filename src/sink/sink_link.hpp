@@ -25,6 +25,10 @@
 
 namespace tandemq {
 
+// Reads broker.ca, broker.cert and broker.key, and returns the TLS context for the connection. The
+// error names the setting and its file.
+Result<std::shared_ptr<asio::ssl::context>> make_broker_tls(const SinkSettings& settings);
+
 class SinkLink {
  public:
   struct Callbacks {

@@ -139,8 +139,8 @@ void SinkService::log_broker_state() {
   if (link_.connected()) {
     callbacks_.inform(fmt::format("Connected to the broker at {}.", settings_.broker));
   } else {
-    callbacks_.inform(fmt::format("Waiting for the broker at {}, which is normal on a standby: {}",
-                                  settings_.broker, link_.last_error()));
+    callbacks_.inform(
+        fmt::format("Waiting for the broker at {}: {}", settings_.broker, link_.last_error()));
   }
   update_status();
 }

@@ -478,7 +478,9 @@ def test_the_sink_connects_with_tls_and_verifies_the_broker(daemon, postgres, si
     await_empty_queues(one)
 
     other = Authority(tmp_path / "other")
-    sink(one, *lines, f"broker.ca = {other.pem}").await_text("its certificate is refused")
+    distrustful = sink(one, *lines, f"broker.ca = {other.pem}")
+    distrustful.await_text("its certificate is refused")
+    assert "normal on a standby" not in distrustful.text()
 
 
 def test_a_wrong_file_is_named(tmp_path):
@@ -487,3 +489,11 @@ def test_a_wrong_file_is_named(tmp_path):
     done = subprocess.run([SINK, f"--config={conf}", "--check-config"], capture_output=True,
                           text=True, timeout=10)
     assert done.returncode == 1 and "s.conf:1: colour: the key is not known" in done.stderr
+
+
+def test_check_config_reads_the_tls_files(tmp_path):
+    conf = tmp_path / "s.conf"
+    conf.write_text(f"topic = hall/#\nbroker = mqtts://localhost\nbroker.ca = {tmp_path}/missing\n")
+    done = subprocess.run([SINK, f"--config={conf}", "--check-config"], capture_output=True,
+                          text=True, timeout=10)
+    assert done.returncode == 1 and f"broker.ca = '{tmp_path}/missing'" in done.stderr, done
