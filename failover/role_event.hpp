@@ -34,7 +34,7 @@ struct RoleEvent {
 };
 
 // The event with which a node ends its role and restarts in the same process.
-inline constexpr std::string_view kRestarts = "starts anew";
+inline constexpr std::string_view kRestarts = "restart";
 // The event for an operator's run of failover.fence_command. It does not change the role.
 inline constexpr std::string_view kFenced = "fence";
 inline constexpr std::string_view kRoleEventsHead = "tandemq role events 1\n";

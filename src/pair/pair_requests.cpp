@@ -23,7 +23,8 @@ std::string PairRequests::describe_data() const {
   const Standby& standby = links_.receiver().standby();
   const State& state = *node_.data.state;
   std::string known = fmt::format(
-      "Here the log ends at {}, with {} sessions and {} retained messages ({} stored messages in "
+      "This node's log ends at {}, with {} sessions and {} retained messages ({} stored messages "
+      "in "
       "all)",
       format_position(standby.end()), state.persistent_count(), state.retained_topics().size(),
       state.message_count());

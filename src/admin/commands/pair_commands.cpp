@@ -250,7 +250,7 @@ constexpr Command kPairCommands[] = {
                  {"node", "node"},
                  {"term", "term", Show::count},
                  {"lsn", "log position", Show::count},
-                 {"found", "found before"},
+                 {"found", "data before"},
                  {"next", "what to do"}}},
 
     {.name = "demote",

@@ -166,7 +166,7 @@ Result<Json> publish(const AdminContext& admin, const Json& arguments) {
     case Routed::disk_full:
       break;
   }
-  return Json{{"result", "to its subscribers"}};
+  return Json{{"result", "to the matching subscribers"}};
 }
 
 }  // namespace

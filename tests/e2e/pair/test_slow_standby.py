@@ -142,7 +142,7 @@ def test_a_standby_that_missed_something_leads_only_if_it_is_forced(pair, proxy)
 
     done = new.ctl("promote")
     assert done.returncode == 1, done.stdout
-    for part in ("continued without this node", f"Here the log ends at {here} of term 1",
+    for part in ("continued without this node", f"This node's log ends at {here} of term 1",
                  "the peer's was last seen at ", "'promote --force'"):
         assert part in done.stderr, done.stderr
     new.kill()
