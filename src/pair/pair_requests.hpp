@@ -8,6 +8,7 @@
 #include "base/result.hpp"
 #include "failover/pair_controller.hpp"
 #include "failover/promotion.hpp"
+#include "pair/bridge_probe.hpp"
 #include "pair/fence_command.hpp"
 #include "pair/listener_probe.hpp"
 #include "pair/node_parts.hpp"

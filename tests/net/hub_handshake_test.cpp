@@ -1,5 +1,6 @@
 #include "mqtt/encode.hpp"
 #include "net/hub.hpp"
+#include "net/tls/ticket_keys.hpp"
 #include "tests/net/loopback.hpp"
 #include "tests/net/tls/tls_peer.hpp"
 #include "tests/replication/certificates.hpp"

@@ -1,5 +1,7 @@
 #include "mqtt/encode.hpp"
 #include "net/hub.hpp"
+#include "net/tls/ticket_keys.hpp"
+#include "net/websocket/websocket_upgrade.hpp"
 #include "tests/net/loopback.hpp"
 #include "tests/net/tls/tls_peer.hpp"
 #include "tests/net/websocket/websocket_frames.hpp"

@@ -12,6 +12,7 @@
 #include "cli/setup/pair_plan.hpp"
 #include "cli/setup/pair_wire.hpp"
 #include "config/files.hpp"
+#include "config/host_port.hpp"
 #include "config/text_files.hpp"
 #include "config/vip_addresses.hpp"
 #include "replication/follower_key.hpp"

@@ -4,6 +4,7 @@
 #include "cli/setup/node_change.hpp"
 #include "cli/setup/pair_plan.hpp"
 #include "cli/setup/vip_change.hpp"
+#include "config/settings.hpp"
 #include "config/vip_addresses.hpp"
 
 #include <fmt/core.h>
