@@ -6,15 +6,21 @@ FORMATTED = $(shell find $(wildcard src replication failover tests packaging) -n
 format:
 	$(Q)clang-format -i $(FORMATTED)
 
+# cppcheck 2.10 gives up on a file with a literal such as 5s. It therefore reads a copy of the sources
+# that has duration_s(5) instead.
+LINTED := build/cppcheck/sources
+WITHOUT_CHRONO_LITERALS := s/\b([0-9][0-9\x27]*)(ns|us|ms|s|min|h)\b/duration_\2(\1)/g
 lint:
 	$(call say,LINT,clang-format)
 	$(Q)clang-format --dry-run -Werror $(FORMATTED)
 	$(call say,LINT,cppcheck)
-	$(Q)mkdir -p build/cppcheck
-	$(Q)cppcheck -q -j$$(nproc) --cppcheck-build-dir=build/cppcheck --std=c++20 --language=c++ \
+	$(Q)rm -rf $(LINTED) && mkdir -p $(LINTED)
+	$(Q)find src replication failover -name node_modules -prune -o -name '*.[ch]pp' -print | \
+	  xargs cp --parents -t $(LINTED)
+	$(Q)find $(LINTED) -type f | xargs sed -Ei '$(WITHOUT_CHRONO_LITERALS)'
+	$(Q)cd $(LINTED) && cppcheck -q -j$$(nproc) --cppcheck-build-dir=.. --std=c++20 --language=c++ \
 	  --enable=warning,performance,portability --inline-suppr --error-exitcode=1 \
-	  --suppressions-list=tests/cppcheck.txt -Isrc -I. \
-	  $(wildcard src replication failover)
+	  --suppressions-list=$(CURDIR)/tests/cppcheck.txt -Isrc -I. src replication failover
 
 # This takes eight seconds per file, so it is not part of lint. FILES=... selects files.
 FILES = $(LIB_SOURCES) $(DAEMON_SOURCES) $(CTL_SOURCES) $(SINK_SOURCES)

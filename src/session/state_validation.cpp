@@ -108,7 +108,8 @@ std::string_view error_in(const State& state, const M& m) {
 }  // namespace
 
 std::string_view State::validation_error(const Mutation& mutation) const {
-  const auto validate = [this]<class M>(const M& m) -> std::string_view {
+  const auto validate = [this](const auto& m) -> std::string_view {
+    using M = std::decay_t<decltype(m)>;
     if constexpr (std::is_same_v<M, MessageStored>) {
       if (!is_usable_message(*m.message)) return kBadTopic;
       return m.message->id < next_message_id_ ? "a later message already exists" : "";
