@@ -72,8 +72,8 @@ Result<void> AdminService::start() {
   return {};
 }
 
-void AdminService::stop_accepting() {
-  if (admin_server_ != nullptr) admin_server_->stop_accepting();
+void AdminService::set_accepting(bool accepts) {
+  if (admin_server_ != nullptr) admin_server_->set_accepting(accepts);
 }
 
 // ---------------------------------------------------------------- HTTP

@@ -34,8 +34,9 @@ class AdminService {
   Result<void> open();
   // Starts the servers. Commands are answered once the core thread runs.
   Result<void> start();
-  // Stops accepting on the admin socket. New commands wait for the next Node of this process.
-  void stop_accepting();
+  // Stops or resumes accepting on the admin socket. Meanwhile new commands wait, if necessary for
+  // the next Node of this process.
+  void set_accepting(bool accepts);
   [[nodiscard]] AuditLog& audit() { return audit_log_; }
   [[nodiscard]] ConsoleService& console() { return console_; }
   [[nodiscard]] AdminStreams& streams() { return *streams_; }

@@ -119,7 +119,7 @@ bool Node::run() {
   data_.store->damage().set_listener(
       [log = log_](const std::string& text) { log->error("stored data are damaged: {}", text); });
   runner_.loop();
-  admin_->stop_accepting();
+  admin_->set_accepting(false);
   const bool restarts = after_run_ == AfterRun::restart;
   if (restarts) supervisor_.restarting();  // First, because the next steps wait for the disk.
   if (pair_) pair_->stop();
@@ -352,6 +352,9 @@ std::vector<std::string> Node::apply_new_config(Primary* primary) {
 void Node::stop() {
   if (!stop_at_.is_never()) return;  // Already stopping.
   stop_at_ = clock_.now() + kShutdownTimeout;
+  // A node that has stepped down can neither write node.state nor forward commands, so they wait
+  // for its next role.
+  if (after_run_ == AfterRun::restart && !disk_guard_.is_late()) admin_->set_accepting(false);
   server_->close();
   if (pair_) pair_->begin_stop();
   if (after_run_ == AfterRun::restart && runner_.leads()) disk_guard_.prove(clock_.now());
@@ -361,6 +364,7 @@ void Node::stop() {
 // Keep the virtual IP address until clients have received DISCONNECT.
 void Node::wait_for_clients() {
   const Instant at = clock_.now();
+  if (disk_guard_.is_late()) admin_->set_accepting(true);  // The next role may be far off.
   const bool ends = !runner_.leads() || server_->connections() == 0 || at >= stop_at_;
   if (pair_ && (ends || at >= stop_at_ + (kAddressHoldMax - kShutdownTimeout)))
     pair_->release_vip();
@@ -391,6 +395,7 @@ void Node::wait_for_disk() {
     log_->warn("this node has stepped down, and restarts when its disk responds");
     pair_->release_vip();
     pair_->stop();
+    admin_->set_accepting(true);
     runner_.retire();
     data_.notes = ClientNotes();
     supervisor_.ready("waiting for its disk");

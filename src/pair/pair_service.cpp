@@ -309,9 +309,9 @@ void PairService::log(const failover::LogLine& line) {
 void PairService::restart(const std::string& why, bool aside) {
   if (!controller_.end_run(aside)) return;
   node_.log->warn("this node restarts with its new role: {}", why);
-  switchover_.end_run();
   record_role_event(std::string(name_of(controller_.machine().role())), failover::kRestarts,
                     std::string(name_of(failover::Role::reconciling)), why);
+  switchover_.end_run();
   if (links_.leads()) links_.feed().end();
   callbacks_.restart();
 }

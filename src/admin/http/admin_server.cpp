@@ -68,8 +68,8 @@ Result<void> AdminServer::start() {
   return {};
 }
 
-void AdminServer::stop_accepting() {
-  if (loop_ != nullptr) loop_->stop_accepting();
+void AdminServer::set_accepting(bool accepts) {
+  if (loop_ != nullptr) loop_->set_accepting(accepts);
 }
 
 void AdminServer::stop() {

@@ -22,8 +22,9 @@ class AdminServer {
 
   // Listens on the admin socket and starts serving. Call it once. The error is for the operator.
   Result<void> start();
-  // Stops accepting connections. New ones wait in the listen queue for the next AdminServer.
-  void stop_accepting();
+  // Stops or resumes accepting connections. Meanwhile new ones wait in the listen queue, where the
+  // next AdminServer finds them.
+  void set_accepting(bool accepts);
   // Ends the streams and returns when no handler runs any more.
   void stop();
 

@@ -50,6 +50,11 @@ void HttpLoop::start(Callbacks callbacks) {
   thread_ = std::thread([this] { run(); });
 }
 
+void HttpLoop::set_accepting(bool accepts) {
+  accepts_ = accepts;
+  eventfd_write(wakeup_.number(), 1);
+}
+
 void HttpLoop::run() {
   name_thread(settings_.thread_name);
   block_signals();

@@ -58,8 +58,8 @@ class HttpLoop {
   void start(Callbacks callbacks);
 
   // ---- Any thread.
-  // Stops accepting connections. New ones stay in the listen queue.
-  void stop_accepting() { accepts_ = false; }
+  // Stops or resumes accepting connections. Meanwhile new ones stay in the listen queue.
+  void set_accepting(bool accepts);
   // Sets the TLS context for new connections. Open ones keep theirs.
   void set_tls(std::shared_ptr<SSL_CTX> tls) { tls_ = std::move(tls); }
   [[nodiscard]] bool has_tls() const { return tls_.load() != nullptr; }

@@ -58,6 +58,17 @@ def test_every_mode_hands_over_all_that_was_acknowledged(pair, mode):
     queue.expect_all(one, flow)
 
 
+def test_a_command_right_after_a_switchover_waits_for_the_new_role(pair):
+    one = pair()
+    one.await_equal()
+    old = one.primary
+    with one.connected():  # The old primary waits for this client to close its connection.
+        one.switch_over(old)
+        assert old.status()["role"] == "standby"
+        done = old.ctl("witness", "suspend")  # Writes node.state, as 'witness add' does.
+    assert done.returncode == 0, done.stderr
+
+
 def refusal(node):
     done = node.ctl("switchover")
     assert done.returncode == 1, done
