@@ -125,6 +125,11 @@ constexpr ConfigOption kPairOptions[] = {
      "A command that powers the other node off, or cuts it off from its clients and disks, and "
      "then exits with status 0 within 30 seconds. Give the absolute path and the arguments, "
      "separated by spaces. No shell is used."},
+    {"failover.relay", [](Config& c) -> ConfigField { return &c.failover.relay; }, any(),
+     kAfterRestart,
+     "Whether the standby accepts clients too, and passes their connections on to the primary. A "
+     "load balancer can then check /health/ready on both nodes, and a switchover does not wait for "
+     "its checks. Use the same value on both nodes."},
     {"heartbeat.interval_ms",
      [](Config& c) -> ConfigField { return &c.replication.heartbeat_interval; }, number(10, 10'000),
      kAfterRestart, "The interval between the primary's heartbeats, in milliseconds."},
