@@ -32,6 +32,16 @@ groups:
             Repair the network between them. One node then becomes the standby, and keeps a copy of
             the messages that only it had accepted: tandemqctl diverged list
 
+      - alert: TandemqPrimaryUnreachable
+        expr: group by (pair) (tandemq_primary_reachable == 0)
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.pair }}: the address that clients use does not lead to the primary"
+          description: >-
+            A node is primary, but the virtual IP or the Service is missing, or leads to another
+            machine. To see the cause, run on the primary: tandemqctl problems
+
       - alert: TandemqNodeDown
         expr: up{job="tandemq"} == 0 or tandemq_core_up == 0
         for: 1m

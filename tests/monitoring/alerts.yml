@@ -87,6 +87,23 @@ tests:
         eval_time: 13m
         exp_samples: []
 
+  # The address is away for one scrape at minute 2, and from minute 5 to 10. Both nodes know it.
+  - name: an address that does not lead to the primary raises one alert for the pair
+    interval: 15s
+    input_series:
+      - {series: 'tandemq_primary_reachable{pair="p", instance="a"}', values: 1x7 0 1x10 0x19 1x20}
+      - {series: 'tandemq_primary_reachable{pair="p", instance="b"}', values: 1x19 0x19 1x20}
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertstate="firing"}[5m])
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 6m
+        exp_samples: [{labels: '{alertname="TandemqPrimaryUnreachable"}', value: 1}]
+      - expr: *firing
+        eval_time: 11m
+        exp_samples: []
+
   # From minute 5 to 20 each value is beyond its limit.
   - name: each limit has its alert, and the alert ends
     interval: 15s

@@ -122,6 +122,10 @@ void add_peer(MetricsPage& page, const PeerStats& peer) {
              "1 if clients would be served if the primary died now; with failover.policy = manual, "
              "after a promotion.",
              peer.standby_ready ? 1 : 0);
+  page.gauge("primary_reachable",
+             "0 while the address that clients use, such as the virtual IP, does not lead to the "
+             "primary.",
+             peer.primary_reachable ? 1 : 0);
   page.gauge("different_settings",
              "Settings and files that should be equal on both nodes but differ.",
              peer.different_settings);
@@ -324,6 +328,7 @@ CoreStats core_stats(const NodeStatus& status) {
   known.different_settings = pair.peer.different_settings.size();
   known.would_serve = pair.failover.serves_if_peer_dies;
   known.standby_ready = pair.failover.verdict.is_standby_fit();
+  known.primary_reachable = pair.failover.verdict.unreachable.empty();
   known.has_second_path = pair.failover.has_second_path;
   known.second_path_age = pair.failover.second_path_age;
   known.gateway_up = pair.failover.gateway_reachable;

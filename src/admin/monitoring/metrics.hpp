@@ -35,7 +35,8 @@ struct PeerStats {
   bool would_serve = false;                       // True if it would serve if the peer died now.
   std::uint64_t different_settings = 0;
   bool has_second_path = false;
-  bool standby_ready = false;  // See failover::Verdict::is_standby_fit().
+  bool standby_ready = false;     // See failover::Verdict::is_standby_fit().
+  bool primary_reachable = true;  // See failover::Verdict::unreachable.
 };
 
 // The number of connected followers, and the largest lag among all followers.

@@ -86,7 +86,7 @@ enum class ProblemKind : std::uint8_t {
   filter_mismatch,         // The client that should get a topic.
   publisher_blocked,       // A publisher that waits for a full queue, or is refused because of it.
   standby_not_ready,       // A standby that is connected, and would serve no clients.
-  unreachable,             // A primary without its virtual IP.
+  unreachable,             // A primary to which the address of the clients does not lead.
   config_refused,          // A node with a file that is unreadable, or edited but not applied.
   count,
 };

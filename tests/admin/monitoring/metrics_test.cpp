@@ -346,6 +346,14 @@ TEST_CASE("the second path and the gateways have metrics where they are used") {
   CHECK(later.at("tandemq_gateway_up") == 0);
 }
 
+TEST_CASE("an address that does not lead to the primary has a metric") {
+  NodeStatus status;
+  failover::Verdict& verdict = status.pair.emplace().failover.verdict;
+  CHECK(samples(node_with(core_stats(status))).at("tandemq_primary_reachable") == 1);
+  verdict.unreachable = "no address";
+  CHECK(samples(node_with(core_stats(status))).at("tandemq_primary_reachable") == 0);
+}
+
 TEST_CASE("a witness has metrics where there is one, and an age once it has answered") {
   NodeStatus status;
   PairStatus& pair = status.pair.emplace();
