@@ -80,6 +80,24 @@ def _set_namespace(descriptor):
         raise OSError(ctypes.get_errno(), "setns")
 
 
+@contextlib.contextmanager
+def inside_namespace(path):
+    """Moves the calling thread into the network namespace of this file."""
+    ours = os.open(f"/proc/self/task/{threading.get_native_id()}/ns/net", os.O_RDONLY)
+    try:
+        theirs = os.open(path, os.O_RDONLY)
+        try:
+            _set_namespace(theirs)
+        finally:
+            os.close(theirs)
+        try:
+            yield
+        finally:
+            _set_namespace(ours)
+    finally:
+        os.close(ours)
+
+
 def _identity(path):
     """Returns the device and the inode of a namespace, or None if it cannot be read."""
     try:
@@ -166,23 +184,10 @@ class Network:
         self.processes.append(process)
         return process
 
-    @contextlib.contextmanager
     def inside(self, host):
         """The calling thread is on `host`. A socket made meanwhile stays there for good, whoever
         uses it, and when."""
-        ours = os.open(f"/proc/self/task/{threading.get_native_id()}/ns/net", os.O_RDONLY)
-        try:
-            theirs = os.open(self._file(host), os.O_RDONLY)
-            try:
-                _set_namespace(theirs)
-            finally:
-                os.close(theirs)
-            try:
-                yield
-            finally:
-                _set_namespace(ours)
-        finally:
-            os.close(ours)
+        return inside_namespace(self._file(host))
 
     # --- breaking the network
 
