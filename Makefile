@@ -40,7 +40,7 @@ include packaging/make/link.mk      # all: objects to libraries and programs
 include packaging/make/setup.mk     # deps, dev-deps, ci-deps, run, demo
 include packaging/make/test.mk      # test, check, e2e, the sanitizers, the fuzzers, long, bench
 include packaging/make/lint.mk      # format, lint, and the generated files: docs, console
-include packaging/make/install.mk   # install, deb, rpm, repo
+include packaging/make/install.mk   # install, deb, rpm, image, repo
 
 .PHONY: clean help
 clean:
@@ -96,6 +96,8 @@ define HELP
     make deb               build the Debian packages in build/deb (ARCH=arm64 for ARM)
     make rpm               build the RHEL packages in build/rpm
     make repo KEY=name     add both to a signed repository for apt and dnf (REPO=build/repo)
+    make image             build the container images in build/image (ARCH=arm64 for ARM;
+                           LOAD=docker or LOAD=podman also loads them)
 
   Options
     V=1                    print the full commands

@@ -1,6 +1,6 @@
 # Installs the programs, and builds the packages.
 
-.PHONY: install install-sink-postgresql deb rpm repo
+.PHONY: install install-sink-postgresql deb rpm repo image image-files
 
 # The manual pages refer to the documents in DOCDIR.
 DOCDIR := $(PREFIX)/share/doc/tandemq
@@ -71,6 +71,20 @@ rpm:
 	$(Q)rm -rf build/rpm
 	$(call packaged,rpmbuild -bb --define '_topdir $(CURDIR)/build/rpm' --define '_rpmdir %{_topdir}' \
 	  --define 'version $(VERSION)' packaging/rpm/tandemq.spec)
+
+# Builds the container images, without a container runtime. LOAD names a command, such as docker or
+# podman, into which they are then loaded. The Debian packages that the images take libraries from are
+# downloaded again after this machine's packages have changed.
+IMAGE_ARCH = $(or $(ARCH),$(shell dpkg --print-architecture 2> /dev/null))
+image:
+	@$(MAKE) LINK=static image-files
+	$(Q)$(if $(LOAD),for file in build/image/*_$(IMAGE_ARCH).tar; do $(LOAD) load < $$file; done)
+build/image/debian-%: packaging/image/download $(wildcard /var/lib/dpkg/status)
+	$(call say,APT,$@)
+	$(Q)$< $* $@ && touch $@
+image-files: $(DAEMON) $(CTL) build/image/debian-$(IMAGE_ARCH)
+	$(Q)$(COMPONENTS_ENVIRONMENT) SOURCE_DATE_EPOCH=$(SOURCE_DATE_EPOCH) \
+	  packaging/image/build $(P) $(lastword $^) build/image
 
 # Adds the packages to a repository for apt and dnf, and signs it with the gpg key KEY.
 REPO ?= build/repo

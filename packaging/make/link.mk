@@ -19,8 +19,8 @@ link = $(Q)$(COMPILER) $(LDFLAGS) $(filter %.o,$^) $(filter %.a,$^) $(LDLIBS)
 
 # Each program embeds a list of its third-party libraries. Upgrading a system package may change
 # their versions.
-COMPONENTS = LINK=$(LINK) COMPILER=$(COMPILER) SYSROOT=$(SYSROOT) VERSION=$(VERSION) \
-             packaging/components
+COMPONENTS_ENVIRONMENT = LINK=$(LINK) COMPILER=$(COMPILER) SYSROOT=$(SYSROOT) VERSION=$(VERSION)
+COMPONENTS = $(COMPONENTS_ENVIRONMENT) packaging/components
 $(P)/%.components.o: packaging/components packaging/components.tsv src/console/package-lock.json \
                      $(wildcard /var/lib/dpkg/status) | $(SYSROOT)
 	@mkdir -p $(@D)
