@@ -109,7 +109,7 @@ class Place:
 
     def __init__(self, name, directory):
         self.name, self.directory = name, directory
-        self.environment = {"PATH": f"/usr/sbin:/usr/bin:{conda_tools()}:{os.environ['PATH']}"}
+        self.environment = {"PATH": f"{conda_tools()}:/usr/sbin:/usr/bin:{os.environ['PATH']}"}
         self.services = {}
         (directory / "logs").mkdir(parents=True)
 
@@ -131,6 +131,10 @@ class Place:
                 [*self.words(), *words], env=self.environment, stdin=subprocess.DEVNULL, stdout=log,
                 stderr=log)
 
+    def check_services(self):
+        for name, service in self.services.items():
+            assert service.poll() is None, f"a service has ended:\n{self.text(name)}"
+
     def text(self, name=None):
         """Returns the end of the output of one service, or of each."""
         return "\n".join(f"--- {log.name} on {self.name}\n{log.read_text(errors='replace')[-3000:]}"
@@ -143,7 +147,7 @@ class Place:
         """Moves the calling thread into this network for a `with` block. Its sockets stay there."""
         return inside_namespace(f"/proc/{self.pid}/ns/net")
 
-    def _end_services(self):
+    def end_services(self):
         for service in self.services.values():
             service.kill()
             service.wait()
@@ -184,7 +188,7 @@ class Lan(Place):
         atexit.unregister(self.close)
         for host in self.hosts:
             host.power_off()
-        self._end_services()
+        self.end_services()
         self.holder.communicate()
         shutil.rmtree(self.directory)
         assert _traces() == self.before
@@ -245,7 +249,7 @@ class Host(Place):
         self.lan.call("ip", "link", "delete", "dev", self.name)
         self.init.kill()
         self.init.communicate()
-        self._end_services()
+        self.end_services()
         self.init = self.pid = None
         wait_until(self._remove_cgroups, f"the cgroups of {self.name} to be empty")
 
