@@ -5,17 +5,12 @@
 #include "config/config.hpp"
 
 #include <cstdint>
-#include <string>
 
 namespace tandemq {
 
-// Returns the lesser of the cgroup's limit and the machine's RAM, in bytes, or 0 if unknown.
-std::uint64_t memory_available();
-// Returns a copy in which a memory.max_bytes of 0 is replaced by memory_available().
+// Returns a copy in which a memory.max_bytes of 0 is replaced by the limit of the cgroup or the
+// machine (memory_available() in os/process_limits.hpp).
 Config with_memory_limit(Config config);
-// Returns the smallest `memory.max` of a cgroup and its ancestors, or 0 if none is set. `directory`
-// is the cgroup v2 mount point, and `membership` the text of /proc/self/cgroup.
-std::uint64_t cgroup_memory_max(const std::string& directory, const std::string& membership);
 
 class MemoryGuard {
  public:

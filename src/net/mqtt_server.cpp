@@ -81,7 +81,7 @@ void MqttServer::place_hubs(HubPlacement placement) {
 void MqttServer::build_hubs() {
   std::vector<Hub*> hubs;
   const ListenerLimits limits(with_clients_max(config_));
-  const auto threads = parse_net_threads(config_.threads_net, std::thread::hardware_concurrency());
+  const auto threads = parse_net_threads(config_.threads_net, processors_available());
   ENSURE(threads, "the settings were checked");
   for (std::uint32_t i = 0; i < *threads; ++i) {
     const auto number = static_cast<std::uint8_t>(i);

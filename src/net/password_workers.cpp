@@ -1,11 +1,11 @@
 #include "net/password_workers.hpp"
 
 #include "access/argon2.hpp"
+#include "os/process_limits.hpp"
 #include "os/thread_name.hpp"
 
 #include <algorithm>
 #include <memory>
-#include <thread>
 #include <utility>
 
 #include <sys/resource.h>
@@ -24,7 +24,7 @@ void prepare_password_worker() {
 
 std::size_t hash_threads(std::uint64_t memory_bytes) {
   const std::uint64_t fit = memory_bytes / 1'024 / Argon2Cost().memory_kib;
-  return std::clamp<std::uint64_t>(fit, 1, std::max(1U, std::thread::hardware_concurrency()));
+  return std::clamp<std::uint64_t>(fit, 1, processors_available());
 }
 
 }  // namespace

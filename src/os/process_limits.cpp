@@ -2,11 +2,14 @@
 
 #include "base/c_ptr.hpp"
 #include "base/file_budget.hpp"
+#include "os/cgroup.hpp"
+#include "os/files.hpp"
 
 #include <algorithm>
 #include <cstdio>
 
 #include <linux/capability.h>
+#include <sched.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -17,6 +20,11 @@ namespace {
 // The process and kernel memory of one client without TLS, with some messages in transit.
 constexpr std::uint64_t kClientBytes = 32 << 10;
 
+CgroupLimits own_cgroup_limits() {
+  return read_cgroup_limits(read_file("/proc/self/mountinfo").value_or(""),
+                            read_file("/proc/self/cgroup").value_or(""));
+}
+
 }  // namespace
 
 std::uint64_t resident_bytes() {
@@ -25,6 +33,21 @@ std::uint64_t resident_bytes() {
   if (file == nullptr) return 0;
   const int read = std::fscanf(file.get(), "%*u %llu", &pages);
   return read == 1 ? pages * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE)) : 0;
+}
+
+std::uint64_t memory_available() {
+  const auto machine = static_cast<std::uint64_t>(std::max(0L, ::sysconf(_SC_PHYS_PAGES))) *
+                       static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+  return std::min(machine, own_cgroup_limits().memory_bytes);
+}
+
+std::uint32_t processors_available() {
+  cpu_set_t mask;  // Too small for a machine with more than 1,024 processors.
+  const long allowed = ::sched_getaffinity(0, sizeof mask, &mask) == 0
+                           ? CPU_COUNT(&mask)
+                           : ::sysconf(_SC_NPROCESSORS_ONLN);
+  return static_cast<std::uint32_t>(
+      std::min(static_cast<std::uint64_t>(std::max(allowed, 1L)), own_cgroup_limits().processors));
 }
 
 std::uint64_t open_files_max() {

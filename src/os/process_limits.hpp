@@ -8,6 +8,11 @@ namespace tandemq {
 
 // Returns the resident set size in bytes, or 0 if it is not available.
 std::uint64_t resident_bytes();
+// Returns the lesser of the cgroup's limit and the machine's RAM, in bytes, or 0 if unknown.
+std::uint64_t memory_available();
+// Returns how many processors the calling thread may use, at least 1: the lesser of its affinity
+// mask and the cgroup's CPU quota, which is rounded up.
+std::uint32_t processors_available();
 // Returns the soft limit on open files, or 0 if it is not available.
 std::uint64_t open_files_max();
 // Raises the soft limit on open files to the hard limit.

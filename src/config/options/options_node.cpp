@@ -57,7 +57,9 @@ constexpr ConfigOption kNodeOptions[] = {
      "The number of network threads: 0 to 128, or auto. They perform the TLS handshakes, and take "
      "over client connections whenever the core thread would be more than half busy. With 0, the "
      "core thread does all this work. auto means 0 on a machine with one or two processors, and "
-     "otherwise the number of processors minus 2, up to 6."},
+     "otherwise the number of processors minus 2, up to 6. A CPU quota of the cgroup counts as "
+     "that "
+     "many processors, rounded up."},
     {"threads.net_always", [](Config& c) -> ConfigField { return &c.threads_net_always; }, any(),
      kAfterRestart,
      "Whether the network threads serve client connections even when the load is low. This costs "
