@@ -214,7 +214,7 @@ std::string ConsoleService::origin() const {
   std::string host = address->host;
   if (host == "0.0.0.0" || host == "::") {
     const auto virtual_ones = vip_addresses(config_.failover.vip_address);
-    host = virtual_ones.empty() ? node_id_of_host() : without_prefix(virtual_ones.front());
+    host = virtual_ones.empty() ? own_host_name() : without_prefix(virtual_ones.front());
   }
   return fmt::format("{}://{}", address->scheme, format_host_port(host, port_));
 }

@@ -6,9 +6,9 @@
 #include "config/tls/listener_tls.hpp"
 #include "os/path_owner.hpp"
 
-#include <algorithm>
 #include <array>
 #include <cctype>
+#include <climits>
 #include <filesystem>
 #include <string_view>
 #include <system_error>
@@ -18,11 +18,17 @@
 
 namespace tandemq {
 
-std::string node_id_of_host() {
-  std::array<char, kNodeIdSizeMax + 1> name{};
-  static_cast<void>(::gethostname(name.data(), kNodeIdSizeMax));  // Truncates a longer name.
-  std::string id(name.data());
-  id.resize(std::min(id.size(), id.find('.')));
+std::string own_host_name() {
+  std::array<char, HOST_NAME_MAX + 1> name{};
+  static_cast<void>(::gethostname(name.data(), name.size()));  // The buffer fits any name.
+  return name.data();
+}
+
+std::string node_id_of_host(std::string_view host) {
+  constexpr std::size_t kEndSize = kNodeIdSizeMax / 2;
+  std::string id(host.substr(0, host.find('.')));
+  if (id.size() > kNodeIdSizeMax)
+    id = id.substr(0, kEndSize - 1) + "-" + id.substr(id.size() - kEndSize);
   for (char& c : id)
     if (std::isalnum(static_cast<unsigned char>(c)) == 0) c = '-';
   return id.empty() ? "node" : id;

@@ -8,12 +8,16 @@
 #include "config/text_files.hpp"
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace tandemq {
 
-// Returns the host name up to its first dot, converted to a valid node.id.
-std::string node_id_of_host();
+// Returns the host name of this machine or container, with its domain if it has one.
+std::string own_host_name();
+// Converts the host name up to its first dot to a valid node.id. A name that is too long loses its
+// middle, because the nodes of a pair differ at the beginning or, as pods do, at the end.
+std::string node_id_of_host(std::string_view host = own_host_name());
 
 // Reads the file, applies the command line, and validates the result. An empty path means that
 // there is no file.

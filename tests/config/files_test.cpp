@@ -36,6 +36,18 @@ class Directory {
 
 }  // namespace
 
+TEST_CASE("a long host name keeps its beginning and its end as a node.id") {
+  CHECK(node_id_of_host("home-automation-mqtt-broker-tandemq-0") ==
+        "home-automation-broker-tandemq-0");
+  CHECK(node_id_of_host("home-automation-mqtt-broker-tandemq-1.mq.home.svc") ==
+        "home-automation-broker-tandemq-1");
+  CHECK(node_id_of_host("a" + std::string(62, 'x')) != node_id_of_host("b" + std::string(62, 'x')));
+  CHECK(node_id_of_host(std::string(32, 'x')) == std::string(32, 'x'));
+  CHECK(node_id_of_host("mq-0.a-domain-that-is-longer-than-any-id.example") == "mq-0");
+  CHECK(node_id_of_host("(none)") == "-none-");
+  CHECK(node_id_of_host("") == "node");
+}
+
 TEST_CASE("a file is read whole, byte by byte") {
   const Directory directory;
   const std::string text = std::string("a\r\n\0b", 5) + std::string(200'000, 'x');

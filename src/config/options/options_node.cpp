@@ -28,7 +28,7 @@ constexpr ConfigOption kNodeOptions[] = {
     {"node.id", [](Config& c) -> ConfigField { return &c.node_id; }, any(), kAfterRestart,
      "The name of this node: 1 to 32 letters, digits, '-' or '_'. The two nodes of a pair need "
      "different names. If empty, the node uses the name stored in data.dir, or else the host "
-     "name."},
+     "name up to its first dot. A longer host name loses its middle."},
     {"cluster.id", [](Config& c) -> ConfigField { return &c.cluster_id; }, any(), kAfterRestart,
      "The name of the pair, 1 to 255 bytes. It must be the same on both nodes, and different for "
      "each pair. A node refuses to connect to a node of another cluster, or to start with data "
