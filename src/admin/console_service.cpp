@@ -5,6 +5,7 @@
 #include "base/text.hpp"
 #include "config/admin_address.hpp"
 #include "config/files.hpp"
+#include "config/host_port.hpp"
 #include "config/vip_addresses.hpp"
 #include "os/files.hpp"
 
@@ -150,6 +151,12 @@ Result<Json> ConsoleService::execute(const Json& arguments) {
     changed_();
     return Json{{"ended", "all sessions of the web console"}};
   }
+  if (const auto address = parse_admin_address(config_.admin_http);
+      address && !address->tls && !is_loopback(address->host))
+    return failure(
+        "The web console needs TLS, because admin.http = {} is not on a loopback address. Set "
+        "admin.http to https://HOST:PORT?cert=FILE&key=FILE.",
+        config_.admin_http);
   ConsoleLogins::CodeRequest asked;
   const bool views = arguments.value("read_only", false);
   asked.role = views ? ConsolePass::Role::viewer : ConsolePass::Role::operator_;

@@ -69,11 +69,6 @@ class Checker {
     const std::string& value = config_.admin_http;
     const auto address = parse_admin_address(value);
     if (!value.empty() && !address) error("admin.http = " + address.error().text);
-    if (address && !is_loopback(address->host) && config_.admin_http_token_file.empty())
-      error(fmt::format(
-          "admin.http = '{}': HOST has to be a loopback address, such as 127.0.0.1, because any "
-          "client that reaches it can read all of it; or set admin.http_token_file",
-          value));
     const std::string& to = config_.audit.destination;
     if (to != "none" && to != "stderr" && to != "journal" && !to.starts_with('/'))
       error(fmt::format(

@@ -36,7 +36,7 @@ struct Config {
   bool threads_net_always = false;
   std::string admin_socket = "/run/tandemq/admin.sock";
   std::string admin_http = "127.0.0.1:9883";  // Empty if HTTP is disabled.
-  std::string admin_http_token_file;          // Empty if no token is needed.
+  std::string admin_http_token_file;          // Empty if there is no token.
   std::string admin_group = "tandemq";        // The socket's group; empty for that of the process.
   std::string bridge_file;                    // Empty if there are no bridges.
   std::vector<AckRule> acks;

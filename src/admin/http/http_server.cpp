@@ -117,13 +117,18 @@ void HttpServer::Http::route(const IncomingRequest& request, httplib::Response& 
   const std::string& path = request.path;
   const std::string& host = request.host;
   response.set_header("Cache-Control", "no-store");
-  if (is_local && token.empty() && !path.starts_with("/health/") && is_foreign_host_name(host))
+  const bool is_guarded = !path.starts_with("/health/");
+  if (is_guarded && token.empty() && !is_local)
+    return refuse(response, 403,
+                  "Only the /health/ routes are served, because admin.http is not on a loopback "
+                  "address and admin.http_token_file is not set.");
+  if (is_guarded && token.empty() && is_foreign_host_name(host))
     return refuse(
         response, 403,
         fmt::format(
             "Without admin.http_token_file the host must be 'localhost' or an address, not '{}'.",
             host));
-  if (!token.empty() && !path.starts_with("/health/") && !is_token(request.bearer, token)) {
+  if (is_guarded && !token.empty() && !is_token(request.bearer, token)) {
     response.set_header("WWW-Authenticate", "Bearer");
     return refuse(response, 401, "Send the token of admin.http_token_file as a Bearer token.");
   }

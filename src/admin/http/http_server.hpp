@@ -4,9 +4,10 @@
 // comes from callbacks.
 //
 // HttpServer: serves /metrics, /status and /health/{live,ready,primary}, with or without TLS, one
-// request per connection. If a token is set (RFC 6750), all but /health require it. The web console
-// (console_request.hpp) has its own queue, so monitoring never waits for a browser. Owned by
-// AdminService. The callbacks run concurrently on the server's threads.
+// request per connection. If a token is set (RFC 6750), all but /health require it. Without
+// one, only /health is served beyond loopback. The web console (console_request.hpp) has its own
+// queue, so monitoring never waits for a browser. Owned by AdminService. The callbacks run
+// concurrently on the server's threads.
 #pragma once
 
 #include "admin/commands/command_handlers.hpp"
@@ -38,7 +39,7 @@ Json to_json(const HealthReport& health);
 struct HttpConfig {
   std::string address;             // HOST:PORT
   Milliseconds timeout = 10s;      // The client's time to send its request.
-  std::string token{};             // Empty if no token is required.
+  std::string token{};             // Empty if there is no token.
   std::shared_ptr<SSL_CTX> tls{};  // Null for plain HTTP.
 };
 

@@ -42,14 +42,15 @@ constexpr ConfigOption kNodeOptions[] = {
      "console' prints a link to the console. The endpoints are /metrics for Prometheus, /status "
      "for JSON, and /health/live, /health/ready and /health/primary for load balancers; an https "
      "port also serves them over plain HTTP. Unless HOST is a loopback address, the console "
-     "requires TLS and admin.http_token_file must be set. With port 0, the broker picks a free "
+     "requires TLS, and /metrics and /status require admin.http_token_file. With port 0, the "
+     "broker picks a free "
      "port and logs it. If empty, HTTP is disabled."},
     {"admin.http_token_file", [](Config& c) -> ConfigField { return &c.admin_http_token_file; },
      any(), kAfterRestart,
      "A file whose first line is the token for monitoring, at least 16 bytes long. Clients send it "
      "as 'Authorization: Bearer TOKEN'; /health/live, /health/ready and /health/primary work "
-     "without it. Required unless admin.http is on a loopback address. If empty, no token is "
-     "needed."},
+     "without it. If empty, /metrics and /status need no token if admin.http is on a loopback "
+     "address, and are refused otherwise."},
     {"admin.group", [](Config& c) -> ConfigField { return &c.admin_group; }, any(), kAfterRestart,
      "The Unix group whose members may use admin.socket, in addition to its owner. The user that "
      "runs the broker must be a member. If empty, the group of the broker process is used."},

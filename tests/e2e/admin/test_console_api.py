@@ -311,7 +311,8 @@ def test_beyond_loopback_the_console_wants_tls(daemon, tmp_path):
     node = daemon(f"--admin.http=0.0.0.0:{port}", f"--admin.http_token_file={token}")
     browser = Browser(port)
     wait_until(lambda: browser.open("GET", "/health/live").status == 200, "the node to be alive")
-    status, answer = browser.log_in(code_of(node))
+    assert "needs TLS" in ctl_of(node).refused("console")
+    status, answer = browser.log_in("any code")
     assert status == 403 and "needs TLS" in answer["error"]["text"]
     assert browser.open("GET", "/", headers={"Accept": "text/html"}).status == 403
     assert browser.open("GET", "/metrics").status == 401

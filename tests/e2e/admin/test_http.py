@@ -334,8 +334,11 @@ def test_what_is_in_flight_is_counted(alone):
 
 
 def test_beyond_loopback_a_token_is_needed(daemon, tmp_path):
-    with pytest.raises(AssertionError, match="admin.http = '0.0.0.0:0'.*admin.http_token_file"):
-        daemon("--admin.http=0.0.0.0:0")
+    closed = daemon("--admin.http=0.0.0.0:0")
+    assert codes(closed) == [200, 200, 200]
+    for route in ("/", "/metrics", "/status"):
+        refusal = ask(closed, route)
+        assert refusal[0] == 403 and "admin.http_token_file is not set" in str(refusal)
     path = tmp_path / "token"
     path.write_text("short\n")
     with pytest.raises(AssertionError, match="its first line has 5 bytes, expected 16 or more"):
