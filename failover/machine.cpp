@@ -165,7 +165,7 @@ Settings settings_of(const Config& config) {
   FailoverPolicy policy = config.failover.policy;
   if (policy == FailoverPolicy::automatic)
     policy = config.failover.gateways.empty() ? FailoverPolicy::heartbeat : FailoverPolicy::gateway;
-  const bool witness = !config.witness.etcd.empty();
+  const bool witness = has_witness(config);
   if (witness && policy == FailoverPolicy::gateway) policy = FailoverPolicy::heartbeat;
   return {policy, witness, config.failover.heartbeat_timeout, config.replication.timeout};
 }

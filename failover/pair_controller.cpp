@@ -232,7 +232,7 @@ void PairController::release() {
 }
 
 Result<void> PairController::establish() {
-  if (!has_witness()) return failure("There is no witness: witness.etcd is not set.");
+  if (!has_witness()) return failure(kWitnessNotSet);
   const auto partner = machine_.role() == Role::paired ? std::optional(standby()) : std::nullopt;
   return witness_.establish(facts().eligibility, partner).map([this] { ask_witness(); });
 }

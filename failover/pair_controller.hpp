@@ -160,8 +160,8 @@ class PairController {
   // peer first on each link.
   [[nodiscard]] NodeRules rules() const;
   void on_peer_rules(const Readiness& readiness);  // Stores the rules that the peer has reported.
-  // Makes a standby stop using the witness as if witness.etcd were not set; its primary follows
-  // suit. A node without witness.etcd records that it must not wait for a witness record once it
+  // Makes a standby stop using the witness as if none were configured; its primary follows
+  // suit. A node without a witness records that it must not wait for a witness record once it
   // gets the setting. Fails in any other role, or if node.state cannot be written.
   Result<void> leave_witness();
 
@@ -253,7 +253,7 @@ class PairController {
   [[nodiscard]] const Machine& machine() const { return machine_; }
   [[nodiscard]] const Settings& settings() const { return machine_.settings(); }
   [[nodiscard]] const PeerKnowledge& peer() const { return peer_; }
-  // Returns the state of the exchange with the witness, or null if witness.etcd is not set.
+  // Returns the state of the exchange with the witness, or null if none is configured.
   [[nodiscard]] const WitnessProtocol* witness() const {
     return has_witness() ? &witness_.protocol() : nullptr;
   }
@@ -316,7 +316,7 @@ class PairController {
   void run_fence(std::optional<std::uint64_t> proof);
   void on_proof(std::uint64_t proof, bool holds, const std::string& how);
 
-  // Returns whether witness.etcd is set, even if the witness is suspended.
+  // Returns whether a witness is configured, even if it is suspended.
   [[nodiscard]] bool has_witness() const { return config_.settings.witness; }
   [[nodiscard]] bool uses_witness() const { return settings().witness; }
   void ask_witness();

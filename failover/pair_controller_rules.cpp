@@ -50,8 +50,8 @@ Result<void> PairController::set_suspended(bool suspended) {
   actions_.emplace_back(ReportRules{});
   if (!has_witness()) return {};
   log(suspended ? Severity::warning : Severity::info,
-      suspended ? "witness: not in use until both nodes have witness.etcd"
-                : "witness: in use, because both nodes have witness.etcd");
+      suspended ? "witness: not in use until both nodes have a witness"
+                : "witness: in use, because both nodes have a witness");
   machine_.use_witness(!suspended);
   if (suspended) {
     proof_.under_way = false;

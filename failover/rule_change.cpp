@@ -43,7 +43,7 @@ bool rules_agree(const NodeRules& standby, const NodeRules& primary) {
          is_manual(standby) == is_manual(primary);
 }
 
-// A standby without witness.etcd writes the flag too: it may get the setting back, and the record
+// A standby without a witness writes the flag too: it may get the setting back, and the record
 // may still list it then.
 bool standby_suspends(const NodeRules& standby, const NodeRules& primary) {
   if (standby.has_witness) return !primary.uses_witness();

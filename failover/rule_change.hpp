@@ -13,7 +13,7 @@ namespace tandemq::failover {
 
 struct NodeRules {
   std::string policy;        // The name of the policy, followed by the two timeouts.
-  bool has_witness = false;  // witness.etcd is set.
+  bool has_witness = false;  // A witness is configured.
   bool suspended = false;    // NodeState::witness_suspended
 
   [[nodiscard]] bool uses_witness() const { return has_witness && !suspended; }

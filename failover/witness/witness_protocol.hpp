@@ -23,6 +23,8 @@ inline constexpr Milliseconds kRenewalValidity = 800ms;
 // kRenewalValidity.
 inline constexpr Milliseconds kClaimDelay = 900ms;
 
+inline constexpr const char* kWitnessNotSet =
+    "There is no witness: neither witness.etcd nor witness.kubernetes_lease is set.";
 inline constexpr const char* kForeignRecord =
     "The witness has the record of another pair, or of an earlier one, with the same cluster.id. "
     "Use another etcd. If no pair uses the record any more, delete the keys /tandemq/CLUSTER and "

@@ -64,8 +64,7 @@ bool WitnessRequests::has_released() const {
 Result<void> WitnessRequests::establish(const Eligibility& eligibility,
                                         const std::optional<WitnessMember>& standby) {
   if (!machine_.settings().witness)
-    return failure(
-        "The primary writes the record by itself as soon as both nodes have witness.etcd.");
+    return failure("The primary writes the record by itself as soon as both nodes have a witness.");
   if (!protocol_.knows_entry())
     return failure("The witness has not responded yet: " + protocol_.error());
   if (protocol_.entry().record)

@@ -42,6 +42,7 @@ class Checker {
     check_failover();
     check_gateways();
     check_heartbeat();
+    check_kubernetes(config_, findings_);
     return std::move(findings_);
   }
 

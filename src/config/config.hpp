@@ -11,6 +11,7 @@
 #include "config/audit_config.hpp"
 #include "config/auth_config.hpp"
 #include "config/failover_config.hpp"
+#include "config/kubernetes_config.hpp"
 #include "config/limits_config.hpp"
 #include "config/listeners/listener_config.hpp"
 #include "config/mqtt_config.hpp"
@@ -52,7 +53,13 @@ struct Config {
   FollowerConfig follower;
   FailoverConfig failover;
   WitnessConfig witness;
+  KubernetesConfig kubernetes;
 };
+
+// Returns whether a witness is configured: etcd, or a Kubernetes Lease.
+inline bool has_witness(const Config& config) {
+  return !config.witness.etcd.empty() || !config.witness.kubernetes_lease.empty();
+}
 
 // Returns whether the node belongs to a pair or follows another site, instead of running alone.
 inline bool has_remote_node(const Config& config) {

@@ -24,18 +24,20 @@ struct FailoverConfig {
   std::string heartbeat_peer;              // The other node's UDP HOST:PORT.
   std::string vip_role_file;               // Empty without keepalived.
   std::string vip_claim_file;
+  std::string vip_kubernetes_service;  // The name of a Service; empty outside Kubernetes.
   std::string vip_address;  // One or more addresses, each with an optional prefix length.
   std::string vip_command;  // A command run with "take ADDRESS" or "release ADDRESS".
 };
 
 // The third party that makes failover safe in any network partition.
 struct WitnessConfig {
-  std::vector<std::string> etcd;  // The URLs of one etcd cluster; empty without a witness.
+  std::vector<std::string> etcd;  // The URLs of one etcd cluster; empty without etcd.
   std::string etcd_user;
   std::string etcd_password_file;  // A file with the password on its first line.
   std::string etcd_ca;             // The path of a PEM file; empty for the system's CAs.
   std::string etcd_cert;           // The path of a PEM file; set together with etcd_key.
   std::string etcd_key;
+  std::string kubernetes_lease;  // The name of a Lease, as the alternative to etcd.
 };
 
 }  // namespace tandemq

@@ -53,4 +53,11 @@ Result<HttpLoginUrl> parse_http_login_url(const std::string& text) {
   return HttpLoginUrl{std::move(*server), path.empty() ? "/" : path};
 }
 
+Result<EtcdUrl> parse_kubernetes_url(const std::string& text) {
+  const auto url = parse_http_login_url(text);
+  if (url && url->path == "/" && (url->server.tls || is_loopback(url->server.host)))
+    return url->server;
+  return failure("kubernetes.api = '{}': expected https://HOST:PORT, or http:// on loopback", text);
+}
+
 }  // namespace tandemq

@@ -1,5 +1,6 @@
-// Parses the URLs of the HTTP services that a node calls: etcd (witness.etcd) and the
-// authentication service (auth.http_url). Pure functions; any thread.
+// Parses the URLs of the HTTP services that a node calls: etcd (witness.etcd), the
+// authentication service (auth.http_url) and the Kubernetes API (kubernetes.api). Pure functions;
+// any thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -27,5 +28,9 @@ struct HttpLoginUrl {
 // Parses "http://HOST:PORT/PATH", or the same with https. The port defaults to 80 or 443, and the
 // path to "/". The error quotes the text.
 Result<HttpLoginUrl> parse_http_login_url(const std::string& text);
+
+// Parses "https://HOST:PORT"; the port defaults to 443. Accepts http only with a loopback address,
+// as for `kubectl proxy`, because each request carries a token. The error quotes the text.
+Result<EtcdUrl> parse_kubernetes_url(const std::string& text);
 
 }  // namespace tandemq

@@ -126,8 +126,7 @@ void PairRequests::demote(PairReply reply) {
 
 // The first record at the witness lets this node lead.
 Result<Json> PairRequests::witness(bool establish) {
-  if (controller_.witness() == nullptr)
-    return failure("There is no witness: witness.etcd is not set.");
+  if (controller_.witness() == nullptr) return failure(failover::kWitnessNotSet);
   if (establish) {
     const failover::PromotionBlocker blocker =
         links_.leads() ? failover::PromotionBlocker::none

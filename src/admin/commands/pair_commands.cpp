@@ -329,7 +329,7 @@ constexpr Command kPairCommands[] = {
 
     {.name = "witness init",
      .group = Group::setup,
-     .description = "Creates the witness record for a new pair with witness.etcd. This node "
+     .description = "Creates the witness record for a new pair with a witness. This node "
                     "becomes the primary. It is refused if a record exists.",
      .effect = Effect::changes,
      .place = Place::node,

@@ -2,6 +2,7 @@
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "base/text.hpp"
+#include "failover/witness/witness_protocol.hpp"
 #include "replication/comparison.hpp"
 
 #include <chrono>
@@ -87,7 +88,7 @@ Result<Json> fence_peer(const AdminContext& admin, const Json& arguments) {
 
 template <bool kEstablish>
 Result<Json> ask_witness(const AdminContext& admin, const Json&) {
-  if (admin.pair == nullptr) return failure("There is no witness: witness.etcd is not set.");
+  if (admin.pair == nullptr) return failure(failover::kWitnessNotSet);
   return ask_pair(admin, [](PairRequests& pair, auto reply) { reply(pair.witness(kEstablish)); });
 }
 

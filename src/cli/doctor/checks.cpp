@@ -298,7 +298,7 @@ void check_witness(const Facts& facts, Report& report) {
 
 // Explains the limits of the failover policy for a pair without a witness.
 void check_policy(const Facts& facts, Report& report) {
-  if (!has_peer(facts) || !facts.config->witness.etcd.empty()) return;
+  if (!has_peer(facts) || has_witness(*facts.config)) return;
   switch (failover::settings_of(*facts.config).policy) {
     case FailoverPolicy::automatic:
     case FailoverPolicy::heartbeat:

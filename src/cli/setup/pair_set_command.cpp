@@ -17,6 +17,9 @@ namespace tandemq {
 namespace {
 
 constexpr Seconds kLeaveTimeout = 10s;
+constexpr const char* kWitnessIsLease =
+    "The witness of this pair is a Kubernetes Lease, and this command manages only etcd. Change "
+    "witness.kubernetes_lease where it is set.";
 // The options of `witness add`, and their settings.
 constexpr std::array<std::pair<const char*, const char*>, 5> kWitnessOptions = {
     {{"user", "witness.etcd_user"},
@@ -74,7 +77,7 @@ Result<void> check_new_witness(const NodeBefore& before, const SettingValues& se
       if (auto set = set_value(config, *find_option(key), value); !set) return set;
   const auto entry = probe_witness(config);
   if (!entry) return tl::unexpected(entry.error());
-  const bool was_set = !before.config.witness.etcd.empty();
+  const bool was_set = has_witness(before.config);
   if (!entry->record && was_set && before.config.witness.etcd != config.witness.etcd)
     return failure(
         "The pair has a witness, and this etcd does not have its record. To move to another "
@@ -173,6 +176,7 @@ Result<NodeChange> plan_set_gateway(const AdminClient&, const Request& request,
 
 Result<NodeChange> plan_witness_add(const AdminClient& client, const Request& request,
                                     const NodeBefore& before) {
+  if (!before.config.witness.kubernetes_lease.empty()) return failure(kWitnessIsLease);
   const auto urls = words_at(request.arguments, "url");
   if (!urls) return tl::unexpected(urls.error());
   NodeChange change{"this node has the witness " + urls->front(), {{"witness.etcd", *urls}}};
@@ -184,7 +188,7 @@ Result<NodeChange> plan_witness_add(const AdminClient& client, const Request& re
   change.check = [&before, settings = change.settings] {
     return check_new_witness(before, settings);
   };
-  if (!before.config.witness.etcd.empty()) return change;
+  if (has_witness(before.config)) return change;
   if (!before.status) return failure("The broker is not running. Run 'systemctl start tandemq'.");
   // Otherwise a node that restarts without its peer would wait for a record that no node writes.
   change.before_install = [&client]() -> Result<void> {
@@ -196,6 +200,7 @@ Result<NodeChange> plan_witness_add(const AdminClient& client, const Request& re
 
 Result<NodeChange> plan_witness_remove(const AdminClient& client, const Request&,
                                        const NodeBefore& before) {
+  if (!before.config.witness.kubernetes_lease.empty()) return failure(kWitnessIsLease);
   NodeChange change{"this node has no witness", {{"witness.etcd", {}}}};
   for (const auto& option : kWitnessOptions) change.settings[option.second] = {};
   change.check = [&before] { return check_removal(before); };

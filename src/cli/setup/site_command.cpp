@@ -133,10 +133,10 @@ Result<void> check_ready_to_lead(const Config& config, const Json& status) {
   PeerListener listener(io, [](asio::ip::tcp::socket) {});
   if (const auto opened = listener.open(config.replication.listen); !opened)
     return failure("The broker would not start in its pair: {}.", opened.error().text);
-  if (config.witness.etcd.empty()) return {};
+  if (!has_witness(config)) return {};
   const auto entry = probe_witness(config);
   if (!entry)
-    return failure("{}\nStart etcd. If it is lost, delete the witness lines in {} on both nodes.",
+    return failure("{}\nStart the witness. If it is lost, delete its lines in {} on both nodes.",
                    entry.error().text, kPairConf);
   if (entry->record && entry->record->term.counter > status.value("term", std::uint64_t{0}))
     return failure(
@@ -204,7 +204,7 @@ Result<std::string> switch_site(const AdminClient& client, const Json& arguments
   const bool joins = *step == SiteStep::join;
   // With the record from before the disaster, a peer that never followed could become the primary
   // with old data.
-  const bool resets = *step == SiteStep::take_over && !config->witness.etcd.empty();
+  const bool resets = *step == SiteStep::take_over && has_witness(*config);
   auto done = resets ? reset_witness(*config, term) : Result<void>();
   if (done) done = return_to_pair(client, *step);
   if (done) done = joins ? await_pair(client, kSiteSyncTimeout) : await_serving(client, *config);

@@ -106,7 +106,7 @@ constexpr ConfigOption kPairOptions[] = {
     {"failover.policy", [](Config& c) -> ConfigField { return &c.failover.policy; },
      words(kPolicies), kAfterRestart,
      "When an in-sync standby takes over from a primary that is dead or unresponsive, unless a "
-     "witness decides (see witness.etcd). With heartbeat, it takes over at once. If the network "
+     "witness decides (see witness.*). With heartbeat, it takes over at once. If the network "
      "between two healthy nodes is cut, both are primaries until it returns; the newer term then "
      "wins, and the other node exports the messages that only it acknowledged. With gateway, it "
      "takes over if a failover.gateway responds, and a primary that reaches neither its standby "
@@ -167,6 +167,29 @@ constexpr ConfigOption kPairOptions[] = {
      "A PEM file with this node's client certificate for etcd, if etcd requires one."},
     {"witness.etcd_key", [](Config& c) -> ConfigField { return &c.witness.etcd_key; }, any(),
      kAfterRestart, "A PEM file with the private key for witness.etcd_cert."},
+    {"witness.kubernetes_lease",
+     [](Config& c) -> ConfigField { return &c.witness.kubernetes_lease; }, any(), kAfterRestart,
+     "The name of a Kubernetes Lease in the pod's namespace, which is the witness in place of "
+     "witness.etcd. The service account needs the verbs get, update and create on that Lease. The "
+     "Kubernetes API must survive the loss of either node's machine."},
+    {"kubernetes.api", [](Config& c) -> ConfigField { return &c.kubernetes.api; }, any(),
+     kAfterRestart,
+     "The URL of the Kubernetes API, as https://HOST:PORT. If empty, the node uses the variables "
+     "KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT, which every pod has."},
+    {"kubernetes.credentials_dir",
+     [](Config& c) -> ConfigField { return &c.kubernetes.credentials_dir; }, any(), kAfterRestart,
+     "The directory with the service account's files token, ca.crt and namespace. The node notices "
+     "by itself when they are renewed."},
+    {"kubernetes.pod", [](Config& c) -> ConfigField { return &c.kubernetes.pod; }, any(),
+     kAfterRestart,
+     "The name of this node's pod, for vip.kubernetes_service. If empty, the host name is used, "
+     "which is wrong in a pod with hostNetwork."},
+    {"vip.kubernetes_service",
+     [](Config& c) -> ConfigField { return &c.failover.vip_kubernetes_service; }, any(),
+     kAfterRestart,
+     "The name of the Kubernetes Service to which clients connect. The primary sets its selector "
+     "to its own pod, which must belong to a StatefulSet. The service account needs the verbs get "
+     "and patch on that Service. Requires a witness."},
     {"vip.role_file", [](Config& c) -> ConfigField { return &c.failover.vip_role_file; }, any(),
      kAfterRestart,
      "The file that tells keepalived whether this node may hold the virtual IP address. The node "
