@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <csignal>
 #include <cstring>
+#include <optional>
 #include <string_view>
 #include <utility>
 
@@ -94,7 +95,7 @@ struct ExternalCommand::Process : std::enable_shared_from_this<Process> {
   void read_rest();
   void reap();
   void kill() const;
-  void finish(bool succeeded, std::string description);
+  void finish(std::optional<int> code, std::string description);
 
   asio::posix::stream_descriptor output;  // Our end of the pipe.
   asio::posix::stream_descriptor end;     // A pidfd: readable when the process has ended.
@@ -135,7 +136,8 @@ void ExternalCommand::Process::watch(Milliseconds timeout) {
   timer.async_wait([self, timeout](const asio::error_code& error) {
     if (error || !self->done) return;
     self->kill();
-    self->finish(false, fmt::format("it did not end within {} ms and was killed", timeout.count()));
+    self->finish(std::nullopt,
+                 fmt::format("it did not end within {} ms and was killed", timeout.count()));
   });
   read();
 }
@@ -167,20 +169,21 @@ void ExternalCommand::Process::reap() {
   const bool known = ::waitpid(pid, &status, 0) == pid;
   pid = 0;
   read_rest();
-  if (!known) return finish(false, "it ended, and its exit code is lost");
-  finish(WIFEXITED(status) && WEXITSTATUS(status) == 0, describe_exit(status));
+  if (!known) return finish(std::nullopt, "it ended, and its exit code is lost");
+  finish(WIFEXITED(status) ? std::optional(WEXITSTATUS(status)) : std::nullopt,
+         describe_exit(status));
 }
 
 void ExternalCommand::Process::kill() const {
   if (pid != 0) ::kill(-pid, SIGKILL);
 }
 
-void ExternalCommand::Process::finish(bool succeeded, std::string description) {
+void ExternalCommand::Process::finish(std::optional<int> code, std::string description) {
   asio::error_code ignored;
   output.close(ignored);
   timer.cancel();
   const Done last = std::exchange(done, nullptr);
-  if (last) last({succeeded, std::move(description), std::move(text)});
+  if (last) last({code, std::move(description), std::move(text)});
 }
 
 ExternalCommand::ExternalCommand(asio::io_context& io) : io_(io) {}
@@ -197,7 +200,7 @@ void ExternalCommand::run(const std::vector<std::string>& words, Milliseconds ti
   if (error.empty()) return process_->watch(timeout);
   process_->kill();
   asio::post(io_, [process = process_, error] {
-    process->finish(false, "it could not be started: " + error);
+    process->finish(std::nullopt, "it could not be started: " + error);
   });
 }
 
@@ -205,7 +208,7 @@ void ExternalCommand::cancel() {
   if (!is_running()) return;
   const Done last = std::exchange(process_->done, nullptr);  // The callback may own this object.
   process_->kill();
-  process_->finish(false, {});
+  process_->finish(std::nullopt, {});
 }
 
 bool ExternalCommand::is_running() const {

@@ -7,6 +7,7 @@
 
 #include "base/result.hpp"
 #include "base/time.hpp"
+#include "failover/command_exit.hpp"
 
 #include <functional>
 #include <memory>
@@ -16,12 +17,6 @@
 #include <asio/io_context.hpp>
 
 namespace tandemq {
-
-struct CommandExit {
-  bool succeeded = false;   // The program exited with code 0 before the timeout.
-  std::string description;  // How the program ended, for the log: "it ended with exit code 3".
-  std::string output;       // The beginning of the program's stdout and stderr.
-};
 
 class ExternalCommand {
  public:

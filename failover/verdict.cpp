@@ -35,7 +35,7 @@ std::string with_remedy(const std::string& reason, std::string_view remedy) {
 }
 
 std::string address_blocker(bool leads, const Facts& facts, const LocalFaults& faults) {
-  if (faults.take_fails) return "'vip.command take' fails. See the log of that node";
+  if (!faults.route.empty()) return faults.route;
   if (!facts.carrier_gone_at.is_never())
     return "its interface in the network of vip.address has no carrier. Check interface, cable and "
            "switch";

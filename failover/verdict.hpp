@@ -14,10 +14,12 @@ namespace tandemq::failover {
 
 // A node's faults that are not in its Facts. Each text is a clause; empty: there is no such fault.
 struct LocalFaults {
-  std::string listeners;    // See ListenerProbe.
-  std::string keepalived;   // See KeepalivedWatch.
-  bool take_fails = false;  // The last `vip.command take` has failed.
-  bool lacks_vip = false;   // This node's vip.address lacks one of the peer's addresses.
+  std::string listeners;   // See ListenerProbe.
+  std::string keepalived;  // See KeepalivedWatch.
+  // Why the clients' address does not lead to this primary, or could not be moved to this standby.
+  // Unlike the others, this text ends with a remedy; see VipTracker::blocker().
+  std::string route;
+  bool lacks_vip = false;  // This node's vip.address lacks one of the peer's addresses.
 };
 
 // Returns the fault that keeps this node from serving clients, as "reason. Remedy"; empty if there

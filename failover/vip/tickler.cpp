@@ -41,8 +41,9 @@ int open_raw(int family) {
 
 }  // namespace
 
-Tickler::Tickler(asio::io_context& io, const std::string& vip, Log log)
-    : timer_(io), log_(std::move(log)) {
+Tickler::Tickler(asio::io_context& io, const std::string& vip, Log log,
+                 std::function<bool()> is_routed_here)
+    : timer_(io), log_(std::move(log)), is_routed_here_(std::move(is_routed_here)) {
   for (const std::string& one : vip_addresses(vip))
     vips_.push_back(parse_ip_address(without_prefix(one)).value_or(IpAddress()));
 }
@@ -89,7 +90,8 @@ void Tickler::await_address() {
   if (vips_.empty()) {
     std::erase_if(clients_, [&](const FourTuple& one) { return !is_here(one); });
     if (clients_.empty()) return;
-  } else if (!std::all_of(clients_.begin(), clients_.end(), is_here)) {
+  } else if (!std::all_of(clients_.begin(), clients_.end(), is_here) ||
+             (is_routed_here_ && !is_routed_here_())) {
     if (std::chrono::steady_clock::now() < deadline_)
       return later(kAddressEvery, &Tickler::await_address);
     log_("failover: idle clients are not woken: this node does not have vip.address");

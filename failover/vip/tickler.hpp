@@ -26,8 +26,10 @@ class Tickler {
   using Log = std::function<void(const std::string&)>;
 
   // Creates a tickler for the clients that were connected to an address in `vip` (vip.address) or,
-  // if that is empty, to any address on this machine.
-  Tickler(asio::io_context& io, const std::string& vip, Log log);
+  // if that is empty, to any address on this machine. If set, `is_routed_here` returns whether the
+  // network delivers `vip` to this machine, which may have the address at all times.
+  Tickler(asio::io_context& io, const std::string& vip, Log log,
+          std::function<bool()> is_routed_here = nullptr);
 
   // Checks that this process may send raw TCP segments. The error says what is missing.
   static Result<void> check();
@@ -49,6 +51,7 @@ class Tickler {
   asio::steady_timer timer_;
   std::vector<IpAddress> vips_;
   const Log log_;
+  const std::function<bool()> is_routed_here_;
   std::vector<FourTuple> clients_;
   std::map<IpAddress, Descriptor> sockets_;
   std::chrono::steady_clock::time_point deadline_;

@@ -83,7 +83,8 @@ std::string vrrp_sockets() {
 
 VipConfig vip_config_of(const Config& config) {
   const FailoverConfig& failover = config.failover;
-  return {failover.vip_role_file, failover.vip_claim_file, failover.vip_address};
+  return {failover.vip_role_file, failover.vip_claim_file, failover.vip_address,
+          failover.vip_check_interval};
 }
 
 Result<Vip> Vip::open(const VipConfig& config) {

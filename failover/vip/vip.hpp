@@ -9,6 +9,7 @@
 
 #include "base/ip_address.hpp"
 #include "base/result.hpp"
+#include "base/time.hpp"
 
 #include <optional>
 #include <string>
@@ -19,9 +20,10 @@ namespace tandemq {
 struct Config;
 
 struct VipConfig {
-  std::string role_file;   // Empty: keepalived is not used.
-  std::string claim_file;  // Empty: a stale primary is not outbid.
-  std::string address;     // vip.address. Empty: the address is not monitored.
+  std::string role_file;     // Empty: keepalived is not used.
+  std::string claim_file;    // Empty: a stale primary is not outbid.
+  std::string address;       // vip.address. Empty: the address is not monitored.
+  Seconds check_interval{};  // 0: vip.command is never run with `check`.
 };
 
 VipConfig vip_config_of(const Config& config);

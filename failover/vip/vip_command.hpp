@@ -1,15 +1,13 @@
-// VipCommand: runs `COMMAND take ADDRESS...` when this node gets the virtual IP, and `COMMAND
-// release ADDRESS...` when it gives it up. This is for clouds, where gratuitous ARP cannot move an
-// address. One command runs at a time, and only the last request made meanwhile is kept, so the
-// command must be idempotent. A failed `take` is retried until it succeeds or run() is called
-// again, with pauses that double from 0.25 s to 8 s. Owned by VirtualIp, which logs the results;
-// one io_context, one thread.
+// VipCommand: runs `COMMAND take ADDRESS...`, `COMMAND release ADDRESS...` and `COMMAND check
+// ADDRESS...`. This is for clouds, where gratuitous ARP cannot move an address. One command runs at
+// a time, and only the last request made meanwhile is kept, so the command must be idempotent.
+// Owned by VirtualIp, whose VipTracker chooses the verbs; one io_context, one thread.
 #pragma once
 
 #include "base/time.hpp"
 #include "failover/external_command.hpp"
+#include "failover/vip/vip_tracker.hpp"
 
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -23,7 +21,7 @@ namespace tandemq {
 
 class VipCommand {
  public:
-  enum class Verb : std::uint8_t { take, release };
+  using Verb = failover::VipVerb;
   using Ended = std::function<void(Verb, const CommandExit&)>;
   // A cloud API responds within seconds or not at all.
   static constexpr Milliseconds kTimeout = 10s;
@@ -33,25 +31,26 @@ class VipCommand {
   VipCommand(asio::io_context& io, std::vector<std::string> words,
              std::vector<std::string> addresses, Ended ended, Milliseconds timeout = kTimeout);
 
+  // Runs the command now, or when a running `take` or `release` has ended. A running `check` is
+  // killed without an outcome, so that it cannot delay a takeover. Implies unschedule().
   void run(Verb verb);
-  // Returns whether a command is running or a retry is pending.
-  [[nodiscard]] bool is_busy() const;
+  // Calls run() after `delay`, in place of an earlier scheduled call.
+  void schedule(Verb verb, Milliseconds delay);
+  void unschedule() { timer_ = nullptr; }
+  [[nodiscard]] bool is_busy() const { return command_.is_running(); }
 
  private:
   void start(Verb verb);
-  void repeat_take();
 
   std::vector<std::string> words_;
   std::vector<std::string> addresses_;
   Ended ended_;
   Milliseconds timeout_;
+  Verb started_{};  // The verb of the most recent run.
   std::optional<Verb> next_;
   asio::io_context& io_;
-  Milliseconds pause_{};
-  std::shared_ptr<asio::steady_timer> retry_;  // Null: no `take` waits to be repeated.
+  std::shared_ptr<asio::steady_timer> timer_;  // Null: no run is scheduled.
   ExternalCommand command_;
 };
-
-const char* name_of(VipCommand::Verb verb);  // Returns "take" or "release".
 
 }  // namespace tandemq

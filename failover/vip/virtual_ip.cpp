@@ -27,25 +27,23 @@ VirtualIp::VirtualIp(asio::io_context& io, VipConfig config,
     : config_(std::move(config)),
       has_command_(!command.empty()),
       callbacks_(std::move(callbacks)),
+      tracker_(config_.check_interval),
       command_(io, command, bare(vip_addresses(config_.address)),
-               [this](VipCommand::Verb verb, const CommandExit& end) {
-                 take_fails_ = verb == VipCommand::Verb::take && !end.succeeded;
-                 callbacks_.log({end.succeeded ? Severity::info : Severity::error,
-                                 fmt::format("vip.command {}: {} {}", name_of(verb),
-                                             end.description, end.output)});
-               }) {}
+               [this](VipVerb verb, const CommandExit& end) { on_command_exit(verb, end); }) {}
 
 Result<void> VirtualIp::open() {
   auto files = Vip::open(config_);
   if (!files) return tl::unexpected(std::move(files.error()));
   files_.emplace(std::move(*files));
   bid_.begin(files_->was_held(), callbacks_.now());
+  if (has_command_ && config_.check_interval > 0s) command_.run(VipVerb::check);
   return {};
 }
 
 // A node that is demoted keeps the address until release(), so that its clients get DISCONNECT.
 void VirtualIp::on_role_changed(Role role) {
-  if (role == Role::demoting) return;
+  steps_down_ = role == Role::demoting;
+  if (steps_down_) return command_.unschedule();
   const bool served = bid_.serves();
   bid_.on_role_changed(role);
   bid(served);
@@ -61,7 +59,14 @@ void VirtualIp::bid(bool served) {
   if (!files_) return;
   write_files();
   if (bid_.serves() == served || !has_command_) return;
-  command_.run(bid_.serves() ? VipCommand::Verb::take : VipCommand::Verb::release);
+  command_.run(tracker_.on_serving(bid_.serves()));
+}
+
+void VirtualIp::on_command_exit(VipVerb verb, const CommandExit& end) {
+  const VipTracker::Step step = tracker_.on_exit(verb, end);
+  if (step.line) callbacks_.log(*step.line);
+  if (step.next && !steps_down_ && !command_.is_busy())
+    command_.schedule(step.next->verb, step.next->delay);
 }
 
 void VirtualIp::write_files() {
@@ -92,7 +97,8 @@ void VirtualIp::watch() {
   polled_at_ = now;
   const auto presence = files_->observe();
   here_.reset();
-  if (presence) here_ = bid_.serves() ? presence->all : presence->any;
+  const bool floats = has_command_ && config_.role_file.empty();
+  if (presence && !floats) here_ = bid_.serves() ? presence->all : presence->any;
   const bool has_carrier = !presence || presence->carrier;
   const auto gone_at = [now](bool there, Instant before) {
     return there ? Instant::never() : std::min(before, now);

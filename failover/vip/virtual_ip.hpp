@@ -3,8 +3,9 @@
 // the role and never decides it.
 //
 // VirtualIp writes this node's role to those files, runs vip.command where keepalived cannot work,
-// and monitors whether the address is on this machine. Owned by PairService; the core's io_context
-// and thread.
+// and monitors whether the address is on this machine. An address that only vip.command moves may
+// be on no interface, or on both machines at all times, so the interfaces say nothing about it.
+// Owned by PairService; the core's io_context and thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -14,6 +15,7 @@
 #include "failover/vip/vip.hpp"
 #include "failover/vip/vip_bid.hpp"
 #include "failover/vip/vip_command.hpp"
+#include "failover/vip/vip_tracker.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -37,8 +39,8 @@ class VirtualIp {
   VirtualIp(asio::io_context& io, VipConfig config, const std::vector<std::string>& command,
             Callbacks callbacks);
 
-  // Checks the vip.* settings, and writes keepalived's role file and claim file. The error is for
-  // the operator.
+  // Checks the vip.* settings, writes keepalived's role file and claim file, and starts the
+  // checks of vip.command. The error is for the operator.
   Result<void> open();
   // Rewrites keepalived's role file and claim file for this node's new `role`. If the node starts
   // or stops serving clients, also runs vip.command `take` or `release`.
@@ -61,8 +63,12 @@ class VirtualIp {
   [[nodiscard]] std::optional<bool> came() const {
     return came_ || never_came_ ? std::optional(came_) : std::nullopt;
   }
-  // Returns whether the last vip.command was a `take` that failed.
-  [[nodiscard]] bool take_fails() const { return take_fails_; }
+  // Returns the results of vip.command, which are empty if that is not set.
+  [[nodiscard]] const VipTracker& tracker() const { return tracker_; }
+  // Returns false while vip.command is set and has not moved the address to this machine.
+  [[nodiscard]] bool is_routed_here() const {
+    return !has_command_ || tracker_.report().location == VipReport::Location::here;
+  }
   // Returns when the virtual IP's interface lost its carrier, or never if it has one.
   [[nodiscard]] Instant carrier_gone_at() const { return carrier_gone_at_; }
   // Returns since when a primary has lacked the virtual IP, or a standby a running keepalived.
@@ -71,6 +77,7 @@ class VirtualIp {
 
  private:
   void bid(bool served);
+  void on_command_exit(VipVerb verb, const CommandExit& end);
   void write_files();
   bool has_or_gets_address(const std::optional<Vip::Presence>& presence, Instant now);
   void log_mismatch();
@@ -78,6 +85,7 @@ class VirtualIp {
   const VipConfig config_;
   const bool has_command_;
   const Callbacks callbacks_;
+  VipTracker tracker_;
   VipCommand command_;
   std::optional<Vip> files_;
   VipBid bid_;
@@ -88,7 +96,7 @@ class VirtualIp {
   Instant serves_since_;
   bool came_ = false;  // The address has arrived since serves_since_.
   bool never_came_ = false;
-  bool take_fails_ = false;
+  bool steps_down_ = false;  // The role is `demoting`, so the address belongs to the other node.
   // Consecutive polls that found the address although this node may not hold it.
   std::uint32_t unexpected_ = 0;
   // Consecutive polls that missed the address although this node serves.

@@ -182,7 +182,8 @@ Result<std::vector<DrillTarget>> drill_targets(const Config& config, const std::
   if (listener->port == 0) return failure("The listener has no fixed port: " + missing);
   const bool plain = listener->scheme == kPlain;
   const std::vector<std::string> vips = vip_addresses(config.failover.vip_address);
-  if (!vips.empty())
+  // A floating address may be on this machine whichever node leads.
+  if (!vips.empty() && !has_floating_address(config.failover))
     return std::vector<DrillTarget>{{without_prefix(vips.front()), listener->port, plain}};
   const auto peer = parse_host_port(config.replication.peer);
   if (!peer) return failure(peer.error().text);

@@ -152,6 +152,7 @@ std::string node_problems_of(const Json& status) {
   add(text, text_at(status, "/failover/waiting_for"));
   if (!text_at(status, "/failover/unreachable").empty())
     add(text, "clients cannot reach the primary");
+  if (text_at(status, "/role") == "primary") add(text, text_at(status, "/vip/problem"));
   if (status.contains("disk_stalled_ms")) add(text, "its disk is stalled");
   add(text, text_at(status, "/witness/problem"));
   if (status.contains("store_damage")) add(text, "stored data are damaged");

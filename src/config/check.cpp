@@ -247,6 +247,8 @@ class Checker {
       error("vip.claim_file is set and vip.role_file is not: keepalived reads both");
     if (!failover.vip_command.empty() && failover.vip_address.empty())
       error("vip.command is set and vip.address is not: there is nothing to move");
+    if (failover.vip_command.empty() && failover.vip_check_interval > 0s)
+      warning("vip.check_interval_s is not used without vip.command");
     if (replication.peer.empty() &&
         !(failover.vip_address.empty() && failover.vip_role_file.empty()))
       warning(

@@ -26,8 +26,14 @@ struct FailoverConfig {
   std::string vip_claim_file;
   std::string vip_kubernetes_service;  // The name of a Service; empty outside Kubernetes.
   std::string vip_address;  // One or more addresses, each with an optional prefix length.
-  std::string vip_command;  // A command run with "take ADDRESS" or "release ADDRESS".
+  std::string vip_command;  // A command run with "take", "release" or "check", and the addresses.
+  Seconds vip_check_interval{};  // 0: vip_command is never run with "check".
 };
+
+// Returns whether vip.command alone moves the virtual IP, without keepalived.
+inline bool has_floating_address(const FailoverConfig& config) {
+  return !config.vip_command.empty() && config.vip_role_file.empty();
+}
 
 // The third party that makes failover safe in any network partition.
 struct WitnessConfig {

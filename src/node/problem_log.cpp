@@ -116,6 +116,9 @@ void note_bridge_file(Problems& problems, const Config& config, bool differs, In
 void note_nodes(Problems& problems, const std::string& node, const PairStatus& pair, Instant now) {
   const failover::Verdict& verdict = pair.failover.verdict;
   note_condition(problems, ProblemKind::unreachable, node, verdict.unreachable, now);
+  const bool is_unchecked = pair.vip_report.fault == failover::VipReport::Fault::check_fails;
+  note_condition(problems, ProblemKind::vip_unchecked, node,
+                 is_unchecked ? pair.vip_report.problem : "", now);
   if (verdict.state == failover::Verdict::State::blocked) {
     problems.record(
         {ProblemKind::standby_not_ready, pair.peer.node, {}, verdict.reason, verdict.remedy, 0},

@@ -42,17 +42,17 @@ void FenceCommand::run() {
 }
 
 void FenceCommand::on_exit(const CommandExit& done) {
-  pair_.log({done.succeeded ? failover::Severity::info : failover::Severity::error,
+  pair_.log({done.succeeded() ? failover::Severity::info : failover::Severity::error,
              fmt::format("failover.fence_command: {} {}", done.description, done.output)});
   if (const PairReply reply = std::exchange(reply_, nullptr)) {
     const std::string role(name_of(controller_.machine().role()));
     pair_.record_role_event(role, failover::kFenced, role,
                             "the operator ordered it: " + done.description);
-    reply(Json{{"succeeded", done.succeeded},
+    reply(Json{{"succeeded", done.succeeded()},
                {"outcome", done.description},
                {"output", split_lines(done.output)}});
   }
-  controller_.on_fence_ended(done.succeeded, done.description);
+  controller_.on_fence_ended(done.succeeded(), done.description);
   pair_.schedule_actions();
 }
 

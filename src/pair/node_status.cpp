@@ -163,6 +163,9 @@ Json to_json(const NodeStatus& status) {
   if (!pair.vip_address.empty()) {
     Json& vip = json["vip"] = Json{{"address", pair.vip_address}};
     put(vip, "assigned", pair.vip_assigned);
+    if (pair.vip_report.location != failover::VipReport::Location::unknown)
+      vip["location"] = name_of(pair.vip_report.location);
+    put(vip, "problem", pair.vip_report.problem);
   }
   if (pair.witness) json["witness"] = to_json(*pair.witness);
   if (!pair.unreachable_sites.empty()) json["unreachable_sites"] = pair.unreachable_sites;

@@ -7,6 +7,7 @@
 #include "base/json.hpp"
 #include "base/time.hpp"
 #include "failover/verdict.hpp"
+#include "failover/vip/vip_tracker.hpp"
 #include "failover/witness/witness_record.hpp"
 #include "replication/protocol.hpp"
 
@@ -121,6 +122,7 @@ struct PairStatus {
   FailoverStatus failover;
   std::string vip_address;                 // The value of vip.address; empty if it is not set.
   std::optional<bool> vip_assigned{};      // Whether this node has the virtual IP, if known.
+  failover::VipReport vip_report{};        // The results of vip.command.
   std::optional<WitnessStatus> witness{};  // Empty without a witness.
   // A message for each bridge site that the standby cannot reach. Both nodes report them.
   std::vector<std::string> unreachable_sites{};

@@ -111,7 +111,8 @@ void PairService::prepare_tickler() {
   }
   tickler_ = std::make_unique<failover::Tickler>(
       node_.io, node_.config().failover.vip_address,
-      [this](const std::string& text) { node_.log->info("{}", text); });
+      [this](const std::string& text) { node_.log->info("{}", text); },
+      [this] { return virtual_ip_->is_routed_here(); });
 }
 
 void PairService::reload() {
@@ -209,7 +210,7 @@ void PairService::watch_blocker() {
   const bool leads = links_.leads();
   const failover::LocalFaults faults{
       leads ? "" : listeners_.blocker(), keepalived_ ? keepalived_->fault() : "",
-      virtual_ip_->take_fails(),
+      virtual_ip_->tracker().blocker(),
       !node_.is_follower() && peer_status_.has_other_vip(node_.config().failover.vip_address)};
   std::string found = failover::blocker_of(controller_.machine().role(), facts, faults,
                                            controller_.settings(), now);
@@ -394,6 +395,7 @@ PairStatus PairService::status() const {
   status.unreachable_sites = bridge_probe_.errors();
   status.vip_address = config.failover.vip_address;
   status.vip_assigned = virtual_ip_->is_here();
+  status.vip_report = virtual_ip_->tracker().report();
   if (const auto* witness = controller_.witness()) status.witness = witness_status(*witness, now);
 
   FailoverStatus& failover = status.failover;

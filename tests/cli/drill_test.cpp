@@ -191,6 +191,9 @@ TEST_CASE("clients connect where they are said to, to the virtual address, or to
   REQUIRE(virtual_one->size() == 1);
   CHECK(virtual_one->front().host == "192.0.2.10");
   CHECK(virtual_one->front().port == 1884);
+
+  config.failover.vip_command = "/bin/move";
+  CHECK(drill_targets(config, "").value().size() == 2);
 }
 
 TEST_CASE("a plain listener for other machines is asked first, and any free port cannot be") {

@@ -40,20 +40,20 @@ CommandExit end_of(const std::vector<std::string>& words) {
 
 TEST_CASE("a command that ends with 0 has succeeded, and what it said is kept") {
   const CommandExit end = end_of(shell("echo out; echo err >&2"));
-  CHECK(end.succeeded);
+  CHECK(end.succeeded());
   CHECK(end.description == "it ended with exit code 0");
   CHECK(end.output == "out\nerr\n");
 }
 
 TEST_CASE("another exit code, a signal, and a program that is not there are failures") {
   const CommandExit code = end_of(shell("exit 3"));
-  CHECK_FALSE(code.succeeded);
+  CHECK(code.code == 3);
   CHECK(code.description == "it ended with exit code 3");
   const CommandExit signal = end_of(shell("kill -9 $$"));
-  CHECK_FALSE(signal.succeeded);
+  CHECK_FALSE(signal.code.has_value());
   CHECK(signal.description == "it was ended by signal 9");
   const CommandExit nothing = end_of({"/nowhere/program"});
-  CHECK_FALSE(nothing.succeeded);
+  CHECK_FALSE(nothing.succeeded());
   CHECK(nothing.description == "it could not be started: No such file or directory");
 }
 
@@ -74,7 +74,7 @@ TEST_CASE("a command that takes too long is killed, and what it has started too"
   io.run();
   CHECK_FALSE(command.is_running());
   REQUIRE(end.has_value());
-  CHECK_FALSE(end->succeeded);
+  CHECK_FALSE(end->succeeded());
   CHECK(end->description == "it did not end within 200 ms and was killed");
   pollfd hang_up{reader, 0, 0};
   CHECK(::poll(&hang_up, 1, static_cast<int>(kTimeout.count())) == 1);

@@ -51,12 +51,13 @@ Verdict judged(const std::string& standby, const std::string& primary = "",
 TEST_CASE("a blocker names the fault, and only one that counts in the role") {
   Facts facts = following();
   CHECK(blocker(Role::insync, facts).empty());
-  CHECK(blocker(Role::insync, facts, {"port in use", "", false}).starts_with("port in use. "));
-  CHECK(blocker(Role::insync, facts, {"", "it hangs", false}).starts_with("it hangs. "));
-  CHECK(blocker(Role::solo, facts, {"", "", true}).starts_with("'vip.command take' fails"));
-  const std::string lacks_vip = blocker(Role::insync, facts, {"", "", false, true});
+  CHECK(blocker(Role::insync, facts, {"port in use", "", ""}).starts_with("port in use. "));
+  CHECK(blocker(Role::insync, facts, {"", "it hangs", ""}).starts_with("it hangs. "));
+  for (const Role role : {Role::solo, Role::insync})
+    CHECK(blocker(role, facts, {"", "", "no key. Add one"}) == "no key. Add one");
+  const std::string lacks_vip = blocker(Role::insync, facts, {"", "", "", true});
   CHECK((lacks_vip.starts_with("its vip.address lacks") && judged(lacks_vip).may_switch));
-  CHECK(blocker(Role::solo, facts, {"", "", false, true}).empty());
+  CHECK(blocker(Role::solo, facts, {"", "", "", true}).empty());
   CHECK(blocker(Role::insync, facts, {}, kWitness).starts_with("the witness does not respond"));
   CHECK(blocker(Role::paired, facts, {}, kWitness).empty());
   facts.witness.responds = true;

@@ -110,6 +110,8 @@ tests:
     input_series:
       - {series: 'tandemq_core_up{instance="a"}', values: 1x19 0x59 1x40}
       - {series: 'tandemq_standby_ready{instance="a"}', values: 1x19 0x59 1x40}
+      - {series: 'tandemq_problems{kind="vip_unchecked"}', values: 0x19 1x59 0x40}
+      - {series: 'tandemq_problems{kind="denied"}', values: 1x120}
       - {series: 'tandemq_witness_up{instance="a"}', values: 1x19 0x59 1x40}
       - {series: 'tandemq_witness_writable{instance="b"}', values: 1x19 0x59 1x40}
       - {series: 'tandemq_peer_connected{instance="a"}', values: 1x120}
@@ -149,6 +151,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="TandemqNodeDown"}', value: 1}
           - {labels: '{alertname="TandemqNoFailover"}', value: 1}
+          - {labels: '{alertname="TandemqVipUnchecked"}', value: 1}
           - {labels: '{alertname="TandemqWitnessDown"}', value: 2}
           - {labels: '{alertname="TandemqSecondPathDown"}', value: 1}
           - {labels: '{alertname="TandemqSettingsDiffer"}', value: 1}

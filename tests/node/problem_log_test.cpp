@@ -47,6 +47,23 @@ TEST_CASE("a standby that stays away is a problem, one that comes back is none")
   CHECK(problems.list()[0].resolved);
 }
 
+TEST_CASE("a primary that cannot check its floating address has a problem until it can") {
+  Problems problems;
+  PairStatus pair;
+  pair.peer.connected = true;
+  pair.vip_report.fault = failover::VipReport::Fault::check_fails;
+  pair.vip_report.problem = "no key";
+  const Instant start{1'700'000'000'000};
+  note_nodes(problems, "a", pair, start);
+  REQUIRE(problems.list().size() == 1);
+  CHECK(problems.list()[0].kind == ProblemKind::vip_unchecked);
+  CHECK(problems.list()[0].detail == "no key");
+  pair.vip_report = {};
+  note_nodes(problems, "a", pair, start + 1s);
+  static_cast<void>(problems.poll(start + 1s));
+  CHECK_FALSE(problems.is_open(ProblemKind::vip_unchecked, "a"));
+}
+
 TEST_CASE("a node that serves no clients says so, with what to do, until there is a primary") {
   Problems problems;
   const Instant start{1'700'000'000'000};

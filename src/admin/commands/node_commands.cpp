@@ -54,6 +54,8 @@ constexpr Command kNodeCommands[] = {
                  {"peer.problem", "- problem"},
                  {"vip.address", "virtual address"},
                  {"vip.assigned", "- assigned here"},
+                 {"vip.location", "- leads"},
+                 {"vip.problem", "- problem"},
                  {"replication.mode", "replication"},
                  {"replication.acknowledges", "- acknowledges"},
                  {"replication.phase", "- phase"},

@@ -35,8 +35,8 @@ constexpr Command kPairCommands[] = {
      .place = Place::assisted,
      .response = Response::rows,
      .arguments = {text("probe",
-                        "Where clients connect, as HOST:PORT,... (default: vip.address, or else "
-                        "this node's listener and the same port on its peer)."),
+                        "Where clients connect, as HOST:PORT,... (default: vip.address with "
+                        "keepalived, or else this node's listener and the same port on its peer)."),
                    text("timeout", "The time limit for each step, such as 30s (default: 5m).")},
      .columns = {{"step", "STEP"}, {"item", "ITEM"}, {"value", "VALUE", Show::count}}},
 

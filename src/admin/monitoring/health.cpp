@@ -22,6 +22,13 @@ std::string describe_memory(const NodeStatus& status) {
   return {};
 }
 
+std::string describe_vip_problem(const NodeStatus& status) {
+  if (!status.pair || status.pair->vip_report.fault != failover::VipReport::Fault::check_fails)
+    return {};
+  return fmt::format(" It cannot tell where the virtual IP leads: {}.",
+                     status.pair->vip_report.problem);
+}
+
 std::string describe_standby(const PairStatus& pair) {
   const failover::Verdict& verdict = pair.failover.verdict;
   if (verdict.is_standby_fit()) return "This node is the standby and is in sync.";
@@ -50,7 +57,8 @@ HealthReport health_of(const Result<NodeStatus>& status, bool stopping) {
                     status->pair->failover.verdict.unreachable;
   } else if (status->leads) {
     health.ready = health.primary = true;
-    health.reason = describe_primary(*status) + describe_memory(*status);
+    health.reason =
+        describe_primary(*status) + describe_memory(*status) + describe_vip_problem(*status);
   } else if (status->pair) {
     health.ready = status->pair->failover.verdict.is_standby_fit();
     health.reason = describe_standby(*status->pair);

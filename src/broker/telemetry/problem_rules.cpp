@@ -255,6 +255,10 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::unreachable, "unreachable", 1, 10s, 10s,
      "Is primary, but clients cannot reach it: {detail}.",
      "Run 'tandemqctl doctor' on both nodes."},
+    {Kind::vip_unchecked, "vip_unchecked", 1, 10s, 10s,
+     "Cannot tell where the virtual IP leads, and probably could not move it: {detail}.",
+     "Check the key of vip.command, and whether the cloud's API responds. The log of this node has "
+     "the output of the command."},
     {Kind::config_refused, "config_refused", 1, 10s, 10s,
      "Its configuration was refused ({detail}).",
      "Run 'tandemqctl config reload' on that node to see the whole reason."},

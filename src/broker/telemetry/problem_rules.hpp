@@ -87,6 +87,7 @@ enum class ProblemKind : std::uint8_t {
   publisher_blocked,       // A publisher that waits for a full queue, or is refused because of it.
   standby_not_ready,       // A standby that is connected, and would serve no clients.
   unreachable,             // A primary to which the address of the clients does not lead.
+  vip_unchecked,           // A primary whose `vip.command check` fails.
   config_refused,          // A node with a file that is unreadable, or edited but not applied.
   count,
 };

@@ -151,6 +151,8 @@ void read_status(const Json& status, doctor::Facts& facts) {
   facts.peer_connected = peer.value("connected", false);
   facts.peer_problem = text_of(peer, "problem");
   facts.vip_assigned = optional_member<bool>(part_of(status, "vip"), "assigned");
+  facts.vip_location = text_of(part_of(status, "vip"), "location");
+  facts.vip_problem = text_of(part_of(status, "vip"), "problem");
   const Json witness = part_of(status, "witness");
   facts.witness_available = optional_member<bool>(witness, "available");
   facts.witness_problem = text_of(witness, "problem");

@@ -46,6 +46,24 @@ void check_vip_location(const Facts& facts, Report& report) {
                         : " is not here, and this node is the standby"));
 }
 
+void check_vip_command(const Facts& facts, Report& report) {
+  const FailoverConfig& config = facts.config->failover;
+  if (!facts.vip_problem.empty())
+    return report.error(facts.vip_problem + ": see the log of this node");
+  if (config.vip_check_interval == 0s)
+    return report.warning(
+        "vip.command is never checked, so a wrong key would show only in a failover: let it accept "
+        "'check' as docs/OPERATIONS.md describes, and set vip.check_interval_s = 30");
+  if (!has_witness(*facts.config))
+    report.warning(
+        "vip.command has no witness, so two primaries would take the address from each other: run "
+        "'tandemqctl witness add'");
+  if (facts.vip_location.empty()) return;
+  report.ok(facts.is_primary ? fmt::format("vip.address = {} leads to this node, the primary",
+                                           config.vip_address)
+                             : "'vip.command check' works on this node, the standby");
+}
+
 bool tracks(const KeepalivedFile::Instance& instance, const std::string& name) {
   return std::ranges::any_of(instance.tracked, [&](const auto& one) { return one.name == name; });
 }
@@ -152,6 +170,7 @@ void check_vip(const Facts& facts, Report& report) {
   if (config.vip_address.empty())
     return report.warning(
         "vip.address is not set, so the broker cannot check where the address is: set it");
+  if (!config.vip_command.empty()) check_vip_command(facts, report);
   if (facts.vip_assigned && facts.status_error.empty()) check_vip_location(facts, report);
 }
 

@@ -209,6 +209,14 @@ constexpr ConfigOption kPairOptions[] = {
      "node runs it with 'take ADDRESS' when it becomes the primary, and with 'release ADDRESS' "
      "when it steps down. Give the absolute path and the arguments, separated by spaces. No shell "
      "is used."},
+    {"vip.check_interval_s",
+     [](Config& c) -> ConfigField { return &c.failover.vip_check_interval; }, number(0, 3'600),
+     kAfterRestart,
+     "How often both nodes run vip.command with 'check ADDRESS', in seconds; 30 is a good value. "
+     "The "
+     "command must exit with status 0 if the address leads to this machine, with 110 if it leads "
+     "elsewhere, and with any other status if it cannot tell. With 0 there are no checks, because "
+     "a command that knows only 'take' and 'release' might move the address."},
 };
 
 }  // namespace

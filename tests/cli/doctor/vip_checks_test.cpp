@@ -61,6 +61,22 @@ TEST_CASE("a virtual address that nothing moves, or that nobody looks for, is to
   CHECK(found(facts, "vip", kOk, "the addresses of both nodes"));
 }
 
+TEST_CASE("a floating address is judged by its command, and not by the interfaces") {
+  Facts facts = sound_facts();
+  FailoverConfig& config = facts.config->failover;
+  config.vip_role_file = config.vip_claim_file = "";
+  config.vip_command = "/bin/move";
+  facts.vip_assigned = facts.peer_vip_assigned = std::nullopt;
+  facts.vip_location = "here";
+  CHECK(found(facts, "vip", kWarning, "vip.command is never checked"));
+  config.vip_check_interval = 30s;
+  CHECK(found(facts, "vip", kWarning, "has no witness"));
+  facts.config->witness.etcd = {"http://192.0.2.5:2379"};
+  CHECK(found(facts, "vip", kOk, "leads to this node"));
+  facts.vip_problem = "'vip.command check' fails (no key)";
+  CHECK(found(facts, "vip", kError, "fails (no key)"));
+}
+
 TEST_CASE("a keepalived that does not run, or whose configuration cannot be read, is told") {
   Facts facts = sound_facts();
   facts.keepalived_runs = false;

@@ -45,6 +45,23 @@ TEST_CASE("with a virtual address nobody else's clients are woken") {
   CHECK(bed.said.empty());
 }
 
+TEST_CASE("an address that is always on this machine counts only once it is routed here") {
+  asio::io_context io;
+  std::vector<std::string> said;
+  bool is_routed = false;
+  Tickler tickler(
+      io, "127.0.0.1", [&said](const std::string& text) { said.push_back(text); },
+      [&is_routed] { return is_routed; });
+  FourTuple client = stranger();
+  client.ours.address.bytes = {127, 0, 0, 1};
+  tickler.tickle({client});
+  io.run_one();
+  CHECK(said.empty());
+  is_routed = true;
+  io.run_one();
+  CHECK(said == std::vector<std::string>{"failover: 1 idle clients of the old primary are woken"});
+}
+
 TEST_CASE("who is told to stop while he waits for the address wakes nobody") {
   asio::io_context io;
   std::vector<std::string> said;

@@ -34,7 +34,7 @@ TEST_CASE("vip.command is told take or release, and the address") {
   std::vector<std::string> said;
   VipCommand command(io, script_in(directory), {"192.0.2.10"},
                      [&](Verb verb, const CommandExit& end) {
-                       CHECK(end.succeeded);
+                       CHECK(end.succeeded());
                        said.push_back(std::string(name_of(verb)) + ": " + end.output);
                        if (verb == Verb::take) command.run(Verb::release);
                      });
@@ -71,7 +71,7 @@ TEST_CASE("a vip.command that fails is told, and the next one runs all the same"
   words.emplace_back("fail");
   std::vector<std::string> ends;
   VipCommand command(io, words, {"192.0.2.10"}, [&](Verb, const CommandExit& end) {
-    CHECK_FALSE(end.succeeded);
+    CHECK_FALSE(end.succeeded());
     ends.push_back(end.description + ": " + end.output);
   });
   command.run(Verb::take);
@@ -82,32 +82,32 @@ TEST_CASE("a vip.command that fails is told, and the next one runs all the same"
   CHECK(ends[1] == "it ended with exit code 1: fail release 192.0.2.10\n");
 }
 
-TEST_CASE("a take that fails is repeated until it succeeds") {
+TEST_CASE("a scheduled run takes place unless another run is requested first") {
   const TempDirectory directory;
-  const std::vector<std::string> words = script_in(directory);
-  std::ofstream(words[0]) << "#!/bin/sh\necho >> \"$0.runs\"\n[ $(wc -l < \"$0.runs\") = 3 ]\n";
-  asio::io_context io;
-  std::vector<bool> results;
-  VipCommand command(io, words, {"192.0.2.10"},
-                     [&](Verb, const CommandExit& end) { results.push_back(end.succeeded); });
-  command.run(Verb::take);
-  io.run();
-  CHECK(results == std::vector<bool>{false, false, true});
-}
-
-TEST_CASE("a release ends the repeats of a take, and is not repeated itself") {
-  const TempDirectory directory;
-  std::vector<std::string> words = script_in(directory);
-  words.emplace_back("fail");
   asio::io_context io;
   std::vector<Verb> done;
-  VipCommand command(io, words, {"192.0.2.10"}, [&](Verb verb, const CommandExit&) {
+  VipCommand command(io, script_in(directory), {"192.0.2.10"}, [&](Verb verb, const CommandExit&) {
     done.push_back(verb);
-    if (done.size() == 2) command.run(Verb::release);
+    if (verb == Verb::release) command.schedule(Verb::check, 1ms);
   });
+  command.schedule(Verb::take, 1ms);
+  command.run(Verb::release);
+  io.run();
+  CHECK(done == std::vector<Verb>{Verb::release, Verb::check});
+}
+
+TEST_CASE("a take does not wait for a check that hangs") {
+  const TempDirectory directory;
+  const std::vector<std::string> words = script_in(directory);
+  std::ofstream(words[0]) << "#!/bin/sh\n[ $1 = take ] || exec sleep 1000\n";
+  asio::io_context io;
+  std::vector<Verb> done;
+  VipCommand command(io, words, {"192.0.2.10"},
+                     [&](Verb verb, const CommandExit&) { done.push_back(verb); });
+  command.run(Verb::check);
   command.run(Verb::take);
   io.run();
-  CHECK(done == std::vector<Verb>{Verb::take, Verb::take, Verb::release});
+  CHECK(done == std::vector<Verb>{Verb::take});
 }
 
 TEST_CASE("who hears of the end of vip.command may let go of it") {
