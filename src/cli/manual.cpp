@@ -83,6 +83,8 @@ constexpr std::string_view kManTail =
     ".SH ENVIRONMENT\n"
     ".TP\n.B TANDEMQ_SOCKET\n"
     "The admin socket, unless \\-\\-socket is given.\n"
+    ".TP\n.BI TANDEMQ_ KEY\n"
+    "Settings of the broker, for commands that read its configuration; see tandemqd(8).\n"
     ".SH FILES\n"
     ".TP\n.I /run/tandemq/admin.sock\n"
     "The default admin socket.\n"

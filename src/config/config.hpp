@@ -54,6 +54,8 @@ struct Config {
   FailoverConfig failover;
   WitnessConfig witness;
   KubernetesConfig kubernetes;
+  // The keys whose values come from environment variables; set by make_config().
+  std::vector<std::string> variable_keys;
 };
 
 // Returns whether a witness is configured: etcd, or a Kubernetes Lease.

@@ -2,6 +2,7 @@
 
 #include "config/admin_address.hpp"
 #include "config/config.hpp"
+#include "config/options/environment.hpp"
 #include "config/settings_file.hpp"
 #include "config/tls/listener_tls.hpp"
 #include "os/path_owner.hpp"
@@ -35,7 +36,9 @@ std::string node_id_of_host(std::string_view host) {
 }
 
 LoadedConfig load_config(const std::string& path, const SettingList& command_line) {
-  return make_config(read_settings_file(path), command_line);
+  LoadedConfig loaded = make_config(read_settings_file(path), command_line, read_environment());
+  name_variables(loaded.findings, loaded.config);
+  return loaded;
 }
 
 namespace {
@@ -119,6 +122,7 @@ std::vector<Finding> check_files(const Config& config) {
   const auto status = std::filesystem::status(config.data_dir, error);
   if (std::filesystem::exists(status) && !std::filesystem::is_directory(status))
     add_error("data.dir", fmt::format("'{}' is not a directory", config.data_dir));
+  name_variables(findings, config);
   return findings;
 }
 

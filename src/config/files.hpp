@@ -19,8 +19,8 @@ std::string own_host_name();
 // middle, because the nodes of a pair differ at the beginning or, as pods do, at the end.
 std::string node_id_of_host(std::string_view host = own_host_name());
 
-// Reads the file, applies the command line, and validates the result. An empty path means that
-// there is no file.
+// Reads the file, applies the environment and the command line, and validates the result. An empty
+// path means that there is no file.
 LoadedConfig load_config(const std::string& path, const SettingList& command_line);
 
 // Returns findings for named files that are unreadable or invalid, and for secrets that other users

@@ -48,7 +48,7 @@ void apply(const SettingList& list, LoadedConfig& loaded) {
       continue;
     }
     last->second = setting.place;
-    // A list on the command line replaces the file's list instead of extending it.
+    // A list in a variable or on the command line replaces an earlier list instead of extending it.
     if (is_first) clear_value(loaded.config, *option);
     const auto done = set_value(loaded.config, *option, setting.value);
     if (!done) {
@@ -59,6 +59,15 @@ void apply(const SettingList& list, LoadedConfig& loaded) {
       drop_replaced(loaded.config.listeners, files);
     }
   }
+}
+
+std::vector<std::string> keys_not_overridden(const SettingList& list, const SettingList& later) {
+  std::vector<std::string> keys;
+  for (const Setting& setting : list.settings)
+    if (std::ranges::count(later.settings, setting.key, &Setting::key) == 0 &&
+        std::ranges::count(keys, setting.key) == 0)
+      keys.push_back(setting.key);
+  return keys;
 }
 
 constexpr Milliseconds kFollowerTimeoutMin = 10s;  // A WAN link may be slow and lossy.
@@ -74,10 +83,13 @@ void adjust_for_follower(Config& config) {
 
 }  // namespace
 
-LoadedConfig make_config(const SettingList& file, const SettingList& command_line) {
+LoadedConfig make_config(const SettingList& file, const SettingList& command_line,
+                         const SettingList& environment) {
   LoadedConfig loaded;
   apply(file, loaded);
+  apply(environment, loaded);
   apply(command_line, loaded);
+  loaded.config.variable_keys = keys_not_overridden(environment, command_line);
   // The checks below would only report the same mistakes again.
   if (any_error(loaded.findings)) return loaded;
   if (loaded.config.listeners.empty()) {

@@ -1,6 +1,6 @@
-// Builds a Config from parsed settings. The command line overrides the file, which overrides the
-// defaults. A later included file overrides an earlier one, but the values of repeatable keys such
-// as `listener` accumulate. Pure; any thread. files.hpp reads the file.
+// Builds a Config from parsed settings. The command line overrides the environment, which overrides
+// the file and the defaults. A later included file overrides an earlier one, but the values of
+// repeatable keys such as `listener` accumulate. Pure; any thread. files.hpp reads the file.
 #pragma once
 
 #include "config/config.hpp"
@@ -16,8 +16,9 @@ struct LoadedConfig {
   std::vector<Finding> findings;  // The findings from parsing and from check_config().
 };
 
-// Builds a Config from the defaults, the file's settings and the command line, in that order, and
-// validates it. Collects errors instead of stopping at the first.
-LoadedConfig make_config(const SettingList& file, const SettingList& command_line);
+// Builds a Config from the defaults, the file's settings, the environment and the command line, in
+// that order, and validates it. Collects errors instead of stopping at the first.
+LoadedConfig make_config(const SettingList& file, const SettingList& command_line,
+                         const SettingList& environment = {});
 
 }  // namespace tandemq

@@ -17,7 +17,7 @@ namespace tandemq {
 struct Setting {
   std::string key;
   std::string value;
-  std::string place;  // "tandemq.conf:12" or "command line".
+  std::string place;  // "tandemq.conf:12", "TANDEMQ_NODE_ID" or "command line".
 };
 
 // A command-line option that is not a configuration key, such as --help.

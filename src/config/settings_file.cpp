@@ -1,5 +1,6 @@
 #include "config/settings_file.hpp"
 
+#include "config/options/environment.hpp"
 #include "config/text_files.hpp"
 
 #include <cerrno>
@@ -8,6 +9,7 @@
 #include <vector>
 
 #include <glob.h>
+#include <unistd.h>
 
 namespace tandemq {
 namespace {
@@ -41,6 +43,13 @@ SettingList read_settings_file(const std::string& path) {
   const auto text = read_text_file(path);
   if (!text) return {{}, {}, {Finding{Finding::Severity::error, text.error().text}}};
   return parse_config_text(*text, path, read_included);
+}
+
+SettingList read_environment() {
+  std::vector<std::string> entries;
+  for (char** entry = ::environ; entry != nullptr && *entry != nullptr; ++entry)
+    entries.emplace_back(*entry);
+  return parse_environment(entries);
 }
 
 }  // namespace tandemq

@@ -6,6 +6,7 @@
 #include "bridge/bridge_settings.hpp"
 #include "config/command_words.hpp"
 #include "config/files.hpp"
+#include "config/options/environment.hpp"
 #include "config/options/sample_config.hpp"
 #include "config/service_url.hpp"
 #include "failover/external_command.hpp"
@@ -46,6 +47,9 @@ constexpr std::string_view kConfigSwitch = "config";
 constexpr std::string_view kVerboseSwitch = "verbose";
 constexpr std::size_t kNameWidth = 24;
 constexpr std::size_t kHelpWidth = 80;
+constexpr const char* kEnvironmentHelp =
+    "\nEach setting is also an environment variable: replication.mode is\n"
+    "TANDEMQ_REPLICATION_MODE. Options override variables, and these override FILE.\n";
 
 std::vector<CommandSwitch> command_switches() {
   std::vector<CommandSwitch> all = {{kConfigSwitch, true}, {kVerboseSwitch, false}};
@@ -64,8 +68,7 @@ std::string help_text() {
       help_line("--config=FILE", "read the configuration from FILE; by default no file is read");
   for (const Switch& row : kSwitches)
     text += help_line("--" + std::string(row.name), row.description);
-  return text + "\nSettings, with their defaults. On the command line they override FILE:\n" +
-         key_list();
+  return text + kEnvironmentHelp + "\nSettings, with their defaults:\n" + key_list();
 }
 
 // Adds the errors that the daemon would otherwise find only when it parses these files, URLs and
@@ -105,6 +108,7 @@ ActionOutput check_everything(const Arguments& arguments) {
   const std::vector<Finding> of_files = check_files(loaded.config);
   loaded.findings.insert(loaded.findings.end(), of_files.begin(), of_files.end());
   check_parts(loaded.config, loaded.findings);
+  name_variables(loaded.findings, loaded.config);
   const std::string report = report_of(loaded.findings);
   if (any_error(loaded.findings)) return {1, {}, report};
   return {0, "The configuration is valid.\n", report};

@@ -1,7 +1,8 @@
-// Any text as a configuration file, and its lines as a command line. What is accepted must come
-// back: its values, written as a file, give the same configuration.
+// Any text as a configuration file, and its lines as a command line and as an environment. What is
+// accepted must come back: its values, written as a file, give the same configuration.
 #include "base/ensure.hpp"
 #include "config/load.hpp"
+#include "config/options/environment.hpp"
 #include "config/options/options.hpp"
 #include "config/reload.hpp"
 
@@ -58,5 +59,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   check(make_config(file, {}));
   check(make_config({}, command_line));
   check(make_config(file, command_line));
+  check(make_config({}, {}, parse_environment(lines_of(text))));
   return 0;
 }

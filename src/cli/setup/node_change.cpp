@@ -63,7 +63,7 @@ Result<void> check_settings(const NodeFiles& next, const NodeChange& change) {
   std::erase_if(list.settings, is_old);
   const std::vector<Setting> fresh = parse_config_text(next.pair_conf, kPairConf).settings;
   list.settings.insert(list.settings.begin() + at, fresh.begin(), fresh.end());
-  const auto config = startable_config(make_config(list, {}));
+  const auto config = startable_config(make_config(list, {}, read_environment()));
   if (!config) return tl::unexpected(config.error());
   if (const std::string key = first_other_key(*config, change.settings); !key.empty())
     return failure("A file other than {} sets {}. Move that line there, and try again.", kPairConf,

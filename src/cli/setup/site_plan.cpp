@@ -3,6 +3,7 @@
 #include "base/ip_address.hpp"
 #include "cli/setup/pair_plan.hpp"
 #include "config/host_port.hpp"
+#include "config/settings_file.hpp"
 
 #include <algorithm>
 
@@ -34,7 +35,7 @@ LoadedConfig with_follow_conf(SettingList settings, const std::string& text) {
   });
   const std::vector<Setting> fresh = parse_config_text(text, kFollowConf).settings;
   all.insert(later, fresh.begin(), fresh.end());
-  return make_config(settings, {});
+  return make_config(settings, {}, read_environment());
 }
 
 Result<void> check_site_term(const NodeState& state, Term term) {
