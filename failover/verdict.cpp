@@ -1,5 +1,6 @@
 #include "failover/verdict.hpp"
 
+#include "base/platform.hpp"
 #include "failover/forecast.hpp"
 #include "failover/probes/reach.hpp"
 
@@ -40,12 +41,13 @@ std::string address_blocker(bool leads, const Facts& facts, const LocalFaults& f
     return "its interface in the network of vip.address has no carrier. Check interface, cable and "
            "switch";
   if (!faults.keepalived.empty())
-    return with_remedy(faults.keepalived,
-                       "Correct that, then run 'systemctl restart tandemq-vip' on that node");
+    return with_remedy(
+        faults.keepalived,
+        "Correct that, then " + advice_for(Advice::restart_vip_service) + " on that node");
   if (facts.address_gone_at.is_never()) return {};
   return with_remedy(
       leads ? "vip.address is not on its machine" : "keepalived does not run on its machine",
-      "Run 'systemctl status tandemq-vip' on that node");
+      advice_for(Advice::check_vip_service) + " on that node");
 }
 
 Verdict blocked_by(const std::string& blocker) {
@@ -131,7 +133,7 @@ Verdict verdict_of(const VerdictFacts& facts) {
     verdict = blocked_by(standby);
   } else {
     verdict.reason = facts.leads ? "it is not connected" : "it has no connection to a primary";
-    verdict.remedy = "Check the other machine, and start it there with 'systemctl start tandemq'";
+    verdict.remedy = advice_for(Advice::start_peer);
   }
   if (!is_gateway_blocker(primary)) verdict.unreachable = primary;
   return verdict;

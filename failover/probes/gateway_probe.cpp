@@ -1,5 +1,6 @@
 #include "failover/probes/gateway_probe.hpp"
 
+#include "base/platform.hpp"
 #include "os/descriptor.hpp"
 
 #include <algorithm>
@@ -60,10 +61,8 @@ Result<void> GatewayProbe::start() {
 Result<void> GatewayProbe::open(PingSocket& ping) {
   Descriptor socket(open_socket(ping.family));
   if (!socket)
-    return failure(
-        "failover.gateway: this process may not ping ({}): allow its group with 'sysctl -w "
-        "net.ipv4.ping_group_range=\"0 2147483647\"', or give it CAP_NET_RAW",
-        std::strerror(errno));
+    return failure("failover.gateway: this process may not ping ({}): {}", std::strerror(errno),
+                   advice_for(Advice::allow_ping));
   asio::error_code error;
   ping.socket.emplace(io_);
   ping.socket->assign(socket.number(), error);

@@ -1,6 +1,7 @@
 #include "failover/vip/vip.hpp"
 
 #include "base/ip_address.hpp"
+#include "base/platform.hpp"
 #include "base/text.hpp"
 #include "config/config.hpp"
 #include "config/vip_addresses.hpp"
@@ -59,9 +60,8 @@ Result<void> check_file(const char* key, const std::string& path) {
   std::error_code ignored;  // An inaccessible directory counts as missing.
   if (fs::is_directory(directory, ignored)) return {};
   return failure(
-      "{}there is no directory {}; make it and give it to the user of tandemqd (systemd does for "
-      "/run/tandemq), then restart keepalived, which looks for it when it starts",
-      named(key, path), directory);
+      "{}there is no directory {}; {}, then restart keepalived, which looks for it when it starts",
+      named(key, path), directory, advice_for(Advice::make_role_directory));
 }
 
 }  // namespace

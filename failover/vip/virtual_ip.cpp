@@ -1,5 +1,6 @@
 #include "failover/vip/virtual_ip.hpp"
 
+#include "base/platform.hpp"
 #include "config/vip_addresses.hpp"
 
 #include <algorithm>
@@ -119,8 +120,8 @@ void VirtualIp::log_mismatch() {
         {Severity::error,
          fmt::format(
              "failover: vip.address {} is on this machine, and this node is not the primary: is "
-             "keepalived dead? 'systemctl restart keepalived' removes the address",
-             config_.address)});
+             "keepalived dead? {} removes the address",
+             config_.address, advice_for(Advice::restart_keepalived))});
   if (missing_ == kMissingPolls && !has_command_)
     callbacks_.log({Severity::error,
                     fmt::format("failover: this node is the primary, and vip.address {} is not on "

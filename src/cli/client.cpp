@@ -1,5 +1,7 @@
 #include "cli/client.hpp"
 
+#include "base/platform.hpp"
+
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
@@ -29,7 +31,9 @@ Error no_broker(const std::string& socket_path) {
   std::string text = fmt::format("cannot connect to a broker on '{}'", socket_path);
   if (access(socket_path.c_str(), W_OK) != 0) {
     text += std::string(": ") + std::strerror(errno);
-    if (errno == EACCES) text += ". Run as root, or as a member of the group of the socket";
+    if (errno == EACCES)
+      text += in_container() ? ". Run as the user of the broker"
+                             : ". Run as root, or as a member of the group of the socket";
   } else {
     text += ": no broker responds there";
   }
@@ -103,8 +107,8 @@ Result<void> AdminClient::run(std::string_view command, const Json& arguments, b
   if (status == 0)
     return failure(
         fmt::format("the broker on '{}' does not respond. It may be stopping, or reading its data "
-                    "for a new role. Try again; 'systemctl status tandemq' shows what it is doing.",
-                    socket_path_),
+                    "for a new role. Try again; {} shows what it is doing.",
+                    socket_path_, advice_for(Advice::activity_command)),
         Error::Cause::no_broker);
   return failure("The broker closed the connection before its response was complete.");
 }

@@ -1,6 +1,7 @@
 #include "cli/dispatch.hpp"
 
 #include "cli/config_command.hpp"
+#include "cli/container_commands.hpp"
 #include "cli/data/backup_create.hpp"
 #include "cli/data/backup_restore.hpp"
 #include "cli/data/backup_schedule.hpp"
@@ -219,6 +220,9 @@ CliHandler find_cli_handler(std::string_view command) {
 }
 
 int run_command(Request request) {
+  if (auto supported = check_platform_supports(request.command->name, request.arguments);
+      !supported)
+    return print_error(supported.error());
   request.now = wall_time();
   for (const CommandArgument& argument : request.command->arguments) {
     if (argument.name == "author") request.arguments.emplace("author", login_name());

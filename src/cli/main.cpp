@@ -1,12 +1,14 @@
 // tandemqctl inspects and operates a running tandemqd, or the data of a stopped one. cli/dispatch
 // runs the commands, and cli/output.hpp has the exit statuses.
 #include "base/components.hpp"
+#include "base/platform.hpp"
 #include "base/version.hpp"
 #include "cli/command_line.hpp"
 #include "cli/completion.hpp"
 #include "cli/dispatch.hpp"
 #include "cli/manual.hpp"
 #include "cli/output.hpp"
+#include "os/platform_detection.hpp"
 
 #include <exception>
 #include <string>
@@ -53,6 +55,7 @@ int run(const std::vector<std::string>& words) {
 
 int main(int argc, char** argv) {
   ::umask(0077);  // Exports and backups hold messages and users.
+  tandemq::set_platform(tandemq::detect_platform());
   try {
     return tandemq::run({argv + 1, argv + argc});
   } catch (const std::exception& exception) {

@@ -1,5 +1,6 @@
 #include "config/files.hpp"
 
+#include "base/platform.hpp"
 #include "config/admin_address.hpp"
 #include "config/config.hpp"
 #include "config/options/environment.hpp"
@@ -45,6 +46,8 @@ namespace {
 
 void check_private(const std::string& key, const std::string& path,
                    std::vector<Finding>& findings) {
+  // A container has no other users, and its runtime chooses the mode of a mounted secret.
+  if (in_container()) return;
   using std::filesystem::perms;
   std::error_code error;
   const perms others =

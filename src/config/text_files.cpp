@@ -1,6 +1,7 @@
 #include "config/text_files.hpp"
 
 #include "base/base64.hpp"
+#include "base/platform.hpp"
 #include "base/shell_word.hpp"
 #include "base/text.hpp"
 #include "os/files.hpp"
@@ -28,6 +29,9 @@ std::string take_line(std::string_view& text) {
 }
 
 std::string chown_remedy(const std::string& path, const ServiceUser& user) {
+  if (in_container())
+    return fmt::format("; mount it so that user {} or group {} may read it", ::geteuid(),
+                       ::getegid());
   return fmt::format("; give it to the user of {}: chown {} {}", user.program, user.name,
                      shell_argument(path));
 }

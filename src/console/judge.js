@@ -7,11 +7,12 @@ const TIMEOUT_MS = 3000;  // A failover may take so long before it is called a f
 export function judge(status, answeredAt, now) {
   const silentMs = now - answeredAt;
   if (silentMs > TIMEOUT_MS) {
+    const onHost = (status.process?.platform ?? 'host') === 'host';
     return {
       level: 'bad', title: `No node has responded since ${moment(answeredAt)}`,
       text: `No response for ${duration(silentMs)}. This page keeps trying. If this continues, check on both `
-        + 'machines whether tandemqd runs, and start it:',
-      command: 'systemctl start tandemq',
+        + (onHost ? 'machines whether tandemqd runs, and start it:' : 'machines whether the container of tandemqd runs.'),
+      command: onHost ? 'systemctl start tandemq' : undefined,
     };
   }
   const { node, role, peer, failover = {} } = status;

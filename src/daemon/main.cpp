@@ -2,6 +2,7 @@
 // stop, and with 1 if it cannot start or an action such as --check-config finds an error.
 #include "base/checksum.hpp"
 #include "base/components.hpp"
+#include "base/platform.hpp"
 #include "base/utf8.hpp"
 #include "config/files.hpp"
 #include "daemon/arguments.hpp"
@@ -10,6 +11,7 @@
 #include "node/node.hpp"
 #include "os/entropy.hpp"
 #include "os/path_owner.hpp"
+#include "os/platform_detection.hpp"
 #include "os/process_limits.hpp"
 
 #include <csignal>
@@ -56,8 +58,8 @@ void raise_file_limit(std::uint32_t wanted, spdlog::logger& log) {
   if (most < wanted)
     log.warn(
         "limits.max_connections is {}, but this process may open only {} files, which is enough "
-        "for {} clients; raise LimitNOFILE of the service",
-        wanted, files, most);
+        "for {} clients; raise {}",
+        wanted, files, most, advice_for(Advice::file_limit));
 }
 
 // Remembers a stop signal that arrives while one Node has stopped and the next does not exist yet.
@@ -147,6 +149,7 @@ int serve(const Arguments& arguments) {
 }
 
 int run(int argc, char** argv) {
+  set_platform(detect_platform());
   const auto arguments = parse_arguments(argc, argv);
   if (!arguments) return fail(arguments.error().text);
   if (const auto reply = run_action(*arguments)) {

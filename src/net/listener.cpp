@@ -1,6 +1,7 @@
 #include "net/listener.hpp"
 
 #include "base/ip_address.hpp"
+#include "base/platform.hpp"
 #include "os/socket_address.hpp"
 
 #include <algorithm>
@@ -201,10 +202,10 @@ bool Listener::accept_one(ListenSocket& listen_socket) {
     const int error = errno;
     if (error == EINTR || error == ECONNABORTED) return true;
     if (error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM) {
-      acceptor_.warn_rate_limited(
-          "no file descriptor or memory for a new connection; raise LimitNOFILE of the service, or "
-          "lower limits.max_connections",
-          at);
+      acceptor_.warn_rate_limited("no file descriptor or memory for a new connection; raise " +
+                                      advice_for(Advice::file_limit) +
+                                      ", or lower limits.max_connections",
+                                  at);
       accept_later(listen_socket, kNoFilesPause);
     } else {
       wait(listen_socket);

@@ -1,6 +1,7 @@
 #include "node/backup_watch.hpp"
 
 #include "base/format.hpp"
+#include "base/platform.hpp"
 #include "recovery/backup_status.hpp"
 
 #include <memory>
@@ -25,6 +26,7 @@ std::string backup_problem(const std::string& data_dir, Instant wall_time) {
 }  // namespace
 
 void BackupWatch::poll(DiskGuard& disk, const std::string& data_dir, Instant wall_time) {
+  if (in_container()) return;  // Only a host has the timer, though data.dir may come from one.
   if (reading_.valid()) {
     if (reading_.wait_for(0s) != std::future_status::ready) return;
     problem_ = reading_.get();

@@ -1,5 +1,6 @@
 #include "pair/other_sites.hpp"
 
+#include "base/platform.hpp"
 #include "base/text.hpp"
 #include "pair/pair_service.hpp"
 
@@ -121,13 +122,15 @@ void OtherSites::on_other_primary(const std::string& node) {
       node);
 }
 
-std::string_view OtherSites::next_steps() const {
+std::string OtherSites::next_steps() const {
   if (is_drill_)
     return "The other site also has a primary. Bridges are paused here: 'tandemqctl bridge resume' "
            "is only for when the other site has stopped. To end the drill, stop this node, delete "
            "its data.dir and start it.";
   return "Let clients connect to this site. Before the other site starts again, keep tandemqd from "
-         "starting there ('systemctl disable tandemq'), or both sites have a primary. Then let its "
+         "starting there (" +
+         advice_for(Advice::disable_broker) +
+         "), or both sites have a primary. Then let its "
          "nodes follow this one: see docs/guides/going-home.md.";
 }
 

@@ -58,7 +58,7 @@ class OtherSites {
   void begin_promotion(bool drill) { is_drill_ = drill; }
   [[nodiscard]] bool is_drill() const { return is_drill_; }
   // Returns the instructions for the operator after the promotion.
-  [[nodiscard]] std::string_view next_steps() const;
+  [[nodiscard]] std::string next_steps() const;
 
   // Adds this node's followers, the followed site and any second primary to `status`.
   // `follows_peer`: this node is the standby of a pair, and is connected to its primary.

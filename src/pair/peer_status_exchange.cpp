@@ -1,5 +1,6 @@
 #include "pair/peer_status_exchange.hpp"
 
+#include "base/platform.hpp"
 #include "base/text.hpp"
 #include "base/version.hpp"
 #include "config/vip_addresses.hpp"
@@ -112,8 +113,8 @@ void PeerStatusExchange::check_vip(Instant now) {
   if (std::exchange(vip_on_both_logged_, stays) || !stays) return;
   callbacks_.warn(
       fmt::format("vip.address is on this machine and on that of {}: run 'tandemqctl doctor' on "
-                  "both, and 'systemctl restart keepalived' on the one that is not the primary",
-                  node_));
+                  "both, and {} on the one that is not the primary",
+                  node_, advice_for(Advice::restart_keepalived)));
 }
 
 }  // namespace tandemq

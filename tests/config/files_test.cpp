@@ -1,5 +1,7 @@
 #include "config/files.hpp"
 
+#include "tests/base/platform_scope.hpp"
+
 #include <filesystem>
 #include <fstream>
 #include <string>
@@ -157,6 +159,9 @@ TEST_CASE("the files of replication are asked for, and a secret that others may 
     CHECK(report_of(check_files(config)) ==
           "warning: replication.secret_file: users other than its owner may read '" +
               config.replication.secret_file + "'; chmod 600 it\n");
+    const tests::PlatformScope scope(Platform::container);
+    CHECK(check_files(config).empty());
+    CHECK(secret_remedy("s", true).starts_with("; mount it so that user "));
   }
   config.replication.tls_key = config.replication.secret_file = directory.file("missing");
   const std::string report = report_of(check_files(config));

@@ -37,4 +37,6 @@ for (const [what, status, level, title] of [
 test('a silence is none before a failover has had its time', () => {
   assert.equal(judge(primary, NOW, NOW + 2900).level, 'alone');
   assert.match(judge(primary, NOW, NOW + 3100).title, /^No node has responded since /);
+  assert.match(judge(primary, NOW, NOW + 3100).command, /^systemctl /);
+  assert.equal(judge({ ...primary, process: { platform: 'container' } }, NOW, NOW + 3100).command, undefined);
 });

@@ -2,6 +2,7 @@
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/reports.hpp"
+#include "base/platform.hpp"
 #include "base/text.hpp"
 #include "base/version.hpp"
 #include "core/disk_guard.hpp"
@@ -51,7 +52,13 @@ Result<Json> show_status(const AdminContext& admin, const Json&) {
                       {"low_bytes", config->store.low_bytes}};
   }
   status["memory_bytes"] = resident_bytes();
-  status["process"] = {{"max_open_files", open_files_max()}};
+  // The cgroups are read only once, because the status is polled often.
+  static const std::uint32_t processors = processors_available();
+  static const std::uint64_t memory_bytes = memory_available();
+  status["process"] = {{"platform", platform_name(platform())},
+                       {"processors", processors},
+                       {"memory_available_bytes", memory_bytes},
+                       {"max_open_files", open_files_max()}};
   if (const auto raw = has_cap_net_raw()) status["process"]["net_raw"] = *raw;
   return status;
 }

@@ -1,5 +1,7 @@
 #include "admin/monitoring/findings.hpp"
 
+#include "base/platform.hpp"
+
 #include <algorithm>
 #include <array>
 #include <string_view>
@@ -26,7 +28,7 @@ void add_rows(const Json& report, const std::string& node, std::vector<Json>& ro
   if (!report.is_object()) {
     rows.push_back({{"node", node},
                     {"state", "not checked"},
-                    {"finding", "Run 'sudo tandemqctl doctor' on that node."}});
+                    {"finding", "Run " + advice_for(Advice::doctor_command) + " on that node."}});
     return;
   }
   const Json findings = report.value("findings", Json::array());

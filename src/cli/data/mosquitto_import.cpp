@@ -1,5 +1,6 @@
 #include "cli/data/mosquitto_import.hpp"
 
+#include "base/platform.hpp"
 #include "cli/data/import_sender.hpp"
 #include "cli/data/offline_broker.hpp"
 #include "cli/data/transfer.hpp"
@@ -187,7 +188,8 @@ int import_mosquitto_db(const AdminClient& client, const Request& request, const
   Printer printer(*request.command, request.json, false, stdout_screen());
   std::cerr << printer.add_line(json_text(sender.totals()), info.now);
   if (target->is_offline())
-    std::cerr << "The import is complete. Start the broker now: systemctl start tandemq\n";
+    std::cerr << "The import is complete. Start the broker now: "
+              << advice_for(Advice::start_command) << "\n";
   return sender.refused_count() == 0 ? kExitOk : kExitFailure;
 }
 

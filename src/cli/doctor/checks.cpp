@@ -2,6 +2,7 @@
 
 #include "base/file_budget.hpp"
 #include "base/format.hpp"
+#include "base/platform.hpp"
 #include "base/text.hpp"
 #include "config/listeners/listener_url.hpp"
 #include "failover/machine.hpp"
@@ -31,9 +32,7 @@ bool has_peer(const Facts& facts) {
 
 void check_daemon(const Facts& facts, Report& report) {
   if (!broker_responds(facts))
-    return report.error(
-        facts.status_error +
-        " Start it with 'systemctl start tandemq'; 'journalctl -u tandemq' shows why it stopped.");
+    return report.error(facts.status_error + " " + advice_for(Advice::start_broker));
   if (facts.version != facts.own_version)
     return report.warning(
         fmt::format("tandemqd is {}, tandemqctl is {}: restart tandemqd after an upgrade",
@@ -59,9 +58,9 @@ void check_data(const Facts& facts, Report& report) {
   const std::string& directory = facts.config->data_dir;
   if (!facts.data_dir_exists)
     return report.error(
-        fmt::format("data.dir = {} does not exist or cannot be read: create it for the user of "
-                    "tandemqd, or run doctor as root",
-                    directory));
+        fmt::format("data.dir = {} does not exist or cannot be read: {}", directory,
+                    in_container() ? advice_for(Advice::give_data_dir)
+                                   : "create it for the user of tandemqd, or run doctor as root"));
   const std::string space = fmt::format("the disk of data.dir = {} has {} free", directory,
                                         format_bytes(facts.disk_free_bytes));
   if (facts.disk_free_bytes < store.min_free_bytes)
@@ -88,10 +87,9 @@ void check_open_files(const Facts& facts, Report& report) {
   const std::string limit = fmt::format("tandemqd may open {} files, enough for {} clients",
                                         facts.max_open_files, maximum);
   if (maximum < wanted)
-    return report.warning(
-        fmt::format("{}, but limits.max_connections is {}: raise LimitNOFILE of the service, or "
-                    "lower limits.max_connections",
-                    limit, wanted));
+    return report.warning(fmt::format(
+        "{}, but limits.max_connections is {}: raise {}, or lower limits.max_connections", limit,
+        wanted, advice_for(Advice::file_limit)));
   report.ok(limit);
 }
 
@@ -104,8 +102,8 @@ void check_kernel(const Facts& facts, Report& report) {
   if (*kernel.accept_queue < kAcceptQueue)
     report.warning(
         fmt::format("only {} clients can wait to be accepted: when all of them reconnect at once, "
-                    "some need seconds. Set net.core.somaxconn = 4096 in /etc/sysctl.d",
-                    *kernel.accept_queue));
+                    "some need seconds. Set net.core.somaxconn = 4096 {}",
+                    *kernel.accept_queue, advice_for(Advice::sysctl_place)));
   if (kernel.conntrack_count && kernel.conntrack_max && *kernel.conntrack_max > 0 &&
       *kernel.conntrack_count * 100 >= *kernel.conntrack_max * kFullPercent)
     report.warning(
@@ -124,15 +122,16 @@ void check_connections(const Facts& facts, Report& report) {
   const std::string usage =
       fmt::format("{} of {} possible clients are connected (limits.max_connections)",
                   facts.connections, facts.connections_max);
-  constexpr const char* kAdvice =
-      ": raise limits.max_connections, LimitNOFILE of the service or its memory, or find clients "
-      "that connect unnecessarily ('tandemqctl clients list')";
+  const std::string advice = fmt::format(
+      ": raise limits.max_connections, {} or its memory, or find clients that connect "
+      "unnecessarily ('tandemqctl clients list')",
+      advice_for(Advice::file_limit));
   const std::string refused =
       facts.connections_refused == 0
           ? ""
           : fmt::format(", and {} connections were refused", facts.connections_refused);
   if (facts.connections * 100 >= facts.connections_max * kFullPercent)
-    return report.warning(usage + refused + kAdvice);
+    return report.warning(usage + refused + advice);
   report.ok(usage + refused);
 }
 
@@ -152,29 +151,6 @@ void check_memory(const Facts& facts, Report& report) {
   report.ok("memory is well below " + maximum);
 }
 
-void check_secret_file(const char* key, const std::string& path, const FileFacts& file,
-                       Report& report) {
-  if (path.empty()) return;
-  const std::string named = fmt::format("{} = {}", key, path);
-  if (!file.unreadable.empty())
-    return report.warning(
-        fmt::format("{} cannot be read: {}; run doctor as root", named, file.unreadable));
-  if (!file.exists)
-    return report.error(named +
-                        " does not exist: copy it from the other node, or make one for both with "
-                        "'openssl rand -hex 32'");
-  if (file.readable_by_others)
-    return report.warning(named + " can be read by other users: run 'chmod 600' on it");
-  report.ok(named + " can be read only by its owner");
-}
-
-void check_secrets(const Facts& facts, Report& report) {
-  if (!facts.config) return;
-  const ReplicationConfig& replication = facts.config->replication;
-  check_secret_file("replication.secret_file", replication.secret_file, facts.secret, report);
-  check_secret_file("replication.tls.key", replication.tls_key, facts.key, report);
-}
-
 constexpr std::int64_t kExpiryWarningDays = 14;
 
 void check_certificate(const CertificateFacts& facts, Report& report) {
@@ -183,7 +159,7 @@ void check_certificate(const CertificateFacts& facts, Report& report) {
   const std::int64_t days = facts.expires_in / Days(1);
   if (!facts.problem.empty())
     return report.error(facts.problem + "; tandemqd does not start with it");
-  if (facts.key_world_readable)
+  if (facts.key_world_readable && !in_container())
     report.warning(facts.key + " can be read by every user of this machine: run 'chmod 640' on it");
   for (const std::string& note : facts.notes) report.warning(note);
   if (facts.expires_in <= 0s)
@@ -319,15 +295,6 @@ void check_policy(const Facts& facts, Report& report) {
   report.ok("failover.policy manual: the standby takes over only after 'tandemqctl promote'");
 }
 
-void check_tickle_acks(const Facts& facts, Report& report) {
-  if (!has_peer(facts) || !facts.net_raw) return;
-  if (*facts.net_raw) return report.ok("tandemqd has CAP_NET_RAW and can wake idle clients");
-  report.warning(
-      "tandemqd has no CAP_NET_RAW: after a failover idle clients reconnect at their next "
-      "keep-alive and not at once; add it to AmbientCapabilities and CapabilityBoundingSet of the "
-      "service");
-}
-
 void check_same_settings(const Facts& facts, Report& report) {
   if (!facts.peer_connected) return;
   const std::string keys = join(facts.different_settings);
@@ -436,6 +403,7 @@ constexpr Check kChecks[] = {
     {"daemon", check_daemon},
     {"configuration", check_configuration},
     {"data", check_data},
+    {"resources", check_resources},
     {"files", check_open_files},
     {"kernel", check_kernel},
     {"secrets", check_secrets},
@@ -453,6 +421,7 @@ constexpr Check kChecks[] = {
     {"policy", check_policy},
     {"witness", check_witness},
     {"tickle", check_tickle_acks},
+    {"kubernetes", check_kubernetes},
     {"memory", check_memory},
     {"connections", check_connections},
     {"queues", check_queues},

@@ -4,6 +4,7 @@
 #include "access/digest.hpp"
 #include "base/c_ptr.hpp"
 #include "base/ip_address.hpp"
+#include "base/platform.hpp"
 #include "base/version.hpp"
 #include "bridge/bridge_files.hpp"
 #include "broker/telemetry/problems.hpp"
@@ -15,6 +16,7 @@
 #include "config/admin_address.hpp"
 #include "config/files.hpp"
 #include "config/tls/listener_tls.hpp"
+#include "failover/vip/vip.hpp"
 #include "os/files.hpp"
 #include "os/path_owner.hpp"
 #include "os/socket_address.hpp"
@@ -158,6 +160,8 @@ void read_status(const Json& status, doctor::Facts& facts) {
   facts.witness_problem = text_of(witness, "problem");
   const Json process = part_of(status, "process");
   facts.max_open_files = process.value("max_open_files", std::uint64_t{0});
+  facts.processors = process.value("processors", std::uint64_t{0});
+  facts.memory_available_bytes = process.value("memory_available_bytes", std::uint64_t{0});
   facts.net_raw = optional_member<bool>(process, "net_raw");
   facts.connections = status.value("connections", std::uint64_t{0});
   facts.connections_max = status.value("connections_max", std::uint64_t{0});
@@ -241,6 +245,24 @@ void add_idle_sessions(const AdminClient& client, doctor::Facts& facts) {
   };
   static_cast<void>(
       client.run("sessions list", Json{{"idle", doctor::kIdleSessionAge}}, false, add_row));
+}
+
+// Counts the clients of listeners. Bridges and admin commands have no connection to lose.
+void add_keep_alives(const AdminClient& client, doctor::Facts& facts) {
+  std::uint64_t count = 0;
+  bool is_complete = true;
+  const auto add_row = [&](std::string_view line) {
+    const Result<Json> row = parse_json(line);
+    is_complete = row && row->is_object() && !row->contains("error");
+    if (!is_complete) return false;
+    const Seconds keep_alive(row->value("keep_alive_s", std::int64_t{0}));
+    const bool is_long = keep_alive == 0s || keep_alive > doctor::kLongKeepAlive;
+    if (is_long && text_of(*row, "listener").find("://") != std::string::npos && count++ == 0)
+      facts.long_keep_alive_client = text_of(*row, "client");
+    return true;
+  };
+  if (client.run("clients list", Json::object(), false, add_row) && is_complete)
+    facts.long_keep_alives = count;
 }
 
 // Returns whether the problem is about one of the fullest queues, which the queue check already
@@ -345,7 +367,9 @@ void add_machine_facts(const std::string& keepalived_file, doctor::Facts& facts)
   facts.proxy =
       first_running_program({"haproxy", "nginx", "stunnel4", "stunnel", "envoy", "traefik"});
   if (config.failover.vip_role_file.empty()) return;
-  facts.keepalived_runs = !first_running_program({"keepalived"}).empty();
+  // The processes of another container are invisible, but its sockets are not.
+  facts.keepalived_runs =
+      in_container() ? !vrrp_sockets().empty() : !first_running_program({"keepalived"}).empty();
   facts.keepalived_path = keepalived_file;
   if (keepalived_file.empty())
     facts.keepalived_path = fs::exists(doctor::kOwnKeepalivedFile, error)
@@ -354,7 +378,7 @@ void add_machine_facts(const std::string& keepalived_file, doctor::Facts& facts)
   const auto text = read_text_file(facts.keepalived_path);
   if (text) {
     facts.keepalived = doctor::read_keepalived_file(*text);
-  } else {
+  } else if (!in_container() || !keepalived_file.empty()) {
     facts.keepalived_unreadable = text.error().text;
   }
 }
@@ -392,6 +416,7 @@ std::vector<doctor::Diagnosis> diagnose(const AdminClient& client, const Json& a
   if (asks) {
     add_certificate_facts(client, user, now, facts);
     if (facts.is_primary) add_idle_sessions(client, facts);
+    if (platform() == Platform::kubernetes) add_keep_alives(client, facts);
     add_problem_facts(client, *status, facts);
   } else if (facts.config) {
     facts.certificates = inspect_certificates(*facts.config, user, now);
@@ -410,8 +435,8 @@ int run_doctor(const AdminClient& client, const Request& request) {
     good = good && diagnosis.level != doctor::Diagnosis::Level::error;
     if (shows_all || diagnosis.level != doctor::Diagnosis::Level::ok) shown.push_back(all.back());
   }
-  // Only root's findings are stored, because other users see less.
-  if (::geteuid() == 0 && !request.arguments.contains("config"))
+  // Only root's findings are stored, because other users of a host see less.
+  if ((::geteuid() == 0 || in_container()) && !request.arguments.contains("config"))
     static_cast<void>(client.ask("findings store", Json{{"findings", json_text(all)}}));
   const std::size_t hidden = all.size() - shown.size();
   const std::string count =

@@ -16,6 +16,7 @@
 namespace tandemq::doctor {
 
 inline constexpr const char* kIdleSessionAge = "7d";
+inline constexpr Seconds kLongKeepAlive = 30s;
 
 struct FileFacts {
   bool exists = false;
@@ -80,7 +81,9 @@ struct Facts {
   std::string waiting_for;    // The condition that the node waits for, with advice; may be empty.
   bool in_sync = false;
   TakeoverFacts takeover;
-  std::uint64_t max_open_files = 0;  // The limit on open files; 0 if unknown.
+  std::uint64_t max_open_files = 0;          // The limit on open files; 0 if unknown.
+  std::uint64_t processors = 0;              // The processors that tandemqd may use; 0 if unknown.
+  std::uint64_t memory_available_bytes = 0;  // The limit of its cgroup or machine; 0 if unknown.
   std::uint64_t connections = 0;
   std::uint64_t connections_max = 0;      // 0 if unknown.
   std::uint64_t connections_refused = 0;  // The connections refused at that limit.
@@ -102,6 +105,9 @@ struct Facts {
   std::string repeated_user;
   std::string repeated_address;
   ColdStartFacts cold_start;
+  // The connected clients whose Keep Alive is 0 or above kLongKeepAlive; nullopt if not counted.
+  std::optional<std::uint64_t> long_keep_alives;
+  std::string long_keep_alive_client;  // The client id of one of them.
 
   // The witness, if there is one.
   std::optional<bool> witness_available;
@@ -144,7 +150,8 @@ struct Facts {
   std::string proxy;          // The name of a proxy that runs here; empty if none.
   bool keepalived_runs = false;
   std::string keepalived_path;
-  std::string keepalived_unreadable;  // The error from reading keepalived_path.
+  // The error from reading keepalived_path; empty if a container is not expected to have the file.
+  std::string keepalived_unreadable;
   std::optional<KeepalivedFile> keepalived;
 };
 

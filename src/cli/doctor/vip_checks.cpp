@@ -1,4 +1,5 @@
 // The checks of the virtual IP address, and of the keepalived that moves it.
+#include "base/platform.hpp"
 #include "cli/doctor/checks.hpp"
 #include "config/vip_addresses.hpp"
 
@@ -9,7 +10,6 @@
 namespace tandemq::doctor {
 namespace {
 
-constexpr const char* kRestart = "'systemctl restart keepalived'";
 constexpr const char* kPrint = "'tandemqctl keepalived-config' prints the right configuration";
 
 void check_directory(const char* key, const std::string& path, const FileFacts& directory,
@@ -18,7 +18,7 @@ void check_directory(const char* key, const std::string& path, const FileFacts& 
   report.error(fmt::format(
       "{} = {}: its directory does not exist, so tandemqd does not start and keepalived would take "
       "the address without permission: create it, give it to the user of tandemqd, then {}",
-      key, path, kRestart));
+      key, path, advice_for(Advice::restart_keepalived)));
 }
 
 // Checks that the primary, and only the primary, has the address.
@@ -29,7 +29,7 @@ void check_vip_location(const Facts& facts, Report& report) {
   if (here && there)
     return report.error(fmt::format(
         "{} is on both nodes: {} on the one that is not the primary, which removes it there", vip,
-        kRestart));
+        advice_for(Advice::restart_keepalived)));
   if (!here && facts.peer_vip_assigned == false)
     return report.error(vip +
                         " is on neither node, so no client reaches the pair: on the primary, check "
@@ -38,10 +38,11 @@ void check_vip_location(const Facts& facts, Report& report) {
     return report.error(fmt::format("{} {}: {} on both nodes", vip,
                                     there ? "is on the other node, which is not the primary"
                                           : "is not here although this node is the primary",
-                                    kRestart));
+                                    advice_for(Advice::restart_keepalived)));
   if (!facts.is_primary && here)
-    return report.error(fmt::format(
-        "{} is here, and this node is not the primary: {} removes it at once", vip, kRestart));
+    return report.error(
+        fmt::format("{} is here, and this node is not the primary: {} removes it at once", vip,
+                    advice_for(Advice::restart_keepalived)));
   report.ok(vip + (here ? " is here, and this node is the primary"
                         : " is not here, and this node is the standby"));
 }
@@ -178,9 +179,14 @@ void check_keepalived(const Facts& facts, Report& report) {
   if (!facts.config || facts.config->failover.vip_role_file.empty()) return;
   const std::size_t before = report.count();
   if (!facts.keepalived_runs)
-    report.error(
-        "keepalived does not run, so nothing moves vip.address: 'systemctl enable --now "
-        "keepalived'");
+    report.error("keepalived does not run, so nothing moves vip.address: " +
+                 advice_for(Advice::start_keepalived));
+  if (!facts.keepalived && in_container()) {
+    if (!facts.keepalived_unreadable.empty()) return report.warning(facts.keepalived_unreadable);
+    if (facts.keepalived_runs)
+      report.ok("keepalived runs; its configuration is in another container, and is not checked");
+    return;
+  }
   if (!facts.keepalived) {
     return report.warning(facts.keepalived_unreadable +
                           ": run doctor as root, or name the file with --keepalived-conf");
