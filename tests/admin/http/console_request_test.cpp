@@ -212,11 +212,15 @@ TEST_CASE("a code becomes a session") {
   CHECK(served.post("/v1/login", {}, "{}").status == 400);
 }
 
-TEST_CASE("beyond loopback the console needs TLS, and machines do not") {
+TEST_CASE("beyond loopback the console needs TLS, and all else but health a token") {
   const ConsoleServed served(console_echoes(), "0.0.0.0");
-  CHECK(served.get("/metrics", {}).status == 200);
-  CHECK(served.get("/health/live", {}).status == 200);
-  CHECK(served.get("/", {}).status == 200);
+  for (const char* path : {"/health/live", "/health/ready", "/health/primary"})
+    CHECK(served.get(path, {}).status == 200);
+  for (const char* path : {"/", "/metrics", "/status"}) {
+    const auto refusal = served.get(path, {});
+    CHECK(refusal.status == 403);
+    CHECK(refusal.body.find("admin.http_token_file") != std::string::npos);
+  }
   CHECK(code_of(served.get("/", kBrowser)) == "forbidden");
   CHECK(served.post("/v1/status", kOperator, "{}").status == 403);
   CHECK(served.post("/v1/login", {}, R"({"code":"viewer"})").status == 403);
@@ -226,14 +230,15 @@ TEST_CASE("one port speaks TLS with browsers, and HTTP with machines") {
   const ConsoleServed served(console_echoes(), "0.0.0.0", test_context());
   httplib::SSLClient secure("127.0.0.1", served.server.port());
   secure.enable_server_certificate_verification(false);
-  CHECK(secure.Get("/metrics")->body == "tandemq_term 7\n");
+  CHECK(secure.Get("/health/live")->status == 200);
+  CHECK(secure.Get("/metrics")->status == 403);
   CHECK(secure.Get("/", kBrowser)->body == find_console_file("/")->bytes);
   const std::string large(300'000, 'x');  // More than a record of TLS.
   const auto echo = secure.Post("/v1/publish", kOperator,
                                 R"({"topic":"t","payload":")" + large + "\"}", kJsonBody);
   REQUIRE(echo);
   CHECK(echo->body.size() > large.size());
-  CHECK(served.get("/metrics", {}).status == 200);
+  CHECK(served.get("/health/live", {}).status == 200);
   const auto moved = served.get("/", kBrowser);
   CHECK(moved.status == 308);
   CHECK(moved.get_header_value("Location").starts_with("https://127.0.0.1:"));
