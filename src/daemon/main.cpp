@@ -162,6 +162,7 @@ int run(int argc, char** argv) {
   std::signal(SIGPIPE, SIG_IGN);  // Writing to a closed socket or pipe returns an error instead.
   // The operator's commands that the broker runs must not inherit the unit's capabilities.
   static_cast<void>(::prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0));
+  raise_cap_net_raw();
   return serve(*arguments);
 }
 

@@ -20,6 +20,16 @@ namespace {
 // The process and kernel memory of one client without TLS, with some messages in transit.
 constexpr std::uint64_t kClientBytes = 32 << 10;
 
+// The capabilities of the calling thread.
+struct ThreadCapabilities {
+  bool read() { return ::syscall(SYS_capget, &head, data) == 0; }
+  bool write() { return ::syscall(SYS_capset, &head, data) == 0; }
+
+  __user_cap_header_struct head{_LINUX_CAPABILITY_VERSION_3, 0};
+  __user_cap_data_struct data[_LINUX_CAPABILITY_U32S_3] = {};
+};
+constexpr std::uint32_t kNetRawBit = 1U << CAP_NET_RAW;
+
 CgroupLimits own_cgroup_limits() {
   return read_cgroup_limits(read_file("/proc/self/mountinfo").value_or(""),
                             read_file("/proc/self/cgroup").value_or(""));
@@ -71,11 +81,16 @@ std::uint32_t clients_max(std::uint32_t wanted, std::uint64_t files_max,
 }
 
 std::optional<bool> has_cap_net_raw() {
-  __user_cap_header_struct head{};
-  head.version = _LINUX_CAPABILITY_VERSION_3;
-  __user_cap_data_struct data[_LINUX_CAPABILITY_U32S_3] = {};
-  if (::syscall(SYS_capget, &head, data) != 0) return std::nullopt;
-  return (data[0].effective & 1U << CAP_NET_RAW) != 0;
+  ThreadCapabilities own;
+  if (!own.read()) return std::nullopt;
+  return (own.data[0].effective & kNetRawBit) != 0;
+}
+
+void raise_cap_net_raw() {
+  ThreadCapabilities own;
+  if (!own.read() || (own.data[0].permitted & ~own.data[0].effective & kNetRawBit) == 0) return;
+  own.data[0].effective |= kNetRawBit;
+  static_cast<void>(own.write());  // After a failure has_cap_net_raw() stays false.
 }
 
 }  // namespace tandemq

@@ -24,5 +24,8 @@ std::uint32_t clients_max(std::uint32_t wanted, std::uint64_t files_max,
                           std::uint64_t memory_bytes);
 // Returns whether CAP_NET_RAW is effective, or nothing if the kernel does not report it.
 std::optional<bool> has_cap_net_raw();
+// Makes CAP_NET_RAW effective if it is only permitted, as with the file capability cap_net_raw=p.
+// Call it before any thread starts, because each thread has its own capabilities.
+void raise_cap_net_raw();
 
 }  // namespace tandemq
