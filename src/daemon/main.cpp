@@ -14,9 +14,11 @@
 #include "os/platform_detection.hpp"
 #include "os/process_limits.hpp"
 
+#include <cerrno>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
+#include <cstring>
 #include <exception>
 #include <filesystem>
 #include <memory>
@@ -27,6 +29,7 @@
 
 #include <asio/io_context.hpp>
 #include <asio/signal_set.hpp>
+#include <fcntl.h>
 #include <fmt/core.h>
 #include <spdlog/sinks/stdout_color_sinks.h>
 #include <sys/prctl.h>
@@ -44,11 +47,23 @@ int fail(const std::string& text) {
 Result<void> make_data_dir(const std::string& path) {
   std::error_code error;
   std::filesystem::create_directories(path, error);
-  if (!error) return {};
-  return failure(
-      "data.dir = {} cannot be created: {}; create it for this user, or choose another with "
-      "--data.dir",
-      path, error.message());
+  if (error)
+    return failure("data.dir = {} cannot be created: {}; {}, or choose another with --data.dir",
+                   path, error.message(),
+                   in_container() ? advice_for(Advice::give_data_dir) : "create it for this user");
+  if (::faccessat(AT_FDCWD, path.c_str(), W_OK | X_OK, AT_EACCESS) == 0) return {};
+  const char* const reason = std::strerror(errno);
+  return failure("data.dir = {} cannot be written by user {}: {}; {}", path, ::geteuid(), reason,
+                 advice_for(Advice::give_data_dir));
+}
+
+// The kernel discards a signal for process 1 unless it has a handler. Without one, a container
+// could not be stopped while it reads its data.
+void exit_on_signal_as_init() {
+  constexpr int kSignalStatus = 128;  // As a shell reports a process that a signal has ended.
+  if (::getpid() != 1) return;
+  for (const int signal : {SIGTERM, SIGINT})
+    std::signal(signal, [](int received) { std::_Exit(kSignalStatus + received); });
 }
 
 void raise_file_limit(std::uint32_t wanted, spdlog::logger& log) {
@@ -163,6 +178,7 @@ int run(int argc, char** argv) {
   // The operator's commands that the broker runs must not inherit the unit's capabilities.
   static_cast<void>(::prctl(PR_CAP_AMBIENT, PR_CAP_AMBIENT_CLEAR_ALL, 0, 0, 0));
   raise_cap_net_raw();
+  exit_on_signal_as_init();
   return serve(*arguments);
 }
 

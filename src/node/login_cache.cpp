@@ -1,6 +1,7 @@
 #include "node/login_cache.hpp"
 
 #include "base/checksum.hpp"
+#include "base/platform.hpp"
 #include "base/result.hpp"
 #include "os/files.hpp"
 
@@ -98,7 +99,9 @@ void persist_logins(LoginMemory& logins, const Config& config,
     if (!file) return;
     const auto written = file->write(bytes, replaces);
     if (written) return;
-    log->warn(
+    // A container may lack /dev/shm, and a new container starts with an empty one anyway.
+    log->log(
+        setting == "auto" && in_container() ? spdlog::level::info : spdlog::level::warn,
         "memory.login_cache_dir = {}: {}. After a restart each password is hashed again. Name a "
         "directory on a tmpfs, or set an empty value",
         setting, written.error().text);

@@ -1,5 +1,7 @@
 #include "admin/http/socket_group.hpp"
 
+#include "base/platform.hpp"
+
 #include <array>
 #include <cerrno>
 #include <cstring>
@@ -23,6 +25,7 @@ Result<void> set_socket_group(const std::string& socket_path, const std::string&
         "admin.group = '{}': there is no such group; {} stays with the group of the process", group,
         socket_path);
   if (::chown(socket_path.c_str(), static_cast<uid_t>(-1), found->gr_gid) == 0) return {};
+  if (is_default && in_container()) return {};  // An image runs with any user and group.
   return failure(
       "admin.group = '{}': {} cannot be given to it: {}; the broker's user must be in this group",
       group, socket_path, std::strerror(errno));

@@ -14,6 +14,7 @@ namespace tandemq {
 namespace {
 
 constexpr mode_t kAuditMode = 0640;
+constexpr const char* kJournalSocket = "/run/systemd/journal/socket";
 
 }  // namespace
 
@@ -38,6 +39,11 @@ Result<void> AuditLog::open() {
         "audit.destination = {} cannot be opened: {}; its directory must exist, and this user must "
         "be able to write the file",
         config_.destination, std::strerror(errno));
+  // libsystemd reports success if there is no journal.
+  if (config_.destination == "journal" && ::access(kJournalSocket, F_OK) != 0)
+    return failure(
+        "audit.destination = journal: there is no journal ({} is missing); use stderr or a file",
+        kJournalSocket);
   worker_.start("audit");
   put_entry(Mark{"audit_started", callbacks_.now()});
   return {};
