@@ -1,5 +1,6 @@
 #include "cli/dispatch.hpp"
 
+#include "base/platform.hpp"
 #include "cli/config_command.hpp"
 #include "cli/container_commands.hpp"
 #include "cli/data/backup_create.hpp"
@@ -110,9 +111,14 @@ OnProgress late_progress() {
 }
 
 int run_backup_create(const AdminClient& client, const Request& request) {
-  const bool with_config = !request.arguments.value("store_only", false);
-  return print_record(request, create_backup_file(client, text_of(request.arguments, "file"),
-                                                  with_config, request.now, late_progress()));
+  // The settings of a container come from outside, and a restore could not put them back.
+  const bool with_config = !request.arguments.value("store_only", false) && !in_container();
+  const std::string path = text_of(request.arguments, "file");
+  if (path != "-")
+    return print_record(
+        request, create_backup_file(client, path, with_config, request.now, late_progress()));
+  const auto streamed = stream_backup(client, with_config, request.now, late_progress());
+  return streamed ? kExitOk : print_error(streamed.error());
 }
 
 int run_backup_schedule(const AdminClient&, const Request& request) {
@@ -228,7 +234,8 @@ int run_command(Request request) {
     if (argument.name == "author") request.arguments.emplace("author", login_name());
     // Paths are made absolute, because the broker has a different working directory.
     const auto found = request.arguments.find(std::string(argument.name));
-    if (argument.type == CommandArgument::Type::path && found != request.arguments.end())
+    if (argument.type != CommandArgument::Type::path || found == request.arguments.end()) continue;
+    if (argument.name != "file" || *found != "-")  // "-" is the standard input or output.
       *found = std::filesystem::absolute(found->get<std::string>()).lexically_normal().string();
   }
   const AdminClient client(socket_of(request));

@@ -168,7 +168,8 @@ Result<void> BackupWriter::finish() {
   if (!header) return tl::unexpected(header.error());
   const std::string end(tar_padding(sums_.size()) + 2 * kTarBlock, '\0');
   if (auto written = put(*header + sums_ + end); !written) return written;
-  if (std::fflush(output_) != 0 || ::fsync(::fileno(output_)) != 0)
+  // A pipe cannot be synced (EINVAL).
+  if (std::fflush(output_) != 0 || (::fsync(::fileno(output_)) != 0 && errno != EINVAL))
     return failure(std::strerror(errno));
   return {};
 }

@@ -89,11 +89,14 @@ constexpr Command kStoreCommands[] = {
      .group = Group::data,
      .description =
          "Writes the store and /etc/tandemq to one verified tar file while the broker runs. "
-         "The file holds keys and password hashes, so its mode is 0600.",
+         "The file holds keys and password hashes, so its mode is 0600. In a container it holds "
+         "only the store, which includes users, rules and certificates.",
      .effect = Effect::reads_sensitive,
      .place = Place::assisted,
-     .arguments = {path_word("file", "The tar file to write. It must not exist."),
-                   flag("store_only", "Leave out /etc/tandemq, which only root can read in full.")},
+     .arguments =
+         {path_word("file",
+                    "The tar file to write, which must not exist, or - for the standard output."),
+          flag("store_only", "Leave out /etc/tandemq, which only root can read in full.")},
      .columns = kBackupColumns},
 
     {.name = "backup schedule",
@@ -119,7 +122,9 @@ constexpr Command kStoreCommands[] = {
          "waits: 'promote --force' takes both nodes back to the backup, and 'demote' discards it.",
      .effect = Effect::changes,
      .place = Place::offline,
-     .arguments = {path_word("file", "The backup: a tar file, or a directory with backup.json."),
+     .arguments = {path_word("file",
+                             "The backup: a tar file, a directory with backup.json, or - for the "
+                             "standard input (with --data-dir)."),
                    one_of(kConfigSources, text("config",
                                                "If /etc/tandemq differs from the backup: 'backup' "
                                                "replaces it, 'current' keeps it.")),

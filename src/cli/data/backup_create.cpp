@@ -2,6 +2,7 @@
 
 #include "base/base64.hpp"
 #include "base/c_ptr.hpp"
+#include "base/platform.hpp"
 #include "cli/data/backup_config.hpp"
 #include "cli/setup/pair_wire.hpp"
 #include "os/files.hpp"
@@ -109,6 +110,22 @@ Result<void> add_config(BackupWriter& writer) {
   return {};
 }
 
+Result<void> write_backup_tar(const AdminClient& client, std::FILE* output, bool with_config,
+                              Instant now, const OnProgress& progress) {
+  BackupWriter writer(output);
+  Result<void> done = with_config ? add_config(writer) : Result<void>();
+  if (!done) return done;
+  StoreReceiver receiver(writer, now, progress);
+  const auto streamed =
+      client.run("backup stream", Json::object(), false, [&](std::string_view line) {
+        done = receiver.on_line(line);
+        return done.has_value();
+      });
+  if (!streamed) return streamed;
+  if (done && !receiver.is_complete()) return failure("the broker has not sent the whole store");
+  return done ? writer.finish() : done;
+}
+
 // Verifies the backup, reading from the disk or the file server instead of the page cache.
 Result<Json> read_back(std::FILE* file, const std::string& path) {
   const off_t bytes = ::ftello(file);
@@ -127,11 +144,29 @@ Result<void> check_backup_path(const std::string& path) {
   std::error_code ignored;  // Writing reports a path that cannot be resolved.
   const std::string real = fs::weakly_canonical(path, ignored).string() + "/";
   for (const std::string own :
-       {kConfigDirectory, "/var/lib/tandemq", "/var/log/tandemq", "/run/tandemq"})
-    if (real.starts_with(own + "/"))
-      return failure("'apt purge' deletes {}; choose another directory, best on another machine",
-                     own);
+       {kConfigDirectory, "/var/lib/tandemq", "/var/log/tandemq", "/run/tandemq"}) {
+    if (!real.starts_with(own + "/")) continue;
+    if (in_container())
+      return failure(
+          "a backup in {} is lost with the container or its volume; name '-' as the file, and save "
+          "the output",
+          own);
+    return failure("'apt purge' deletes {}; choose another directory, best on another machine",
+                   own);
+  }
   return {};
+}
+
+Result<void> stream_backup(const AdminClient& client, bool with_config, Instant now,
+                           const OnProgress& progress) {
+  if (::isatty(STDOUT_FILENO) == 1)
+    return failure(
+        "A backup is not written to a terminal: redirect the output, and run 'docker exec' or "
+        "'kubectl exec' without -t.");
+  return write_backup_tar(client, stdout, with_config, now, progress).map_error([](Error error) {
+    error.text = "The backup is incomplete: " + error.text;
+    return error;
+  });
 }
 
 Result<Json> create_backup_file(const AdminClient& client, const std::string& path,
@@ -148,20 +183,11 @@ Result<Json> create_backup_file(const AdminClient& client, const std::string& pa
   catch_interruptions();
   UnfinishedBackup output;
   Result<void> done = output.open(target);
-  BackupWriter writer(output.file());
-  if (done && with_config) done = add_config(writer);
   if (!done) return refused(done.error());
-
-  StoreReceiver receiver(writer, now, progress);
-  const auto streamed =
-      client.run("backup stream", Json::object(), false, [&](std::string_view line) {
-        done = receiver.on_line(line);
-        return done.has_value();
-      });
-  if (!streamed) return tl::unexpected(streamed.error());
-  if (done && !receiver.is_complete()) done = failure("the broker has not sent the whole store");
-  if (done) done = writer.finish();
-  if (!done) return refused(done.error());
+  done = write_backup_tar(client, output.file(), with_config, now, progress);
+  if (!done)
+    return done.error().cause == Error::Cause::other ? refused(done.error())
+                                                     : tl::unexpected(done.error());
   progress("verifying " + path);
   const auto record = read_back(output.file(), path);
   if (!record) return refused(record.error());

@@ -15,6 +15,11 @@ namespace tandemq {
 // /etc/tandemq or /var/lib/tandemq, which 'apt purge' deletes.
 Result<void> check_backup_path(const std::string& path);
 
+// Writes a backup to the standard output, which must not be a terminal. Unlike a file, the output
+// is not read back; a restore verifies its checksums.
+Result<void> stream_backup(const AdminClient& client, bool with_config, Instant now,
+                           const OnProgress& progress);
+
 // Writes a backup, and returns the record that `backup create` prints. The file has mode 0600, and
 // gets its final name only after it has been synced and read back. `path` is absolute and must not
 // exist.

@@ -45,6 +45,7 @@ struct OpenedBackup {
 };
 
 Result<OpenedBackup> open_backup(const std::string& path) {
+  if (path == "-") return OpenedBackup{"The standard input", {stdin, [](std::FILE*) {}}};
   std::error_code ignored;  // Opening reports the error.
   if (fs::is_directory(path, ignored)) return OpenedBackup{path};
   const OwnedPath owned(path);
@@ -265,6 +266,8 @@ class MachineRestore {
 
 Result<Json> restore_from_backup(const AdminClient& client, const Json& arguments, Instant now,
                                  const OnProgress& progress) {
+  if (text_of(arguments, "file") == "-" && !arguments.contains("data_dir"))
+    return failure("A restore from the standard input needs --data-dir.");
   const auto backup = open_backup(text_of(arguments, "file"));
   if (!backup) return tl::unexpected(backup.error());
   const auto order = restore_order_of(arguments, *backup, now);
