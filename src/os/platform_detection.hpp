@@ -8,8 +8,8 @@
 namespace tandemq {
 
 // Returns the platform, from the variables and marker files of container runtimes. A container that
-// systemd has booted counts as a host, and so does any process whose variable `container` is set
-// but empty. The marker files are looked up below `root`.
+// systemd has booted counts as a host. If the variable `container` holds a platform_name(), that
+// overrides the detection. The marker files are looked up below `root`.
 Platform detect_platform(const std::string& root = "");
 
 }  // namespace tandemq

@@ -49,8 +49,10 @@ TEST_CASE("a container is known by its markers, unless systemd has booted it") {
   CHECK(detect_platform(root) == Platform::kubernetes);
   fs::create_directories(root + "/run/systemd/system");
   CHECK(detect_platform(root) == Platform::host);
+  runtime.set("container");
+  CHECK(detect_platform(root) == Platform::container);
   fs::remove_all(root);
-  runtime.set("");
+  runtime.set("host");
   CHECK(detect_platform(root) == Platform::host);
 }
 

@@ -17,7 +17,7 @@ TOOLS = ROOT / "build/tools/bin"  # The servers that `make dev-deps` has unpacke
 os.environ["PATH"] = os.pathsep.join([str(TOOLS), os.environ["PATH"], "/usr/sbin", "/sbin"])
 
 # The programs behave as on a host, also if the tests run in a container.
-os.environ["container"] = ""
+os.environ["container"] = "host"
 
 # Daemons keep their verified logins here, in a file for each data.dir. The directory is removed when
 # this process ends. Some daemons run as other users.
