@@ -121,9 +121,8 @@ Login Access::decide_login(const LoginRequestView& request) const {
           "web pages from another host need a password; allow the page with origin= in the "
           "URL of the listener");
     return refused(Login::Kind::not_authorized,
-                   request.user_name ? "no password file is configured and anonymous clients are "
-                                       "not allowed on this listener"
-                                     : "anonymous clients are not allowed on this listener");
+                   (request.user_name ? "no password file is configured and " : "") +
+                       std::string(kAnonymousRefused));
   }
   if (!request.password)
     return refused(Login::Kind::bad_credentials, "a user name without a password");
@@ -146,6 +145,11 @@ Login Access::decide_login(const LoginRequestView& request) const {
   PasswordEntry decoy = file->decoy(user, file->kind_of_decoy(user));
   if (entry == nullptr) return must_verify(PasswordCheck(std::move(decoy), std::move(password)));
   return must_verify(PasswordCheck(*entry, std::move(password), std::move(decoy)));
+}
+
+bool Access::has_users(std::uint16_t listener) const {
+  const PasswordFile* const file = passwords(listener);
+  return (file != nullptr && file->count() > 0) || policy_.tokens || policy_.uses_http;
 }
 
 PasswordWork Access::password_work() const {

@@ -27,6 +27,10 @@ namespace tandemq {
 
 class LoginMemory;
 
+// The end of the reason with which a client without a valid login is refused.
+inline constexpr std::string_view kAnonymousRefused =
+    "anonymous clients are not allowed on this listener";
+
 // The listeners on which clients without a user name may connect. See AuthConfig::anonymous.
 enum class Anonymous : std::uint8_t { loopback, everywhere, nowhere };
 
@@ -168,6 +172,9 @@ class Access {
   [[nodiscard]] const PasswordFile* passwords(std::uint16_t listener) const {
     return rules_of(listener).passwords.get();
   }
+
+  // Returns whether any password or token could be valid on the listener.
+  [[nodiscard]] bool has_users(std::uint16_t listener) const;
 
   // Returns the cost of checking every user of all password files once.
   [[nodiscard]] PasswordWork password_work() const;

@@ -46,9 +46,13 @@ std::string port_for(const BrokerContext& context, bool tls, bool websocket) {
 // response, so that it cannot find out which users exist.
 std::string login_detail(const Step& step, const Connection& connection, std::string_view cause) {
   const auto& user = connection.connect->user_name;
+  const Access& access = *step.context.policy.access;
+  const PasswordFile* file = access.passwords(connection.origin->listener_number);
+  const bool lacks_login = cause == kWrongPassword || cause.ends_with(kAnonymousRefused);
+  if (lacks_login && !access.has_users(connection.origin->listener_number))
+    return fmt::format("{}; there are no users yet: add one with 'tandemqctl passwd set NAME'",
+                       cause);
   if (!user || cause != kWrongPassword) return std::string(cause);
-  const PasswordFile* file =
-      step.context.policy.access->passwords(connection.origin->listener_number);
   const bool unknown = file != nullptr && file->find(*user) == nullptr;
   return unknown ? fmt::format("the user '{}' does not exist", *user)
                  : fmt::format("the password of user '{}' is wrong", *user);
