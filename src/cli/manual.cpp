@@ -85,6 +85,8 @@ constexpr std::string_view kManTail =
     "The admin socket, unless \\-\\-socket is given.\n"
     ".TP\n.BI TANDEMQ_ KEY\n"
     "Settings of the broker, for commands that read its configuration; see tandemqd(8).\n"
+    ".TP\n.B container\n"
+    "host, container or kubernetes: the platform to give advice for, instead of the detected one.\n"
     ".SH FILES\n"
     ".TP\n.I /run/tandemq/admin.sock\n"
     "The default admin socket.\n"
