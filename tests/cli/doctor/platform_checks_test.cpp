@@ -63,7 +63,9 @@ TEST_CASE("in Kubernetes doctor names the API server, and counts the long Keep A
   const PlatformScope scope(Platform::kubernetes);
   Facts facts = container_facts();
   facts.config->failover = {};
+  facts.config->failover.vip_kubernetes_service = "mq";
   facts.net_raw = false;
+  CHECK(found(facts, "vip", Diagnosis::Level::ok, "clients use the Service mq"));
   CHECK(found(facts, "kubernetes", Diagnosis::Level::ok, "k3s with a single server"));
   CHECK_FALSE(found(facts, "kubernetes", Diagnosis::Level::ok, "Keep Alive"));
   CHECK_FALSE(found(facts, "tickle", Diagnosis::Level::warning, ""));
