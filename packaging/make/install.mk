@@ -17,6 +17,7 @@ install: all
 	$(if $(STATIC),$(call install_components,daemon,tandemq))
 	$(INSTALL_PROGRAM) -Dm755 $(P)/tandemqd $(DESTDIR)$(PREFIX)/sbin/tandemqd
 	$(INSTALL_PROGRAM) -Dm755 $(P)/tandemqctl $(DESTDIR)$(PREFIX)/bin/tandemqctl
+	install -Dm755 packaging/cloud/* -t $(DESTDIR)$(PREFIX)/libexec/tandemq
 	test -e $(DESTDIR)$(SYSCONFDIR)/tandemq/tandemq.conf || \
 	  install -Dm644 packaging/tandemq.conf -t $(DESTDIR)$(SYSCONFDIR)/tandemq
 	install -d $(addprefix $(DESTDIR),$(SYSCONFDIR)/tandemq/conf.d $(UNITDIR) \

@@ -5,6 +5,7 @@ Release: 1
 Summary: MQTT broker that runs as a pair
 %(packaging/components rpm daemon)
 Recommends: keepalived
+Suggests: curl, iproute, jq
 Requires: systemd
 
 # The symbols are in the Debian package.
@@ -50,6 +51,7 @@ gzip --best --no-name %{buildroot}/usr/share/man/*/*
 %config(noreplace) /etc/tandemq/tandemq.conf
 /usr/bin/tandemqctl
 /usr/sbin/tandemqd
+/usr/libexec/tandemq
 /usr/lib/systemd/system/tandemq.service
 /usr/lib/systemd/system/tandemq-backup.service
 /usr/lib/systemd/system/tandemq-backup.timer
