@@ -26,13 +26,7 @@ global_defs {
     vrrp_version 3
     # Run at high priority, because the timers are tenths of a second.
     vrrp_priority -20
-
-    # If the directory of the role file does not exist when keepalived starts, keepalived ignores
-    # the file and takes the virtual IP whatever tandemqd says. So create the directory first.
-    script_user root
-    enable_script_security
-    startup_script "/usr/bin/mkdir -p -m 0755 %directories%"
-}
+%startup_script%}
 
 # vip.role_file of tandemqd: 1, this node may hold the virtual IP; 0, it may not. No file, or no
 # number in it, is a 0, and that is what "weight 0 reverse" does: without "reverse" a node
@@ -86,6 +80,13 @@ vrrp_instance tandemq {
     }
 %excluded%}
 )";
+
+constexpr std::string_view kStartupScript = R"(
+    # If the directory of the role file does not exist when keepalived starts, keepalived ignores
+    # the file and takes the virtual IP whatever tandemqd says. So create the directory first.
+    script_user root
+    enable_script_security
+    startup_script "/usr/bin/mkdir -p -m 0755 )";
 
 // keepalived ignores an address of the other family in the block above.
 constexpr std::string_view kExcluded = R"(
@@ -182,7 +183,8 @@ std::string value_of(std::string_view name, const KeepalivedConfig& config) {
   if (name == "router_id") return std::to_string(config.router_id);
   if (name == "role_file") return config.role_file;
   if (name == "claim_file") return config.claim_file;
-  return directories_of(config);
+  if (!config.creates_directories) return {};
+  return fmt::format("{}{}\"\n", kStartupScript, directories_of(config));
 }
 
 }  // namespace

@@ -18,6 +18,8 @@ struct KeepalivedConfig {
   std::uint32_t router_id = 0;  // 1 to 255, and unique for each pair in a network.
   std::string role_file;        // vip.role_file
   std::string claim_file;       // vip.claim_file
+  // Whether keepalived runs mkdir for the directories of both files. Otherwise they must exist.
+  bool creates_directories = true;
 };
 
 // Returns the contents of keepalived.conf for `config`. The error names the invalid field and the

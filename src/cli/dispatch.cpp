@@ -194,6 +194,7 @@ constexpr CliCommand kCliCommands[] = {
     {"site follow", run_site_follow},
     {"site switchover", run_site_switchover},
     {"keepalived-config", run_keepalived_config},
+    {"keepalived-run", run_keepalived},
     {"bridge apply", run_bridge_apply},
     {"publish", run_publish},
     {"store info", run_store<false>},

@@ -11,6 +11,11 @@ constexpr CommandArgument kChangeAlone =
     flag("alone", "Restart even if the other node is down. This disconnects clients.");
 constexpr CommandArgument kCheckOnly = flag("dry_run", "Only check the change.");
 constexpr CommandArgument kTailName = word("name", "A name from 'diverged list'.");
+constexpr CommandArgument kVrrpInterface =
+    text("interface", "The clients' interface (default: the one in vip.address's network).");
+constexpr CommandArgument kVrrpLocalIp = text("local_ip", "This node's address on that interface.");
+constexpr CommandArgument kVrrpPeerIp =
+    text("peer_ip", "The peer's address (default: replication.peer, if it is in that network).");
 
 constexpr Columns kMoveColumns = {{"from", "old primary"},
                                   {"to", "new primary"},
@@ -225,14 +230,23 @@ constexpr Command kPairCommands[] = {
      .effect = Effect::reads_sensitive,
      .place = Place::assisted,
      .arguments =
-         {text("interface", "The clients' interface (default: the one in vip.address's network)."),
-          text("local_ip", "This node's address on that interface."),
-          text("peer_ip",
-               "The peer's address (default: replication.peer, if it is in that network)."),
+         {kVrrpInterface, kVrrpLocalIp, kVrrpPeerIp,
           number("router_id", 255,
                  "The virtual_router_id, 1 to 255: equal on both nodes, and unique to the pair "
                  "(default: from the installed keepalived.conf, or the last byte of vip.address)."),
           kConfigFile},
+     .columns = {{"config", "keepalived.conf"}}},
+
+    {.name = "keepalived-run",
+     .group = Group::internal,
+     .description = "Used by the image tandemq-keepalived to write /etc/keepalived/keepalived.conf "
+                    "from the broker's settings, and to execute keepalived.",
+     .effect = Effect::changes,
+     .place = Place::offline,
+     .arguments = {kVrrpInterface, kVrrpLocalIp, kVrrpPeerIp,
+                   number("router_id", 255,
+                          "The virtual_router_id, 1 to 255: equal on both nodes, and unique to the "
+                          "pair (default: the last byte of vip.address).")},
      .columns = {{"config", "keepalived.conf"}}},
 
     {.name = "promote",

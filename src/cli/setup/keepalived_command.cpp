@@ -4,6 +4,8 @@
 #include "cli/settings_source.hpp"
 #include "cli/setup/keepalived_choice.hpp"
 #include "config/text_files.hpp"
+#include "failover/vip/keepalived_file.hpp"
+#include "os/files.hpp"
 
 #include <filesystem>
 #include <system_error>
@@ -50,6 +52,39 @@ void warn_if_emptied(const std::string& config_file, std::uint32_t router_id) {
                   path, router_id));
 }
 
+Result<KeepalivedConfig> choose_for_machine(const Config& config, const Json& arguments,
+                                            std::uint32_t router_id) {
+  const auto here = network_addresses();
+  if (!here) return tl::unexpected(here.error());
+  const KeepalivedOptions options{text_of(arguments, "interface"), text_of(arguments, "local_ip"),
+                                  text_of(arguments, "peer_ip"), router_id};
+  return choose_keepalived_config(config, options, *here);
+}
+
+// keepalived would ignore a file whose directory is missing, and take the virtual IP.
+Result<void> check_tracked_directory(const char* key, const std::string& path) {
+  const std::string directory = parent_directory(path);
+  if (std::error_code error; std::filesystem::is_directory(directory, error)) return {};
+  return failure("{} = {}: there is no directory {}. Mount the broker's volume there.", key, path,
+                 directory);
+}
+
+// Does not check the files that the settings name, because only the broker's container has them.
+Result<void> write_container_keepalived_file(const Json& arguments) {
+  auto config = valid_config(load_config(kConfigFile, {}));
+  if (!config) return tl::unexpected(config.error());
+  if (config->node_id.empty()) config->node_id = node_id_of_host();
+  auto choice = choose_for_machine(*config, arguments, arguments.value("router_id", 0U));
+  if (!choice) return tl::unexpected(choice.error());
+  choice->creates_directories = false;
+  return check_tracked_directory("vip.role_file", choice->role_file)
+      .and_then([&] { return check_tracked_directory("vip.claim_file", choice->claim_file); })
+      .and_then([&] { return keepalived_config(*choice); })
+      .and_then([](const std::string& text) {
+        return replace_file(doctor::kSystemKeepalivedFile, text, {0644});  // The broker reads it.
+      });
+}
+
 }  // namespace
 
 Result<std::uint32_t> installed_router_id(const std::string& config_file, const Config& config) {
@@ -69,21 +104,26 @@ int run_keepalived_config(const AdminClient& client, const Request& request) {
   const Json& arguments = request.arguments;
   const auto config = settings_of(client, text_of(arguments, "config"));
   if (!config) return print_error(config.error());
-  const auto here = network_addresses();
-  if (!here) return print_error(here.error());
   const std::string file = arguments.value("config", std::string(kConfigFile));
   const auto named_id = arguments.value("router_id", std::uint32_t{0});
   const auto router_id = named_id != 0 ? named_id : installed_router_id(file, *config);
   if (!router_id) return print_error(router_id.error().text + "; name it with --router-id");
-  const KeepalivedOptions options{text_of(arguments, "interface"), text_of(arguments, "local_ip"),
-                                  text_of(arguments, "peer_ip"), *router_id};
-  const auto choice = choose_keepalived_config(*config, options, *here);
+  const auto choice = choose_for_machine(*config, arguments, *router_id);
   if (!choice) return print_error(choice.error());
   const auto text = keepalived_config(*choice);
   if (!text) return print_error(text.error());
   if (*router_id == 0) warn_if_emptied(file, choice->router_id);
   print_text(request.json ? json_text(Json{{"config", *text}}) + "\n" : *text);
   return kExitOk;
+}
+
+int run_keepalived(const AdminClient&, const Request& request) {
+  constexpr const char* kProgram = "/usr/sbin/keepalived";
+  if (const auto written = write_container_keepalived_file(request.arguments); !written)
+    return print_error(written.error());
+  ::execl(kProgram, "keepalived", "--dont-fork", "--vrrp", "--log-console", "--no-syslog",
+          "--use-file", doctor::kSystemKeepalivedFile, nullptr);
+  return print_error(file_failure(kProgram, "executed").value());
 }
 
 }  // namespace tandemq

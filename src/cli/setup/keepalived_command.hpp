@@ -1,4 +1,4 @@
-// Runs `tandemqctl keepalived-config`. The functions block the main thread.
+// Runs `tandemqctl keepalived-config` and `keepalived-run`. The functions block the main thread.
 #pragma once
 
 #include "cli/client.hpp"
@@ -17,5 +17,8 @@ Result<std::uint32_t> installed_router_id(const std::string& config_file, const 
 
 // Prints this node's keepalived.conf, and returns the exit status.
 int run_keepalived_config(const AdminClient& client, const Request& request);
+// Writes keepalived.conf from the configuration file and the environment, and replaces this process
+// with keepalived. Returns an exit status only on failure.
+int run_keepalived(const AdminClient& client, const Request& request);
 
 }  // namespace tandemq

@@ -58,6 +58,14 @@ TEST_SUITE("generated") {
   }
 }
 
+TEST_CASE("keepalived runs no program if the directories of its files exist already") {
+  KeepalivedConfig config = node_a();
+  config.creates_directories = false;
+  const std::string text = keepalived_config(config).value();
+  CHECK(text.find("script") == std::string::npos);
+  CHECK(text.find("    vrrp_priority -20\n}\n") != std::string::npos);
+}
+
 TEST_CASE("the configuration of keepalived holds every value, and no placeholder") {
   KeepalivedConfig config = node_a();
   config.node = "left";
