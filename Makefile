@@ -70,7 +70,7 @@ define HELP
   Single tests
     make check             run the style rules and the unit tests (ARGS=-tc='pattern*')
     make e2e               test real daemons with real clients (ARGS goes to pytest)
-    make packages-test     test the deb and the rpm on booted machines
+    make packages-test     test the deb and the rpm on booted machines, and the images
     make monitoring-test   test the Prometheus alerts with promtool
     make sim               simulate a pair with RUNS=n seeds, or trace the run of SEED=n
     make analysis          run asan, tsan, fuzz-corpora, model and lint (needs ci-deps)

@@ -98,9 +98,10 @@ e2e: all $(BENCH) $(TOOLS) $(NODE_MODULES)
 	$(call say,RUN,tests/e2e)
 	$(Q)$(PYTEST) tests/e2e $(ARGS)
 
-# Tests the packages on booted machines. The tests build the packages; the slow compile is here.
+# Tests the packages on booted machines. The tests build the packages; the slow compile and the
+# download for the images are here.
 packages-test: all $(TOOLS)-ci
-	@$(MAKE) LINK=static all
+	@$(MAKE) LINK=static all build/image/debian-$(IMAGE_ARCH)
 	$(call say,RUN,tests/e2e/packages)
 	$(Q)$(PYTEST) tests/e2e/packages $(ARGS)
 

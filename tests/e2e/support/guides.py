@@ -40,3 +40,15 @@ class Booted:
 def commands_of(guide):
     text = (ROOT / f"docs/guides/{guide}.md").read_text()
     return re.findall(r"^([ab]|far)# (.*)$", text, re.MULTILINE)
+
+
+def section_of(guide, heading):
+    """Returns the text under a heading of the second level."""
+    text = (ROOT / f"docs/guides/{guide}.md").read_text()
+    return text.split(f"\n## {heading}\n")[1].split("\n## ")[0]
+
+
+def commands_under(guide, heading):
+    """Returns the prompt (a, b or $) and the text of each command under a heading."""
+    text = section_of(guide, heading).replace("\\\n", "")
+    return re.findall(r"^([ab](?=#)|\$)#? (.*)$", text, re.MULTILINE)
