@@ -50,10 +50,18 @@ constexpr Command kPairCommands[] = {
      .description = "Makes this machine the first node of a pair. It shows a code and waits up to "
                     "30 minutes for 'pair join' on the other machine. It then checks and "
                     "configures both: virtual IP address, encrypted replication, listeners, "
-                    "certificate and metrics. If a check fails, nothing is changed.",
+                    "certificate and metrics. If a check fails, nothing is changed. In a cloud, "
+                    "use --behind-balancer or --move-with; both need --witness.",
      .effect = Effect::changes,
      .place = Place::assisted,
-     .arguments = {kPairVip, kPairNode},
+     .arguments = {optional(kPairVip), kPairNode,
+                   flag("behind_balancer", "Use no virtual IP: a load balancer calls both nodes."),
+                   text("move_with",
+                        "Move VIP without keepalived: hetzner, aws, or a program's path."),
+                   text("witness",
+                        "The URL of etcd on a third machine. Separate members with commas."),
+                   text("name", "A further name for the certificate. Repeat it, or use commas."),
+                   text("proxy", "The balancer's addresses, if it speaks the PROXY protocol.")},
      .columns = {{"done", "done"}}},
 
     {.name = "pair join",
@@ -65,7 +73,9 @@ constexpr Command kPairCommands[] = {
      .place = Place::assisted,
      .arguments = {word("host", "The address shown on the other machine, or any that reaches it."),
                    word("code", "The code shown there."), kPairNode,
-                   flag("discard", "Delete this machine's sessions and messages.")},
+                   flag("discard", "Delete this machine's sessions and messages."),
+                   text("move_with",
+                        "Allow this program as vip.command, if the other machine asks.")},
      .columns = {{"done", "done"}}},
 
     {.name = "pair replace",

@@ -32,8 +32,8 @@ Result<JoiningMachine> receive_machine(PairWire& wire, const Invitation& invitat
   if (!hello) return tl::unexpected(hello.error());
   auto facts = parse_machine_facts(part_of(*hello, "facts"));
   if (!facts) return tl::unexpected(facts.error());
-  JoiningMachine machine{std::move(*facts), text_of(*hello, "host"),
-                         hello->value("discard", false)};
+  JoiningMachine machine{std::move(*facts), text_of(*hello, "host"), hello->value("discard", false),
+                         wire.ends()};
   const std::vector<std::string> blockers = invitation.check(machine);
   if (blockers.empty()) return machine;
   static_cast<void>(wire.send({{"blockers", blockers}}));
@@ -74,8 +74,8 @@ int invite(const Invitation& invitation) {
       code = std::move(*fresh);
       const auto left = std::chrono::ceil<Minutes>(deadline - Clock::now());
       invitation.print(
-          fmt::format("On the other machine, within {} minutes:   tandemqctl pair join {} {}",
-                      left.count(), place, code));
+          fmt::format("On the other machine, within {} minutes:   tandemqctl pair join {} {}{}",
+                      left.count(), place, code, invitation.join_options));
     }
     return PairWire::accept(*listener, code, deadline, on_wrong_code);
   };

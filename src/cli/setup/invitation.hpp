@@ -3,6 +3,7 @@
 // main thread.
 #pragma once
 
+#include "base/ip_address.hpp"
 #include "base/result.hpp"
 #include "base/time.hpp"
 #include "cli/output.hpp"
@@ -24,6 +25,7 @@ struct JoiningMachine {
   MachineFacts facts;
   std::string host;      // The address at which it reached this machine.
   bool discard = false;  // Whether its data may be deleted.
+  FourTuple link{};      // Its connection, as this machine sees it.
 };
 
 struct Invitation {
@@ -35,6 +37,7 @@ struct Invitation {
   // most once for each code.
   std::function<Result<std::string>(PairWire&, const JoiningMachine&)> add;
   std::function<void(const std::string&)> print = print_line;  // Prints a line for the operator.
+  std::string join_options = {};  // The end of the printed command, with a leading space.
 };
 
 // Sends `offer` to the machine `node`, and waits until its broker has restarted. Fails if `offer`

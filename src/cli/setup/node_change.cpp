@@ -18,11 +18,12 @@ constexpr Minutes kChangeTimeout = 5min;
 
 Result<NodeBefore> inspect_node(const AdminClient& client) {
   auto pair_conf = read_text_file(kPairConf);
-  auto keepalived_conf = read_text_file(kKeepalivedConf);
+  auto config = valid_config(load_config(kConfigFile, {}));
+  const bool has_keepalived = config && !config->failover.vip_role_file.empty();
+  auto keepalived_conf = has_keepalived ? read_text_file(kKeepalivedConf) : std::string();
   if (!pair_conf || !keepalived_conf)
     return failure((pair_conf ? keepalived_conf : pair_conf).error().text +
                    ". This command is for a pair that 'tandemqctl pair create' has set up.");
-  auto config = valid_config(load_config(kConfigFile, {}));
   if (!config) return tl::unexpected(config.error());
   if (config->replication.peer.empty())
     return failure("This machine is not a node of a pair: replication.peer is not set.");
@@ -76,9 +77,11 @@ Result<void> install_node_files(const NodeFiles& next, const NodeChange& change)
   if (auto done = change.before_install ? change.before_install() : Result<void>(); !done)
     return done;
   ConfigFiles files;
-  auto done = files.put({{kPairConf, next.pair_conf},
-                         {kKeepalivedConf, next.keepalived_conf, ConfigFile::Readers::all}});
-  if (done && change.keepalived_conf) done = systemctl({"try-reload-or-restart", kVipUnit});
+  auto done = files.put({{kPairConf, next.pair_conf}});
+  if (done && !next.keepalived_conf.empty()) {
+    done = files.put({{kKeepalivedConf, next.keepalived_conf, ConfigFile::Readers::all}});
+    if (done && change.keepalived_conf) done = systemctl({"try-reload-or-restart", kVipUnit});
+  }
   if (done) files.keep();
   return done;
 }

@@ -39,11 +39,12 @@ bool renumber_after(std::string& keepalived_conf, std::string_view keyword,
   return true;
 }
 
-// Returns the prefix length of the network that `address` is in.
+// Returns the prefix length of the network that `address` is in. With `is_routed`, the address may
+// be in no network of this machine.
 Result<unsigned> check_new_address(const Config& config, bool is_own, const std::string& address,
-                                   const std::vector<NetworkAddress>& here) {
-  if (!parse_ip_address(address))
-    return failure("'{}' is not an IP address, such as 192.0.2.7.", address);
+                                   const std::vector<NetworkAddress>& here, bool is_routed) {
+  const auto ip = parse_ip_address(address);
+  if (!ip) return failure("'{}' is not an IP address, such as 192.0.2.7.", address);
   if (lists_vip(config.failover.vip_address, address))
     return failure(address + " is a virtual address: each node needs an address of its own.");
   if (is_among(here, address) != is_own)
@@ -59,6 +60,7 @@ Result<unsigned> check_new_address(const Config& config, bool is_own, const std:
         return failure("The listener {} has the old address: change it first.", listener.url);
     return one.prefix;
   }
+  if (is_routed) return ip->bits();
   return failure(address + " is in no network of this machine.");
 }
 
@@ -114,7 +116,8 @@ std::vector<std::string> values_in(const Config& config, const std::string& key)
 Result<AddressChange> plan_address(const Config& config, const std::string& keepalived_conf,
                                    bool is_own, const std::string& address,
                                    const std::vector<NetworkAddress>& here) {
-  const auto prefix = check_new_address(config, is_own, address, here);
+  const bool is_routed = keepalived_conf.empty();
+  const auto prefix = check_new_address(config, is_own, address, here, is_routed);
   if (!prefix) return tl::unexpected(prefix.error());
   AddressChange change{{}, keepalived_conf};
   bool is_used = renumber_after(change.keepalived_conf, is_own ? "unicast_src_ip" : "unicast_peer",
@@ -128,11 +131,16 @@ Result<AddressChange> plan_address(const Config& config, const std::string& keep
       is_used = true;
     }
   }
-  if (!is_used)
+  if (!is_used && is_routed) {
+    for (std::string& value :
+         change.settings.at(is_own ? "replication.listen" : "replication.peer"))
+      value = with_host(value, address);
+  } else if (!is_used) {
     return failure(
         "The pair does not use the network of {}. 'tandemqctl pair set network' moves replication "
         "there.",
         address);
+  }
   if (is_own) keep_old_listeners(config, here, change.settings);
   return change;
 }
@@ -182,7 +190,7 @@ Result<SettingValues> plan_network(const Config& config, const std::string& netw
 
 bool is_third_machine(const std::string& address, const Config& config,
                       const std::string& keepalived_conf, const std::vector<NetworkAddress>& here) {
-  if (!is_one_remote_host(address)) return false;
+  if (!is_one_remote_host(address) || lists_vip(config.failover.vip_address, address)) return false;
   std::vector<std::string> taken;
   for (const NetworkAddress& own : here) taken.push_back(own.address);
   for (const char* key : {"replication.peer", "replication.fallback_peer", "heartbeat.peer"})

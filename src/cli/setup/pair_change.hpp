@@ -15,7 +15,7 @@ namespace tandemq {
 
 struct NodeFiles {
   std::string pair_conf;        // The content of kPairConf.
-  std::string keepalived_conf;  // The content of kKeepalivedConf.
+  std::string keepalived_conf;  // The content of kKeepalivedConf; empty without keepalived.
   bool operator==(const NodeFiles&) const = default;
 };
 
@@ -34,7 +34,8 @@ struct AddressChange {
 // Plans a new address for this node (`is_own`) or its peer, in a network that the pair already
 // uses. `here` are this machine's addresses. This node keeps listening on its old address while the
 // machine has it, because the peer would take a refused connection as proof that this process is
-// dead.
+// dead. Without keepalived the nodes need no common network, so replication gets an address that
+// fits no other setting.
 Result<AddressChange> plan_address(const Config& config, const std::string& keepalived_conf,
                                    bool is_own, const std::string& address,
                                    const std::vector<NetworkAddress>& here);

@@ -1,9 +1,11 @@
 // Runs `tandemqctl pair create`, `replace`, `join`, `leave`, `plan` and `follower-key`. `create` is
 // itself the server that the other machine joins, so the broker needs no protocol for that.
+#include "base/shell_word.hpp"
 #include "base/text.hpp"
 #include "cli/handlers.hpp"
 #include "cli/output.hpp"
 #include "cli/settings_source.hpp"
+#include "cli/setup/client_route.hpp"
 #include "cli/setup/invitation.hpp"
 #include "cli/setup/keepalived_command.hpp"
 #include "cli/setup/pair_code.hpp"
@@ -11,11 +13,18 @@
 #include "cli/setup/pair_node.hpp"
 #include "cli/setup/pair_plan.hpp"
 #include "cli/setup/pair_wire.hpp"
+#include "cli/setup/remote_probes.hpp"
+#include "config/command_words.hpp"
 #include "config/files.hpp"
 #include "config/host_port.hpp"
 #include "config/text_files.hpp"
 #include "config/vip_addresses.hpp"
+#include "failover/witness/witness_protocol.hpp"
 #include "replication/follower_key.hpp"
+
+#include <algorithm>
+#include <filesystem>
+#include <system_error>
 
 #include <fmt/core.h>
 
@@ -31,7 +40,7 @@ constexpr Seconds kSyncTimeout = 60s;
 
 std::vector<ConfigFile> with_node_files(std::vector<ConfigFile> files, const PairPlan::Node& node) {
   files.push_back({kPairConf, node.settings});
-  files.push_back({kKeepalivedConf, node.keepalived, Readers::all});
+  if (!node.keepalived.empty()) files.push_back({kKeepalivedConf, node.keepalived, Readers::all});
   return files;
 }
 
@@ -46,11 +55,35 @@ std::vector<ConfigFile> changed_files(std::vector<ConfigFile> files) {
 
 // ---------------------------------------------------------------- create, replace
 
+// Returns the directory of the scripts for clouds, which has the same prefix as this program.
+std::string script_directory() {
+  std::error_code ignored;  // The broker's check of vip.command reports a wrong path.
+  const auto program = std::filesystem::read_symlink("/proc/self/exe", ignored);
+  return (program.parent_path().parent_path() / "libexec/tandemq").string();
+}
+
+std::string created_message(const PairPlan& plan, const std::string& first,
+                            const std::string& second) {
+  const std::string place =
+      plan.vip.empty()
+          ? fmt::format(
+                "The pair serves on port 1883 of {} and {}. A load balancer should use both, and "
+                "check /health/ready on port 9883.",
+                plan.first.address, plan.second.address)
+          : fmt::format("The pair serves on {}:1883.", plan.vip);
+  return fmt::format(
+      "{} {} is the primary, {} takes over: at once if only {}'s process dies, within 1.3 s if its "
+      "machine does{}.",
+      place, first, second, first,
+      plan.first.keepalived.empty() ? ", plus the time that the cloud needs to reroute clients"
+                                    : "");
+}
+
 class PairCreator {
  public:
-  PairCreator(const AdminClient& client, std::string vip, std::string node, Config config)
+  PairCreator(const AdminClient& client, ClientRoute route, std::string node, Config config)
       : client_(client),
-        vip_(std::move(vip)),
+        route_(std::move(route)),
         node_(std::move(node)),
         config_(std::move(config)),
         replaces_(!config_.replication.peer.empty()) {}
@@ -61,39 +94,89 @@ class PairCreator {
   [[nodiscard]] MachineFacts own_facts() const {
     return collect_machine_facts(client_, node_, pair_ports());
   }
+  [[nodiscard]] bool needs_record() const {
+    return !replaces_ && (!route_.witness.empty() || has_witness(config_));
+  }
+  [[nodiscard]] std::vector<std::string> blockers_of(const MachineFacts& first) const;
+  [[nodiscard]] Result<WitnessEntry> ask_witness() const;
+  Result<void> check_record(const std::string& first, const std::string& second);
   Result<std::string> pair_up(PairWire& wire, const MachineFacts& first,
-                              const MachineFacts& second);
+                              const JoiningMachine& second);
   Result<std::string> form(PairWire& wire, PairNode& node, const MachineFacts& first,
-                           const MachineFacts& second);
+                           const JoiningMachine& joining);
 
   const AdminClient& client_;
-  const std::string vip_;
+  const ClientRoute route_;
   const std::string node_;
   const Config config_;
-  const bool replaces_;  // Whether an existing pair gets a new second node.
+  const bool replaces_;      // Whether an existing pair gets a new second node.
+  bool has_record_ = false;  // Whether the witness has the record of an earlier pair of this node.
 };
 
 int PairCreator::run() {
   MachineFacts first = own_facts();
-  std::vector<std::string> blockers = machine_blockers(vip_, first);
-  const std::string address = without_prefix(vip_);
-  if (!replaces_ && is_address_taken(address))
-    blockers.push_back(fmt::format("Another machine already has the address {}.", address));
-  if (!blockers.empty()) return print_refusal(blockers);
+  if (const auto blockers = blockers_of(first); !blockers.empty()) return print_refusal(blockers);
 
   const auto check = [&](const JoiningMachine& second) {
+    const auto record =
+        needs_record() ? check_record(first.node, second.facts.node) : Result<void>();
     first = own_facts();  // Refreshes the clock reading in particular.
-    return pair_blockers(vip_, first, second.facts, second.discard);
+    auto blockers = route_blockers(route_, first, second.facts, second.link, second.discard);
+    if (!record) blockers.push_back(record.error().text);
+    return blockers;
   };
   const auto add = [&](PairWire& wire, const JoiningMachine& second) {
-    return pair_up(wire, first, second.facts);
+    return pair_up(wire, first, second);
   };
-  return invite(
-      {address_in_vip_network(vip_, first), replaces_ ? kReplacePort : kPairPort, check, add});
+  Invitation invitation{inviting_address(route_, first, config_),
+                        replaces_ ? kReplacePort : kPairPort, check, add};
+  if (!route_.command.empty() &&
+      std::ranges::count(shipped_commands(script_directory()), route_.command) == 0)
+    invitation.join_options = " --move-with=" + shell_word(route_.command);
+  return invite(invitation);
+}
+
+// Returns the faults that can be found before the other machine is there.
+std::vector<std::string> PairCreator::blockers_of(const MachineFacts& first) const {
+  std::vector<std::string> all = route_blockers(route_, first);
+  const auto add_error = [&all](const auto& result) {
+    if (!result) all.push_back(result.error().text);
+  };
+  const std::string address = without_prefix(route_.vip);
+  if (!replaces_ && route_.uses_keepalived() && is_address_taken(address))
+    all.push_back(fmt::format("Another machine already has the address {}.", address));
+  add_error(parse_command("vip.command", route_.command));
+  if (needs_record()) add_error(ask_witness());
+  if (route_.names.empty()) return all;
+  add_error(common_files(config_, route_.names));
+  if (read_text_file(kPairCert))
+    all.push_back(fmt::format(
+        "{} exists and is kept, so leave out --name. 'tandemqctl tls issue' adds a name later.",
+        kPairCert));
+  return all;
+}
+
+Result<WitnessEntry> PairCreator::ask_witness() const {
+  Config config = config_;
+  if (!route_.witness.empty()) config.witness.etcd = route_.witness;
+  return probe_witness(config);
+}
+
+// A failed attempt and `pair leave` leave a record behind, which the new pair may replace.
+Result<void> PairCreator::check_record(const std::string& first, const std::string& second) {
+  const auto entry = ask_witness();
+  if (!entry) return tl::unexpected(entry.error());
+  has_record_ = entry->record.has_value();
+  if (!has_record_) return {};
+  const WitnessRecord& record = *entry->record;
+  const auto term = client_.ask("status").value_or(Json::object()).value("term", std::uint64_t{0});
+  if ((record.primary == first || record.primary == second) && record.term.counter <= term)
+    return {};
+  return failure("{}.", failover::kForeignRecord);
 }
 
 Result<std::string> PairCreator::pair_up(PairWire& wire, const MachineFacts& first,
-                                         const MachineFacts& second) {
+                                         const JoiningMachine& second) {
   PairNode node(client_);
   auto formed = form(wire, node, first, second);
   // Tell the other machine before the changes here are undone, which takes seconds.
@@ -104,13 +187,16 @@ Result<std::string> PairCreator::pair_up(PairWire& wire, const MachineFacts& fir
 // Sets up both nodes. The second goes first, so that a failure there does not affect this node's
 // clients.
 Result<std::string> PairCreator::form(PairWire& wire, PairNode& node, const MachineFacts& first,
-                                      const MachineFacts& second) {
-  const auto router_id = replaces_ ? installed_router_id(kConfigFile, config_) : 0U;
+                                      const JoiningMachine& joining) {
+  const MachineFacts& second = joining.facts;
+  const auto router_id =
+      replaces_ && route_.uses_keepalived() ? installed_router_id(kConfigFile, config_) : 0U;
   if (!router_id) return tl::unexpected(router_id.error());
-  const auto plan = pair_plan(vip_, first, second, config_, *router_id);
+  const auto plan = route_plan(route_, first, second, joining.link, config_, *router_id);
   if (!plan) return tl::unexpected(plan.error());
-  const std::vector<std::string> names = {plan->vip, first.node, second.node, plan->first.address,
-                                          plan->second.address};
+  std::vector<std::string> names = route_.names;
+  if (!plan->vip.empty()) names.push_back(plan->vip);
+  names.insert(names.end(), {first.node, second.node, plan->first.address, plan->second.address});
   const auto common = common_files(config_, names);
   if (!common) return tl::unexpected(common.error());
   const auto offer = make_offer(plan->second.settings, *common, *router_id);
@@ -123,11 +209,10 @@ Result<std::string> PairCreator::form(PairWire& wire, PairNode& node, const Mach
   const std::vector<ConfigFile> files = changed_files(with_node_files(*common, own));
   Result<void> done = node.put(files);
   if (done && !files.empty()) done = node.restart(false);
+  if (done && needs_record()) done = node.lead_with_witness(has_record_);
   if (done) done = node.await_pair(kSyncTimeout, [&] { return wire.check_waiting(); });
-  const std::string text = fmt::format(
-      "The pair serves on {}:1883. {} is the primary, {} takes over: at once if only {}'s process "
-      "dies, within 1.3 s if its machine does.",
-      plan->vip, first.node, second.node, first.node);
+  if (done && !replaces_) done = node.await_witness_and_command();
+  const std::string text = created_message(*plan, first.node, second.node);
   if (done) done = wire.finish(text);
   if (!done) return tl::unexpected(done.error());
   node.keep();
@@ -148,17 +233,22 @@ Result<std::string> await_end(PairWire& wire, PairNode& node) {
   return std::string("The nodes are in sync.");
 }
 
-std::string leave_message(bool follows, bool in_sync, const std::string& other) {
+std::string leave_message(bool follows, bool in_sync, bool had_keepalived,
+                          const std::string& other) {
   const std::string alone = "This machine is now a standalone broker, ";
   if (follows)
     return alone + (in_sync
                         ? fmt::format("without data. It no longer follows the pair of {}.", other)
                         : "with all data.");
-  return alone + (in_sync ? fmt::format("without data. {} serves the clients, and runs alone until "
-                                        "'tandemqctl pair replace'.",
-                                        other)
-                          : "with all data. No machine has the virtual IP address any more: "
-                            "clients connect to the address of this machine.");
+  if (in_sync)
+    return fmt::format(
+        "{}without data. {} serves the clients, and runs alone until 'tandemqctl "
+        "pair replace'.",
+        alone, other);
+  return alone + (had_keepalived
+                      ? "with all data. No machine has the virtual IP address any more: "
+                        "clients connect to the address of this machine."
+                      : "with all data. Clients connect to the address of this machine.");
 }
 
 // Parses the argument `name`, NAME=ADDRESS/BITS, into the facts of such a machine.
@@ -193,14 +283,22 @@ int run_pair_create(const AdminClient& client, const Request& request) {
                                               config.replication.peer)
                                 : "This machine is not a node of a pair: 'tandemqctl pair "
                                   "create' makes one.");
-  std::string vip = replaces ? config.failover.vip_address : text_of(request.arguments, "vip");
+  auto route = replaces ? client_route_of(config)
+                        : parse_client_route(request.arguments, config, script_directory());
+  if (!route) return print_usage_error(route.error().text);
   const std::string node = replaces ? config.node_id : text_of(request.arguments, "node");
-  return PairCreator(client, std::move(vip), node, std::move(config)).run();
+  return PairCreator(client, std::move(*route), node, std::move(config)).run();
 }
 
 int run_pair_join(const AdminClient& client, const Request& request) {
   const auto code = parse_pair_code(text_of(request.arguments, "code"));
   if (!code) return print_usage_error(code.error().text);
+  std::vector<std::string> commands = shipped_commands(script_directory());
+  if (request.arguments.contains("move_with")) {
+    const auto command = move_command(text_of(request.arguments, "move_with"), script_directory());
+    if (!command) return print_usage_error(command.error().text);
+    commands.push_back(*command);
+  }
   const std::string host = text_of(request.arguments, "host");
   const HostPort to = parse_host_port(host).value_or(HostPort{host, kPairPort});
   const Config config = read_settings(kConfigFile).config;
@@ -231,10 +329,11 @@ int run_pair_join(const AdminClient& client, const Request& request) {
   if (response->contains("failed")) return print_refusal({text_of(*response, "failed")});
 
   PairNode node(client);
-  const auto files = parse_offer(*response, facts);
+  const auto files = parse_offer(*response, facts, commands);
   Result<void> done = files ? check_replaceable(*files, config) : tl::unexpected(files.error());
   if (done) done = node.put(*files);
   if (done) done = node.restart(true);
+  if (done) done = node.await_witness_and_command();
   if (done && is_interrupted()) done = failure("Interrupted.");
   if (!done) {
     static_cast<void>(wire->send({{"failed", done.error().text}}));
@@ -275,7 +374,7 @@ int run_pair_leave(const AdminClient& client, const Request&) {
   if (!done) return print_refusal({done.error().text});
   node.keep();
   print_line(leave_message(part_of(*status, "other_site").contains("followed"), in_sync,
-                           text_of(peer, "node")));
+                           part_of(*status, "vip").contains("assigned"), text_of(peer, "node")));
   return kExitOk;
 }
 

@@ -1,5 +1,6 @@
 #include "cli/setup/pair_files.hpp"
 
+#include "base/shell_word.hpp"
 #include "base/text.hpp"
 #include "cli/setup/pair_certificate.hpp"
 #include "cli/setup/pair_plan.hpp"
@@ -132,11 +133,18 @@ Result<Json> make_offer(const std::string& settings, const std::vector<ConfigFil
   return Json{{"settings", settings}, {"files", all}, {"router_id", router_id}};
 }
 
-Result<std::vector<ConfigFile>> parse_offer(const Json& message, const MachineFacts& own) {
+Result<std::vector<ConfigFile>> parse_offer(const Json& message, const MachineFacts& own,
+                                            const std::vector<std::string>& commands) {
   const auto offered = parse_offered_settings(text_of(message, "settings"));
   if (!offered) return tl::unexpected(offered.error());
   if (offered->config.node_id != own.node)
     return failure("The other machine has sent no settings for {}.", own.node);
+  const FailoverConfig& failover = offered->config.failover;
+  if (!failover.vip_command.empty() && !has_path(commands, failover.vip_command))
+    return failure(
+        "The other machine wants this one to run a program as vip.command. To allow that, add to "
+        "'pair join': --move-with={}",
+        shell_word(failover.vip_command));
   std::vector<ConfigFile> files;
   for (const Json& one : part_of(message, "files")) {
     const std::string path = text_of(one, "path");
@@ -147,7 +155,7 @@ Result<std::vector<ConfigFile>> parse_offer(const Json& message, const MachineFa
     files.push_back(pair_file(path, std::move(*content)));
   }
   files.push_back({kPairConf, offered->text});
-  if (!offered->config.follower.of.empty()) return files;
+  if (!offered->config.follower.of.empty() || failover.vip_role_file.empty()) return files;
   const Json router_id = message.value("router_id", Json(0U));
   if (!router_id.is_number_unsigned() || router_id > UINT8_MAX)
     return failure("The other machine has sent the router id {}: expected 1 to 255.",

@@ -31,8 +31,10 @@ Result<Json> make_offer(const std::string& settings, const std::vector<ConfigFil
                         std::uint32_t router_id = 0);
 // Parses a message from make_offer(), and returns the files that the joining machine `own` must
 // write. 50-pair.conf and keepalived.conf are generated here, from checked values. Fails if the
-// message has a setting or a file that parse_offered_settings() does not allow.
-Result<std::vector<ConfigFile>> parse_offer(const Json& message, const MachineFacts& own);
+// message has a setting or a file that parse_offered_settings() does not allow, or a vip.command
+// that is not among `commands`.
+Result<std::vector<ConfigFile>> parse_offer(const Json& message, const MachineFacts& own,
+                                            const std::vector<std::string>& commands = {});
 // Fails if one of `files` would replace a different file that belongs neither to a pair nor to the
 // shared settings in `own`, such as a script of the administrator.
 Result<void> check_replaceable(const std::vector<ConfigFile>& files, const Config& own);

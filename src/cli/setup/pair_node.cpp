@@ -5,9 +5,11 @@
 #include "cli/setup/pair_plan.hpp"
 #include "cli/setup/pair_wire.hpp"
 #include "cli/wanted_state.hpp"
+#include "config/command_words.hpp"
 #include "config/finding.hpp"
 #include "os/path_owner.hpp"
 
+#include <algorithm>
 #include <array>
 #include <filesystem>
 #include <system_error>
@@ -20,14 +22,17 @@ namespace fs = std::filesystem;
 using Clock = std::chrono::steady_clock;
 
 constexpr Milliseconds kSyncPollInterval = 100ms;
+constexpr Seconds kFirstResponseTimeout = 30s;
+constexpr Seconds kCommandRetryTime = 2s;  // The broker repeats a failed vip.command three times.
 // The files that belong to one node and cluster. A node without replication.secret_file, such as
 // a follower, keeps its own keys in the last two.
 constexpr std::array kData = {"store", "node.state", "config.bases", "console", "decoy.key"};
 constexpr const char* kDataAside = "/before-pair/";
 
 // Returns whether the nodes are in sync and, if this node is the primary, it has the virtual IP.
+// Only a pair with keepalived reports whether the address is assigned.
 bool is_ready(const Json& status) {
-  const bool has_address = part_of(status, "vip").value("assigned", false);
+  const bool has_address = part_of(status, "vip").value("assigned", true);
   return meets(status, {"", true}) && (has_address || text_of(status, "role") != "primary");
 }
 
@@ -49,6 +54,9 @@ Result<void> PairNode::restart(bool empty) {
   if (read.config.admin_http_token_file != kPairToken)
     return failure("{} is not read: add the line 'include conf.d/*.conf' to {}.", kPairConf,
                    kConfigFile);
+  failover_ = read.config.failover;
+  if (auto words = parse_command("vip.command", failover_.vip_command); !words)
+    return tl::unexpected(words.error());
   if (empty) {
     data_dir_ = read.config.data_dir;
     if (auto stopped = systemctl({"stop", kBrokerUnit}); !stopped) return stopped;
@@ -80,6 +88,43 @@ void PairNode::put_data_back() {
     fs::rename(data_dir_ + kDataAside + name, fs::path(data_dir_) / name, ignored);
   }
   fs::remove(data_dir_ + kDataAside, ignored);
+}
+
+// Both commands are refused until the witness has responded.
+Result<void> PairNode::lead_with_witness(bool replaces_record) {
+  Result<void> asked;
+  poll_until(kFirstResponseTimeout, [&] {
+    const auto response =
+        replaces_record ? client_.ask("promote", {{"force", true}}) : client_.ask("witness init");
+    const auto leads = [&] {
+      return meets(client_.ask("status").value_or(Json::object()), {"primary", false});
+    };
+    asked = response || leads() ? Result<void>() : failure(response.error().text);
+    return asked || is_interrupted();
+  });
+  return asked;
+}
+
+Result<void> PairNode::await_witness_and_command() {
+  if (!failover_.vip_role_file.empty()) return {};
+  Clock::time_point end = Clock::now() + kFirstResponseTimeout;
+  while (!is_interrupted()) {
+    const auto status = client_.ask("status");
+    const Json vip = part_of(status.value_or(Json::object()), "vip");
+    const Json witness = part_of(status.value_or(Json::object()), "witness");
+    const bool has_checked = failover_.vip_check_interval == 0s ||
+                             (vip.contains("location") && !vip.contains("problem"));
+    if (status && has_checked && (witness.empty() || witness.contains("age_ms"))) return {};
+    if (vip.contains("problem")) end = std::min(end, Clock::now() + kCommandRetryTime);
+    if (Clock::now() >= end) {
+      if (!status) return failure(status.error().text);
+      if (!has_checked)
+        return failure("{}.", vip.value("problem", "vip.command has given no result"));
+      return failure("The witness does not respond: {}", text_of(witness, "problem"));
+    }
+    std::this_thread::sleep_for(kSyncPollInterval);
+  }
+  return failure("Interrupted.");
 }
 
 Result<void> PairNode::await_pair(Milliseconds timeout,

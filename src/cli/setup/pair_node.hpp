@@ -7,6 +7,7 @@
 #include "base/time.hpp"
 #include "cli/client.hpp"
 #include "cli/config_files.hpp"
+#include "config/failover_config.hpp"
 
 #include <functional>
 #include <string>
@@ -26,8 +27,14 @@ class PairNode {
   // Restarts the broker and keepalived with the current files. With `empty`, the broker's data are
   // moved aside first. Fails if the configuration is invalid.
   Result<void> restart(bool empty);
-  // Waits until the nodes are in sync and, on a primary, the virtual IP is assigned. Calls `check`
-  // ten times a second. Fails if `check` fails, on a timeout, and on a signal.
+  // Makes this node the primary of a new pair that has a witness. With `replaces_record`, the
+  // witness has the record of an earlier pair of this node.
+  Result<void> lead_with_witness(bool replaces_record);
+  // Waits until the witness and vip.command, if the node has them, have worked since restart().
+  // Fails with the broker's description of the fault. Does nothing on a node with keepalived.
+  Result<void> await_witness_and_command();
+  // Waits until the nodes are in sync and, on a primary, keepalived has assigned the virtual IP.
+  // Calls `check` ten times a second. Fails if `check` fails, on a timeout, and on a signal.
   Result<void> await_pair(Milliseconds timeout, const std::function<Result<void>()>& check);
   // Makes the changes final, and deletes the data that were moved aside.
   void keep();
@@ -38,6 +45,7 @@ class PairNode {
 
   const AdminClient& client_;
   ConfigFiles files_;
+  FailoverConfig failover_;  // The settings of the last restart().
   bool restarted_ = false;
   std::string data_dir_;  // The data.dir whose content was moved aside; empty if none was.
 };

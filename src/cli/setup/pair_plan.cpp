@@ -154,8 +154,7 @@ std::string vip_file_lines() {
          line_of("vip.claim_file", "/run/tandemq/claim");
 }
 
-std::string settings_of(const std::string& vip, const Side& own, const Side& other,
-                        const std::string& gateway, const std::string& lines) {
+std::string settings_of(const Side& own, const Side& other, const std::string& lines) {
   std::string text = kHeader + line_of("node.id", own.machine.node) + lines + metrics_lines();
   text += line_of("replication.listen", format_host_port(own.address, kPairPort));
   text += line_of("replication.peer", format_host_port(other.address, kPairPort));
@@ -164,8 +163,7 @@ std::string settings_of(const std::string& vip, const Side& own, const Side& oth
     text += line_of("heartbeat.listen", format_host_port(own.second_path, kPairPort));
     text += line_of("heartbeat.peer", format_host_port(other.second_path, kPairPort));
   }
-  if (!gateway.empty()) text += line_of("failover.gateway", gateway);
-  return text + vip_file_lines() + line_of("vip.address", vip);
+  return text;
 }
 
 Result<std::string> keepalived_of(const std::string& vip, const MachineFacts& machine,
@@ -188,8 +186,10 @@ Result<PairPlan::Node> node_of(const std::string& vip, const Side& own, const Si
                                std::uint32_t router_id) {
   auto keepalived = keepalived_of(vip, own.machine, own.address, other.address, router_id);
   if (!keepalived) return tl::unexpected(keepalived.error());
-  return PairPlan::Node{own.address, settings_of(vip, own, other, gateway, lines),
-                        std::move(*keepalived)};
+  std::string text = settings_of(own, other, lines);
+  if (!gateway.empty()) text += line_of("failover.gateway", gateway);
+  text += vip_file_lines() + line_of("vip.address", vip);
+  return PairPlan::Node{own.address, std::move(text), std::move(*keepalived)};
 }
 
 // Returns whether the path may be written on another machine. ConfigFiles reserves the suffixes
@@ -222,11 +222,19 @@ Result<void> check_shared_paths(const Config& config) {
 }
 
 // Settings that run a program or name another path stay with the administrator of each machine.
+// parse_offer() limits vip.command to the programs that this administrator allows.
 bool may_be_offered(const Setting& setting) {
-  constexpr std::array<std::string_view, 9> kKeys = {
-      "node.id",          "cluster.id",          "listener",         "replication.listen",
-      "replication.peer", "replication.encrypt", "heartbeat.listen", "heartbeat.peer",
-      "follower.of"};
+  constexpr std::array<std::string_view, 11> kKeys = {"node.id",
+                                                      "cluster.id",
+                                                      "listener",
+                                                      "replication.listen",
+                                                      "replication.peer",
+                                                      "replication.encrypt",
+                                                      "heartbeat.listen",
+                                                      "heartbeat.peer",
+                                                      "follower.of",
+                                                      "vip.command",
+                                                      "vip.check_interval_s"};
   const std::string fixed = fmt::format("\n{}{}{}{}", metrics_lines(), vip_file_lines(),
                                         line_of("replication.secret_file", kPairSecret),
                                         line_of("follower.key_file", kFollowerKey));
@@ -236,40 +244,6 @@ bool may_be_offered(const Setting& setting) {
   return is_shared(*find_option(setting.key)) ||
          std::find(kKeys.begin(), kKeys.end(), setting.key) != kKeys.end() ||
          fixed.find("\n" + line_of(setting.key, setting.value)) != std::string::npos;
-}
-
-// Returns the reasons why the machine cannot join `first`, as a node or as a follower.
-std::vector<std::string> joining_blockers(const MachineFacts& first, const MachineFacts& second,
-                                          bool discard) {
-  std::vector<std::string> all;
-  if (second.node.empty() || second.node.size() > kNodeIdSizeMax ||
-      !is_alphanumeric_or("-_", second.node))
-    all.emplace_back(
-        "The name of the joining machine must have 1 to 32 letters, digits, '-' or '_': set it "
-        "with 'pair join --node=NAME'.");
-  if (first.node == second.node)
-    all.push_back(fmt::format(
-        "Both machines are called {}: name the second one with 'pair join --node=NAME'.",
-        first.node));
-  if (first.version != second.version)
-    all.push_back(fmt::format("{} has tandemq {}, {} has {}: install the same version on both.",
-                              first.node, first.version, second.node, second.version));
-  const Milliseconds apart(std::abs(first.clock_ms - second.clock_ms));
-  if (apart > kClocksApartMax)
-    all.push_back(
-        fmt::format("The clocks of the two machines are {} s apart: set them with NTP, such as "
-                    "with 'apt install chrony'.",
-                    apart / 1s));
-  if (!second.peer.empty())
-    all.push_back(fmt::format(
-        "{} is a node of a pair already, with {}: run 'tandemqctl pair leave' there first.",
-        second.node, second.peer));
-  if (!discard && second.sessions + second.messages > 0)
-    all.push_back(
-        fmt::format("{} holds {} sessions and {} retained messages, which the pair would replace "
-                    "by those of {}: 'pair join --discard' deletes them.",
-                    second.node, second.sessions, second.messages, first.node));
-  return all;
 }
 
 // Returns the first node's listeners on wildcard addresses. Its other addresses do not exist at
@@ -304,10 +278,48 @@ std::string address_in_vip_network(const std::string& vip, const MachineFacts& m
   return found == nullptr ? std::string() : found->address;
 }
 
-std::vector<std::string> machine_blockers(const std::string& vip, const MachineFacts& machine) {
+std::vector<std::string> own_blockers(const MachineFacts& machine) {
   std::vector<std::string> all;
   for (const std::string& blocker : machine.blockers)
     all.push_back(fmt::format("{}: {}", machine.node, blocker));
+  return all;
+}
+
+std::vector<std::string> joining_blockers(const MachineFacts& first, const MachineFacts& second,
+                                          bool discard) {
+  std::vector<std::string> all;
+  if (second.node.empty() || second.node.size() > kNodeIdSizeMax ||
+      !is_alphanumeric_or("-_", second.node))
+    all.emplace_back(
+        "The name of the joining machine must have 1 to 32 letters, digits, '-' or '_': set it "
+        "with 'pair join --node=NAME'.");
+  if (first.node == second.node)
+    all.push_back(fmt::format(
+        "Both machines are called {}: name the second one with 'pair join --node=NAME'.",
+        first.node));
+  if (first.version != second.version)
+    all.push_back(fmt::format("{} has tandemq {}, {} has {}: install the same version on both.",
+                              first.node, first.version, second.node, second.version));
+  const Milliseconds apart(std::abs(first.clock_ms - second.clock_ms));
+  if (apart > kClocksApartMax)
+    all.push_back(
+        fmt::format("The clocks of the two machines are {} s apart: set them with NTP, such as "
+                    "with 'apt install chrony'.",
+                    apart / 1s));
+  if (!second.peer.empty())
+    all.push_back(fmt::format(
+        "{} is a node of a pair already, with {}: run 'tandemqctl pair leave' there first.",
+        second.node, second.peer));
+  if (!discard && second.sessions + second.messages > 0)
+    all.push_back(
+        fmt::format("{} holds {} sessions and {} retained messages, which the pair would replace "
+                    "by those of {}: 'pair join --discard' deletes them.",
+                    second.node, second.sessions, second.messages, first.node));
+  return all;
+}
+
+std::vector<std::string> machine_blockers(const std::string& vip, const MachineFacts& machine) {
+  std::vector<std::string> all = own_blockers(machine);
   if (!machine.has_keepalived)
     all.push_back(machine.node +
                   ": keepalived is missing: install it, such as with 'apt install keepalived'.");
@@ -340,9 +352,7 @@ std::vector<std::string> pair_blockers(const std::string& vip, const MachineFact
 
 std::vector<std::string> follower_blockers(const MachineFacts& first, const std::string& other_node,
                                            const MachineFacts& follower, bool discard) {
-  std::vector<std::string> all;
-  for (const std::string& blocker : follower.blockers)
-    all.push_back(fmt::format("{}: {}", follower.node, blocker));
+  std::vector<std::string> all = own_blockers(follower);
   if (follower.node == other_node)
     all.push_back(
         fmt::format("The other node of the pair is called {}, too: name this machine with 'pair "
@@ -377,6 +387,19 @@ Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
   auto of_second = node_of(whole, b, a, gateway, shared_lines(first_config) + added, router_id);
   if (!of_second) return tl::unexpected(of_second.error());
   return PairPlan{address, std::move(*of_first), std::move(*of_second)};
+}
+
+Result<PairPlan> plan_without_keepalived(const MachineFacts& first, const NetworkAddress& own,
+                                         const MachineFacts& second, const NetworkAddress& other,
+                                         const Config& first_config) {
+  if (auto fit = check_shared_paths(first_config); !fit) return tl::unexpected(fit.error());
+  const auto paths = second_path(own, first, second);
+  const Side a{first, own.address, paths.first};
+  const Side b{second, other.address, paths.second};
+  const std::string added = missing_settings(first_config);
+  return PairPlan{{},
+                  {a.address, settings_of(a, b, added), {}},
+                  {b.address, settings_of(b, a, shared_lines(first_config) + added), {}}};
 }
 
 std::vector<std::string> followed_addresses(const std::string& host, std::uint16_t port,

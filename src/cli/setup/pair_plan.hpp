@@ -38,18 +38,23 @@ std::vector<std::uint16_t> pair_ports();
 
 struct PairPlan {
   struct Node {
-    std::string address;     // The node's address in the virtual IP's network.
+    std::string address;     // The node's address for replication.
     std::string settings;    // The content of kPairConf.
-    std::string keepalived;  // The content of kKeepalivedConf.
+    std::string keepalived;  // The content of kKeepalivedConf; empty without keepalived.
   };
-  std::string vip;  // The virtual IP without its prefix length.
+  std::string vip;  // The virtual IP without its prefix length; empty if there is none.
   Node first;       // The node that has the data and becomes the primary.
   Node second;
 };
 
 // Returns the machine's own address in the virtual IP's network, or an empty string.
 std::string address_in_vip_network(const std::string& vip, const MachineFacts& machine);
-// Returns a message for each reason why the machine cannot be a node of a pair.
+// Returns the blockers that the machine has reported itself, each with its name.
+std::vector<std::string> own_blockers(const MachineFacts& machine);
+// Returns the reasons why `second` cannot join `first`, as a node or as a follower.
+std::vector<std::string> joining_blockers(const MachineFacts& first, const MachineFacts& second,
+                                          bool discard);
+// Returns a message for each reason why the machine cannot be a node of a pair with keepalived.
 std::vector<std::string> machine_blockers(const std::string& vip, const MachineFacts& machine);
 // Returns a message for each reason why the two machines cannot form a pair. With `discard`, data
 // on the second machine are no such reason.
@@ -61,6 +66,11 @@ std::vector<std::string> pair_blockers(const std::string& vip, const MachineFact
 Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
                            const MachineFacts& second, const Config& first_config,
                            std::uint32_t router_id = 0);
+// Returns the settings, without any vip.* or gateway, of two nodes that replicate between the
+// addresses `own` and `other`. Fails like pair_plan().
+Result<PairPlan> plan_without_keepalived(const MachineFacts& first, const NetworkAddress& own,
+                                         const MachineFacts& second, const NetworkAddress& other,
+                                         const Config& first_config);
 
 // Returns a message for each reason why the machine cannot follow the pair of `first` and
 // `other_node`.
@@ -84,7 +94,7 @@ struct OfferedSettings {
   std::string text;                // The content for kPairConf.
   std::vector<std::string> files;  // The paths of the files that may come with the settings.
 };
-// Parses offered settings. Accepts only the settings that pair_plan() and follower_settings()
+// Parses offered settings. Accepts only the settings that route_plan() and follower_settings()
 // write, and only files below /etc/tandemq that no program reads as its own configuration. The
 // error names the first one that is not allowed.
 Result<OfferedSettings> parse_offered_settings(const std::string& text);

@@ -1,6 +1,7 @@
 // Plans `tandemqctl pair set address`, `network` and `gateway`, and `witness add` and `remove`.
 #include "base/text.hpp"
 #include "base/version.hpp"
+#include "cli/output.hpp"
 #include "cli/setup/machine_facts.hpp"
 #include "cli/setup/node_change.hpp"
 #include "cli/setup/remote_probes.hpp"
@@ -204,6 +205,10 @@ Result<NodeChange> plan_witness_remove(const AdminClient& client, const Request&
   NodeChange change{"this node has no witness", {{"witness.etcd", {}}}};
   for (const auto& option : kWitnessOptions) change.settings[option.second] = {};
   change.check = [&before] { return check_removal(before); };
+  if (before.files.keepalived_conf.empty())
+    print_note(
+        "Without a witness, both nodes of this pair become primary when the network between them "
+        "fails, and clients reach both. Add a witness again soon.");
   const Json peer = peer_status(before);
   if (peer.value("connected", false) && text_of(peer, "role") == "primary")
     change.before_restart = [&client] { return release_primary(client); };

@@ -188,6 +188,11 @@ Result<PairWire> PairWire::accept(const Descriptor& listener, const std::string&
   return failure("Interrupted.");
 }
 
+FourTuple PairWire::ends() const {
+  return {local_endpoint(socket_.number()).value_or(IpEndpoint()),
+          peer_endpoint(socket_.number()).value_or(IpEndpoint())};
+}
+
 Result<void> PairWire::send(const Json& message) {
   const std::string line = json_text(message) + "\n";
   std::size_t sent = 0;

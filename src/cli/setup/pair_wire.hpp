@@ -4,6 +4,7 @@
 // blocks the main thread.
 #pragma once
 
+#include "base/ip_address.hpp"
 #include "base/json.hpp"
 #include "base/result.hpp"
 #include "base/time.hpp"
@@ -38,6 +39,8 @@ class PairWire {
                                  std::chrono::steady_clock::time_point deadline,
                                  const std::function<void(const std::string&)>& on_wrong_code);
 
+  // Returns the two ends of the connection. An end is all zeros if the connection is lost.
+  [[nodiscard]] FourTuple ends() const;
   // Sends one message. Fails on a timeout, a signal or a lost connection.
   Result<void> send(const Json& message);
   // Waits for the next message, and returns it. Fails on a timeout, a signal or a lost connection.

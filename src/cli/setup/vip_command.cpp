@@ -39,6 +39,15 @@ Result<void> check_unused(const std::string& address, const std::vector<Json>& o
 
 Result<NodeChange> plan_vip(const AdminClient& client, const Request& request,
                             const NodeBefore& before) {
+  if (before.config.failover.vip_address.empty())
+    return failure(
+        "This pair has no virtual IP address: clients reach it by a load balancer, or by the "
+        "addresses of its nodes.");
+  if (before.files.keepalived_conf.empty())
+    return failure(
+        "This command is for keepalived, and this pair moves its address with vip.command. Edit "
+        "vip.address in {} and run 'tandemqctl restart', on the standby first.",
+        kPairConf);
   const bool adds = request.command->name == "vip add";
   const std::string wanted = text_of(request.arguments, "address");
   const std::string address = without_prefix(wanted);

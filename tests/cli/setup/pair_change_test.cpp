@@ -49,6 +49,20 @@ TEST_CASE("a gateway must be a third machine") {
   CHECK(is_third_machine("192.0.2.254", config, keepalived, kAddresses));
 }
 
+TEST_CASE("without keepalived a node may get an address in another network") {
+  Config config = node_a();
+  const auto of_peer = plan_address(config, "", false, "198.51.100.9", kAddresses).value();
+  CHECK(of_peer.settings.at("replication.peer") == Values{"198.51.100.9:7400"});
+  CHECK(of_peer.settings.at("heartbeat.peer") == Values{"10.9.0.2:7400"});
+  CHECK(of_peer.keepalived_conf.empty());
+  config.replication.listen = "10.0.0.2:7400";
+  const std::vector<NetworkAddress> here = {{"eth1", "10.0.0.2", 32}, {"eth1", "10.0.0.7", 32}};
+  const auto own = plan_address(config, "", true, "10.0.0.7", here).value();
+  CHECK(own.settings.at("replication.listen") == Values{"10.0.0.7:7400"});
+  CHECK(own.settings.at("replication.fallback_listen") == Values{"10.0.0.2:7400"});
+  CHECK_FALSE(is_third_machine("192.0.2.10", config, "", here));
+}
+
 TEST_CASE("a node with a new address listens on the old one for as long as it has it") {
   const auto plan = plan_address(node_a(), kKeepalived, true, "192.0.2.7", kAddresses).value();
   CHECK(plan.settings.at("replication.listen") == Values{"192.0.2.7:7400"});
