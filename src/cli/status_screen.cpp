@@ -113,7 +113,8 @@ std::string failover_text(const Json& status) {
   constexpr const char* kNoVip =
       "; clients need the addresses of both nodes, because vip.address is not set";
   return fmt::format("{} {}{}. I{}", other, readiness,
-                     ready && !status.contains("vip") ? kNoVip : "", then);
+                     ready && !status.contains("vip") && !status.contains("relay") ? kNoVip : "",
+                     then);
 }
 
 // Returns, for example, "far, 12 records (3 s) behind".

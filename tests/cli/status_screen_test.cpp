@@ -51,6 +51,14 @@ TEST_CASE("status says that clients need both addresses where there is no virtua
   status.erase("vip");
   CHECK(status_screen(status, {}, {}).find("clients need the addresses of both nodes") !=
         std::string::npos);
+  status["relay"] = {{"connections", 0}};
+  CHECK(status_screen(status, {}, {}).find("clients need") == std::string::npos);
+}
+
+TEST_CASE("a primary names the fault of vip.command in its health line") {
+  Json status = pair_status();
+  status["vip"]["problem"] = "no key";
+  CHECK(status_screen(status, {}, {}).find("health:      no key\n") != std::string::npos);
 }
 
 TEST_CASE("the health line shows what a node waits for, and a problem of the witness") {

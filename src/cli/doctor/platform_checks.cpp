@@ -58,6 +58,11 @@ void check_tickle_acks(const Facts& facts, Report& report) {
   if (!is_node_of_pair(facts) || !facts.net_raw) return;
   // Containers have no address in common unless a virtual IP moves between them.
   if (in_container() && facts.config->failover.vip_address.empty()) return;
+  const FailoverConfig& failover = facts.config->failover;
+  if (has_floating_address(failover) || (failover.relay && failover.vip_address.empty()))
+    return report.ok(
+        "behind a load balancer or a floating address, an idle client notices a lost machine only "
+        "by its Keep Alive: keep that short");
   if (*facts.net_raw) return report.ok("tandemqd has CAP_NET_RAW and can wake idle clients");
   report.warning(
       "tandemqd has no CAP_NET_RAW: after a failover idle clients reconnect at their next "

@@ -160,8 +160,11 @@ void check_vip(const Facts& facts, Report& report) {
                      ", which the primary points at itself; a failure to do so shows as a problem");
   const bool is_used = !config.vip_role_file.empty() || !config.vip_command.empty();
   if (!is_used && config.vip_address.empty()) {
-    if (!facts.config->replication.peer.empty())
-      report.ok("there is no virtual IP address (vip.*): clients need the addresses of both nodes");
+    if (facts.config->replication.peer.empty()) return;
+    report.ok(
+        config.relay
+            ? "both nodes accept clients (failover.relay), so any load balancer works"
+            : "there is no virtual IP address (vip.*): clients need the addresses of both nodes");
     return;
   }
   check_directory("vip.role_file", config.vip_role_file, facts.role_directory, report);

@@ -59,6 +59,9 @@ TEST_CASE("a virtual address that nothing moves, or that nobody looks for, is to
   CHECK(found(facts, "vip", kWarning, "vip.address is not set"));
   facts.config->failover = {};
   CHECK(found(facts, "vip", kOk, "the addresses of both nodes"));
+  facts.config->failover.relay = true;
+  CHECK(found(facts, "vip", kOk, "any load balancer works"));
+  CHECK(found(facts, "tickle", kOk, "only by its Keep Alive"));
 }
 
 TEST_CASE("a floating address is judged by its command, and not by the interfaces") {
