@@ -10,7 +10,7 @@ from support import wire
 from support.certificates import Authority
 from support.crash_load import Load
 from support.etcd import Etcd
-from support.guides import Booted, commands_of
+from support.guides import Booted, await_good, commands_of
 from support.machine import TIMEOUT_S
 from support.netns import VIP
 from support.pairing import ONE_PAIR_AT_A_TIME, SETTINGS, creating, pair_up
@@ -86,12 +86,6 @@ def test_the_virtual_ip_and_the_certificate_change_under_load(machines, tmp_path
     for one in (a, b):
         assert VIP not in one.run("sh", "-c", f"ip address; cat {SETTINGS}/keepalived.conf")
         assert "Unchanged" in one.run("tandemqctl", "vip", "remove", VIP)
-
-
-def await_good(*nodes):
-    for one in nodes:
-        wait_until(lambda one=one: one.call("tandemqctl", "health").returncode == 0, "good health",
-                   lambda one=one: one.call("tandemqctl", "status").stdout + one.text())
 
 
 async def begin_with_a(load, a, b):

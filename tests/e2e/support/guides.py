@@ -4,9 +4,12 @@ import re
 
 from support import wire
 from support.client import Client
+from support.machine import TIMEOUT_S
 from support.netns import VIP
+from support.pairing import creating
 from support.paths import ROOT
 from support.upgrades import await_in_sync, leader
+from support.wait import wait_until
 
 
 class Booted:
@@ -52,3 +55,24 @@ def commands_under(guide, heading):
     """Returns the prompt (a, b or $) and the text of each command under a heading."""
     text = section_of(guide, heading).replace("\\\n", "")
     return re.findall(r"^([ab](?=#)|\$)#? (.*)$", text, re.MULTILINE)
+
+
+def creating_by_guide(one, guide, option):
+    """Types the guide's `pair create` that has the option, as creating() does."""
+    [command] = [command for _, command in commands_of(guide) if option in command]
+    return creating(one, *command.removeprefix("tandemqctl pair ").split())
+
+
+def pair_up_by_guide(a, b, guide, option):
+    """Pairs the two machines with creating_by_guide(), and returns the output of `pair create`."""
+    with creating_by_guide(a, guide, option) as (create, join):
+        b.run("tandemqctl", *join)
+        created = create.communicate(timeout=TIMEOUT_S)[0]
+        assert create.returncode == 0, created
+    return created
+
+
+def await_good(*nodes):
+    for one in nodes:
+        wait_until(lambda one=one: one.call("tandemqctl", "health").returncode == 0, "good health",
+                   lambda one=one: one.call("tandemqctl", "status").stdout + one.text())
