@@ -98,7 +98,7 @@ def test_a_pair_reports_and_repairs_its_floating_address_and_keeps_its_roles(pai
     command.write_text(SCRIPT.format(directory=tmp_path))
     command.chmod(0o755)
     holder.write_text("nobody\n")
-    one = pair(f"--vip.address={ON_THIS_MACHINE}", "--vip.check_interval_s=1", policy="heartbeat",
+    one = pair(f"--vip.address={ON_NO_MACHINE}", "--vip.check_interval_s=1", policy="heartbeat",
                own=lambda name: (f"--vip.command={command} {name}",))
     a, b = one.nodes
     one.await_sync()
@@ -111,7 +111,7 @@ def test_a_pair_reports_and_repairs_its_floating_address_and_keeps_its_roles(pai
     one.until(lambda: "leads elsewhere" in problems(a).get("unreachable", ""), "the problem of a")
     one.until(lambda: "fails (no key)" in verdict(a).get("reason", ""), "the fault of b")
     assert not a.ask("health")["ready"] and not b.ask("health")["ready"]
-    assert "fails (no key)" in ctl_of(b).run("doctor").stdout.decode()
+    assert "fails (no key)" in " ".join(ctl_of(b).run("doctor").stdout.decode().split())
     assert a.says("so this node takes it again") == b.says("exit code 1: no key") == 1
 
     for name in ("stuck", "b.fails"):
