@@ -7,6 +7,7 @@ protocol is a failure of the load, with the name of the client.
 """
 
 import asyncio
+import time
 
 from support import wire
 from support.crash_ledger import Span, now
@@ -42,6 +43,7 @@ class Peer(asyncio.Protocol):
         self.transport = None
         self.buffer = b""
         self.online = False  # From CONNACK on.
+        self.heard_at = 0  # When the broker last sent something, by the monotonic clock.
         self.has_session = False  # The broker has said so, and must not forget it.
         self.ended = asyncio.Event()
         self.handlers = {
@@ -101,6 +103,7 @@ class Peer(asyncio.Protocol):
         self.ended.set()
 
     def data_received(self, data):
+        self.heard_at = time.monotonic()
         try:
             self.take_packets(self.buffer + data)
         except Exception as failure:  # pylint: disable=broad-except

@@ -34,7 +34,10 @@ KUBELET = {
     "authorization": {"mode": "AlwaysAllow"}, "cgroupDriver": "cgroupfs", "failSwapOn": False,
     "clusterDomain": "cluster.local", "resolvConf": "", "oomScoreAdj": 0,
     "protectKernelDefaults": True, "imageGCHighThresholdPercent": 100,
-    "evictionHard": {"memory.available": "1Mi"}}
+    "evictionHard": {"memory.available": "1Mi"},
+    # A container that is killed again and again would otherwise wait up to five minutes.
+    "featureGates": {"KubeletCrashLoopBackOffMax": True},
+    "crashLoopBackOff": {"maxContainerRestartPeriod": "10s"}}
 
 
 class Loopback(Place):
@@ -227,11 +230,6 @@ class Cluster:
     @staticmethod
     def volume_of(host):
         return host.directory / "opt/volume"
-
-    @staticmethod
-    def pod_addresses(host):
-        """Returns the addresses of the pods on `host`, without asking the API."""
-        return [path.name for path in host.directory.glob("var/lib/cni/networks/pods/10.*")]
 
     def await_nodes(self):
         self.api.await_success("wait", "--for=condition=Ready", "--timeout=10s",

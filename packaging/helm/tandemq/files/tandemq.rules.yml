@@ -1,0 +1,220 @@
+# Alerts for a pair of tandemq nodes, and for a broker without a standby. In prometheus.yml:
+#
+#   rule_files: [/usr/share/tandemq/prometheus/tandemq.rules.yml]
+#
+# They expect the scrape job of tandemq.scrape.yml. Scrape every 15 seconds or more often: then a
+# planned switchover and the restart of a node cause no alert.
+groups:
+  - name: tandemq
+    interval: 10s
+    rules:
+      # If both machines are dead, `up` is the only metric left.
+      - alert: TandemqNoPrimary
+        expr: >-
+          group by (pair) (up{job="tandemq"})
+          unless group by (pair) (tandemq_role{role="primary"} == 1)
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.pair }}: clients cannot connect, because no node is primary"
+          description: >-
+            Both nodes are down or wait for a decision, or Prometheus cannot reach the primary.
+            Start tandemqd where it is not running. Then run on both nodes: tandemqctl doctor
+
+      - alert: TandemqTwoPrimaries
+        expr: count by (pair) (tandemq_role{role="primary"} == 1) > 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.pair }}: both nodes are primary"
+          description: >-
+            The nodes cannot reach each other, and each accepts messages that the other one lacks.
+            Repair the network between them. One node then becomes the standby, and keeps a copy of
+            the messages that only it had accepted: tandemqctl diverged list
+
+      - alert: TandemqPrimaryUnreachable
+        expr: group by (pair) (tandemq_primary_reachable == 0)
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.pair }}: the address that clients use does not lead to the primary"
+          description: >-
+            A node is primary, but the virtual IP or the Service is missing, or leads to another
+            machine. To see the cause, run on the primary: tandemqctl problems
+
+      - alert: TandemqNodeDown
+        expr: up{job="tandemq"} == 0 or tandemq_core_up == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pair }}: {{ $labels.instance }} does not respond"
+          description: >-
+            tandemqd is stopped, hung, or unreachable from Prometheus. On its machine, run:
+            tandemqctl doctor
+
+      # The verdict about the standby, or a primary that would stop without its standby.
+      - alert: TandemqNoFailover
+        expr: >-
+          group by (pair) (
+            tandemq_standby_ready == 0
+            or tandemq_serves_if_peer_dies == 0 and on (instance) tandemq_role{role="primary"} == 1
+          )
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pair }}: if a node fails now, clients lose their broker"
+          description: >-
+            The standby is down, not in sync or unable to serve, or the primary could not continue
+            without it. To see the cause, run on both nodes: tandemqctl doctor
+
+      - alert: TandemqWitnessDown
+        expr: tandemq_witness_up == 0 or tandemq_witness_writable == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pair }}: {{ $labels.instance }} cannot use the witness"
+          description: >-
+            etcd does not respond, has lost the record of this pair, or is full. Until it is
+            repaired, a failover may be impossible. To see the cause, run: tandemqctl witness show
+
+      - alert: TandemqSecondPathDown
+        expr: >-
+          tandemq_second_path_silence_seconds > 30
+          and on (instance) tandemq_peer_connected == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pair }}: {{ $labels.instance }} receives nothing on the second path"
+          description: >-
+            The nodes are connected, but only by replication.listen. Check the second network, its
+            firewall, and heartbeat.listen and heartbeat.peer on both nodes: tandemqctl config show
+
+      - alert: TandemqSettingsDiffer
+        expr: max by (pair) (tandemq_different_settings) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pair }}: {{ $value }} settings differ between the nodes"
+          description: >-
+            After a failover, clients would get different users, access rules or limits. To see which
+            settings and files differ, run: tandemqctl doctor
+
+      - alert: TandemqConnectionsNearLimit
+        expr: tandemq_connections / tandemq_connections_max > 0.85
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pair }}: the connection limit is almost reached"
+          description: >-
+            {{ $value | humanizePercentage }} of all connections are in use. At 100 %, new clients
+            are refused. To see what sets the limit, run: tandemqctl doctor
+
+      # tandemq_filling_queues knows the limits of a queue, in messages and in bytes.
+      - alert: TandemqQueueNearLimit
+        expr: >-
+          tandemq_deepest_queue_messages
+          and on (instance) tandemq_filling_queues{percent="80"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pair }}: the queue of a client is more than 80 % full"
+          description: >-
+            The deepest queue has {{ $value }} messages. A full queue drops messages or blocks
+            publishers, according to limits.queue_full. To see the clients, run: tandemqctl doctor
+
+      - alert: TandemqMessagesDropped
+        expr: >-
+          increase(tandemq_messages_dropped_total{reason=~"queue_full|disk_full"}[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pair }}: messages are lost ({{ $labels.reason }})"
+          description: >-
+            About {{ $value | printf "%.0f" }} messages were lost in the last 5 minutes. To see
+            their clients and topics, run: tandemqctl drops
+
+      - alert: TandemqSubscriptionMemory
+        expr: tandemq_subscription_bytes / tandemq_memory_max_bytes > 0.2
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pair }}: subscriptions use a lot of memory"
+          description: >-
+            They use {{ $value | humanizePercentage }} of the limit. A client may have thousands of
+            filters where one wildcard would do. To see the numbers, run: tandemqctl sessions list
+
+      - alert: TandemqMemoryPressure
+        expr: tandemq_memory_pressure > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pair }}: memory is short"
+          description: >-
+            The heaviest publishers have to wait. If that is not enough, new clients are refused. To
+            see what helps, run: tandemqctl doctor
+
+      - alert: TandemqDiskLow
+        expr: tandemq_disk_free_bytes < 2 * tandemq_disk_low_bytes
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pair }}: the disk of {{ $labels.instance }} is almost full"
+          description: >-
+            {{ $value | humanize1024 }}B are free. With less than store.low_bytes, new messages are
+            refused. To see how much of the disk tandemq uses, run: tandemqctl store info
+
+      - alert: TandemqStoreDamaged
+        # A pair may repair the damage within seconds, but the disk still needs attention.
+        expr: max_over_time(tandemq_store_damaged[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pair }}: {{ $labels.instance }} has found damaged data on its disk"
+          description: >-
+            A node of a pair repairs itself from the other node. A single node needs an operator.
+            Check the disk. To see what is damaged, run: tandemqctl problems
+
+      - alert: TandemqDiskStalled
+        expr: max_over_time(tandemq_disk_stalled_seconds[1m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.pair }}: the disk of {{ $labels.instance }} does not respond"
+          description: >-
+            A write has not returned for {{ $value | humanizeDuration }}. This node can neither
+            acknowledge messages nor take over. To see what is wrong with the disk, run: dmesg -T
+
+      - alert: TandemqSlowDisk
+        expr: histogram_quantile(0.99, rate(tandemq_fsync_duration_seconds_bucket[5m])) > 0.05
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pair }}: the disk of {{ $labels.instance }} is slow"
+          description: >-
+            One fsync in a hundred takes {{ $value | humanizeDuration }} or longer, and publishers
+            wait for it. To see whether other programs use this disk, run: vmstat -d 5
+
+      - alert: TandemqCertificateExpires
+        expr: tandemq_tls_certificate_expires_seconds < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pair }}: a TLS certificate of {{ $labels.instance }} expires soon"
+          description: >-
+            The certificate of {{ $labels.listener }} expires in {{ $value | humanizeDuration }}.
+            Renew its file, then run: tandemqctl tls reload
+
+      - alert: TandemqBridgeDown
+        expr: tandemq_bridge_up == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pair }}: the bridge {{ $labels.bridge }} is not connected"
+          description: >-
+            Messages for the other site are queued on the disk of {{ $labels.instance }}. To see the
+            reason, and the backlog, run: tandemqctl bridge list
+
+      - alert: TandemqAuditLost
+        expr: increase(tandemq_audit_lost_total[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pair }}: {{ $labels.instance }} is losing audit records"
+          description: >-
+            The file or service that audit.destination names is full, or too slow. To see the error, run:
+            journalctl -u tandemq

@@ -1,0 +1,89 @@
+# The values of the chart. docs/guides/kubernetes.md explains their use.
+
+# The name of the Service and of the other objects. Default: the name of the release.
+fullnameOverride: ""
+
+image:
+  repository: tandemq
+  tag: ""  # Default: the appVersion of the chart.
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+users:
+  # The first users, as NAME: PASSWORD. They are read only when the pair is new. Afterwards
+  # `tandemqctl passwd` changes users.
+  initial: {}
+  # A Secret that owns the users, in place of `initial`. Its key `users` has lines of NAME:PASSWORD
+  # or NAME:HASH, as in a password file. Changes apply without a restart.
+  existingSecret: ""
+
+# Access rules in Mosquitto's syntax. Changes apply without a restart. If empty, every user may use
+# every topic.
+acl: ""
+
+tls:
+  # A Secret of type kubernetes.io/tls, such as cert-manager writes. It opens port 8883, and serves
+  # the web console. A renewed certificate applies without a restart.
+  existingSecret: ""
+  required: false  # Whether to close the ports without TLS.
+
+websocket:
+  enabled: false  # Opens port 9001, and port 9443 with TLS.
+
+# Any other setting of tandemq.conf(5), such as `limits.max_keepalive_s: 10`. Give a list for a key
+# that may be repeated. A change restarts the pods, one after the other.
+settings: {}
+
+# A Secret with the keys `replication-secret` and `metrics-token`, each at least 16 bytes long. If
+# empty, the chart creates one. Set it for a tool that only renders the chart, such as Argo CD,
+# because each rendering would make a new secret.
+existingSecret: ""
+
+service:
+  type: ClusterIP  # Or NodePort or LoadBalancer.
+  annotations: {}
+  # Only for NodePort and LoadBalancer. Local preserves the addresses of clients, but only the
+  # primary's machine then accepts them. Default: Local for LoadBalancer, Cluster for NodePort.
+  externalTrafficPolicy: ""
+  loadBalancerClass: ""
+  loadBalancerSourceRanges: []
+  nodePorts: {}  # By the name of the port: mqtt, mqtts, ws, wss.
+
+persistence:
+  size: 8Gi
+  storageClass: ""  # Default: the cluster's. Local disks are enough, because the pair replicates.
+
+# The broker sizes its buffers by the memory limit. A CPU limit would pause it, which delays
+# heartbeats and can cause failovers.
+resources:
+  requests:
+    cpu: 250m
+    memory: 512Mi
+  limits:
+    memory: 512Mi
+
+podAntiAffinity:
+  required: true  # false lets both pods share a machine, to try the chart on a single node.
+  topologyKey: kubernetes.io/hostname
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+podAnnotations: {}
+podLabels: {}
+# On OpenShift, set the three ids to null.
+podSecurityContext:
+  runAsUser: 1883
+  runAsGroup: 1883
+  fsGroup: 1883
+
+# For files that `settings` name, such as bridge.file or auth.jwt_keys.
+extraVolumes: []
+extraVolumeMounts: []
+
+# Both need the Prometheus Operator. Give them the labels by which your Prometheus selects them.
+serviceMonitor:
+  enabled: false
+  labels: {}
+prometheusRule:
+  enabled: false
+  labels: {}
