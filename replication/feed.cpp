@@ -129,7 +129,9 @@ void Feed::lose(const std::string& why, Instant now) {
   lost_since_ = silent_since();
   stream_.end(now);
   comparison_.end("the standby was lost meanwhile: " + why, false);
-  if (quorum_.lose_standby(now)) {
+  // A standby that has taken over closes the link.
+  const bool is_expected = switchover_.phase() == Switchover::Phase::accepted;
+  if (quorum_.lose_standby(now) && !is_expected) {
     output_.frames.emplace_back(Outdated{term_, quorum_.committed()});  // Best effort.
     output_.alarms.push_back("the standby is lost: " + why);
   }

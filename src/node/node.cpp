@@ -211,7 +211,7 @@ void Node::check_as_primary(Primary& primary, std::uint64_t resident_bytes, Inst
   if (disk_guard_.is_low()) note_disk(problems, config_, now);
   note_storage(problems, now);
   note_certificates(problems, certificates_.stats(clock_.wall()), now);
-  if (pair_) note_nodes(problems, config_.node_id, pair_->status(), now);
+  if (pair_ && stop_at_.is_never()) note_nodes(problems, config_.node_id, pair_->status(), now);
   note_bridge_file(problems, config_, bridge_file_differs(), now);
   note_invalid_bridges(context, now);
   problem_log_.poll(context, runner_.timings(), now);

@@ -22,6 +22,9 @@ constexpr Seconds kRenewalWindow = Days(14);
 constexpr std::int64_t kRenewalDivisor = 4;  // Short-lived certificates: the last quarter.
 
 void note_standby(Problems& problems, const PeerStatus& peer, Instant now) {
+  // After a switchover, the rows of the old primary name this node.
+  for (const Problem& one : problems.open(ProblemKind::no_standby))
+    problems.resolve(ProblemKind::no_standby, one.subject);  // Unless it is seen again below.
   if (peer.connected) return;
   const std::string prefix = fmt::format("'{}' cannot be reached: ", peer.address);
   std::string reason = peer.problem.empty() ? "it does not respond" : peer.problem;

@@ -63,7 +63,8 @@ void LogSender::attach_link(PeerConnector::Link link, Hello&& hello) {
         [this, shared](Primary&, Instant now) { feed_.receive(std::move(*shared), now); });
   };
   handlers.closed = [this](const std::string& reason, bool) {
-    log_->warn("replication: the link to the standby {} has ended: {}", peer_, reason);
+    if (feed_.switchover_phase() != Switchover::Phase::accepted)
+      log_->warn("replication: the link to the standby {} has ended: {}", peer_, reason);
     link_.reset();
     clients_.end();
     logins_.end_sharing();

@@ -41,10 +41,19 @@ TEST_CASE("a standby that stays away is a problem, one that comes back is none")
   REQUIRE(problems.list().size() == 1);
   CHECK(finding_of(problems.list()[0]) ==
         "The other node of the pair is not connected (it does not respond).");
-  pair.peer.connected = true;
-  note_nodes(problems, "a", pair, start + 20'000ms);
-  static_cast<void>(problems.poll(start + 20'000ms));
-  CHECK(problems.list()[0].resolved);
+  bool stays = false;
+  SUBCASE("it stays away") {
+    stays = true;
+  }
+  SUBCASE("it is back") {
+    pair.peer.connected = true;
+  }
+  SUBCASE("it is the primary now, and has a copy of the row") {
+    pair.peer.address = "192.0.2.1:7201";
+  }
+  note_nodes(problems, "a", pair, start + 5'500ms);
+  static_cast<void>(problems.poll(start + 5'500ms));
+  CHECK(problems.list()[0].resolved != stays);
 }
 
 TEST_CASE("a primary that cannot check its floating address has a problem until it can") {

@@ -89,6 +89,7 @@ TEST_CASE("a standby that takes over says where it begins") {
   lab.feed.disconnected(lab.now);
   CHECK(lab.feed.switchover_phase() == Phase::accepted);
   CHECK_FALSE(lab.feed.switchover().take_failure());
+  CHECK(lab.feed.take_alarms().empty());
 }
 
 TEST_CASE("a standby that declines leaves all as it was") {
@@ -111,6 +112,7 @@ TEST_CASE("an offer stands when the standby is lost, because it may have been ta
     lab.pass(2'500ms);
   }
   CHECK(lab.feed.switchover().has_offered_lead());
+  CHECK(lab.feed.take_alarms().size() == 1);
   CHECK(lab.feed.quorum().wanted_change() == QuorumChange::alone);
   CHECK(lab.feed.switchover().take_failure().value_or("").starts_with(
       "It is not known whether the standby is the primary now"));

@@ -67,6 +67,7 @@ def test_a_command_right_after_a_switchover_waits_for_the_new_role(pair):
         assert old.status()["role"] == "standby"
         done = old.ctl("witness", "suspend")  # Writes node.state, as 'witness add' does.
     assert done.returncode == 0, done.stderr
+    assert not old.says("the standby is lost"), old.text()
 
 
 def refusal(node):
