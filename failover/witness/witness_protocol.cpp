@@ -111,6 +111,9 @@ Result<WitnessRecord> WitnessProtocol::claimed(const Claim& claim) const {
 }
 
 Result<WitnessRecord> WitnessProtocol::wanted() const {
+  const bool has_other_record = entry_.record && entry_.record != record_ && damaged_revision_ == 0;
+  if (goal_ == Goal::establish && has_other_record)
+    return failure("node '{}' has written a record meanwhile", entry_.record->primary);
   if (goal_ == Goal::establish || goal_ == Goal::adopt) return record_;
   if (!entry_.record) return failure(kNoRecord);
   // Only a newer term changes the record of a leader, even if the witness shows an older one.

@@ -78,8 +78,8 @@ class WitnessProtocol {
   void admit(const WitnessMember& standby, Instant now);
   void alone();
   void release();
-  // Sets the goal of writing `record` to the witness, whatever is stored there: a leader's record
-  // of its term, or a cluster's first one.
+  // Sets the goal of writing `record` to the witness: a leader's record of its term, or a cluster's
+  // first one. The goal is refused if another valid record is stored by then.
   void establish(const WitnessRecord& record);
   // Sets the goal of writing `record` for a primary that has led without the witness. It replaces
   // only a record that is no newer and names this node or `standby` as the primary. Any other

@@ -130,6 +130,8 @@ WitnessRequests::Decision WitnessRequests::take_decision(Instant now) {
   if (releases_ || protocol_.verdict() == WitnessProtocol::Verdict::pending) return {};
   const Goal goal = protocol_.goal();
   const bool done = protocol_.verdict() == WitnessProtocol::Verdict::done;
+  // A node that does not lead has no record to hold.
+  if (goal == Goal::establish && !done && !traits_of(machine_.role()).leads) protocol_.watch();
   if (const Purpose purpose = std::exchange(open_claim_, Purpose::none); purpose != Purpose::none) {
     if (goal == Goal::claim && done) return {purpose, true};
     // A refusal is final: nothing was claimed, and no request under way can still claim the lead.

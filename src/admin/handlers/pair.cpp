@@ -14,7 +14,8 @@ namespace tandemq {
 namespace {
 
 constexpr Seconds kVerifyTimeout = 25s;  // tandemqctl waits for 30 s.
-constexpr Milliseconds kVerifyPollInterval = 10ms;
+constexpr Milliseconds kOutcomePollInterval = 10ms;
+constexpr Seconds kRecordTimeout = 5s;
 constexpr Milliseconds kFenceReplyTimeout = 35s;     // The fence command may run for 30 s.
 constexpr Milliseconds kHandoverReplyTimeout = 25s;  // Longer than those of SiteHandover.
 
@@ -45,7 +46,7 @@ Result<Json> verify(const AdminContext& admin, const Json&) {
     if (seen->phase() == Comparison::Phase::broken)
       return failure("The comparison did not finish: {}.", seen->why());
     if (seen->phase() != Comparison::Phase::under_way) return to_json(*seen);
-    std::this_thread::sleep_for(kVerifyPollInterval);
+    std::this_thread::sleep_for(kOutcomePollInterval);
   }
   return failure("The comparison is still running after 25 s. Try again later.");
 }
@@ -92,6 +93,22 @@ Result<Json> ask_witness(const AdminContext& admin, const Json&) {
   return ask_pair(admin, [](PairRequests& pair, auto reply) { reply(pair.witness(kEstablish)); });
 }
 
+// Responds when the witness has stored the record.
+Result<Json> write_first_record(const AdminContext& admin, const Json& arguments) {
+  const auto until = std::chrono::steady_clock::now() + kRecordTimeout;
+  auto witness = ask_witness<true>(admin, arguments);
+  for (; witness && !witness->contains("primary"); witness = ask_witness<false>(admin, arguments)) {
+    if (std::chrono::steady_clock::now() >= until)
+      return failure(
+          "The witness has not stored the record within {} s, and may still do so: see 'tandemqctl "
+          "witness show'.",
+          kRecordTimeout.count());
+    std::this_thread::sleep_for(kOutcomePollInterval);
+  }
+  if (!witness || witness->value("primary", "") == admin.node_id) return witness;
+  return failure("Another node has written the record first: see 'tandemqctl witness show'.");
+}
+
 Result<Json> leave_witness(const AdminContext& admin, const Json&) {
   return ask_pair(admin, [](PairRequests& pair, auto reply) { reply(pair.leave_witness()); });
 }
@@ -106,8 +123,8 @@ void add_pair_handlers(HandlerTable& table) {
   table.add("site handover", hand_over_site);
   table.add("fence", fence_peer);
   table.add("witness show", ask_witness<false>);
-  table.add("witness init", ask_witness<true>);
-  table.add("witness repair", ask_witness<true>);
+  table.add("witness init", write_first_record);
+  table.add("witness repair", write_first_record);
   table.add("witness suspend", leave_witness);
 }
 

@@ -2,6 +2,7 @@
 processes and the witness itself. See witnessed_pair for what each has to keep.
 A test in which no node has to notice silence has long timeouts, so that no stall moves the lead."""
 
+import json
 import time
 
 import pytest
@@ -133,7 +134,10 @@ def test_row_12_a_witness_that_has_lost_its_data_is_told_anew_by_command(witness
                "a to miss its record")
     pair.write()
     assert b.ctl("witness", "repair").returncode != 0
-    assert a.ctl("witness", "repair").returncode == 0
+    done = a.ctl("witness", "repair")
+    assert done.returncode == 0, done.stderr
+    shown = json.loads(done.stdout)
+    assert shown["primary"] == "a" and "no record" not in shown.get("problem", ""), shown
     pair.await_rest(a)
 
 

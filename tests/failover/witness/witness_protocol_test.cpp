@@ -26,6 +26,17 @@ WitnessProtocol::Claim offered_claim() {
 
 }  // namespace
 
+TEST_CASE("a first record does not replace one that another node has written meanwhile") {
+  Lab lab;
+  lab.talk(lab.b);
+  lab.a.protocol.establish(first_record(lab.a.protocol.us(), Term{}, kMode));
+  lab.talk(lab.a);
+  lab.b.protocol.establish(first_record(lab.b.protocol.us(), Term{}, kMode));
+  lab.talk(lab.b);
+  CHECK(lab.b.protocol.verdict() == Verdict::refused);
+  CHECK(lab.record().primary == "a");
+}
+
 TEST_CASE("nobody claims at a witness without a record; the first one names who may") {
   Lab lab;
   lab.a.protocol.claim({Term{1, 1}});
