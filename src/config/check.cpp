@@ -6,6 +6,7 @@
 #include "config/listeners/listener_auth.hpp"
 #include "config/listeners/listener_url.hpp"
 #include "config/net_threads.hpp"
+#include "config/nodes/pair_nodes.hpp"
 #include "config/options/options.hpp"
 #include "config/sync_policy.hpp"
 
@@ -191,8 +192,10 @@ class Checker {
     check_tls();
     check_follower();
     if (!config_.follower.of.empty()) return;
-    if (replication.listen.empty() && replication.peer.empty()) return;
-    check_both_set("replication", replication.listen, replication.peer);
+    if (replication.listen.empty() && !is_in_pair(config_)) return;
+    if (const auto nodes = check_pair_nodes(replication); !nodes) error(nodes.error().text);
+    if (replication.nodes.empty())
+      check_both_set("replication", replication.listen, replication.peer);
     if (replication.secret_file.empty())
       error(
           "replication.secret_file is empty: make a secret with 'openssl rand -hex 32 > FILE', "
@@ -238,7 +241,7 @@ class Checker {
           "heartbeat.timeout_ms = '{}': expected at least twice heartbeat.interval_ms, which is {}",
           failover.heartbeat_timeout.count(), replication.heartbeat_interval.count()));
     // The relation between the two timeouts matters only for automatic failover.
-    if (failover.policy != FailoverPolicy::manual && !replication.peer.empty() &&
+    if (failover.policy != FailoverPolicy::manual && is_in_pair(config_) &&
         failover.heartbeat_timeout >= replication.timeout)
       error(fmt::format(
           "heartbeat.timeout_ms = '{}': expected less than replication.timeout_ms, which is {}",
@@ -249,8 +252,7 @@ class Checker {
       error("vip.command is set and vip.address is not: there is nothing to move");
     if (failover.vip_command.empty() && failover.vip_check_interval > 0s)
       warning("vip.check_interval_s is not used without vip.command");
-    if (replication.peer.empty() &&
-        !(failover.vip_address.empty() && failover.vip_role_file.empty()))
+    if (!is_in_pair(config_) && !(failover.vip_address.empty() && failover.vip_role_file.empty()))
       warning(
           "vip.address and vip.role_file are not used without replication.peer: a node that runs "
           "alone does not move the address");
@@ -284,7 +286,7 @@ class Checker {
       error(fmt::format(
           "heartbeat.peer = '{}': this is the address of this node, expected that of the other one",
           failover.heartbeat_peer));
-    if (config_.replication.peer.empty())
+    if (!is_in_pair(config_))
       error("heartbeat.peer is set and replication.peer is not: there is no other node");
   }
 

@@ -63,9 +63,14 @@ inline bool has_witness(const Config& config) {
   return !config.witness.etcd.empty() || !config.witness.kubernetes_lease.empty();
 }
 
+// Returns whether the node belongs to a pair, even if replication.nodes has not been applied yet.
+inline bool is_in_pair(const Config& config) {
+  return !config.replication.peer.empty() || !config.replication.nodes.empty();
+}
+
 // Returns whether the node belongs to a pair or follows another site, instead of running alone.
 inline bool has_remote_node(const Config& config) {
-  return !config.replication.peer.empty() || !config.follower.of.empty();
+  return is_in_pair(config) || !config.follower.of.empty();
 }
 
 }  // namespace tandemq

@@ -3,10 +3,12 @@
 #include "base/platform.hpp"
 #include "config/admin_address.hpp"
 #include "config/config.hpp"
+#include "config/nodes/pair_nodes.hpp"
 #include "config/options/environment.hpp"
 #include "config/settings_file.hpp"
 #include "config/tls/listener_tls.hpp"
 #include "os/path_owner.hpp"
+#include "os/socket_address.hpp"
 
 #include <array>
 #include <cctype>
@@ -36,8 +38,24 @@ std::string node_id_of_host(std::string_view host) {
   return id.empty() ? "node" : id;
 }
 
-LoadedConfig load_config(const std::string& path, const SettingList& command_line) {
+void apply_own_node(LoadedConfig& loaded, const StoredNodeId& stored_id) {
+  Config& config = loaded.config;
+  if (config.replication.nodes.empty() || any_error(loaded.findings)) return;
+  NodeNames names{config.node_id, own_host_name(), {}, {}, resolve_host};
+  if (stored_id) names.stored_node_id = stored_id(config.data_dir);
+  const auto interfaces = interface_addresses();
+  for (const InterfaceAddress& one : interfaces.value_or(std::vector<InterfaceAddress>()))
+    if (one.address) names.addresses.push_back(*one.address);
+  if (const auto applied = apply_pair_nodes(config.replication, names); !applied)
+    loaded.findings.push_back(
+        {Finding::Severity::error,
+         applied.error().text + (interfaces ? "" : "; " + interfaces.error().text)});
+}
+
+LoadedConfig load_config(const std::string& path, const SettingList& command_line,
+                         const StoredNodeId& stored_id) {
   LoadedConfig loaded = make_config(read_settings_file(path), command_line, read_environment());
+  apply_own_node(loaded, stored_id);
   name_variables(loaded.findings, loaded.config);
   return loaded;
 }

@@ -7,6 +7,7 @@
 #include "config/settings.hpp"
 #include "config/text_files.hpp"
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,9 +20,18 @@ std::string own_host_name();
 // middle, because the nodes of a pair differ at the beginning or, as pods do, at the end.
 std::string node_id_of_host(std::string_view host = own_host_name());
 
+// Returns the node.id that is stored in a data.dir, or an empty text.
+using StoredNodeId = std::function<std::string(const std::string& data_dir)>;
+
+// Derives replication.listen and replication.peer from replication.nodes, or adds an error if this
+// machine is not exactly one of those nodes. Does nothing without that list, or after an error.
+// May block on the name server.
+void apply_own_node(LoadedConfig& loaded, const StoredNodeId& stored_id = {});
+
 // Reads the file, applies the environment and the command line, and validates the result. An empty
-// path means that there is no file.
-LoadedConfig load_config(const std::string& path, const SettingList& command_line);
+// path means that there is no file. Includes apply_own_node().
+LoadedConfig load_config(const std::string& path, const SettingList& command_line,
+                         const StoredNodeId& stored_id = {});
 
 // Returns findings for named files that are unreadable or invalid, and for secrets that other users
 // can read. Root opens the files as the owner of data.dir, as the daemon does.

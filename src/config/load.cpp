@@ -1,6 +1,7 @@
 #include "config/load.hpp"
 
 #include "base/ensure.hpp"
+#include "base/text.hpp"
 #include "config/check.hpp"
 #include "config/listeners/listener_url.hpp"
 #include "config/options/options.hpp"
@@ -76,6 +77,7 @@ constexpr Milliseconds kFollowerTimeoutMin = 10s;  // A WAN link may be slow and
 void adjust_for_follower(Config& config) {
   if (config.follower.of.empty()) return;
   config.replication.timeout = std::max(config.replication.timeout, kFollowerTimeoutMin);
+  config.replication.nodes.clear();  // 'tandemqctl site follow' cannot empty a list.
   config.failover = {};
   config.failover.policy = FailoverPolicy::manual;
   config.witness = {};
@@ -97,6 +99,8 @@ LoadedConfig make_config(const SettingList& file, const SettingList& command_lin
     ENSURE(listener.has_value(), "the default listener is a listener");
     loaded.config.listeners.push_back(std::move(*listener));
   }
+  std::vector<std::string>& nodes = loaded.config.replication.nodes;
+  nodes = split_words(join(nodes, " "));
   adjust_for_follower(loaded.config);
   const std::vector<Finding> found = check_config(loaded.config);
   loaded.findings.insert(loaded.findings.end(), found.begin(), found.end());

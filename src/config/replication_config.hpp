@@ -14,6 +14,8 @@ namespace tandemq {
 enum class ReplicationMode : std::uint8_t { async, received, written, flushed };
 
 struct ReplicationConfig {
+  // The HOST:PORT of both nodes, or empty. load_config() derives `listen` and `peer` from them.
+  std::vector<std::string> nodes;
   std::string listen;                        // This node's HOST:PORT; empty on a single node.
   std::string peer;                          // The other node's HOST:PORT; empty on a single node.
   std::vector<std::string> fallback_listen;  // Additional addresses of this node.

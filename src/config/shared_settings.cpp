@@ -12,10 +12,11 @@ namespace {
 // The shared settings: all keys with these prefixes, and the keys in the next two lists.
 constexpr std::array<std::string_view, 4> kGroups = {"auth.", "bridge.", "limits.", "mqtt."};
 constexpr std::array<std::string_view, 2> kKeys = {"ack", "queue_full"};
-constexpr std::array<std::string_view, 12> kPairKeys = {
-    "replication.mode",         "replication.timeout_ms", "failover.policy", "heartbeat.timeout_ms",
-    "failover.gateway",         "heartbeat.interval_ms",  "vip.address",     "witness.etcd",
-    "witness.kubernetes_lease", "vip.kubernetes_service", "follower.listen", "failover.relay"};
+constexpr std::array<std::string_view, 13> kPairKeys = {
+    "replication.nodes",    "replication.mode",         "replication.timeout_ms", "failover.policy",
+    "heartbeat.timeout_ms", "failover.gateway",         "heartbeat.interval_ms",  "vip.address",
+    "witness.etcd",         "witness.kubernetes_lease", "vip.kubernetes_service", "follower.listen",
+    "failover.relay"};
 constexpr std::array<std::string_view, 5> kFiles = {"auth.password_file", "auth.acl_file",
                                                     "auth.jwt_keys", "auth.http_ca", "bridge.file"};
 

@@ -397,10 +397,14 @@ Result<Data> open_linked(const Config& config, NodeState& node, bool tolerant, s
 
 }  // namespace
 
+std::string stored_node_id(const std::string& data_dir) {
+  const auto found = read_node_state(data_dir);
+  return found && *found ? (*found)->node : std::string();
+}
+
 void set_default_node_id(Config& config) {
-  if (!config.node_id.empty()) return;
-  const auto found = read_node_state(config.data_dir);
-  config.node_id = found && *found ? (*found)->node : node_id_of_host();
+  if (config.node_id.empty()) config.node_id = stored_node_id(config.data_dir);
+  if (config.node_id.empty()) config.node_id = node_id_of_host();
 }
 
 Result<Data> open_data(const Config& config, bool repair, spdlog::logger& log,

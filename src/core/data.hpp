@@ -44,6 +44,8 @@ Result<void> save_bridge_file(Data& data, const std::string& directory, const st
 // has become the primary.
 Result<void> end_restore(Data& data, const std::string& directory);
 
+// Returns the node.id in node.state, or an empty text if that file is missing or unreadable.
+std::string stored_node_id(const std::string& data_dir);
 // Fills in an empty node.id from node.state, or else from the host name.
 void set_default_node_id(Config& config);
 

@@ -9,6 +9,7 @@
 #include "config/options/environment.hpp"
 #include "config/options/sample_config.hpp"
 #include "config/service_url.hpp"
+#include "core/data.hpp"
 #include "failover/external_command.hpp"
 #include "net/http_logins.hpp"
 #include "os/path_owner.hpp"
@@ -103,7 +104,11 @@ void check_parts(const Config& config, std::vector<Finding>& findings) {
 }
 
 ActionOutput check_everything(const Arguments& arguments) {
-  LoadedConfig loaded = load_config(arguments.config_path, arguments.command_line);
+  const auto stored_id = [](const std::string& data_dir) {
+    const ActingAs owner(owner_of(data_dir));
+    return stored_node_id(data_dir);
+  };
+  LoadedConfig loaded = load_config(arguments.config_path, arguments.command_line, stored_id);
   const ActingAs daemon_user(owner_of(loaded.config.data_dir));
   const std::vector<Finding> of_files = check_files(loaded.config);
   loaded.findings.insert(loaded.findings.end(), of_files.begin(), of_files.end());

@@ -113,7 +113,8 @@ bool writes_to_journal() {
 int serve(const Arguments& arguments) {
   set_table_secret(Entropy().take_number());
   const auto load = [&arguments] {
-    LoadedConfig loaded = load_config(arguments.config_path, arguments.command_line);
+    LoadedConfig loaded =
+        load_config(arguments.config_path, arguments.command_line, stored_node_id);
     set_default_node_id(loaded.config);
     return loaded;
   };

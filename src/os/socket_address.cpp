@@ -1,11 +1,14 @@
 #include "os/socket_address.hpp"
 
+#include "base/c_ptr.hpp"
+
 #include <bit>
 #include <cerrno>
 #include <cstring>
 
 #include <ifaddrs.h>
 #include <net/if.h>
+#include <netdb.h>
 #include <netinet/in.h>
 
 namespace tandemq {
@@ -70,6 +73,18 @@ Result<std::vector<InterfaceAddress>> interface_addresses() {
         entry.prefix_bits += static_cast<unsigned>(std::popcount(byte));
   }
   ::freeifaddrs(list);
+  return all;
+}
+
+std::vector<IpAddress> resolve_host(const std::string& host) {
+  std::vector<IpAddress> all;
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* list = nullptr;
+  if (::getaddrinfo(host.c_str(), nullptr, &hints, &list) != 0) return all;
+  const CPtr<addrinfo, ::freeaddrinfo> owner(list);
+  for (const addrinfo* one = list; one != nullptr; one = one->ai_next)
+    if (const auto found = endpoint_of(one->ai_addr)) all.push_back(found->address);
   return all;
 }
 

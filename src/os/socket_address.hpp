@@ -44,4 +44,7 @@ struct InterfaceAddress {
 // Returns an entry for each interface and for each of its addresses. Needs AF_NETLINK.
 Result<std::vector<InterfaceAddress>> interface_addresses();
 
+// Resolves a host name, and blocks meanwhile. Returns an empty list on failure.
+std::vector<IpAddress> resolve_host(const std::string& host);
+
 }  // namespace tandemq

@@ -1,11 +1,15 @@
 #include "pair/peer_connector.hpp"
 
+#include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "config/files.hpp"
+#include "config/nodes/pair_nodes.hpp"
 #include "pair/pair_links.hpp"
 #include "replication/follower_key.hpp"
+#include "replication/peer_address.hpp"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
 #include <fmt/core.h>
@@ -79,12 +83,16 @@ void PeerConnector::open_fallbacks() {
   const ReplicationConfig& replication = config_.replication;
   addresses_.insert(addresses_.end(), replication.fallback_peer.begin(),
                     replication.fallback_peer.end());
-  for (const std::string& address : replication.fallback_listen) {
+  const auto open = [this](const std::string& address, std::string_view what) {
     PeerListener& listener = fallbacks_.emplace_back(
         io_, [this](asio::ip::tcp::socket socket) { accept(std::move(socket)); });
     if (const auto opened = listener.open(address); !opened)
-      log_->info("replication.fallback_listen is not in use: {}", opened.error().text);
-  }
+      log_->info("{} is not in use: {}", what, opened.error().text);
+  };
+  for (const std::string& address : replication.fallback_listen)
+    open(address, "replication.fallback_listen");
+  if (const std::string address = ipv6_listen_address(replication); !address.empty())
+    open(address, "replication: IPv6");
 }
 
 void PeerConnector::set_secrets(std::vector<std::string> secrets) {
@@ -107,7 +115,9 @@ bool PeerConnector::admit(const asio::ip::tcp::socket& socket) {
   asio::error_code error;
   const auto caller = socket.remote_endpoint(error);
   if (error) return false;
-  RateBudget& budget = dialler_.has_resolved_to(caller.address()) ? peer_budget_ : unlisted_budget_;
+  const bool is_peer =
+      dialler_.has_resolved_to(caller.address()) || host_of(text_of(caller)) == proven_caller_;
+  RateBudget& budget = is_peer ? peer_budget_ : unlisted_budget_;
   budget.fill(clock_.now());
   const bool admitted = budget.has_any();
   if (admitted) budget.take(1);
@@ -138,6 +148,7 @@ void PeerConnector::await_hello(const Link& link) {
   handlers.frame = [this, weak](Frame&& frame) {
     const Link one = weak.lock();
     if (!one || !forget(one)) return;
+    proven_caller_ = host_of(one->address());
     if (auto* hello = std::get_if<Hello>(&frame)) return links_.on_accepted(one, std::move(*hello));
     warn_throttled(fmt::format("replication: {} did not send Hello first: refused", one->address()),
                    one->address());

@@ -78,6 +78,8 @@ class PeerConnector {
   RateBudget peer_budget_;              // The rate limit for connections from the peer's addresses.
   RateBudget unlisted_budget_;          // The rate limit for all other addresses.
   std::vector<std::string> addresses_;  // The peer's addresses, which are dialled in turn.
+  // The host from which the peer last connected. Behind NAT it is none of those addresses.
+  std::string proven_caller_;
   std::size_t next_address_ = 0;
   std::string failures_;  // The errors of the addresses tried so far in this round.
   bool all_refused_ = false;

@@ -2,7 +2,6 @@
 
 #include "access/argon2.hpp"
 #include "access/digest.hpp"
-#include "base/c_ptr.hpp"
 #include "base/ip_address.hpp"
 #include "base/platform.hpp"
 #include "base/version.hpp"
@@ -31,8 +30,6 @@
 #include <utility>
 
 #include <fmt/core.h>
-#include <netdb.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 namespace tandemq {
@@ -69,14 +66,7 @@ doctor::FileFacts inspect_directory_of(const std::string& path) {
 // Resolves a host name. Returns an empty list on failure.
 std::vector<std::string> addresses_of(const std::string& host) {
   std::vector<std::string> all;
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* list = nullptr;
-  if (::getaddrinfo(host.c_str(), nullptr, &hints, &list) != 0) return all;
-  const CPtr<addrinfo, ::freeaddrinfo> owner(list);
-  for (const addrinfo* one = list; one != nullptr; one = one->ai_next)
-    if (const auto found = endpoint_of(one->ai_addr))
-      all.push_back(format_ip_address(found->address));
+  for (const IpAddress& address : resolve_host(host)) all.push_back(format_ip_address(address));
   return all;
 }
 

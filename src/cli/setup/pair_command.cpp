@@ -275,6 +275,10 @@ int run_pair_create(const AdminClient& client, const Request& request) {
   auto read = valid_config(read_settings(kConfigFile));
   if (!read) return print_error(read.error());
   Config& config = *read;
+  if (!config.replication.nodes.empty())
+    return print_error(
+        "This machine is a node of the pair in replication.nodes. To replace the other node, start "
+        "a new one with the same settings and an empty data.dir.");
   const bool replaces = request.command->name == "pair replace";
   const bool has_pair = !config.replication.peer.empty();
   if (has_pair != replaces)

@@ -48,6 +48,7 @@ class DeferredSignals {
 // Returns the configuration with this kFollowConf, or an error if the broker would not start.
 Result<Config> config_with(const std::string& text) {
   LoadedConfig loaded = with_follow_conf(read_settings_file(kConfigFile), text);
+  apply_own_node(loaded);
   if (loaded.config.node_id.empty()) loaded.config.node_id = node_id_of_host();
   return startable_config(std::move(loaded));
 }

@@ -12,6 +12,14 @@ constexpr std::array<std::string_view, 5> kPolicies = {"auto", "heartbeat", "gat
                                                        "manual"};
 
 constexpr ConfigOption kPairOptions[] = {
+    {"replication.nodes", [](Config& c) -> ConfigField { return &c.replication.nodes; }, any(),
+     kAfterRestart,
+     "Both nodes of the pair, as HOST:PORT HOST:PORT, with the same value on both. It replaces "
+     "replication.listen and replication.peer. A node finds its own entry by node.id or its host "
+     "name, which must be HOST or the first label of HOST, or else by its IP addresses. It listens "
+     "on all addresses if HOST is a name. Unless failover.policy is manual, the pair then starts "
+     "without 'tandemqctl promote' or 'witness init' as soon as both nodes run: the node with the "
+     "newest data becomes the primary, or else the first one. A follower ignores this key."},
     {"replication.listen", [](Config& c) -> ConfigField { return &c.replication.listen; }, any(),
      kAfterRestart,
      "The address on which this node accepts the other node of the pair, as HOST:PORT with an IPv6 "
