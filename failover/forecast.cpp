@@ -1,6 +1,8 @@
 #include "failover/forecast.hpp"
 
 #include <algorithm>
+#include <optional>
+#include <utility>
 
 #include <fmt/core.h>
 
@@ -91,16 +93,55 @@ Forecast forecast_claiming(const Settings& settings) {
   return {true, "is taking over"};
 }
 
+constexpr const char* kWithoutWitness =
+    "This node sees no primary, and the witness does not respond: 'tandemqctl witness show' says "
+    "why.";
+
+// Explains the wait of a node with replication.nodes. Returns nothing if the reason is the same as
+// without that list, and an empty text if the node is about to lead.
+std::optional<std::string> start_wait_reason(const Facts& facts, const Settings& settings) {
+  const Eligibility& eligibility = facts.eligibility;
+  const WitnessFacts& witness = facts.witness;
+  if (settings.start_rank == StartRank::none || eligibility.restored || eligibility.damaged)
+    return std::nullopt;
+  if (!facts.start.peer_rank || !eligibility.peer_end) {
+    if (!witness.empty) return std::nullopt;
+    return "The witness has no record of this pair, and the other node does not respond. Start "
+           "that node, and the pair starts by itself. Only if it is lost for good: 'tandemqctl "
+           "promote --force' makes this node the primary.";
+  }
+  if (witness.empty && witness.full)
+    return "The witness takes no writes, so the pair cannot start. See 'tandemqctl witness show'.";
+  if (settings.witness && !witness.responds && !witness.empty) return kWithoutWitness;
+  if (!eligibility.can_serve)
+    return std::string(describe(PromotionBlocker::cannot_serve)) + " Run 'tandemqctl doctor'.";
+  const bool has_record = settings.witness && !witness.empty;
+  if (starts_pair(facts, settings) && (!has_record || witness.may_claim)) return std::string();
+  if (eligibility.peer_damaged) return std::nullopt;
+  if (facts.start.peer_rank == StartRank::none)
+    return "The other node is not the primary, and does not let this one start the pair. Give both "
+           "the same replication.nodes, failover.policy and witness, or see 'tandemqctl status' "
+           "there.";
+  if (has_record && eligibility.end.lsn == 0 && eligibility.peer_end->lsn == 0)
+    return "Neither node has data, but the witness has a record of this pair. Restore the data, or "
+           "run 'tandemqctl promote --force' on one node to start without them.";
+  if (!outranks_peer(eligibility, facts.start, settings.start_rank))
+    return "This node waits for the other one to become the primary. If this persists, 'tandemqctl "
+           "status' there says why.";
+  return "This node may lack acknowledged messages, and the other one has no newer data. If the "
+         "data of the other node are lost for good, run 'tandemqctl promote --force' here.";
+}
+
 }  // namespace
 
 std::string wait_reason(Role role, const Facts& facts, const Settings& settings, Instant now) {
   const Eligibility& eligibility = facts.eligibility;
   const bool asked = facts.peer_dialled || eligibility.restored;
-  constexpr const char* kWithoutWitness =
-      "This node sees no primary, and the witness does not respond: 'tandemqctl witness show' says "
-      "why.";
   const bool lacks_witness = settings.witness && !facts.witness.responds;
   if (eligibility.follows) return {};
+  if (asked && !traits_of(role).leads && role != Role::demoting) {
+    if (auto reason = start_wait_reason(facts, settings)) return std::move(*reason);
+  }
   if (lacks_witness && (role == Role::insync || role == Role::claiming)) return kWithoutWitness;
   if (role != Role::reconciling || !asked) return {};
   constexpr const char* kOtherFirst =

@@ -1,6 +1,7 @@
 #include "failover/machine.hpp"
 
 #include "config/config.hpp"
+#include "config/nodes/pair_nodes.hpp"
 #include "failover/probes/reach.hpp"
 
 #include <algorithm>
@@ -31,6 +32,10 @@ bool is_out_of_touch(const Facts& facts, Milliseconds limit, Instant now) {
   return now - facts.contact_at >= limit;
 }
 
+bool starts_pair_now(const Facts& facts, const Settings& settings) {
+  return facts.start.has_just_responded && starts_pair(facts, settings);
+}
+
 // The record names the nodes that may lead; this function only decides when to claim. A dead
 // process is proof enough. Otherwise the standby's promise and the primary's renewals must have
 // expired. A primary renews only while it misses its standby, so the record must stay unchanged
@@ -38,6 +43,7 @@ bool is_out_of_touch(const Facts& facts, Milliseconds limit, Instant now) {
 // replication.timeout_ms instead.
 bool may_ask_witness(const Facts& facts, const Settings& settings, Instant now) {
   const WitnessFacts& witness = facts.witness;
+  if (starts_pair_now(facts, settings) && (witness.empty || witness.may_claim)) return true;
   if (!witness.may_claim) return false;
   if (witness.own) return true;
   if (settings.policy == FailoverPolicy::manual) return false;
@@ -105,6 +111,7 @@ std::optional<Event> classify_standby(Role role, const Facts& facts, const Setti
   if (settings.witness) return classify_witnessed(role, facts, settings, now);
   if (role != Role::reconciling) return classify_orphan(role, facts, settings, now);
   if (facts.peer_dialled && leads_again(eligibility)) return Event::was_primary;
+  if (starts_pair_now(facts, settings)) return Event::both_wait;
   return std::nullopt;
 }
 
@@ -167,7 +174,14 @@ Settings settings_of(const Config& config) {
     policy = config.failover.gateways.empty() ? FailoverPolicy::heartbeat : FailoverPolicy::gateway;
   const bool witness = has_witness(config);
   if (witness && policy == FailoverPolicy::gateway) policy = FailoverPolicy::heartbeat;
-  return {policy, witness, config.failover.heartbeat_timeout, config.replication.timeout};
+  Settings settings{policy, witness, config.failover.heartbeat_timeout, config.replication.timeout};
+  if (!config.replication.nodes.empty() && policy != FailoverPolicy::manual)
+    settings.start_rank = is_first_node(config.replication) ? StartRank::first : StartRank::second;
+  return settings;
+}
+
+bool starts_pair(const Facts& facts, const Settings& settings) {
+  return starts_pair(facts.eligibility, facts.start, settings.start_rank);
 }
 
 bool gateway_responds(const Facts& facts, const Settings& settings, Instant now) {
@@ -228,10 +242,11 @@ PromotionBlocker operator_promotion_blocker(const Facts& facts, const Settings& 
 
 bool needs_fence(Role role, const Facts& facts, const Settings& settings) {
   // A node that the witness does not list cannot take over. The node that led last does not fence
-  // its peer to lead again.
+  // its peer to lead again, nor does a node whose peer lets it start the pair.
   const bool yields = facts.standby_follows || facts.standby_outdated;
+  const bool is_next = facts.witness.own || starts_pair(facts, settings);
   const bool is_harmless =
-      role == Role::stalled ? yields || settings.witness : settings.witness && facts.witness.own;
+      role == Role::stalled ? yields || settings.witness : settings.witness && is_next;
   return settings.policy == FailoverPolicy::fence && !is_harmless;
 }
 

@@ -7,6 +7,7 @@
 #include "base/time.hpp"
 #include "config/failover_config.hpp"
 #include "failover/eligibility.hpp"
+#include "failover/pair_start.hpp"
 #include "failover/rules.hpp"
 #include "failover/witness/witness_facts.hpp"
 #include "replication/feed.hpp"
@@ -30,6 +31,8 @@ struct Settings {
   // replication.timeout_ms: without other proof, a primary continues alone this long after the last
   // contact. From then on, its standby assumes that it has.
   Milliseconds replication_timeout = 2s;
+  // This node's place in replication.nodes; `none` without that list, or with the policy `manual`.
+  StartRank start_rank = StartRank::none;
 };
 // Returns the failover settings of `config`, with the policy `auto` resolved.
 Settings settings_of(const Config& config);
@@ -44,6 +47,7 @@ enum class Disk : std::uint8_t {
 // The input of classify(), which PairController derives from a PairView.
 struct Facts {
   Eligibility eligibility;  // Valid only while this node does not lead.
+  StartFacts start;         // The same.
   // Dialling the peer has failed, or the peer has reported that it does not lead.
   bool peer_dialled = false;
   // The time of the last two-way contact. On a leader: the time since which the lost standby is
@@ -92,6 +96,9 @@ std::optional<Event> classify(Role role, const Facts& facts, const Settings& set
 // start the check that the failover policy requires before it leads alone (witness, fence command
 // or none). The primary first waits until a live standby would have taken over.
 bool may_prove(Role role, const Facts& facts, const Settings& settings, Instant now);
+
+// Returns whether this node is the one to start the pair, according to its peer's last response.
+bool starts_pair(const Facts& facts, const Settings& settings);
 
 // Returns whether a gateway has responded within heartbeat.timeout_ms.
 bool gateway_responds(const Facts& facts, const Settings& settings, Instant now);

@@ -293,6 +293,7 @@ class PairController {
   };
 
   [[nodiscard]] Eligibility eligibility(const PairView& view) const;
+  [[nodiscard]] StartRank reported_rank() const;
   void add_feed(const PairView& view, Facts& facts) const;
   void add_paths(const PairView& view, Facts& facts) const;
   [[nodiscard]] Instant now() const { return get_view_().now; }
@@ -320,6 +321,7 @@ class PairController {
   [[nodiscard]] bool has_witness() const { return config_.settings.witness; }
   [[nodiscard]] bool uses_witness() const { return settings().witness; }
   void ask_witness();
+  void restore_record();
   void on_witness_decision(const WitnessRequests::Decision& decision);
 
   // pair_controller_rules.cpp
@@ -351,6 +353,7 @@ class PairController {
   bool forced_ = false;           // The last promote() was forced.
   bool demotes_ = false;          // This node stops leading even if the switchover fails.
   bool ends_as_standby_ = false;  // The role that end_run() has chosen for node.state.
+  bool handles_refusal_ = false;  // See StartFacts::has_just_responded.
   bool left_witness_ = false;
   bool polling_ = false;
   bool ended_ = false;

@@ -38,7 +38,10 @@ void PairController::on_response(const Welcome& welcome) {
 
 void PairController::on_response(const Refused& refused) {
   peer_.on_response(refused);
+  peer_.start_rank = rank_in_refusal(refused.text, uses_witness());
+  handles_refusal_ = true;
   poll();
+  handles_refusal_ = false;
 }
 
 std::optional<Refused> PairController::on_hello(const std::string& node, const Hello& hello) {
@@ -67,13 +70,22 @@ std::optional<Refused> PairController::on_hello(const std::string& node, const H
   const bool is_old = hello.is_primary && hello.term_seen < seen;
   const bool is_incomplete =
       file_.state().damage == NodeState::Damage::incomplete && !is_about_to_lead();
-  return Refused{is_old ? Refused::Why::superseded : Refused::Why::not_primary, seen,
-                 is_incomplete ? file_.state().needed_end : end,
-                 is_old ? "a newer term has begun" : "this node is not the primary"};
+  return Refused{
+      is_old ? Refused::Why::superseded : Refused::Why::not_primary, seen,
+      is_incomplete ? file_.state().needed_end : end,
+      is_old ? "a newer term has begun" : refusal_with_rank(reported_rank(), uses_witness())};
+}
+
+StartRank PairController::reported_rank() const {
+  const PairView view = get_view_();
+  if (ended_ || view.stops || view.feed != nullptr || traits_of(machine_.role()).leads)
+    return StartRank::none;
+  return rank_to_report(eligibility(view), settings().start_rank, uses_witness());
 }
 
 void PairController::on_unreachable(bool refused) {
   if (refused) peer_.refused_at = now();
+  peer_.start_rank.reset();
   peer_.tried = true;
   poll();
 }
@@ -222,6 +234,7 @@ Facts PairController::facts() const {
     add_feed(view, facts);
   } else {
     facts.eligibility = eligibility(view);
+    facts.start = {peer_.start_rank, handles_refusal_, config_.us.node < peer_.node};
     facts.contact_at = view.standby.last_frame_at;
     facts.input_at = view.input_at;
     facts.rules_differ = peer_.rules && !rules_agree(rules(), *peer_.rules);

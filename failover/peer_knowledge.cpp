@@ -15,6 +15,7 @@ void PeerKnowledge::on_hello(const Hello& hello, Term term_seen, const Position&
 
 void PeerKnowledge::on_response(const Welcome& welcome) {
   end.reset();
+  start_rank.reset();
   term = welcome.term;
   may_lead = yields = damaged = false;
   returns_at = {};  // The peer has returned. If it dies again, this node need not wait for it.

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/time.hpp"
+#include "failover/pair_start.hpp"
 #include "failover/rule_change.hpp"
 #include "replication/protocol.hpp"
 
@@ -28,7 +29,8 @@ struct PeerKnowledge {
   // Dialling the peer has failed, or the peer has reported that it does not lead.
   bool tried = false;
   Instant refused_at;  // The time at which the peer's port last refused a connection. Zero: never.
-  std::optional<NodeRules> rules;  // The rules that the peer last reported.
+  std::optional<StartRank> start_rank;  // See StartFacts::peer_rank.
+  std::optional<NodeRules> rules;       // The rules that the peer last reported.
 
   // Records what the peer's Hello says about its term, log and damage. This node has seen
   // `term_seen`, and its log ends at `our_end`.

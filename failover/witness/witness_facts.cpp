@@ -40,6 +40,8 @@ WitnessFacts witness_facts(const WitnessProtocol& protocol, const Eligibility& e
   WitnessFacts seen;
   seen.responds = protocol.responded_at().ms > 0 && protocol.error().empty() &&
                   now - protocol.responded_at() < kResponseMaxAge;
+  seen.empty = protocol.lacks_record() && now - protocol.responded_at() < kResponseMaxAge;
+  seen.unchanged_since = protocol.unchanged_since();
   seen.renewed_at = protocol.renewed_at();
   seen.superseded = protocol.superseded();
   seen.full = protocol.full();
@@ -50,7 +52,6 @@ WitnessFacts witness_facts(const WitnessProtocol& protocol, const Eligibility& e
   seen.released = record->released;
   // A released lead is no longer this node's, unless no other node is listed.
   seen.own = record->primary == us && (!record->released || record->insync.size() == 1);
-  seen.unchanged_since = protocol.unchanged_since();
   seen.newer = !knows_term_of(*record, eligibility, record->primary == us);
   const WitnessProtocol::Claim claim = claim_of(protocol, eligibility, term_number);
   const bool inherits = claim.inherited && record->term <= *claim.inherited;

@@ -11,6 +11,7 @@ namespace tandemq::failover {
 
 struct WitnessFacts {
   bool responds = false;   // The witness has responded recently, and its record is usable.
+  bool empty = false;      // The witness has responded recently that it has no record.
   bool may_claim = false;  // The record allows this node to claim the lead.
   bool left_out = false;   // The primary has continued without this node.
   bool newer = false;      // The record's term is too new for this node's data.

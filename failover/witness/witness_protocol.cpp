@@ -17,6 +17,9 @@ const std::string kNoRecord =
     "The witness has no record of this cluster: 'tandemqctl witness init' on the node that is to "
     "become primary writes the first one, 'tandemqctl witness repair' one that was lost";
 
+const std::string kNoRecordYet =
+    "The witness has no record of this cluster yet: the nodes write one when both are running";
+
 const std::string kOld =
     "The record at the witness is older than what this node knows: the witness was restored from a "
     "backup. The primary writes it again. If there is no primary, run 'tandemqctl promote --force' "
@@ -96,8 +99,13 @@ void WitnessProtocol::refuse(std::string why) {
 
 // ---------------------------------------------------------------- requests
 
+const std::string& WitnessProtocol::no_record_error() const {
+  return starts_itself_ ? kNoRecordYet : kNoRecord;
+}
+
 Result<WitnessRecord> WitnessProtocol::claimed(const Claim& claim) const {
-  if (!entry_.record) return failure(kNoRecord);
+  if (!entry_.record && claim.first) return claimed_record({}, us_, claim.term, mode_);
+  if (!entry_.record) return failure(no_record_error());
   const WitnessRecord& record = *entry_.record;
   if (claim.offered && record.term != *claim.offered)
     return failure("node '{}' has claimed a newer term meanwhile", record.primary);
@@ -115,13 +123,12 @@ Result<WitnessRecord> WitnessProtocol::wanted() const {
   if (goal_ == Goal::establish && has_other_record)
     return failure("node '{}' has written a record meanwhile", entry_.record->primary);
   if (goal_ == Goal::establish || goal_ == Goal::adopt) return record_;
-  if (!entry_.record) return failure(kNoRecord);
+  if (goal_ == Goal::claim) return claimed(claim_);
+  if (!entry_.record) return failure(no_record_error());
   // Only a newer term changes the record of a leader, even if the witness shows an older one.
   const bool knows_better = held_.term == ours_ && !(ours_ < entry_.record->term);
   const WitnessRecord& record = knows_better ? held_ : *entry_.record;
   switch (goal_) {
-    case Goal::claim:
-      return claimed(claim_);
     case Goal::admit:
       return tandemq::admit(record, ours_, standby_, mode_);
     case Goal::alone:
@@ -208,12 +215,12 @@ const std::string& WitnessProtocol::warning() const {
 void WitnessProtocol::remember(const WitnessEntry& entry, Instant now) {
   if (!knows_entry_) proven_at_ = now;
   if (!knows_entry_ || entry.revision != entry_.revision) unchanged_since_ = now;
-  knows_entry_ = true;
+  knows_entry_ = responds_ = true;
   entry_ = entry;
   damaged_revision_ = 0;
   responded_at_ = now;
   if (needs_record_) {
-    error_ = !entry.record                             ? kNoRecord
+    error_ = !entry.record                             ? no_record_error()
              : entry.record->term < last_request_.seen ? kOld
                                                        : std::string();
   } else {
@@ -225,6 +232,7 @@ void WitnessProtocol::on_outcome(const WitnessOutcome& outcome, Instant now) {
   last_request_.waits = false;
   if (const auto* unknown = std::get_if<WitnessUnknown>(&outcome)) {
     if (unknown->full) return on_full();
+    responds_ = false;
     error_ = unknown->why;
     damaged_revision_ = unknown->damaged_revision;
     if (damaged_revision_ != 0) knows_entry_ = true;  // It is known that there is no valid record.

@@ -64,6 +64,7 @@ class WitnessProtocol {
     // The peer is damaged, and this node has all that was acknowledged up to this term. So a record
     // that is no newer need not list this node.
     std::optional<Term> inherited = std::nullopt;
+    bool first = false;  // The claim may write the first record, if the witness has none.
     bool operator==(const Claim&) const = default;
   };
 
@@ -87,6 +88,8 @@ class WitnessProtocol {
   void adopt(const WitnessRecord& record, const std::string& standby);
   // Sets whether a missing or old record is an error. It is not while the witness is suspended.
   void set_needs_record(bool needs) { needs_record_ = needs; }
+  // Sets whether the nodes write a missing record without an operator, which error() then says.
+  void set_starts_itself(bool starts) { starts_itself_ = starts; }
   // Sets whether a leader renews the record and a standby reads it often; see misses_peer().
   void set_urgent(bool urgent) { urgent_ = urgent; }
   // Raises the highest term that this node has seen. An older record counts as stale.
@@ -109,6 +112,8 @@ class WitnessProtocol {
   // Returns whether entry() holds what the witness stores; false before its first response.
   [[nodiscard]] bool knows_entry() const { return knows_entry_; }
   [[nodiscard]] const WitnessEntry& entry() const { return entry_; }
+  // Returns whether the last request got a valid response, and that has no record.
+  [[nodiscard]] bool lacks_record() const { return responds_ && !entry_.record; }
   [[nodiscard]] Instant unchanged_since() const { return unchanged_since_; }
   // Returns the time of the last valid response, or zero.
   [[nodiscard]] Instant responded_at() const { return responded_at_; }
@@ -137,6 +142,7 @@ class WitnessProtocol {
   void hold_since(Instant sent_at);
   void refuse(std::string why);
   [[nodiscard]] Result<WitnessRecord> wanted() const;
+  [[nodiscard]] const std::string& no_record_error() const;
   [[nodiscard]] bool is_ours() const;
   [[nodiscard]] bool is_foreign() const;
 
@@ -163,6 +169,7 @@ class WitnessProtocol {
   SentRequest last_request_;
 
   bool knows_entry_ = false;
+  bool responds_ = false;  // The last request got a valid response.
   WitnessEntry entry_;
   std::uint64_t damaged_revision_ = 0;  // Revision of a value that is not a valid record.
   Instant unchanged_since_ = Instant::never();
@@ -171,6 +178,7 @@ class WitnessProtocol {
   std::string error_;
 
   bool needs_record_ = true;
+  bool starts_itself_ = false;
   bool urgent_ = false;
   bool full_ = false;
   bool reads_next_ = false;  // The next request is a read.

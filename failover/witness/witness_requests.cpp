@@ -1,5 +1,6 @@
 #include "failover/witness/witness_requests.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace tandemq::failover {
@@ -7,12 +8,15 @@ namespace {
 
 constexpr auto kWitnessRetryDelay = 200ms;
 constexpr auto kAdoptionRetryDelay = 1s;
+constexpr auto kRestoreRetryDelay = 1s;
 
 }  // namespace
 
 WitnessRequests::WitnessRequests(const Machine& machine, WitnessMember us, ReplicationMode mode,
                                  std::uint64_t term_number)
-    : machine_(machine), mode_(mode), term_number_(term_number), protocol_(std::move(us), mode) {}
+    : machine_(machine), mode_(mode), term_number_(term_number), protocol_(std::move(us), mode) {
+  protocol_.set_starts_itself(machine.settings().start_rank != StartRank::none);
+}
 
 // ---------------------------------------------------------------- requests
 
@@ -31,9 +35,15 @@ void WitnessRequests::claim(const Facts& facts, bool forced) {
   WitnessProtocol::Claim wanted = claim_of(protocol_, facts.eligibility, term_number_);
   wanted.forced = forced;
   wanted.peer_dead = facts.refused || facts.witness.released || facts.witness.own;
+  const Settings& settings = machine_.settings();
+  wanted.first = facts.witness.empty && settings.start_rank != StartRank::none &&
+                 (forced || starts_pair(facts, settings));
+  // Without a record, only the peer knows of the terms that it has begun.
+  if (wanted.first)
+    wanted.term.counter = std::max(wanted.term.counter, facts.eligibility.peer_term.counter + 1);
   claimed_term_ = wanted.term;
   // Decided now, because the claim itself changes these facts.
-  needs_fence_ = failover::needs_fence(machine_.role(), facts, machine_.settings());
+  needs_fence_ = failover::needs_fence(machine_.role(), facts, settings);
   protocol_.claim(wanted);
 }
 
@@ -75,6 +85,14 @@ Result<void> WitnessRequests::establish(const Eligibility& eligibility,
   if (standby && !admits_) record.insync.push_back(*standby);
   protocol_.establish(record);
   return {};
+}
+
+void WitnessRequests::restore(const std::optional<WitnessMember>& standby, Instant now) {
+  const bool waits = protocol_.goal() == WitnessProtocol::Goal::establish &&
+                     protocol_.verdict() == WitnessProtocol::Verdict::pending;
+  if (waits || is_busy() || now < restore_at_) return;
+  restore_at_ = now + kRestoreRetryDelay;
+  static_cast<void>(establish({}, standby));  // The caller knows that there is no record.
 }
 
 // The record comes first, so a node that uses the witness always finds one. It lists only this

@@ -188,7 +188,8 @@ std::string PairService::waits_for() const {
                                controller_.settings(), node_.clock.now());
 }
 
-// Logs once why this node is waiting, after the wait has lasted kWaitLogDelay.
+// Logs why this node is waiting, after the wait has lasted kWaitLogDelay. Each further reason is
+// logged once too, when it has lasted as long.
 void PairService::log_wait() {
   if (links_.leads() || callbacks_.is_stopping()) return;
   const std::string waits = waits_for();
@@ -197,9 +198,12 @@ void PairService::log_wait() {
     return;
   }
   const Instant now = node_.clock.now();
-  wait_.since = std::min(wait_.since, now);
+  const bool is_new = std::exchange(wait_.reason, waits) != waits && !wait_.logged.empty();
+  wait_.since = is_new ? now : std::min(wait_.since, now);
   const bool lasts = now - wait_.since >= kWaitLogDelay;
-  if (lasts && !std::exchange(wait_.logged, true)) node_.log->error("failover: {}", waits);
+  // The text of a failing full sync has changing numbers.
+  if (lasts && wait_.logged.insert(waits.substr(0, waits.find_first_of(".:"))).second)
+    node_.log->error("failover: {}", waits);
 }
 
 void PairService::watch_blocker() {

@@ -38,6 +38,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -133,7 +134,8 @@ class PairService {
  private:
   struct Wait {  // See failover::wait_reason().
     Instant since = Instant::never();
-    bool logged = false;
+    std::string reason;            // The reason at the last poll.
+    std::set<std::string> logged;  // The first clause of each reason that was logged.
   };
 
   Result<void> prepare();

@@ -18,13 +18,19 @@ Position tables_of(const MemoryStore& store) {
   return position;
 }
 
+failover::Settings first_rules(Config config, NodeIndex node) {
+  ReplicationConfig& replication = config.replication;
+  if (!replication.nodes.empty()) replication.peer = replication.nodes[other(node)];
+  return failover::settings_of(config);
+}
+
 }  // namespace
 
 PairNode::PairNode(NodeIndex index, PairWorld& world)
     : index_(index),
       world_(world),
       config_(world.plan.plan.config),
-      rules_(failover::settings_of(config_)),
+      rules_(first_rules(config_, index)),
       store_(std::make_unique<MemoryStore>()),
       disk_lag_(world.plan.plan.writer_lag) {
   file_.node = index == 0 ? "a" : "b";

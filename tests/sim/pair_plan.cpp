@@ -69,6 +69,15 @@ void draw_paths(PairPlan& pair, Luck& more) {
 
 }  // namespace
 
+bool PairPlan::starts_itself() const {
+  const Config& config = plan.config;
+  return !config.replication.nodes.empty() && config.failover.policy != FailoverPolicy::manual;
+}
+
+void list_nodes(PairPlan& pair) {
+  pair.plan.config.replication.nodes = {"a:7400", "b:7400"};
+}
+
 PairPlan pair_plan_for(Luck& luck, Luck& more) {
   PairPlan pair;
   pair.plan = plan_for(luck);

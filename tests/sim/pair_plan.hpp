@@ -26,7 +26,13 @@ struct PairPlan {
   std::uint32_t state_lost_once_in = 0;     // Applies to writes of node.state; 0: never.
   bool fence_fails_again = true;            // After it has failed.
   std::uint32_t dies_early = 0;  // One in N leaders dies before its first record; 0: none.
+
+  // Returns whether the nodes start the pair without an operator or a record at the witness.
+  [[nodiscard]] bool starts_itself() const;
 };
+
+// Gives the plan replication.nodes, with node a first.
+void list_nodes(PairPlan& pair);
 
 // `more` is a second generator, so that newer choices do not change what a seed produces.
 PairPlan pair_plan_for(Luck& luck, Luck& more);

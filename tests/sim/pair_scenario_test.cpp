@@ -276,6 +276,30 @@ TEST_CASE("row 58: no gateway responds, then the standby is lost") {
   play(58);
 }
 
+TEST_CASE("row 59: a new pair starts, its nodes in any order") {
+  play(59);
+}
+
+TEST_CASE("row 60: both machines reboot, and either may have the longer log") {
+  play(60);
+}
+
+TEST_CASE("row 61: one node comes back without its data") {
+  play(61);
+}
+
+TEST_CASE("row 62: the witness loses its record while both nodes are down") {
+  play(62);
+}
+
+TEST_CASE("row 63: the witness loses its record while the pair runs") {
+  play(63);
+}
+
+TEST_CASE("row 64: both nodes lose their data") {
+  play(64);
+}
+
 // That is about the scripts, so no matter for a sanitizer.
 TEST_CASE("a row fails when the rule that it is about is removed" * doctest::skip(kIsSanitized)) {
   for (const Removed& one : kRemoved) CHECK_MESSAGE(is_noticed(one), name_of(one.rule));

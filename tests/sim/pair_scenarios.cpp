@@ -428,7 +428,7 @@ std::vector<PairScenario> scenarios_of_hosts() {
 const std::vector<PairScenario>& pair_scenarios() {
   static const std::vector<PairScenario> kScenarios = [] {
     std::vector<PairScenario> all = scenarios_of_hosts();
-    for (const auto& more : {scenarios_of_paths(), scenarios_of_rules()})
+    for (const auto& more : {scenarios_of_paths(), scenarios_of_rules(), scenarios_of_starts()})
       all.insert(all.end(), more.begin(), more.end());
     std::sort(all.begin(), all.end(),
               [](const PairScenario& one, const PairScenario& two) { return one.row < two.row; });

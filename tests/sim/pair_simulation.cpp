@@ -49,7 +49,7 @@ PairSimulation::PairSimulation(std::uint64_t seed, PairFault fault, std::ostream
   world_.runs = [this](NodeIndex node) { return nodes_[node].runs(); };
   world_.disk_of = [this](NodeIndex node) { return nodes_[node].disk(); };
   if (plan_.witness || plan_.reports) world_.witness = &witness_;
-  if (plan_.witness) {
+  if (plan_.witness && !plan_.starts_itself()) {
     witness_.connect("the operator")
         ->swap(0, first_record({"a", 0, ""}, Term{}, plan_.plan.config.replication.mode),
                [](const WitnessOutcome&) {});
@@ -344,6 +344,7 @@ bool PairSimulation::anybody_serves() const {
 bool PairSimulation::may_promote(NodeIndex node) const {
   const PairNode& rival = nodes_[other(node)];
   if (world_.fault == PairFault::promotes_behind) return nodes_[node].follows();
+  if (plan_.starts_itself()) return false;
   if (rival.leads() || rival.is_about_to_lead() || !nodes_[node].may_lead()) return false;
   const bool rests =
       !rival.runs() || rival.file().role == NodeState::Role::standby || rival.stands_back();

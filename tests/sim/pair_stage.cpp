@@ -90,8 +90,9 @@ void PairStage::tell(const std::string& what) const {
 void PairStage::set_out() {
   simulation_.begin();
   parts_.net.heal(parts_.world.now);  // No bit flips by itself.
+  if (scenario_.is_new) return;
   pass(50ms);
-  if (!is(Setting::witness)) promote(kA);
+  if (!is(Setting::witness) && !parts_.world.plan.starts_itself()) promote(kA);
   leads_within(kA, 2s);
   in_sync_within(5s);
   acknowledges_within(3s);

@@ -34,6 +34,7 @@ struct PairScenario {
   std::vector<Setting> settings;
   void (*script)(PairStage&) = nullptr;
   void (*arrange)(PairPlan&) = nullptr;  // Adjusts the plan. May be null.
+  bool is_new = false;                   // The script begins before the nodes have met.
 };
 
 class PairStage {

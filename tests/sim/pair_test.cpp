@@ -3,6 +3,7 @@
 // TANDEMQ_SIM_FIRST=n begins with that seed, so that several processes can share a long run.
 #include "tests/sim/pair_simulation.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <cstdlib>
@@ -99,6 +100,26 @@ TEST_CASE("a pair keeps what it acknowledged, whatever fails, and comes together
           sum.snapshots, " full syncs, ", sum.damages, " damaged stores, ", sum.counts.cuts,
           " tails cut, ", sum.counts.exports, " exported, ", sum.counts.losses,
           " permitted losses, ", sum.stalemates, " times nobody could lead without force");
+}
+
+TEST_CASE("a pair with replication.nodes keeps what it acknowledged, whatever fails") {
+  const auto draw = [](Luck& luck, Luck& more) {
+    PairPlan pair = pair_plan_for(luck, more);
+    list_nodes(pair);
+    return pair;
+  };
+  if (const std::uint64_t wanted = number_from("TANDEMQ_SIM_SEED", 0))
+    return check(wanted, PairSimulation(wanted, PairFault::none, &std::cout, draw).run());
+  const std::uint64_t seeds =
+      std::max<std::uint64_t>(number_from("TANDEMQ_SIM_SEEDS", kSeeds) / 10, 10);
+  const std::uint64_t first = number_from("TANDEMQ_SIM_FIRST", 1);
+  int terms = 0;
+  for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
+    const PairOutcome outcome = PairSimulation(seed, PairFault::none, nullptr, draw).run();
+    check(seed, outcome);
+    terms += outcome.counts.leads;
+  }
+  CHECK(terms > static_cast<int>(seeds));
 }
 
 // That is about the judge, so no matter for a sanitizer.

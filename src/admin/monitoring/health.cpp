@@ -32,6 +32,7 @@ std::string describe_vip_problem(const NodeStatus& status) {
 std::string describe_standby(const PairStatus& pair) {
   const failover::Verdict& verdict = pair.failover.verdict;
   if (verdict.is_standby_fit()) return "This node is the standby and is in sync.";
+  if (!pair.failover.waiting_for.empty()) return pair.failover.waiting_for;
   if (pair.replication.phase == "no primary")
     return "Neither node is the primary: see 'tandemqctl status' on both.";
   return fmt::format("This node could not take over: {}.", verdict.text());

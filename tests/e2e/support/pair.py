@@ -133,10 +133,11 @@ class Node(Daemon):
 
 class Pair:
     def __init__(self, directory, *options, mode="written", policy="manual", peer_ports=None,
-                 timing=long_timeouts, own=lambda name: ()):
+                 timing=long_timeouts, own=lambda name: (), starts_itself=False):
         """`peer_ports` makes of the ports of a and b those at which they reach each other, if there
         is something in between. Unless `policy` says otherwise the test is who decides. `timing`
-        gives them timeouts, `own` gives a node options that the other one does not have."""
+        gives them timeouts, `own` gives a node options that the other one does not have. With
+        `starts_itself` the nodes have replication.nodes, and nobody promotes one."""
         self.policy = policy
         self.tries_both = False
         self._luck = random.Random(0)
@@ -144,12 +145,16 @@ class Pair:
         self.listen_ports = [free_port(), free_port()]
         reach = peer_ports(self.listen_ports) if peer_ports else self.listen_ports[::-1]
         self.nodes = []
+        if starts_itself:
+            options = (*options, *(f"--replication.nodes=127.0.0.1:{port}"
+                                   for port in self.listen_ports))
         for name, port, peer in zip("ab", self.listen_ports, reach):
             self.nodes.append(Node(name, (
                 *meeting(port, peer, self.secret), f"--replication.mode={mode}",
                 f"--failover.policy={policy}", *timing(options), *options, *own(name))))
         self.primary, self.standby = self.nodes
-        self.promote(self.primary)
+        if not starts_itself:
+            self.promote(self.primary)
 
     @property
     def port(self):
