@@ -127,7 +127,10 @@ Verdict verdict_of(const VerdictFacts& facts) {
   const std::string& standby = facts.leads ? peer : facts.own_blocker;
   const std::string& primary = facts.leads ? facts.own_blocker : peer;
   Verdict verdict;
-  if (facts.connected) {
+  if (standby == kShuttingDown) {
+    verdict = {
+        Verdict::State::behind, standby, "Start that node again when it has stopped", false, {}};
+  } else if (facts.connected) {
     verdict = connected_verdict(facts, standby, primary);
   } else if (!standby.empty()) {
     verdict = blocked_by(standby);

@@ -12,6 +12,10 @@
 
 namespace tandemq::failover {
 
+// The blocker of a standby that exits after shutdown.delay_ms. The primary compares this text, and
+// does not let commits wait for such a standby.
+inline constexpr const char* kShuttingDown = "it is shutting down";
+
 // A node's faults that are not in its Facts. Each text is a clause; empty: there is no such fault.
 struct LocalFaults {
   std::string listeners;   // See ListenerProbe.

@@ -63,6 +63,7 @@ void Feed::connected(const Hello& hello, Lsn first_lsn, Instant now) {
   output_.frames.clear();
   output_.hang_up.reset();
   link_.begin(hello, now);
+  standby_leaves_ = false;
   digests_.postpone(now);
   if (hello.term_seen > term_) {
     superseded_by_ = hello.term_seen;
@@ -90,7 +91,7 @@ void Feed::receive(Frame&& frame, Instant now) {
     link_.on_ping_response(durable->ping);
     quorum_.standby(*durable);
     stream_.send_records();
-    quorum_.admit(*durable, stream_.is_near(), now);
+    quorum_.admit(*durable, may_admit(), now);
   } else if (const auto* taken = std::get_if<SnapshotTaken>(&frame)) {
     stream_.acknowledge(*taken);
     stream_.request_rows(now);
@@ -155,7 +156,7 @@ void Feed::tick(Instant now) {
   if (now >= link_.next_ping_at())
     output_.frames.emplace_back(link_.ping(quorum_.committed(), quorum_.in_sync(), now));
   stream_.send_records();
-  quorum_.admit(stream_.acknowledged(), stream_.is_near(), now);
+  quorum_.admit(stream_.acknowledged(), may_admit(), now);
   stream_.request_rows(now);
   set_due(now);
 }

@@ -62,6 +62,10 @@ class Feed {
   void connected(const Hello& hello, Lsn first_lsn, Instant now);
   void receive(Frame&& frame, Instant now);
   void disconnected(Instant now);
+  // Sets whether the standby of this connection is about to exit. It then gets the log, but is not
+  // admitted, so that no commit waits for it when it is gone.
+  void set_standby_leaves(bool leaves) { standby_leaves_ = leaves; }
+  [[nodiscard]] bool standby_leaves() const { return standby_leaves_; }
   // Passes on to the standby the records or snapshot rows that were read for a FeedRequest. A
   // failed read ends the connection, or starts a full sync.
   void on_response(FeedResponse&& response, Instant now);
@@ -146,6 +150,7 @@ class Feed {
   // Ends the connection.
   void hang_up(const std::string& why, Instant now);
   void lose(const std::string& why, Instant now);
+  [[nodiscard]] bool may_admit() const { return stream_.is_near() && !standby_leaves_; }
   void set_due(Instant now);
   // Returns since when the standby has sent nothing, or has kept commits waiting, whichever is
   // earlier.
@@ -163,6 +168,7 @@ class Feed {
   Comparison comparison_;
   Switchover switchover_;
   std::optional<Term> superseded_by_;
+  bool standby_leaves_ = false;
   Instant lost_since_;  // Status::silent_since
   // The time since which this node's own disk has kept up. Never: it is late now.
   Instant disk_prompt_since_;

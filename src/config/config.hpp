@@ -8,6 +8,7 @@
 // `struct Config;` in a header that only takes a reference.
 #pragma once
 
+#include "base/time.hpp"
 #include "config/audit_config.hpp"
 #include "config/auth_config.hpp"
 #include "config/failover_config.hpp"
@@ -40,6 +41,7 @@ struct Config {
   std::string admin_http_token_file;          // Empty if there is no token.
   std::string admin_group = "tandemq";        // The socket's group; empty for that of the process.
   std::string bridge_file;                    // Empty if there are no bridges.
+  Milliseconds shutdown_delay{};              // 0: a primary does not hand over on SIGTERM.
   std::vector<AckRule> acks;
   std::vector<QueueFullRule> queue_full_rules;  // Overrides of limits.queue_full.
   std::vector<TrustRule> trust_rules;

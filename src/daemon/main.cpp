@@ -77,28 +77,29 @@ void raise_file_limit(std::uint32_t wanted, spdlog::logger& log) {
         wanted, files, most, advice_for(Advice::file_limit));
 }
 
-// Remembers a stop signal that arrives while one Node has stopped and the next does not exist yet.
+// Counts the stop signals, including those that arrive while no Node exists.
 class Signals {
  public:
   Signals() { wait(); }
 
-  bool stop_requested() {
+  // The signal that has begun shutdown.delay_ms does not count.
+  bool stop_requested(const Node::ExitTime& exit_at) {
     io_.poll();
-    return stop_requested_;
+    return stops_ > (exit_at ? 1 : 0);
   }
 
  private:
   void wait() {
     set_.async_wait([this](const asio::error_code& error, int signal) {
       if (error) return;
-      if (signal != SIGHUP) stop_requested_ = true;
+      if (signal != SIGHUP) ++stops_;
       wait();
     });
   }
 
   asio::io_context io_;
   asio::signal_set set_{io_, SIGTERM, SIGINT, SIGHUP};
-  bool stop_requested_ = false;
+  int stops_ = 0;
 };
 
 // Returns whether the standard error goes to the journal, whose socket systemd names as
@@ -141,6 +142,7 @@ int serve(const Arguments& arguments) {
   AdminSocket admin_socket(config.admin_socket);
   bool again = true;  // A new Node is built after a loss of the role or a change of data.
   std::optional<Signals> signals;
+  Node::ExitTime exit_at;
   bool repair = arguments.action == Arguments::Action::repair;  // Applies only to the first Node.
   while (again) {
     if (const auto room = check_disk_floor(config); !room) return fail(room.error().text);
@@ -156,8 +158,11 @@ int serve(const Arguments& arguments) {
       signals.emplace();  // Until now, a signal simply ends the process.
     }
     Node node(configuration, admin_socket, std::move(*data), counts, log);
-    if (const auto started = node.start(); !started) return fail(started.error().text);
-    again = node.run() && !signals->stop_requested();
+    if (const auto started = node.start(exit_at); !started) return fail(started.error().text);
+    if (signals->stop_requested(exit_at)) node.stop();  // It has arrived while the data were read.
+    again = node.run();
+    exit_at = node.exit_at();
+    again = again && !signals->stop_requested(exit_at);
   }
   leave_address(vip_config_of(config));
   log->info("stopped");

@@ -98,7 +98,10 @@ Node::~Node() {
   server_.reset();
 }
 
-Result<void> Node::start() {
+Result<void> Node::start(ExitTime exit_at) {
+  exit_at_ = exit_at;
+  is_leaving_ = exit_at.has_value();
+  if (exit_at) schedule_exit(*exit_at);
   if (auto opened = admin_->open(); !opened) return opened;
   for (const int signal : {SIGTERM, SIGINT, SIGHUP}) {
     asio::error_code error;
@@ -232,6 +235,8 @@ void Node::check_as_standby() {
   note_storage(problems, now);
   expire_http_problems(problems, now);
   skip_bridge_file();
+  // No primary is left to which the delay could lead the clients.
+  if (exit_at_ && pair_->is_peer_dead()) exit_in_order();
 }
 
 void Node::log_memory_pressure(Pressure pressure, std::uint64_t resident_bytes) const {
@@ -300,17 +305,6 @@ void Node::wait_for_signal() {
     signal == SIGHUP ? reload_and_log() : end_process(signal);
     wait_for_signal();
   });
-}
-
-void Node::end_process(int signal) {
-  log_->info("{}: stopping", signal == SIGTERM ? "SIGTERM" : "SIGINT");
-  supervisor_.stopping();
-  const bool is_repeated =
-      std::exchange(after_run_, AfterRun::exit_by_signal) == AfterRun::exit_by_signal;
-  stop();
-  if (!is_repeated) return;
-  if (pair_) pair_->release_vip();
-  io_.stop();
 }
 
 void Node::reload_and_log() {

@@ -32,6 +32,7 @@
 #include "pair/pair_service.hpp"
 #include "replication/node_file.hpp"
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -46,18 +47,23 @@ namespace tandemq {
 
 class Node {
  public:
+  // The end of shutdown.delay_ms, once a primary has handed over after SIGTERM.
+  using ExitTime = std::optional<std::chrono::steady_clock::time_point>;
+
   Node(Configuration& configuration, AdminSocket& admin_socket, Data data,
        failover::RoleCounts& counts, std::shared_ptr<spdlog::logger> log);
   ~Node();
 
   // Starts as the primary if there is no peer, and otherwise as a standby. The error is for the
-  // operator.
-  Result<void> start();
+  // operator. `exit_at` is exit_at() of the previous Node: if set, this one never leads, and stops
+  // at that time.
+  Result<void> start(ExitTime exit_at);
   // Runs until stop(), SIGTERM or SIGINT; SIGHUP reloads. Returns true if main() must build a new
   // Node.
   bool run();
   // Disconnects the clients, and ends run() when they are gone or after 5 s.
   void stop();
+  [[nodiscard]] ExitTime exit_at() const { return exit_at_; }
 
   // ---- For the ConfigService.
   // Applies a changed Configuration::in_force to all parts, and returns lines for the operator.
@@ -98,6 +104,12 @@ class Node {
   // and a line for each change.
   void reload_bridges(std::vector<std::string> lines, Reloaded reloaded);
 
+  // node_shutdown.cpp
+  void end_process(int signal);
+  void hand_over_and_exit();
+  void schedule_exit(std::chrono::steady_clock::time_point at);
+  void exit_in_order();  // Calls stop(), after which main() builds no further Node.
+
   void watch_clock();
   Result<void> write_state(const NodeState& state);
   void on_disk_low(bool low);
@@ -111,7 +123,6 @@ class Node {
   void take_sample(BrokerContext& context, std::uint64_t resident_bytes, Instant now);
   void note_served(const BrokerContext& context, Instant now);
   void wait_for_signal();
-  void end_process(int signal);
   void reload_and_log();
   void reload(bool force, Reloaded reloaded);
   void wait_for_clients();
@@ -149,6 +160,9 @@ class Node {
   // The action after run(). A signal ends the process, even if a restart is requested too.
   enum class AfterRun : std::uint8_t { exit, restart, exit_by_signal };
   AfterRun after_run_ = AfterRun::exit;
+  bool is_leaving_ = false;  // SIGTERM has arrived, and this node hands over or has done so.
+  ExitTime exit_at_;
+  asio::steady_timer exit_timer_{io_};
   ConfigService config_service_;  // Declared last, because its thread uses the members above.
 };
 

@@ -36,6 +36,7 @@ void Node::make_pair() {
   };
   callbacks.is_serving = [this] { return server_->serves(); };
   callbacks.is_stopping = [this] { return !stop_at_.is_never(); };
+  callbacks.is_leaving = [this] { return exit_at_.has_value(); };
   callbacks.try_listeners = [this] {
     if (disk_guard_.is_stalled()) return std::string("its disk is stalled");
     return config_service_.blocker().empty() ? server_->try_to_open() : config_service_.blocker();

@@ -1,5 +1,6 @@
 #include "pair/log_sender.hpp"
 
+#include "failover/verdict.hpp"
 #include "pair/pair_service.hpp"
 
 #include <utility>
@@ -55,6 +56,8 @@ void LogSender::attach_link(PeerConnector::Link link, Hello&& hello) {
   PeerLink::Handlers handlers;
   handlers.opened = [] {};
   handlers.frame = [this](Frame&& frame) {
+    if (const auto* readiness = std::get_if<Readiness>(&frame))
+      feed_.set_standby_leaves(readiness->blocker == failover::kShuttingDown);
     if (pair_.peer_status().on_frame(frame, peer_, node_.clock.now()) ||
         pair_.bridge_probe().on_frame(frame) || pair_.forwarded().on_frame(frame))
       return;
@@ -63,8 +66,11 @@ void LogSender::attach_link(PeerConnector::Link link, Hello&& hello) {
         [this, shared](Primary&, Instant now) { feed_.receive(std::move(*shared), now); });
   };
   handlers.closed = [this](const std::string& reason, bool) {
-    if (feed_.switchover_phase() != Switchover::Phase::accepted)
+    if (feed_.standby_leaves()) {
+      log_->info("replication: {} has shut down", peer_);
+    } else if (feed_.switchover_phase() != Switchover::Phase::accepted) {
       log_->warn("replication: the link to the standby {} has ended: {}", peer_, reason);
+    }
     link_.reset();
     clients_.end();
     logins_.end_sharing();

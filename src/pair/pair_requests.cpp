@@ -66,7 +66,7 @@ failover::PromotionView PairRequests::promotion_view() const {
   view.has_time = node_.clock.now() < promotion_->deadline;
   view.begun = promotion_->begun;
   view.is_follower = node_.is_follower();
-  view.stops = pair_.callbacks().is_stopping();
+  view.stops = pair_.callbacks().is_stopping() || pair_.callbacks().is_leaving();
   view.leads = links_.leads();
   view.serves = pair_.callbacks().is_serving();
   view.differs = links_.receiver().standby().differs();

@@ -129,7 +129,7 @@ failover::PairView PairService::current_view() const {
   failover::PairView view;
   view.now = node_.clock.now();
   view.restored = node_.data.restored;
-  view.blocker = listeners_.blocker();
+  view.blocker = callbacks_.is_leaving() ? failover::kShuttingDown : listeners_.blocker();
   view.lacked_address = node_.counts.lacked_address;
   view.serves = callbacks_.is_serving();
   view.stops = callbacks_.is_stopping();
@@ -180,6 +180,7 @@ void PairService::poll() {
 }
 
 std::string PairService::waits_for() const {
+  if (callbacks_.is_leaving()) return {};
   // The primary is alive, so the advice to promote this node would be wrong.
   if (!links_.leads() && links_.receiver().is_paused())
     return fmt::format("This node cannot replicate from its primary: {}.",
@@ -218,7 +219,9 @@ void PairService::watch_blocker() {
       !node_.is_follower() && peer_status_.has_other_vip(node_.config().failover.vip_address)};
   std::string found = failover::blocker_of(controller_.machine().role(), facts, faults,
                                            controller_.settings(), now);
-  const bool at_once = !faults.listeners.empty() || facts.rules_differ;
+  const bool leaves = !leads && callbacks_.is_leaving();
+  if (leaves) found = failover::kShuttingDown;
+  const bool at_once = !faults.listeners.empty() || facts.rules_differ || leaves;
   if (blocker_.update(std::move(found), at_once, leads, now)) peer_status_.resend();
   const bool may_be_blocked = !(leads ? peer_status_.blocker() : blocker_.text()).empty();
   const failover::Verdict verdict =

@@ -50,10 +50,12 @@ namespace tandemq {
 class PairService {
  public:
   struct Callbacks {
-    std::function<Result<void>()> lead;          // Makes the node the primary, or fails.
-    std::function<void()> restart;               // Ends this run of the node, and starts another.
-    std::function<bool()> is_serving;            // Returns whether the listeners are open.
-    std::function<bool()> is_stopping;           // Returns whether this run is about to end.
+    std::function<Result<void>()> lead;  // Makes the node the primary, or fails.
+    std::function<void()> restart;       // Ends this run of the node, and starts another.
+    std::function<bool()> is_serving;    // Returns whether the listeners are open.
+    std::function<bool()> is_stopping;   // Returns whether this run is about to end.
+    // Returns whether this node has handed over, and exits after shutdown.delay_ms.
+    std::function<bool()> is_leaving;
     std::function<std::string()> try_listeners;  // See ListenerProbe.
     std::function<Lsn()> archived;               // See Committer.
     std::function<NodeStatus()> status;
@@ -114,6 +116,8 @@ class PairService {
   [[nodiscard]] Position end() const { return links_.end(); }
   // Returns whether this node is about to stop being the primary: its role is `demoting`.
   [[nodiscard]] bool is_stepping_down() const;
+  // Returns whether the peer's port has refused a connection since the last contact.
+  [[nodiscard]] bool is_peer_dead() const { return controller_.facts().refused; }
 
   // ---- For the components.
   [[nodiscard]] const Callbacks& callbacks() const { return callbacks_; }

@@ -122,3 +122,10 @@ TEST_CASE("both nodes know that clients cannot reach the primary") {
   CHECK(judged("", "no address").unreachable == "no address");
   CHECK(judged("no keepalived", "no address").may_switch);
 }
+
+TEST_CASE("a standby that is shutting down could not take over, and has no fault") {
+  const Verdict verdict = judged(kShuttingDown);
+  CHECK(verdict.state == Standby::behind);
+  CHECK(verdict.reason == "it is shutting down");
+  CHECK_FALSE(verdict.may_switch);
+}

@@ -171,3 +171,19 @@ TEST_CASE("only an offer is accepted or declined") {
   CHECK_FALSE(switchover.receive(taken));
   CHECK(switchover.phase() == Phase::accepted);
 }
+
+TEST_CASE("a standby that is about to exit is not admitted, so its end holds up no commit") {
+  FeedLab lab;
+  lab.connect();
+  lab.feed.set_standby_leaves(true);
+  lab.acknowledge();
+  lab.pass(100ms);
+  lab.append();
+  CHECK(lab.feed.committed() == lab.log.end().lsn);
+  lab.feed.disconnected(lab.now);
+  CHECK(lab.wanted_change() == QuorumChange::none);
+  CHECK(lab.feed.take_alarms().empty());
+  lab.connect();
+  lab.acknowledge();
+  CHECK(lab.wanted_change() == QuorumChange::pair);
+}

@@ -54,6 +54,12 @@ constexpr ConfigOption kNodeOptions[] = {
     {"admin.group", [](Config& c) -> ConfigField { return &c.admin_group; }, any(), kAfterRestart,
      "The Unix group whose members may use admin.socket, in addition to its owner. The user that "
      "runs the broker must be a member. If empty, the group of the broker process is used."},
+    {"shutdown.delay_ms", [](Config& c) -> ConfigField { return &c.shutdown_delay; },
+     number(0, 600'000), kLive,
+     "If not 0, SIGTERM makes a primary hand over to its standby, and exit this many milliseconds "
+     "later. Clients that still connect to it meanwhile get a response instead of a timeout. A "
+     "standby, and a primary that cannot hand over, stop at once, and so does a node that gets a "
+     "second signal. Keep the delay below the time after which the process is killed."},
     {"threads.net", [](Config& c) -> ConfigField { return &c.threads_net; }, any(), kAfterRestart,
      "The number of network threads: 0 to 128, or auto. They perform the TLS handshakes, and take "
      "over client connections whenever the core thread would be more than half busy. With 0, the "
