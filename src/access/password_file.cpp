@@ -130,13 +130,6 @@ Result<PasswordEntry> parse_line(std::string_view line) {
   return entry;
 }
 
-bool is_valid_file_user(std::string_view user) {
-  return !user.empty() && is_mqtt_utf8(user) && user.front() != '#' &&
-         user.find(':') == std::string_view::npos && trim(user) == user &&
-         std::none_of(user.begin(), user.end(),
-                      [](char byte) { return static_cast<unsigned char>(byte) < 0x20; });
-}
-
 Result<void> check_new(std::string_view user, std::string_view salt, std::size_t salt_min) {
   if (!is_valid_file_user(user))
     return failure(
@@ -154,6 +147,13 @@ std::string scram_client_key(std::string_view salted_password) {
 }
 
 }  // namespace
+
+bool is_valid_file_user(std::string_view user) {
+  return !user.empty() && is_mqtt_utf8(user) && user.front() != '#' &&
+         user.find(':') == std::string_view::npos && trim(user) == user &&
+         std::none_of(user.begin(), user.end(),
+                      [](char byte) { return static_cast<unsigned char>(byte) < 0x20; });
+}
 
 Result<PasswordFile> PasswordFile::parse(std::string_view text) {
   PasswordFile file;

@@ -87,6 +87,9 @@ class PasswordFile {
   PasswordWork work_;
 };
 
+// Returns whether the name can be written in a line of a password file.
+bool is_valid_file_user(std::string_view user);
+
 // Returns whether the password matches the entry, or nothing if there is not enough memory. This is
 // deliberately slow, up to seconds, so never call it on a core or net thread.
 std::optional<bool> verify(const PasswordEntry& entry, std::string_view password);

@@ -3,6 +3,7 @@
 // only when it is won.
 #include "access/lines.hpp"
 #include "access/password_file.hpp"
+#include "access/plain_users.hpp"
 #include "access/scram.hpp"
 #include "base/base64.hpp"
 #include "base/ensure.hpp"
@@ -47,6 +48,14 @@ void check_file(const PasswordFile& file, std::string_view text) {
   ENSURE(count == file.count(), "each line is a user");
 }
 
+// Reads the text as plain users. If all passwords are hashes, no slow hash is needed.
+void check_plain_users(std::string_view text) {
+  PlainUsers users;
+  if (!add_user_lines(text, users) && !add_user_words(text, users)) return;
+  const auto file = UserHasher("seed").hash(users, 0);
+  ENSURE(file && (!*file || PasswordFile::parse(**file)), "plain users give a valid file");
+}
+
 void check_exchange(const PasswordFile& file, std::string_view messages) {
   ScramServer server("a-nonce-of-the-server");
   bool is_over = false;
@@ -72,6 +81,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     check_file(*file, file_text);
   else
     ENSURE(file.error().text.find("line ") != std::string::npos, "an error names its line");
+  check_plain_users(file_text);
   const auto decoded = decode_base64(file_text);
   ENSURE(!decoded || encode_base64(*decoded) == file_text, "base64 has one form");
   if (divider < text.size())

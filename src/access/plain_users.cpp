@@ -1,0 +1,84 @@
+#include "access/plain_users.hpp"
+
+#include "access/digest.hpp"
+#include "access/lines.hpp"
+#include "access/password_file.hpp"
+#include "base/text.hpp"
+
+#include <fmt/core.h>
+
+namespace tandemq {
+namespace {
+
+constexpr std::string_view kSeedComment = "# The salts are derived from ";
+constexpr std::size_t kDerivedSaltSize = 16;
+
+bool is_password_hash(std::string_view password) {
+  return find_password_hash(password) == 0;
+}
+
+Result<void> add_plain_user(std::string_view entry, PlainUsers& users) {
+  std::string_view password = entry;
+  const std::string_view user = take_until(password, ':');
+  if (password.empty()) return failure("expected NAME:PASSWORD");
+  if (!is_valid_file_user(user))
+    return failure(
+        "the user name must be UTF-8 without control characters, and must not be empty, begin "
+        "with '#' or end with white space");
+  if (is_password_hash(password) && !PasswordFile::parse(entry))
+    return failure("the password begins like a hash, but is not a valid one");
+  if (!users.emplace(user, password).second) return failure("the user is listed twice");
+  return {};
+}
+
+}  // namespace
+
+Result<void> add_user_words(std::string_view text, PlainUsers& users) {
+  std::size_t number = 0;
+  for (const std::string& entry : split_words(text)) {
+    ++number;
+    if (const auto added = add_plain_user(entry, users); !added)
+      return failure("entry {}: {}", number, added.error().text);
+  }
+  return {};
+}
+
+Result<void> add_user_lines(std::string_view text, PlainUsers& users) {
+  for (LinesView lines(text); lines.next();)
+    if (const auto added = add_plain_user(lines.line(), users); !added)
+      return failure("line {}: {}", lines.number(), added.error().text);
+  return {};
+}
+
+void UserHasher::adopt_seed(std::string_view password_file) {
+  const std::string_view line = take_until(password_file, '\n');
+  if (!line.starts_with(kSeedComment) || line.substr(kSeedComment.size()) == seed_) return;
+  seed_ = line.substr(kSeedComment.size());
+  hashed_.clear();
+}
+
+Result<std::optional<std::string>> UserHasher::hash(const PlainUsers& users,
+                                                    std::size_t hashes_max) {
+  std::erase_if(hashed_, [&](const auto& one) {
+    const auto user = users.find(one.first);
+    return user == users.end() || user->second != one.second.password;
+  });
+  std::string text = fmt::format("{}{}\n", kSeedComment, seed_);
+  for (const auto& [user, password] : users) {
+    if (is_password_hash(password)) {
+      text += fmt::format("{}:{}\n", user, password);
+      continue;
+    }
+    if (!hashed_.contains(user)) {
+      if (hashes_max-- == 0) return std::nullopt;
+      const std::string salt = hmac_sha256(seed_, user).substr(0, kDerivedSaltSize);
+      auto line = make_argon2id_entry(user, password, salt);
+      if (!line) return tl::unexpected(std::move(line.error()));
+      hashed_[user] = {password, std::move(*line)};
+    }
+    text += hashed_[user].line + "\n";
+  }
+  return text;
+}
+
+}  // namespace tandemq
