@@ -42,6 +42,8 @@ struct Config {
   std::string admin_group = "tandemq";        // The socket's group; empty for that of the process.
   std::string bridge_file;                    // Empty if there are no bridges.
   Milliseconds shutdown_delay{};              // 0: a primary does not hand over on SIGTERM.
+  std::string users_file;                     // A file of plain passwords; empty if there is none.
+  std::string managed;                        // The names of items, separated by white space.
   std::vector<AckRule> acks;
   std::vector<QueueFullRule> queue_full_rules;  // Overrides of limits.queue_full.
   std::vector<TrustRule> trust_rules;

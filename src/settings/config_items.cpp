@@ -19,7 +19,7 @@ struct GlobalFile {
   ItemKind kind;
 };
 constexpr std::array<GlobalFile, 3> kGlobalFiles = {
-    {{"passwd", "auth.password_file", &AuthConfig::password_file, ItemKind::users},
+    {{kPasswordItem, "auth.password_file", &AuthConfig::password_file, ItemKind::users},
      {"acl", "auth.acl_file", &AuthConfig::acl_file, ItemKind::rules},
      {"jwt-keys", "auth.jwt_keys", &AuthConfig::jwt_keys, ItemKind::shared_keys}}};
 
@@ -80,6 +80,7 @@ ItemKind kind_of_item(std::string_view name) {
   }
   for (const GlobalFile& file : kGlobalFiles)
     if (name == file.name) return file.kind;
+  if (name == kBridgesItem) return ItemKind::bridges;
   const std::size_t dot = std::min(name.find('.'), name.size());
   for (const ListenerFile& file : kListenerFiles)
     if (name.substr(dot) == file.suffix && is_listener_name(name.substr(0, dot))) return file.kind;
@@ -105,10 +106,16 @@ bool is_replicated(const ConfigOption& option) {
          option.reload == ConfigOption::Reload::live;
 }
 
+bool is_managed(const Config& config, std::string_view name) {
+  return std::ranges::count(split_words(config.managed), name) > 0;
+}
+
 std::vector<ItemFile> item_files(const Config& config) {
   std::vector<ItemFile> files;
   for (const GlobalFile& file : kGlobalFiles)
     files.push_back({std::string(file.name), config.auth.*file.path});
+  if (!config.bridge_file.empty() && is_managed(config, kBridgesItem))
+    files.push_back({std::string(kBridgesItem), config.bridge_file});
   std::multimap<std::uint16_t, const ListenerConfig*> by_port;
   for (const ListenerConfig& listener : config.listeners)
     if (is_shared(listener, config)) by_port.emplace(listener.port, &listener);

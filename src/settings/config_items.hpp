@@ -4,6 +4,7 @@
 //   passwd, acl, jwt-keys   auth.password_file, auth.acl_file and auth.jwt_keys
 //   PORT.cert, .key, .ca, .crl, .psk, .ocsp, .passwd, .acl
 //                           the files of a listener on a wildcard address or the virtual IP
+//   bridges                 bridge.file, but only while config.managed lists it
 //
 // Names do not depend on paths, so each node may keep its copy where it likes. Pure.
 #pragma once
@@ -40,7 +41,11 @@ enum class ItemKind : std::uint8_t {
   ocsp,
   authorities,  // `ca` or `crl` of a listener.
   shared_keys,  // Pre-shared keys, or the keys of tokens.
+  bridges,
 };
+inline constexpr std::string_view kPasswordItem = "passwd";
+inline constexpr std::string_view kBridgesItem = "bridges";
+
 ItemKind kind_of_item(std::string_view name);
 bool is_setting(ItemKind kind);
 // Returns whether the content must be hidden, because it may have password hashes or keys.
@@ -48,6 +53,9 @@ bool is_secret(std::string_view name, const ItemContent& content);
 
 // Returns whether the log replicates the option's value, or the content of the file that it names.
 bool is_replicated(const ConfigOption& option);
+
+// Returns whether config.managed lists the item.
+bool is_managed(const Config& config, std::string_view name);
 
 struct ItemFile {
   std::string name;

@@ -24,7 +24,7 @@ bool is_replaced_whole(ItemKind kind) {
 // Returns whether the log has content that can be written to this node's file.
 bool can_pull(const LocalCopy& copy, const ConfigHistory& history) {
   const StoredItem* const item = history.item(copy.name);
-  return !copy.path.empty() && item != nullptr && !item->hash.empty();
+  return !copy.is_managed && !copy.path.empty() && item != nullptr && !item->hash.empty();
 }
 
 std::string conflict_text(const LocalCopy& copy, const ConfigHistory& history) {
@@ -54,6 +54,14 @@ bool belongs_to_new_certificate(const LocalCopy& copy, const std::vector<LocalCo
   return found != all.end() && found->state == CopyState::edited;
 }
 
+// Returns whether the item's newest content came from the other node's own settings. During a
+// rolling update that node has the new variable, and this one still has the old.
+bool is_from_other_node(const std::string& name, const ConfigHistory& history,
+                        const ReviewingNode& node) {
+  const std::string author = changes_of(history, {name}).back().node;
+  return !node.is_alone && !author.empty() && author != node.id;
+}
+
 // Encodes a hash as a word that is never empty.
 std::string word_of_hash(const std::string& hash) {
   return ":" + encode_base64(hash);
@@ -62,7 +70,8 @@ std::string word_of_hash(const std::string& hash) {
 }  // namespace
 
 std::string_view name_of(CopyState state) {
-  constexpr std::array kNames = {"current", "outdated", "edited", "conflict", "unreadable"};
+  constexpr std::array kNames = {"current",  "outdated",   "edited",
+                                 "conflict", "unreadable", "managed"};
   return kNames.at(static_cast<std::size_t>(state));
 }
 
@@ -78,7 +87,8 @@ Result<std::vector<ItemEdit>> edits_of(const std::vector<LocalCopy>& reviewed,
     ItemEdit edit{copy.name, copy.content};
     const StoredItem* const item = history.item(copy.name);
     // The log of a standby may be behind, so the primary checks again.
-    if (item == nullptr || !(force || is_replaced_whole(kind_of_item(copy.name))))
+    if (item == nullptr ||
+        !(force || copy.is_variable || is_replaced_whole(kind_of_item(copy.name))))
       edit.based_on = {item == nullptr ? "" : item->hash, history.number()};
     edits.push_back(std::move(edit));
   }
@@ -113,16 +123,20 @@ std::string LocalCopies::to_text() const {
   return text;
 }
 
-void LocalCopies::review(std::vector<LocalCopy>& copies, const ConfigHistory& history) {
+void LocalCopies::review(std::vector<LocalCopy>& copies, const ConfigHistory& history,
+                         const ReviewingNode& node) {
   for (LocalCopy& copy : copies) {
-    copy.state = review(copy, history);
+    copy.state = review(copy, history, node);
     if (const auto base = bases_.find(copy.name); base != bases_.end())
       copy.base = base->second.hash;
   }
 }
 
-CopyState LocalCopies::review(const LocalCopy& copy, const ConfigHistory& history) {
-  if (!copy.error.empty()) return CopyState::unreadable;
+CopyState LocalCopies::review(const LocalCopy& copy, const ConfigHistory& history,
+                              const ReviewingNode& node) {
+  const StoredItem* const item = history.item(copy.name);
+  if (!copy.error.empty())
+    return copy.is_managed && item != nullptr ? CopyState::managed : CopyState::unreadable;
   const auto [entry, is_new] = bases_.try_emplace(copy.name);
   Base& base = entry->second;
   const auto move_base = [&](const ConfigVersion* version, CopyState state) {
@@ -134,7 +148,6 @@ CopyState LocalCopies::review(const LocalCopy& copy, const ConfigHistory& histor
     const StoredItem* const then = version.find(copy.name);
     return then != nullptr && then->hash == base.hash;
   };
-  const StoredItem* const item = history.item(copy.name);
   if (item == nullptr) return move_base(nullptr, CopyState::edited);
   // After a restore or a diverged log, the number may belong to another version.
   const ConfigVersion* const first = history.find(base.first);
@@ -153,6 +166,12 @@ CopyState LocalCopies::review(const LocalCopy& copy, const ConfigHistory& histor
     }
     base.last = history.number();
     return CopyState::current;
+  }
+  if (copy.is_managed) return move_base(nullptr, CopyState::managed);
+  if (copy.is_variable &&
+      ((!is_new && base.hash != copy.hash) || !is_from_other_node(copy.name, history, node))) {
+    if (is_new) base.hash = copy.hash;
+    return CopyState::edited;
   }
   if (is_new || (!base.offered.empty() && base.offered == copy.hash))
     return move_base(nullptr, CopyState::outdated);

@@ -12,11 +12,14 @@
 //   was edited, and the item has changed too          conflict
 //
 // Single values, certificates, their keys and OCSP responses are replaced, not edited, so new
-// content for them never conflicts. Pure; the owner saves to_text() after each change.
+// content for them never conflicts. Nor does a setting in an environment variable, which also wins
+// over a command and over this node's earlier value, even without a base. A managed file that
+// differs is left to ManagedCopies. Pure; the owner saves to_text() after each change.
 #pragma once
 
 #include "base/result.hpp"
 #include "settings/config_history.hpp"
+#include "settings/item_changes.hpp"
 
 #include <cstdint>
 #include <map>
@@ -27,7 +30,7 @@
 namespace tandemq {
 
 struct LocalCopy {
-  enum class State : std::uint8_t { current, outdated, edited, conflict, unreadable };
+  enum class State : std::uint8_t { current, outdated, edited, conflict, unreadable, managed };
 
   std::string name;
   std::string path;  // Empty for a setting, and for a file that the settings do not name.
@@ -36,6 +39,8 @@ struct LocalCopy {
   std::string error{};           // The error, if the file cannot be read.
   State state = State::current;  // Set by review().
   std::string base{};            // The hash of the base; set by review().
+  bool is_managed = false;       // Whether config.managed lists the item.
+  bool is_variable = false;      // Whether an environment variable gives the setting.
 };
 std::string_view name_of(LocalCopy::State state);
 
@@ -55,7 +60,8 @@ class LocalCopies {
   // Compares each copy with the log, and sets its `state` and `base`. A copy that equals the newest
   // version becomes its item's base (the content last synchronized). While the log has no version,
   // every copy is its own base and counts as edited.
-  void review(std::vector<LocalCopy>& copies, const ConfigHistory& history);
+  void review(std::vector<LocalCopy>& copies, const ConfigHistory& history,
+              const ReviewingNode& node = {});
   // Records that the edits were committed as `version`, so later edits are compared with them.
   void note_committed(const std::vector<ItemEdit>& edits, std::uint64_t version);
   // Returns the files that `config pull` should overwrite with the newest version: outdated and
@@ -73,7 +79,8 @@ class LocalCopies {
     std::string offered{};  // See offer().
   };
 
-  LocalCopy::State review(const LocalCopy& copy, const ConfigHistory& history);
+  LocalCopy::State review(const LocalCopy& copy, const ConfigHistory& history,
+                          const ReviewingNode& node);
 
   std::map<std::string, Base, std::less<>> bases_;
 };

@@ -6,8 +6,11 @@
 //   - A reload that succeeds has applied the edit, or has reported the copy as outdated. Only
 //     `config pull` by hand overwrites an edit that the node has not reported.
 //
+// A second model has a file that a tool owns; see ManagedModel.
+//
 // TANDEMQ_CONFIG_SEEDS sets the number of seeds.
 #include "settings/local_copies.hpp"
+#include "settings/managed_copies.hpp"
 
 #include <algorithm>
 #include <array>
@@ -16,7 +19,9 @@
 #include <random>
 #include <set>
 #include <sstream>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include <doctest/doctest.h>
 
@@ -220,11 +225,121 @@ class Model {
   std::int64_t now_ms_ = 0;
 };
 
+// A Secret changes, often back to earlier content. Each node gets some of its contents, in order
+// and up to two minutes late. Nodes crash, lag, lose their disk and fail over, also by force. The
+// versions must follow the order of the Secret, and so neither flap nor bring a revoked right back.
+// The last content must be in effect as soon as both nodes have it.
+class ManagedModel {
+ public:
+  explicit ManagedModel(unsigned seed) : random_(seed) {
+    secret_.push_back({now_, make_content("0")});
+    append({{"acl", secret_.front().content}}, author_of(NodeChangeKind::start, "a"));
+  }
+
+  void step() {
+    now_ += Milliseconds(1 + below(15'000));
+    for (Pod& pod : pods_)
+      while (pod.has + 1 < secret_.size() && secret_.at(pod.has + 1).at + 120s <= now_) ++pod.has;
+    const std::size_t index = below(2);
+    Pod& pod = pods_.at(index);
+    const std::size_t what = below(100);
+    if (what < 15) {
+      const std::size_t content = below(2) == 0 ? below(3) : secret_.size() + 2;
+      secret_.push_back({now_, make_content(std::to_string(content))});
+    } else if (what < 35) {
+      pod.has += below(secret_.size() - pod.has);
+    } else if (what < 85) {
+      poll(index);
+    } else if (what < 89) {
+      pod.copies = ManagedCopies(pod.saved);
+    } else if (what < 92) {
+      standby() = {standby().has};
+    } else if (what < 96) {
+      fail_over();
+    } else {
+      is_linked_ = !is_linked_;
+    }
+    if (is_linked_ && below(4) != 0) standby().log = log();
+  }
+
+  // Delivers the last content to both nodes, and returns the number of versions.
+  std::uint64_t finish() {
+    is_linked_ = true;
+    for (std::size_t index = 0; index < 2; ++index) {
+      pods_.at(index).has = secret_.size() - 1;
+      standby().log = log();
+      poll(index);
+    }
+    CHECK(*log().content("acl") == *secret_.back().content);
+    return log().number();
+  }
+
+ private:
+  struct Written {
+    Instant at;
+    ItemContent content;
+  };
+  struct Pod {
+    std::size_t has = 0;  // The position of its file in `secret_`.
+    ConfigHistory log{ConfigSnapshot()};
+    ManagedCopies copies{};
+    std::string saved{};
+  };
+
+  std::size_t below(std::size_t count) { return random_() % count; }
+  ConfigHistory& log() { return pods_.at(primary_).log; }
+  Pod& standby() { return pods_.at(1 - primary_); }
+
+  void poll(std::size_t index) {
+    Pod& pod = pods_.at(index);
+    const StoredItem* const item = pod.log.item("acl");
+    if (item == nullptr) return;
+    const std::string node = index == 0 ? "a" : "b";
+    const std::vector<ItemEdit> files = {
+        {"acl", secret_.at(pod.has).content, ItemBase{item->hash, pod.log.number()}}};
+    const ManagedState state = pod.copies.review("acl", files, pod.log, {node, false}, now_);
+    if (below(10) != 0) pod.saved = pod.copies.to_text();
+    if (state != ManagedState::due || (index != primary_ && !is_linked_)) return;
+    if (const auto edits = log().effective(files); edits && !edits->empty())
+      append(*edits, author_of(NodeChangeKind::managed, node));
+  }
+
+  void append(const std::vector<ItemEdit>& edits, const std::string& author) {
+    log() = log().with(log().append(edits, now_, author, ""));
+    auto next = secret_.begin();
+    for (const ConfigVersion& version : log().versions()) {
+      const ItemContent content = *log().content(*version.find("acl"));
+      next = std::find_if(next, secret_.end(),
+                          [&](const Written& one) { return *one.content == *content; });
+      if (next == secret_.end()) FAIL("version ", version.number, " goes back to ", *content);
+    }
+  }
+
+  // Without the link this is `promote --force`: the last versions are lost.
+  void fail_over() {
+    if (is_linked_) standby().log = log();
+    if (standby().log.newest() == nullptr) return;
+    primary_ = 1 - primary_;
+    standby().log = log();
+  }
+
+  std::mt19937 random_;
+  Instant now_{1};
+  std::vector<Written> secret_;
+  std::array<Pod, 2> pods_;
+  std::size_t primary_ = 0;
+  bool is_linked_ = true;
+};
+
+unsigned seed_count() {
+  const char* const wanted = std::getenv("TANDEMQ_CONFIG_SEEDS");
+  return wanted == nullptr ? 200 : static_cast<unsigned>(std::stoul(wanted));
+}
+
 }  // namespace
 
 TEST_CASE("no revoked right returns unless someone asks, and every edit is applied or reported") {
-  const char* const wanted = std::getenv("TANDEMQ_CONFIG_SEEDS");
-  const unsigned seeds = wanted == nullptr ? 200 : static_cast<unsigned>(std::stoul(wanted));
+  const unsigned seeds = seed_count();
   Totals totals;
   for (unsigned seed = 1; seed <= seeds; ++seed) {
     INFO("seed ", seed);
@@ -233,6 +348,18 @@ TEST_CASE("no revoked right returns unless someone asks, and every edit is appli
   }
   INFO(totals.commits, " commits, ", totals.refusals, " refusals, ", totals.pulls, " pulls");
   CHECK(std::min({totals.commits, totals.refusals, totals.pulls}) > seeds);
+}
+
+TEST_CASE("the versions of a managed file follow the order of the Secret, and reach its end") {
+  const unsigned seeds = seed_count();
+  std::uint64_t versions = 0;
+  for (unsigned seed = 1; seed <= seeds; ++seed) {
+    INFO("seed ", seed);
+    ManagedModel model(seed);
+    for (int i = 0; i < 150; ++i) model.step();
+    versions += model.finish();
+  }
+  CHECK(versions > std::uint64_t{3} * seeds);
 }
 
 }  // namespace tandemq

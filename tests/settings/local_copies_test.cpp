@@ -29,7 +29,74 @@ struct Copies {
   }
 };
 
+// Two nodes that get one setting from a variable, or else have its default "".
+struct RollingUpdate {
+  ConfigHistory history{ConfigSnapshot()};
+  std::map<std::string, LocalCopies> bases;
+
+  RollingUpdate() {
+    restart("a", "");
+    restart("b", "");
+  }
+  void commit(const std::vector<ItemEdit>& edits, const std::string& author) {
+    const auto effective = history.effective(edits);
+    REQUIRE(effective.has_value());
+    if (!effective->empty())
+      history = history.with(history.append(*effective, Instant{1}, author, ""));
+  }
+  // Returns the value that is in effect afterwards.
+  std::string restart(const std::string& node, const std::string& variable) {
+    const ItemContent content = make_content(variable);
+    std::vector<LocalCopy> all = {{"queue_full", {}, content, hash_of(content)}};
+    all[0].is_variable = !variable.empty();
+    bases[node].review(all, history, {node, false});
+    const auto edits = edits_of(all, history, false);
+    REQUIRE(edits.has_value());
+    commit(*edits, author_of(NodeChangeKind::start, node));
+    bases[node].note_committed(*edits, history.number());
+    return *history.content("queue_full");
+  }
+};
+
 }  // namespace
+
+TEST_CASE_FIXTURE(RollingUpdate, "a variable is set, changed back and removed node by node") {
+  std::string before;
+  bool b_is_first = true;
+  for (const std::string value : {"x", "y", "x", "", "x", ""}) {
+    const std::string first = b_is_first ? "b" : "a";
+    const std::string second = b_is_first ? "a" : "b";
+    CHECK(restart(first, value) == value);
+    CHECK(restart(second, before) == value);  // A crash, with the old variable.
+    CHECK(restart(second, value) == value);
+    before = value;
+    b_is_first = !b_is_first;
+  }
+}
+
+TEST_CASE_FIXTURE(RollingUpdate, "a variable replaces what commands have made") {
+  for (const char* const text : {"x", "y"}) commit({{"queue_full", make_content(text)}}, "root");
+  CHECK(restart("b", "x") == "x");
+}
+
+TEST_CASE_FIXTURE(RollingUpdate, "a variable takes effect although each node loses its disk") {
+  CHECK(restart("b", "x") == "x");
+  bases.clear();
+  CHECK(restart("a", "y") == "x");  // Without a base, a cannot tell a new variable from an old one.
+  CHECK(restart("b", "y") == "y");
+}
+
+TEST_CASE_FIXTURE(Copies, "a reload and a pull leave a managed file alone") {
+  commit("acl", "strict");
+  for (const char* const error : {"", "'/acl' cannot be read"}) {
+    std::vector<LocalCopy> all = {{"acl", "/acl", make_content("open"), "hash", error}};
+    all[0].is_managed = true;
+    copies.review(all, history);
+    CHECK(all[0].state == Copy::managed);
+    CHECK(edits_of(all, history, true)->empty());
+    CHECK(copies.offer(all, history, true).empty());
+  }
+}
 
 TEST_CASE_FIXTURE(Copies, "the rule for a node's copy of a file") {
   commit("acl", "open");

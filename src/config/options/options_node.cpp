@@ -82,7 +82,7 @@ constexpr ConfigOption kNodeOptions[] = {
      kLive,
      "The file of users and password hashes, with one USER:HASH per line. Add users with "
      "'tandemqctl passwd set USER'; files from mosquitto_passwd work unchanged. SIGHUP rereads the "
-     "file. If empty, no user has a password."},
+     "file. If empty, the users are only in the log: see users.file."},
     {"auth.acl_file", [](Config& c) -> ConfigField { return &c.auth.acl_file; }, any(), kLive,
      "The file of access rules, in the syntax of Mosquitto's ACL files. SIGHUP rereads the file. "
      "If empty, every client may publish and subscribe to every topic."},
@@ -139,6 +139,18 @@ constexpr ConfigOption kNodeOptions[] = {
     {"auth.http_timeout_ms", [](Config& c) -> ConfigField { return &c.auth.http_timeout; },
      number(100, 60'000), kAfterRestart,
      "The timeout for one request to auth.http_url, in milliseconds."},
+
+    {"users.file", [](Config& c) -> ConfigField { return &c.users_file; }, any(), kAfterRestart,
+     "A file with one NAME:PASSWORD on each line, for a broker without auth.password_file. The "
+     "passwords are hashed, and these users go into the first version of the configuration, as do "
+     "those in the environment variable TANDEMQ_USERS. After that the file is ignored, unless "
+     "config.managed lists passwd. A PASSWORD may also be a hash as in auth.password_file."},
+    {"config.managed", [](Config& c) -> ConfigField { return &c.managed; }, any(), kAfterRestart,
+     "The shared files that a tool such as Kubernetes or Ansible owns, separated by spaces: passwd "
+     "(auth.password_file, or else users.file), acl, jwt-keys, bridges, and the files of a "
+     "listener, such as 8883.cert and 8883.key. The broker reads them every 2 seconds and applies "
+     "a change without a reload, and commands do not change them. Give both nodes the same list. "
+     "See docs/CONFIGURATION.md."},
 
     {"bridge.file", [](Config& c) -> ConfigField { return &c.bridge_file; }, any(), kLive,
      "The file that defines bridges to other sites (docs/BRIDGES.md). If it has changed, the "
