@@ -84,6 +84,7 @@ Result<std::string> write_offered(const Json& row, const std::string& path, bool
 
 Result<std::string> pull_file(const Json& row, const AdminClient& client, bool discard) {
   const std::string path = text_of(row, "path");
+  if (row.contains("note")) return fmt::format("{}: left alone. {}", path, text_of(row, "note"));
   const auto refused = [&](const std::string& reason) {
     return failure("{} is outdated, and was not updated: {}", path, reason);
   };

@@ -208,9 +208,11 @@ Result<EditedFile> file_in_force(const AdminClient& client) {
     const bool is_configured = std::ranges::find(configured, files.front()) != configured.end();
     return EditedFile{files.front(), is_configured ? UnixUser() : broker};
   }
+  if (files.empty() && runs) return EditedFile{{}, broker, std::string(kPasswordItem)};
   if (files.empty())
     return failure(
-        "auth.password_file is not set. Set it in {}, or name a file with --password-file.",
+        "No broker runs here, and auth.password_file is not set in {}. Start the broker, or name a "
+        "file with --password-file.",
         kConfigFile);
   return failure(
       "The listeners have different password files: {}. Name one with --password-file, and run "

@@ -140,7 +140,8 @@ class Checker {
     const std::string anonymous = auth_of(config_, *closed).anonymous;
     const bool all = anonymous == "false" && std::ranges::all_of(listeners, is_closed);
     warning(fmt::format(
-        "auth.anonymous = {} and no auth.password_file or auth.jwt_keys: no client can connect{}",
+        "auth.anonymous = {} and no auth.password_file or auth.jwt_keys: no client can connect{}; "
+        "add a user with 'tandemqctl passwd set NAME'",
         anonymous, all ? "" : fmt::format(" to '{}'", closed->url)));
   }
 

@@ -10,8 +10,10 @@
 #include "config/options/sample_config.hpp"
 #include "config/service_url.hpp"
 #include "core/data.hpp"
+#include "daemon/daemon_config.hpp"
 #include "failover/external_command.hpp"
 #include "net/http_logins.hpp"
+#include "node/first_users.hpp"
 #include "os/path_owner.hpp"
 
 #include <algorithm>
@@ -50,7 +52,8 @@ constexpr std::size_t kNameWidth = 24;
 constexpr std::size_t kHelpWidth = 80;
 constexpr const char* kEnvironmentHelp =
     "\nEach setting is also an environment variable: replication.mode is\n"
-    "TANDEMQ_REPLICATION_MODE. Options override variables, and these override FILE.\n";
+    "TANDEMQ_REPLICATION_MODE. Options override variables, and these override FILE.\n"
+    "TANDEMQ_USERS='NAME:PASSWORD ...' gives a new broker its first users.\n";
 
 std::vector<CommandSwitch> command_switches() {
   std::vector<CommandSwitch> all = {{kConfigSwitch, true}, {kVerboseSwitch, false}};
@@ -108,8 +111,14 @@ ActionOutput check_everything(const Arguments& arguments) {
     const ActingAs owner(owner_of(data_dir));
     return stored_node_id(data_dir);
   };
-  LoadedConfig loaded = load_config(arguments.config_path, arguments.command_line, stored_id);
+  LoadedConfig loaded = load_daemon_config(arguments, stored_id);
   const ActingAs daemon_user(owner_of(loaded.config.data_dir));
+  const bool has_users = !first_users_sources(loaded.config, arguments.users).empty();
+  if (!any_error(loaded.findings))
+    for (const Finding& one : config_warnings(loaded.config, has_users))
+      loaded.findings.push_back(one);
+  if (const auto users = read_first_users(loaded.config, arguments.users); !users)
+    loaded.findings.push_back({Finding::Severity::error, users.error().text});
   const std::vector<Finding> of_files = check_files(loaded.config);
   loaded.findings.insert(loaded.findings.end(), of_files.begin(), of_files.end());
   check_parts(loaded.config, loaded.findings);

@@ -29,6 +29,7 @@ struct Arguments {
   bool verbose = false;      // --verbose, only with --version: list the libraries too.
   std::string config_path;   // The value of --config; empty if no file is read.
   SettingList command_line;  // The settings to pass to load_config(), also on SIGHUP.
+  std::string users;         // The value of TANDEMQ_USERS; main() sets it.
 };
 
 struct ActionOutput {

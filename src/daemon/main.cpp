@@ -5,8 +5,11 @@
 #include "base/platform.hpp"
 #include "base/utf8.hpp"
 #include "config/files.hpp"
+#include "config/options/environment.hpp"
 #include "daemon/arguments.hpp"
+#include "daemon/daemon_config.hpp"
 #include "failover/vip/vip.hpp"
+#include "node/first_users.hpp"
 #include "node/log_format.hpp"
 #include "node/node.hpp"
 #include "os/entropy.hpp"
@@ -111,11 +114,18 @@ bool writes_to_journal() {
          stream == fmt::format("{}:{}", error.st_dev, error.st_ino);
 }
 
+void print_warnings(const Configuration& configuration) {
+  const BuiltConfig& in_force = configuration.in_force;
+  const auto findings = config_warnings(in_force.settings.config, configuration.has_first_users());
+  std::fputs(sanitize_lines(report_of(findings)).c_str(), stderr);
+  for (const std::string& warning : in_force.certificates.warnings())
+    std::fprintf(stderr, "warning: %s\n", sanitize(warning).c_str());
+}
+
 int serve(const Arguments& arguments) {
   set_table_secret(Entropy().take_number());
   const auto load = [&arguments] {
-    LoadedConfig loaded =
-        load_config(arguments.config_path, arguments.command_line, stored_node_id);
+    LoadedConfig loaded = load_daemon_config(arguments, stored_node_id);
     set_default_node_id(loaded.config);
     return loaded;
   };
@@ -128,7 +138,7 @@ int serve(const Arguments& arguments) {
   }
 
   if (const auto made = make_data_dir(loaded.config.data_dir); !made)
-    return fail(made.error().text);
+    return fail(with_variables(made.error().text, loaded.config));
   Configuration configuration(load);
   const Config& config = configuration.in_force.settings.config = loaded.config;
   const auto log = std::make_shared<spdlog::logger>(
@@ -150,15 +160,15 @@ int serve(const Arguments& arguments) {
                           [](const std::string& text) { Supervisor::report_progress(text); });
     if (!data) return fail(data.error().text);
     if (!signals) {
-      if (const auto opened = configuration.open(loaded.config, data->state->config(), *log);
-          !opened)
-        return fail(opened.error().text);
-      for (const std::string& warning : configuration.in_force.certificates.warnings())
-        std::fprintf(stderr, "warning: %s\n", sanitize(warning).c_str());
+      const auto opened =
+          configuration.open(loaded.config, arguments.users, data->state->config(), *log);
+      if (!opened) return fail(with_variables(opened.error().text, config));
+      print_warnings(configuration);
       signals.emplace();  // Until now, a signal simply ends the process.
     }
     Node node(configuration, admin_socket, std::move(*data), counts, log);
-    if (const auto started = node.start(exit_at); !started) return fail(started.error().text);
+    if (const auto started = node.start(exit_at); !started)
+      return fail(with_variables(started.error().text, config));
     if (signals->stop_requested(exit_at)) node.stop();  // It has arrived while the data were read.
     again = node.run();
     exit_at = node.exit_at();
@@ -171,8 +181,9 @@ int serve(const Arguments& arguments) {
 
 int run(int argc, char** argv) {
   set_platform(detect_platform());
-  const auto arguments = parse_arguments(argc, argv);
+  auto arguments = parse_arguments(argc, argv);
   if (!arguments) return fail(arguments.error().text);
+  arguments->users = take_users_variable();
   if (const auto reply = run_action(*arguments)) {
     std::fputs(reply->output.c_str(), stdout);
     if (arguments->verbose && reply->exit_code == 0) std::fputs(kComponents, stdout);

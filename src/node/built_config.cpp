@@ -7,6 +7,7 @@
 #include "config/text_files.hpp"
 #include "net/access_loader.hpp"
 #include "settings/item_diff.hpp"
+#include "settings/managed_items.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -69,6 +70,10 @@ LocalConfigRef read_local_config(Config config) {
     if (!content) copy.error = content.error().text;
     local.copies.push_back(std::move(copy));
   }
+  for (LocalCopy& copy : local.copies) {
+    copy.is_variable = is_set_by_variable(local.config, copy.name);
+    copy.is_managed = !owner_note(local.config, copy.name).empty() && !copy.is_variable;
+  }
   return std::make_shared<const LocalConfig>(std::move(local));
 }
 
@@ -87,7 +92,10 @@ Result<BuiltConfig> build_config(const LocalConfigRef& local, const ConfigHistor
   if (local == last.local) {
     auto access = load_access(config, files);
     if (!access) return tl::unexpected(std::move(access.error()));
+    auto bridges = load_bridges(config, files);
+    if (!bridges) return tl::unexpected(std::move(bridges.error()));
     built.settings.config = config;
+    built.settings.bridges = std::move(*bridges);
     built.settings.access = std::move(*access);
     renew_digests(built.settings, files);
   } else {

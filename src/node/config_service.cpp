@@ -23,6 +23,8 @@ namespace {
 constexpr Milliseconds kVersionPoll = 100ms;
 constexpr Milliseconds kRebuildAfter = 5s;
 constexpr Milliseconds kFlushTimeout = 20s;  // Longer than the usual replication.timeout_ms.
+constexpr int kStartAttemptsMax = 5;
+constexpr Milliseconds kStartRetryAfter = 2s;
 constexpr const char* kRoleChanged = "The role of this node is changing. Try again in a moment.";
 // A file next to admin.socket. While it exists, tandemq-pull.path runs `tandemqctl config pull`.
 constexpr const char* kPullRequest = "/config-outdated";
@@ -55,7 +57,10 @@ std::string holders(const PairService* pair, const Config& config) {
 }  // namespace
 
 ConfigService::ConfigService(Parts parts)
-    : parts_(std::move(parts)), configuration_(parts_.configuration), timer_(parts_.io) {
+    : parts_(std::move(parts)),
+      configuration_(parts_.configuration),
+      timer_(parts_.io),
+      managed_timer_(parts_.io) {
   worker_.start("configuration");
 }
 
@@ -65,23 +70,34 @@ ConfigService::~ConfigService() {
 }
 
 const std::string& ConfigService::problem() const {
-  return blocker_.empty() ? configuration_.refusal.reason : blocker_;
+  if (!blocker_.empty()) return blocker_;
+  return configuration_.refusal.reason.empty() ? managed_problem_ : configuration_.refusal.reason;
+}
+
+Result<ConfigService::View> ConfigService::read_view() {
+  const auto read = [this] {
+    return std::tuple(configuration_.in_force, parts_.entries.snapshot(), parts_.runner.leads(),
+                      parts_.runner.clock().now(),
+                      has_caught_up(parts_.node.pair(), configuration_.in_force.settings.config));
+  };
+  return ask_core(parts_.io, read).map([](auto seen) {
+    auto& [in_force, snapshot, leads, now, is_caught_up] = seen;
+    return View{std::move(in_force), ConfigHistory(snapshot), leads, now, is_caught_up};
+  });
+}
+
+void ConfigService::save_bases() {
+  const auto saved = configuration_.save();
+  const std::string error = saved ? "" : saved.error().text;
+  if (std::exchange(save_error_, error) != error && !saved) parts_.log->error("{}", error);
 }
 
 template <class Value>
 void ConfigService::post(std::function<Result<Value>(const View&)> job, Done<Value> done) {
-  const auto read_view = [this] {
-    return std::tuple(configuration_.in_force, parts_.entries.snapshot(), parts_.runner.leads(),
-                      parts_.runner.clock().now());
-  };
-  worker_.post([this, read_view, job = std::move(job), done = std::move(done),
+  worker_.post([this, job = std::move(job), done = std::move(done),
                 busy = asio::make_work_guard(parts_.io)] {
-    auto result = ask_core(parts_.io, read_view).and_then([&](auto seen) {
-      auto& [in_force, snapshot, leads, now] = seen;
-      return job(View{std::move(in_force), ConfigHistory(snapshot), leads, now});
-    });
-    if (const auto saved = configuration_.save(); !saved)
-      parts_.log->error("{}", saved.error().text);
+    auto result = read_view().and_then(job);
+    save_bases();
     asio::post(parts_.io,
                [done, result = std::move(result)]() mutable { done(std::move(result)); });
   });
@@ -92,6 +108,7 @@ void ConfigService::post(std::function<Result<Value>(const View&)> job, Done<Val
 void ConfigService::start() {
   review_later();
   watch();
+  if (!configuration_.in_force.local->config.managed.empty()) poll_managed(0ms);
 }
 
 // Only this service changes the version on a primary, so there the timer ends.
@@ -102,17 +119,32 @@ void ConfigService::watch() {
     const bool is_current = stamp_of(parts_.entries) == configuration_.in_force.stamp;
     if (is_current) blocker_.clear();
     if (is_current && parts_.runner.leads()) return;
-    if (configuration_.has_start_edits &&
+    if (configuration_.has_start_edits && parts_.runner.clock().now() >= start_edits_at_ &&
         has_caught_up(parts_.node.pair(), configuration_.in_force.settings.config)) {
-      configuration_.has_start_edits = false;
-      reload(false, [log = parts_.log](const Result<Lines>& lines) {
-        if (!lines) return log->error("the edits were not applied: {}", lines.error().text);
-        for (const std::string& line : *lines) log->info("start: {}", line);
-      });
+      apply_start_edits();
     } else if (!is_current && !is_following_ && parts_.runner.clock().now() >= retry_at_) {
       follow();
     }
     watch();
+  });
+}
+
+// A rolling update stops the primary as soon as this standby is in sync. So the edits stay pending
+// until they are applied or refused, and prepare_lead() finds them if this node takes over.
+void ConfigService::apply_start_edits() {
+  start_edits_at_ = Instant::never();
+  reload(false, [this](const Result<Lines>& lines) {
+    if (lines) {
+      for (const std::string& line : *lines) parts_.log->info("start: {}", line);
+      return;
+    }
+    const bool has_peer = !configuration_.in_force.settings.config.replication.peer.empty();
+    if (has_peer && !is_refusal(lines.error()) && ++start_attempts_ < kStartAttemptsMax) {
+      start_edits_at_ = parts_.runner.clock().now() + kStartRetryAfter;
+      return;
+    }
+    configuration_.has_start_edits = false;
+    parts_.log->error("the edits were not applied: {}", lines.error().text);
   });
 }
 
@@ -150,9 +182,10 @@ Result<std::vector<ConfigPut>> ConfigService::prepare_lead() {
     worker_.post([old = std::move(built)] {});
   };
   if (proposes) {
-    const auto edits = edits_of(configuration_.review(*in_force.local, history), history, false);
+    const auto edits =
+        configuration_.own_edits(configuration_.review(*in_force.local, history), history, false);
     auto proposal = edits.and_then([&](const std::vector<ItemEdit>& all) {
-      const std::string author = "start of " + in_force.settings.config.node_id;
+      const std::string author = author_of(NodeChangeKind::start, in_force.settings.config.node_id);
       return propose_config({all, author, parts_.runner.clock().now()}, in_force.local, history,
                             in_force);
     });
@@ -240,12 +273,12 @@ Result<ConfigService::Lines> ConfigService::reload_now(const View& view, bool fo
   const Config& running = view.in_force.settings.config;
   const auto local = read_local_config(merged(view.in_force.local->config, loaded.config));
   const std::vector<LocalCopy> reviewed = configuration_.review(*local, view.history);
-  auto edits = edits_of(reviewed, view.history, force);
+  auto edits = configuration_.own_edits(reviewed, view.history, force);
   if (!edits) return refuse(edits.error(), true);
   // Until its first version arrives, a standby has only its own files.
   if (!view.leads && view.history.newest() == nullptr) edits->clear();
-  auto proposal = propose_config({*edits, "reload on " + running.node_id, view.now}, local,
-                                 view.history, view.in_force);
+  const std::string author = author_of(NodeChangeKind::reload, running.node_id);
+  auto proposal = propose_config({*edits, author, view.now}, local, view.history, view.in_force);
   if (!proposal) return refuse(proposal.error());
   Lines lines;
   for (const ReloadChange& one : compare(running, proposal->built.settings.config))
@@ -276,7 +309,8 @@ Result<ConfigService::Outcome> ConfigService::commit(const View& view, ConfigPro
     for (const ConfigPut& block : proposal.change.blocks)
       if (auto put = record_block(block); !put) return tl::unexpected(std::move(put.error()));
   } else if (!proposal.edits.empty()) {
-    auto sent = send_to_primary(view, proposal.edits);
+    const std::string& node = view.in_force.settings.config.node_id;
+    auto sent = send_to_primary(proposal.edits, author_of(NodeChangeKind::reload, node));
     if (!sent) return sent;
     outcome = std::move(*sent);
   }
@@ -301,9 +335,9 @@ Result<void> ConfigService::record_block(const ConfigPut& block) {
   return reply.wait(parts_.io, kFlushTimeout);
 }
 
-Result<ConfigService::Outcome> ConfigService::send_to_primary(const View& view,
-                                                              const std::vector<ItemEdit>& edits) {
-  Json arguments{{"author", "reload on " + view.in_force.settings.config.node_id}};
+Result<ConfigService::Outcome> ConfigService::send_to_primary(const std::vector<ItemEdit>& edits,
+                                                              const std::string& author) {
+  Json arguments{{"author", author}};
   put_payload(arguments, "payload", encode_edits(edits));
   PairService* const pair = parts_.node.pair();
   const Result<Rows> rows =
@@ -346,6 +380,7 @@ Result<ConfigService::Lines> ConfigService::install(BuiltConfig built,
           Step step(primary.broker().context(), now, primary.effects());
           for (const ConfigPut& put : puts) step.apply(put);
           swap(&primary);
+          append_lines(swapped->second, parts_.node.apply_managed_bridges(now));
           if (const std::size_t count = users.empty() ? 0 : kick_users(step, users); count > 0)
             swapped->second.push_back(
                 fmt::format("clients of removed users disconnected: {}", count));

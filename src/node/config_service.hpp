@@ -48,7 +48,7 @@ class ConfigService {
   explicit ConfigService(Parts parts);
   ~ConfigService();  // Stop the io_context first.
 
-  // Starts checking for outdated files, and polling for new versions.
+  // Starts checking for outdated files, and polling for new versions and managed files.
   void start();
   // Updates the configuration before this node becomes the primary, and blocks if that needs a
   // build. Returns the mutations for the first record: edits found at startup, or the first
@@ -62,13 +62,17 @@ class ConfigService {
   // version, or nothing on an error. `force` overrides conflicts with the shared configuration.
   // `done` gets lines for the operator, or the error.
   void reload(bool force, Done<Lines> done);
+  // Ends a reload: applies the managed files without waiting for their next poll. `force` applies
+  // them even if they may be older than the current version. `done` gets `lines` and a line for
+  // each change, or the problem of a file.
+  void reload_managed(bool force, Lines lines, Done<Lines> done);
   // Runs a configuration command (config_service_commands.cpp) in the background, and passes its
   // rows or its error to `done`.
   void run(std::string command, Json arguments, Done<Rows> done);
 
   // Returns why this node cannot build the newest version and so cannot take over, or "".
   [[nodiscard]] const std::string& blocker() const { return blocker_; }
-  // Returns blocker(), or else why the last reload was refused, or "".
+  // Returns blocker(), or else why the last reload or a managed file was refused, or "".
   [[nodiscard]] const std::string& problem() const;
 
  private:
@@ -78,22 +82,40 @@ class ConfigService {
     ConfigHistory history;
     bool leads = false;
     Instant now;
+    bool has_caught_up = false;  // Whether a standby can judge edits by its own log.
   };
   struct Outcome {
     Lines lines;
     std::uint64_t version = 0;
   };
+  // One pass over the managed files.
+  struct ManagedRound {
+    bool is_reload = false;
+    bool force = false;
+    Lines lines{};               // The changes, for the operator.
+    std::string error{};         // The problems that were found, one on each line.
+    bool is_unfinished = false;  // Whether the next poll should come soon.
+  };
+
+  // Returns whether a change has failed for good, and not because of the link or a change of role.
+  static bool is_refusal(const Error& error) {
+    return error.text.find(kUnchanged) != std::string::npos;
+  }
 
   template <class Value>
   void post(std::function<Result<Value>(const View&)> job, Done<Value> done);
   void watch();
   void follow();
+  void apply_start_edits();
+  void poll_managed(Milliseconds delay);
 
   // ---- The worker.
+  Result<View> read_view();
+  void save_bases();
   Result<Lines> reload_now(const View& view, bool force);
   Result<Outcome> commit(const View& view, ConfigProposal proposal);
   Result<void> record_block(const ConfigPut& block);
-  Result<Outcome> send_to_primary(const View& view, const std::vector<ItemEdit>& edits);
+  Result<Outcome> send_to_primary(const std::vector<ItemEdit>& edits, const std::string& author);
   Result<Lines> install(BuiltConfig built, const ConfigProposal* recorded);
   Result<std::vector<LocalCopy>> review_files(const View& view);
   void review_later();
@@ -104,13 +126,28 @@ class ConfigService {
   Result<Rows> change_password(const View& view, const Json& arguments);
   Result<Rows> list_outdated(const View& view, const Json& arguments);
 
+  // ---- The worker; config_service_managed.cpp.
+  // Polls the managed files, and applies those that are due. `stamp` is that of the newest version.
+  void check_managed_files(const Config& config, std::uint64_t stamp, ManagedRound& round);
+  // The next two return why the files have to wait, or "" if they are in effect. They fail if the
+  // files are unreadable or invalid.
+  Result<std::string> apply_managed(const View& view, const std::string& name, ManagedGroup& group,
+                                    ManagedRound& round);
+  Result<std::string> commit_managed(const View& view, const std::vector<ItemEdit>& edits,
+                                     Lines& lines);
+
   const Parts parts_;
   Configuration& configuration_;
   std::string blocker_;
   bool is_following_ = false;         // A job for the newest version is queued or runs.
   Instant retry_at_;                  // When to retry a failed build.
   std::vector<ItemEdit> lead_edits_;  // Between prepare_lead() and note_lead().
+  Instant start_edits_at_;            // When to try the edits of the start; never while they run.
+  int start_attempts_ = 0;
+  std::string managed_problem_;
+  std::string save_error_;  // The worker's last error in save_bases().
   asio::steady_timer timer_;
+  asio::steady_timer managed_timer_;
   WorkerThread worker_;  // Declared last, because it uses the members above.
 };
 

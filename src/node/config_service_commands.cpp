@@ -1,8 +1,10 @@
 // ConfigService: the commands about versions of the configuration. The worker runs them.
 #include "access/password_edit.hpp"
 #include "admin/handlers/ask.hpp"
+#include "base/text.hpp"
 #include "node/config_service.hpp"
 #include "settings/item_diff.hpp"
+#include "settings/managed_items.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -69,9 +71,10 @@ ConfigRows list_differences(const std::vector<LocalCopy>& reviewed, const Config
       add(title + diff.summary.substr(copy.name.size() + 2));
       for (const std::string& line : diff.lines) add("  " + line);
     };
-    if (copy.state == LocalCopy::State::unreadable) add(copy.error);
-    if (copy.state == LocalCopy::State::outdated) add(outdated_note(copy, history));
-    if (copy.state != LocalCopy::State::edited && copy.state != LocalCopy::State::conflict)
+    if (!copy.error.empty()) add(copy.error);
+    if (const std::string note = outdated_note(copy, history); !note.empty()) add(note);
+    if (copy.state != LocalCopy::State::edited && copy.state != LocalCopy::State::conflict &&
+        !(copy.state == LocalCopy::State::managed && copy.content))
       continue;
     const ItemContent in_force = history.content(copy.name);
     const auto base = history.content_with(copy.name, copy.base);
@@ -101,6 +104,26 @@ Result<void> check_named(const std::vector<ItemEdit>& edits, const LocalConfig& 
                      ": no listener on a wildcard address or the virtual IP has this file.");
   }
   return {};
+}
+
+// Removes the edits of items that a tool or a variable owns, and returns a note for each that would
+// have changed something. Fails if the command was only about such items.
+Result<ConfigService::Lines> drop_owned(std::vector<ItemEdit>& edits, const Config& config,
+                                        const ConfigHistory& history) {
+  ConfigService::Lines notes;
+  std::vector<ItemEdit> kept;
+  for (ItemEdit& edit : edits) {
+    std::string note = owner_note(config, edit.name);
+    const StoredItem* const item = history.item(edit.name);
+    if (note.empty()) {
+      kept.push_back(std::move(edit));
+    } else if (item == nullptr || item->hash != hash_of(edit.content)) {
+      notes.push_back(std::move(note));
+    }
+  }
+  edits = std::move(kept);
+  if (edits.empty() && !notes.empty()) return failure(join(notes, "\n"));
+  return notes;
 }
 
 }  // namespace
@@ -139,6 +162,11 @@ Result<ConfigRows> ConfigService::change(const View& view, std::vector<ItemEdit>
   if (const auto named = check_named(edits, *view.in_force.local, view.history); !named)
     return refused(named.error());
   const std::string author = arguments.value("author", "tandemqctl");
+  Result<Lines> notes;
+  // A standby sends its own files and variables with this command too.
+  if (node_of_author(author).empty())
+    notes = drop_owned(edits, view.in_force.local->config, view.history);
+  if (!notes) return refused(notes.error());
   auto proposal = propose_config({std::move(edits), author, view.now}, view.in_force.local,
                                  view.history, view.in_force);
   if (!proposal) return refused(proposal.error());
@@ -155,6 +183,7 @@ Result<ConfigRows> ConfigService::change(const View& view, std::vector<ItemEdit>
     outcome = std::move(*committed);
     for (const std::string& line : lines) parts_.log->info("{}: {}", author, line);
   }
+  for (const std::string& note : *notes) lines.push_back("not changed: " + note);
   ConfigRows rows;
   for (const Lines* const part : {&lines, &outcome.lines})
     for (const std::string& line : *part) rows.push_back({{"change", line}});
@@ -165,9 +194,11 @@ Result<ConfigRows> ConfigService::change(const View& view, std::vector<ItemEdit>
 Result<ConfigRows> ConfigService::change_password(const View& view, const Json& arguments) {
   const std::string name = text_of(arguments, "name");
   const ItemContent file = view.history.content(name);
-  if (kind_of_item(name) != ItemKind::users || !file)
+  // The first user creates `passwd`, which then exists only in the log.
+  if (kind_of_item(name) != ItemKind::users || (!file && name != kPasswordItem))
     return failure("No password file '{}' is in effect.", name);
-  auto edit = change_user(*file, text_of(arguments, "user"), text_of(arguments, "payload"));
+  auto edit = change_user(file ? std::string_view(*file) : std::string_view(),
+                          text_of(arguments, "user"), text_of(arguments, "payload"));
   if (!edit) return tl::unexpected(std::move(edit.error()));
   auto rows = change(view, {{name, make_content(std::move(edit->file))}}, arguments);
   if (rows) rows->back()["done"] = edit->done;
@@ -191,6 +222,11 @@ Result<ConfigRows> ConfigService::list_outdated(const View& view, const Json& ar
     put_payload(row, "hash", copy.hash);
     put_payload(row, "payload", *view.history.content(copy.name));
   }
+  for (const LocalCopy& copy : *reviewed)
+    if (copy.state == LocalCopy::State::managed && !copy.path.empty())
+      rows.push_back({{"name", copy.name},
+                      {"path", copy.path},
+                      {"note", owner_note(view.in_force.local->config, copy.name)}});
   return rows;
 }
 

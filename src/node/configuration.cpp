@@ -1,8 +1,14 @@
 #include "node/configuration.hpp"
 
+#include "base/text.hpp"
+#include "node/first_users.hpp"
 #include "os/files.hpp"
+#include "settings/managed_items.hpp"
 
+#include <algorithm>
+#include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <system_error>
 #include <utility>
 
@@ -10,17 +16,20 @@
 
 namespace tandemq {
 
-Result<void> Configuration::open(const Config& config, const ConfigEntries& entries,
-                                 spdlog::logger& log) {
+Result<void> Configuration::open(const Config& config, std::string_view users,
+                                 const ConfigEntries& entries, spdlog::logger& log) {
+  node_ = {config.node_id, !has_remote_node(config)};
   path_ = config.data_dir + "/config.bases";
   if (std::error_code error; std::filesystem::exists(path_, error) || error) {
     auto text = read_file(path_);
     if (!text) return tl::unexpected(std::move(text.error()));
     saved_ = std::move(*text);
     copies_ = LocalCopies(saved_);
+    managed_copies_ = ManagedCopies(saved_);
   }
   const LocalConfigRef local = read_local_config(config);
   const ConfigHistory history(entries.snapshot());
+  if (auto prepared = prepare_first_users(config, users, history, log); !prepared) return prepared;
   const std::vector<LocalCopy> reviewed = review(*local, history);
   const auto edits = edits_of(reviewed, history, false);
   auto built = build_config(local, history, in_force);
@@ -32,23 +41,69 @@ Result<void> Configuration::open(const Config& config, const ConfigEntries& entr
         });
   if (!built) return tl::unexpected(std::move(built.error()));
   in_force = std::move(*built);
+  // This log may be behind the primary's, so compare the variables again when it has caught up.
+  has_start_edits = !node_.is_alone && std::ranges::any_of(reviewed, &LocalCopy::is_variable);
   if (history.newest() == nullptr) return save();
-  for (const LocalCopy& copy : reviewed)
-    if (const std::string note = outdated_note(copy, history); !note.empty()) log.warn("{}", note);
-  has_start_edits = !edits || !edits->empty();
+  const ItemContents defaults = item_settings(Config());
+  for (const LocalCopy& copy : reviewed) {
+    const auto usual = defaults.find(copy.name);
+    const bool is_set_here = usual == defaults.end() || hash_of(usual->second) != copy.hash;
+    if (const std::string note = outdated_note(copy, history); !note.empty() && is_set_here)
+      log.warn("{}", note);
+  }
+  has_start_edits = has_start_edits || !edits || !edits->empty();
   if (!edits) refusal = {edits.error().text, true};
   return save();
+}
+
+Result<void> Configuration::prepare_first_users(const Config& config, std::string_view users,
+                                                const ConfigHistory& history, spdlog::logger& log) {
+  const std::string sources = first_users_sources(config, users);
+  if (sources.empty()) return {};
+  if (history.newest() != nullptr) {
+    if (!manages_plain_users(config))
+      log.info(
+          "the users in {} are ignored, because the log already has a configuration; change users "
+          "with 'tandemqctl passwd set'",
+          sources);
+    return {};
+  }
+  const auto plain = read_first_users(config, users);
+  if (!plain) return tl::unexpected(plain.error());
+  log.info("hashing the passwords of {} in {}", plural(plain->size(), "user"), sources);
+  return managed.hash_users(*plain, SIZE_MAX).map([this](std::optional<std::string> text) {
+    first_users_ = make_content(std::move(*text));
+  });
+}
+
+Result<std::vector<ItemEdit>> Configuration::own_edits(const std::vector<LocalCopy>& reviewed,
+                                                       const ConfigHistory& history,
+                                                       bool force) const {
+  auto edits = edits_of(reviewed, history, force);
+  if (edits && history.newest() == nullptr)
+    for (ItemEdit& edit : *edits)
+      if (edit.name == kPasswordItem && !edit.content) edit.content = first_users_;
+  return edits;
+}
+
+ManagedState Configuration::review(const std::string& group, const std::vector<ItemEdit>& files,
+                                   const ConfigHistory& history, Instant now) {
+  const std::lock_guard lock(mutex_);
+  return managed_copies_.review(group, files, history, node_, now);
 }
 
 std::vector<LocalCopy> Configuration::review(const LocalConfig& local,
                                              const ConfigHistory& history) {
   std::vector<LocalCopy> reviewed = local.copies;
   const std::lock_guard lock(mutex_);
-  copies_.review(reviewed, history);
+  copies_.review(reviewed, history, node_);
   return reviewed;
 }
 
-void Configuration::note_committed(const std::vector<ItemEdit>& edits, std::uint64_t version) {
+void Configuration::note_committed(std::vector<ItemEdit> edits, std::uint64_t version) {
+  // This node has no file for the first users. With them as its base, that would count as an edit.
+  std::erase_if(edits,
+                [this](const ItemEdit& one) { return one.content && one.content == first_users_; });
   const std::lock_guard lock(mutex_);
   copies_.note_committed(edits, version);
 }
@@ -61,7 +116,7 @@ std::vector<LocalCopy> Configuration::offer(const std::vector<LocalCopy>& review
 
 Result<void> Configuration::save() {
   std::unique_lock lock(mutex_);
-  std::string text = copies_.to_text();
+  std::string text = copies_.to_text() + managed_copies_.to_text();
   lock.unlock();
   if (text == saved_) return {};
   return replace_file(path_, text).map([&] { saved_ = std::move(text); });
@@ -77,9 +132,7 @@ std::string outdated_note(const LocalCopy& reviewed, const ConfigHistory& histor
   if (kind == ItemKind::list)
     return fmt::format("{} of this node is outdated; 'tandemqctl config show' shows {}",
                        reviewed.name, version);
-  if (reviewed.path.empty())
-    return fmt::format("{} of {} is in effect, though this node names no such file", reviewed.name,
-                       version);
+  if (reviewed.path.empty()) return {};
   if (!needs_pull(reviewed, history))
     return fmt::format("{} is not used: {} has no {}", reviewed.path, version, reviewed.name);
   return fmt::format(

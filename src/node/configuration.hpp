@@ -6,10 +6,13 @@
 #include "config/load.hpp"
 #include "core/log.hpp"
 #include "node/built_config.hpp"
+#include "node/managed_files.hpp"
+#include "settings/managed_copies.hpp"
 
 #include <functional>
 #include <mutex>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace tandemq {
@@ -22,13 +25,25 @@ class Configuration {
   explicit Configuration(Reread load) : reread(std::move(load)) {}
 
   // Builds `in_force` from the configuration version in the log, so that a broken local copy of a
-  // shared file cannot stop the node. Without a version, it uses the node's own files. Call it
-  // once, before any other method.
-  Result<void> open(const Config& config, const ConfigEntries& entries, spdlog::logger& log);
+  // shared file cannot stop the node. Without a version, it uses the node's own files, and hashes
+  // the first users; `users` is the value of TANDEMQ_USERS. Call it once, before any other method.
+  Result<void> open(const Config& config, std::string_view users, const ConfigEntries& entries,
+                    spdlog::logger& log);
+
+  // ---- Any thread.
+  // Returns whether open() has found no version, and has hashed users for the first one.
+  [[nodiscard]] bool has_first_users() const { return first_users_ != nullptr; }
+  // Returns the result of tandemq::edits_of(), with the first users if the log has no version.
+  [[nodiscard]] Result<std::vector<ItemEdit>> own_edits(const std::vector<LocalCopy>& reviewed,
+                                                        const ConfigHistory& history,
+                                                        bool force) const;
+  // Returns the result of ManagedCopies::review().
+  ManagedState review(const std::string& group, const std::vector<ItemEdit>& files,
+                      const ConfigHistory& history, Instant now);
 
   // ---- Any thread. See LocalCopies.
   std::vector<LocalCopy> review(const LocalConfig& local, const ConfigHistory& history);
-  void note_committed(const std::vector<ItemEdit>& edits, std::uint64_t version);
+  void note_committed(std::vector<ItemEdit> edits, std::uint64_t version);
   std::vector<LocalCopy> offer(const std::vector<LocalCopy>& reviewed, const ConfigHistory& history,
                                bool discard);
   // Writes data.dir/config.bases if the version on which a local file is based has changed. One
@@ -36,6 +51,7 @@ class Configuration {
   Result<void> save();
 
   const Reread reread;
+  ManagedFiles managed;  // For the configuration worker.
 
   // ---- Core thread.
   struct Refusal {
@@ -48,14 +64,20 @@ class Configuration {
   bool has_start_edits = false;
 
  private:
-  std::mutex mutex_;  // Guards copies_.
+  Result<void> prepare_first_users(const Config& config, std::string_view users,
+                                   const ConfigHistory& history, spdlog::logger& log);
+
+  ReviewingNode node_;
+  ItemContent first_users_;  // A password file, or null.
+  std::mutex mutex_;         // Guards the next two members.
   LocalCopies copies_;
+  ManagedCopies managed_copies_;
   std::string path_;
   std::string saved_;
 };
 
 // Returns a note for the operator if this node's file or setting is older than the shared
-// configuration, and "" otherwise.
+// configuration. Returns "" otherwise, and for a file that exists only in the log.
 std::string outdated_note(const LocalCopy& reviewed, const ConfigHistory& history);
 
 }  // namespace tandemq

@@ -325,10 +325,13 @@ void Node::reload(bool force, Reloaded reloaded) {
     }
     reloaded(std::move(lines));
   };
-  config_service_.reload(force, [this, report](Lines lines) {
+  config_service_.reload(force, [this, force, report](Lines lines) {
     if (!lines) return report(std::move(lines));
     log_->set_level(spdlog::level::from_str(config_.log_level));
-    reload_bridges(std::move(*lines), report);
+    reload_bridges(std::move(*lines), [this, force, report](Lines more) {
+      if (!more) return report(std::move(more));
+      config_service_.reload_managed(force, std::move(*more), report);
+    });
   });
 }
 

@@ -69,6 +69,9 @@ class Node {
   // Applies a changed Configuration::in_force to all parts, and returns lines for the operator.
   // `primary` is null if this node does not lead.
   std::vector<std::string> apply_new_config(Primary* primary);
+  // Applies bridge.file if it is managed and differs from the active bridges, and returns a line
+  // per change. Only for a primary, in the step that records a version.
+  std::vector<std::string> apply_managed_bridges(Instant now);
   // Null without a peer. Any thread.
   [[nodiscard]] PairService* pair() const { return pair_.get(); }
   [[nodiscard]] AdminStreams& streams() { return admin_->streams(); }

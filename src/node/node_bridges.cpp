@@ -1,9 +1,11 @@
 // Node: how bridge.file gets into the log. The file is applied at startup and on a reload, but only
 // if it has changed since this node last saw it. A standby marks its file as seen without applying
 // it. So an old file cannot restore old settings, either at a failover or on an unrelated reload.
+// A managed file is different: its text comes from the log, so it is always the one to apply.
 #include "base/shell_word.hpp"
 #include "net/bridge_session.hpp"
 #include "node/node.hpp"
+#include "settings/config_items.hpp"
 
 #include <utility>
 
@@ -13,10 +15,21 @@ namespace tandemq {
 
 // A log that never had a bridge has no settings that the file could replace.
 std::vector<std::string> Node::apply_bridge_file(Instant now) {
-  const bool changed = file_text_of(settings_.bridges) != data_.bridge_file && !data_.restored;
+  const bool changed = is_managed(config_, kBridgesItem) ||
+                       (file_text_of(settings_.bridges) != data_.bridge_file && !data_.restored);
   if (config_.bridge_file.empty() || !(changed || data_.state->bridges().empty())) return {};
   Step step(primary_->broker().context(), now, primary_->effects());
   return set_bridges(step, settings_.bridges);
+}
+
+std::vector<std::string> Node::apply_managed_bridges(Instant now) {
+  if (!is_managed(config_, kBridgesItem) || !bridge_file_differs()) return {};
+  std::vector<std::string> changes = apply_bridge_file(now);
+  admin_->streams().when_committed(*primary_, [this] {
+    note_bridge_file_seen();
+    start_bridges();
+  });
+  return changes;
 }
 
 void Node::note_bridge_file_seen() {

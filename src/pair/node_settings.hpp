@@ -29,6 +29,8 @@ struct NodeSettings {
   std::vector<std::string> follower_keys{};  // See load_follower_keys().
 };
 
+// Returns the bridges in bridge.file; none if that is not set. The error names the file.
+Result<std::vector<BridgeSettings>> load_bridges(const Config& config, const FileContents& files);
 // Returns `config` with the users, access rules, bridges and secrets from the files that it names.
 // The error names the file and its problem.
 Result<NodeSettings> load_settings(const Config& config, const FileContents& files = {});

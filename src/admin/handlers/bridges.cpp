@@ -11,6 +11,7 @@
 #include "broker/operate.hpp"
 #include "net/bridge_session.hpp"
 #include "os/entropy.hpp"
+#include "settings/managed_items.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
@@ -200,8 +201,16 @@ auto change_settings(const AdminContext& admin, Change what) {
   return committed ? result : tl::unexpected(committed.error());
 }
 
+// Returns the node's settings, or fails if a tool owns the bridges.
+Result<Config> config_unless_managed(const AdminContext& admin) {
+  auto config = current_config(admin);
+  const std::string note = config ? owner_note(*config, kBridgesItem) : "";
+  if (!note.empty()) return failure("Nothing was changed. " + note);
+  return config;
+}
+
 Result<RowSource> apply_bridges(const AdminContext& admin, const Json& arguments) {
-  const auto config = current_config(admin);
+  const auto config = config_unless_managed(admin);
   if (!config) return tl::unexpected(config.error());
   if (!arguments.contains("text")) return failure("'bridge apply' needs the text of the file.");
   const auto wanted =
@@ -298,6 +307,9 @@ std::string end_remote_session(BridgeSettings settings) {
 Result<Json> remove_bridge(const AdminContext& admin, const Json& arguments) {
   const std::string name = text_of(arguments, "name");
   const auto settings = find_bridge(admin, name);
+  // Without settings, only the queue of a removed bridge is left.
+  if (const auto config = config_unless_managed(admin); settings && !config)
+    return tl::unexpected(config.error());
   const std::string client_id = client_id_of(name);
   const auto waiting = ask(admin.runner, [client_id](Primary& primary, Instant) {
     std::size_t count = 0;

@@ -1,0 +1,50 @@
+#include "daemon/daemon_config.hpp"
+
+#include "config/check.hpp"
+#include "config/files.hpp"
+#include "config/options/environment.hpp"
+#include "settings/config_items.hpp"
+#include "settings/managed_items.hpp"
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+
+#include <fmt/core.h>
+
+namespace tandemq {
+
+LoadedConfig load_daemon_config(const Arguments& arguments, const StoredNodeId& stored_id) {
+  LoadedConfig loaded = load_config(arguments.config_path, arguments.command_line, stored_id);
+  std::vector<Finding>& findings = loaded.findings;
+  const Config& config = loaded.config;
+  if (any_error(findings)) return loaded;
+  for (const Finding& one : check_managed(config)) findings.push_back(one);
+  name_variables(findings, config);
+  if (any_error(findings)) return loaded;
+  const std::vector<Finding> later = config_warnings(config, false);
+  std::erase_if(findings, [&](const Finding& one) {
+    return std::ranges::count(later, one.text, &Finding::text) > 0;
+  });
+  const auto note_unused = [&](std::string_view source, std::string_view key) {
+    findings.push_back(
+        {Finding::Severity::warning,
+         fmt::format("{} is not used, because the users come from {}", source, key)});
+  };
+  const bool has_file = !config.auth.password_file.empty();
+  if (has_file && !config.users_file.empty())
+    note_unused("users.file (TANDEMQ_USERS_FILE)", "auth.password_file");
+  if (!arguments.users.empty() && (has_file || manages_plain_users(config)))
+    note_unused(kUsersVariable, has_file ? "auth.password_file" : "users.file");
+  return loaded;
+}
+
+std::vector<Finding> config_warnings(Config config, bool has_first_users) {
+  if (has_first_users) config.auth.password_file = std::string(kLogPath).append(kPasswordItem);
+  std::vector<Finding> findings = check_config(config);
+  std::erase_if(findings,
+                [](const Finding& one) { return one.severity != Finding::Severity::warning; });
+  return findings;
+}
+
+}  // namespace tandemq
