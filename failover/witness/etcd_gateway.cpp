@@ -3,6 +3,7 @@
 #include "base/base64.hpp"
 #include "base/json.hpp"
 #include "base/text.hpp"
+#include "outbound/json_reply.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -17,53 +18,28 @@ using Reply = tl::expected<Json, EtcdRefusal>;
 
 constexpr int kOk = 200;
 constexpr int kUnauthorised = 401;
-// The maximum length of a server's error message, in bytes.
-constexpr std::size_t kReasonMax = 200;
 
 tl::unexpected<EtcdRefusal> refusal(std::string why, bool needs_token = false, bool full = false) {
   return tl::unexpected<EtcdRefusal>(EtcdRefusal{std::move(why), needs_token, full});
 }
 
-// Returns the member `name`, or null if it is missing or has another type.
-const Json* find(const Json& object, const char* name, Json::value_t type) {
-  if (!object.is_object()) return nullptr;
-  const auto found = object.find(name);
-  return found != object.end() && found->type() == type ? &*found : nullptr;
-}
-
-std::string string_in(const Json& object, const char* name) {
-  const Json* field = find(object, name, Json::value_t::string);
-  return field == nullptr ? std::string() : field->get<std::string>();
-}
-
 // 0 means no revision.
 std::uint64_t revision_in(const Json& object, const char* name) {
-  return parse_number<std::uint64_t>(string_in(object, name)).value_or(0);
-}
-
-// Returns the server's error message, shortened and made printable for the log.
-std::string reason_in(const Json& json, const std::string& body) {
-  std::string reason = string_in(json, "message");
-  if (reason.empty()) reason = string_in(json, "error");
-  if (reason.empty()) reason = body;
-  reason.resize(std::min(reason.size(), kReasonMax));
-  for (char& c : reason)
-    if (c < ' ' || c > '~') c = '.';
-  return reason;
+  return parse_number<std::uint64_t>(string_member(object, name)).value_or(0);
 }
 
 // Returns the JSON body, if this is a successful response from etcd.
 Reply parse_reply(const HttpResponse& reply) {
   Json json = parse_json(reply.body).value_or(Json());
   if (reply.status != kOk) {
-    const std::string reason = reason_in(json, reply.body);
+    const std::string reason = printable_reason(json, reply.body);
     // etcd also rejects a token if users or permissions have changed since it was issued.
     const bool token = reply.status == kUnauthorised ||
                        reason.find("revision of auth store is old") != std::string::npos;
     const bool full = reason.find("database space exceeded") != std::string::npos;
     return refusal(fmt::format("HTTP {}: {}", reply.status, reason), token, full);
   }
-  const Json* header = find(json, "header", Json::value_t::object);
+  const Json* header = find_member(json, "header", Json::value_t::object);
   if (header == nullptr || revision_in(*header, "revision") == 0)
     return refusal("it responds, but is not an etcd server");
   return json;
@@ -90,16 +66,16 @@ struct Value {
 };
 
 tl::expected<Value, EtcdRefusal> parse_range(const Json& response, const std::string& key) {
-  const Json* range = find(response, "response_range", Json::value_t::object);
+  const Json* range = find_member(response, "response_range", Json::value_t::object);
   if (range == nullptr) return refusal(kNotUnderstood);
   if (!range->contains("kvs")) return Value{};
-  const Json* kvs = find(*range, "kvs", Json::value_t::array);
+  const Json* kvs = find_member(*range, "kvs", Json::value_t::array);
   if (kvs == nullptr || kvs->size() > 1) return refusal(kNotUnderstood);
   if (kvs->empty()) return Value{};
   const Json& kv = kvs->front();
-  auto text = decode_base64(string_in(kv, "value"));
+  auto text = decode_base64(string_member(kv, "value"));
   const std::uint64_t revision = revision_in(kv, "mod_revision");
-  if (revision == 0 || !text || decode_base64(string_in(kv, "key")) != key)
+  if (revision == 0 || !text || decode_base64(string_member(kv, "key")) != key)
     return refusal(kNotUnderstood);
   return Value{revision, std::move(*text)};
 }
@@ -201,7 +177,7 @@ HttpRequest authenticate_request(const std::string& user, const std::string& pas
 Outcome parse_read(const HttpResponse& reply, const std::string& key) {
   const Reply json = parse_reply(reply);
   if (!json) return tl::unexpected(json.error());
-  const Json* responses = find(*json, "responses", Json::value_t::array);
+  const Json* responses = find_member(*json, "responses", Json::value_t::array);
   if (responses == nullptr) return refusal(kNotUnderstood);
   return parse_entry(*responses, key, false);
 }
@@ -210,15 +186,16 @@ Outcome parse_change(const HttpResponse& reply, const std::string& key,
                      const std::optional<WitnessRecord>& record) {
   const Reply json = parse_reply(reply);
   if (!json) return tl::unexpected(json.error());
-  const Json* responses = find(*json, "responses", Json::value_t::array);
+  const Json* responses = find_member(*json, "responses", Json::value_t::array);
   if (responses == nullptr) return refusal(kNotUnderstood);
-  const Json* succeeded = find(*json, "succeeded", Json::value_t::boolean);
+  const Json* succeeded = find_member(*json, "succeeded", Json::value_t::boolean);
   const bool done = succeeded != nullptr && succeeded->get<bool>();
   if (!done || !record) return parse_entry(*responses, key, !done);
-  const bool written = responses->size() == 2 &&
-                       std::all_of(responses->begin(), responses->end(), [](const Json& response) {
-                         return find(response, "response_put", Json::value_t::object) != nullptr;
-                       });
+  const bool written =
+      responses->size() == 2 &&
+      std::all_of(responses->begin(), responses->end(), [](const Json& response) {
+        return find_member(response, "response_put", Json::value_t::object) != nullptr;
+      });
   if (!written) return refusal(kNotUnderstood);
   return WitnessDone{
       {*record, revision_of(revision_in((*json)["header"], "revision"), Keys::both)}};
@@ -227,7 +204,7 @@ Outcome parse_change(const HttpResponse& reply, const std::string& key,
 tl::expected<std::string, EtcdRefusal> parse_token(const HttpResponse& reply) {
   const Reply json = parse_reply(reply);
   if (!json) return tl::unexpected(json.error());
-  const std::string token = string_in(*json, "token");
+  const std::string token = string_member(*json, "token");
   const bool plain =
       std::all_of(token.begin(), token.end(), [](char c) { return c > ' ' && c <= '~'; });
   // The token is sent in an HTTP header.

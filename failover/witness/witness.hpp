@@ -52,6 +52,13 @@ struct WitnessUnknown {
 
 using WitnessOutcome = std::variant<WitnessDone, WitnessConflict, WitnessUnknown>;
 
+// One call of a Witness, as a value.
+struct WitnessJob {
+  std::optional<std::uint64_t> expected_revision{};  // Empty: the job is a read.
+  std::optional<WitnessRecord> record{};  // The record to write. Empty: delete the key `removed`.
+  WitnessKey removed{};
+};
+
 class Witness {
  public:
   using Callback = std::function<void(WitnessOutcome)>;

@@ -58,7 +58,7 @@ void HttpLogins::start(const std::shared_ptr<Job>& job) {
 void HttpLogins::send_request(const std::shared_ptr<Job>& job) {
   const RemoteLogin& login = *job->login.second->remote();
   const HttpRequest request{url_.path, http_login_request(login)};
-  clients_[job->client].post(
+  clients_[job->client].send(
       request, "", job->deadline,
       [this, job, &login](tl::expected<HttpResponse, HttpClient::Failure> response) {
         if (!response && response.error().stale_connection && !std::exchange(job->retried, true))

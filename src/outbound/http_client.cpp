@@ -26,8 +26,8 @@ struct HttpClient::Impl : std::enable_shared_from_this<Impl> {
   Impl(asio::io_context& context, EtcdUrl to, std::shared_ptr<asio::ssl::context> with)
       : io(context), url(std::move(to)), tls_context(std::move(with)), timer(io) {}
 
-  void post(const HttpRequest& request, const std::string& token, Clock::time_point deadline,
-            Done then);
+  void begin(const HttpRequest& request, const std::string& token, Clock::time_point deadline,
+             Done then);
   void dial();
   void send();
   void read();
@@ -59,8 +59,8 @@ struct HttpClient::Impl : std::enable_shared_from_this<Impl> {
   Done done;
 };
 
-void HttpClient::Impl::post(const HttpRequest& request, const std::string& token,
-                            Clock::time_point deadline, Done then) {
+void HttpClient::Impl::begin(const HttpRequest& request, const std::string& token,
+                             Clock::time_point deadline, Done then) {
   ENSURE(done == nullptr, "one request at a time");
   ++number;
   done = std::move(then);
@@ -152,9 +152,9 @@ HttpClient::~HttpClient() {
 
 HttpClient::HttpClient(HttpClient&&) noexcept = default;
 
-void HttpClient::post(const HttpRequest& request, const std::string& token,
+void HttpClient::send(const HttpRequest& request, const std::string& token,
                       Clock::time_point deadline, Done done) {
-  impl_->post(request, token, deadline, std::move(done));
+  impl_->begin(request, token, deadline, std::move(done));
 }
 
 const EtcdUrl& HttpClient::url() const {

@@ -1,6 +1,6 @@
-// HttpClient sends POST requests to one server over TCP or TLS, and reuses the connection for the
+// HttpClient sends requests to one server over TCP or TLS, and reuses the connection for the
 // next request. It enforces the deadline whatever the server or the resolver does, and never
-// retries. Owned by EtcdWitness or HttpLogins, and used on the one thread of its io_context.
+// retries. Used on the one thread of its io_context.
 #pragma once
 
 #include "base/result.hpp"
@@ -26,15 +26,15 @@ class HttpClient {
   };
   using Done = std::function<void(tl::expected<HttpResponse, Failure>)>;
 
-  // Creates a client for `url`, which connects at the first post(). `tls` is null for plain HTTP.
+  // Creates a client for `url`, which connects at the first send(). `tls` is null for plain HTTP.
   HttpClient(asio::io_context& io, EtcdUrl url, std::shared_ptr<asio::ssl::context> tls);
   ~HttpClient();  // Closes the connection without calling `done`.
   HttpClient(HttpClient&&) noexcept;
   HttpClient& operator=(HttpClient&&) = delete;
 
-  // Sends a request, and calls `done` once, never within post(). Only one request may be pending.
+  // Sends a request, and calls `done` once, never within send(). Only one request may be pending.
   // `token` is the value of the Authorization header, or empty.
-  void post(const HttpRequest& request, const std::string& token,
+  void send(const HttpRequest& request, const std::string& token,
             std::chrono::steady_clock::time_point deadline, Done done);
   [[nodiscard]] const EtcdUrl& url() const;
 

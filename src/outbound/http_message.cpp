@@ -137,9 +137,9 @@ std::string_view split_head(std::string_view text, HttpFields& fields) {
 
 std::string http_text(const HttpRequest& request, const std::string& host,
                       const std::string& token) {
-  std::string text = fmt::format(
-      "POST {} HTTP/1.1\r\nHost: {}\r\nContent-Type: application/json\r\nContent-Length: {}\r\n",
-      request.path, host, request.body.size());
+  std::string text =
+      fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\nContent-Type: {}\r\nContent-Length: {}\r\n",
+                  request.method, request.path, host, request.content_type, request.body.size());
   if (!token.empty()) text += fmt::format("Authorization: {}\r\n", token);
   return fmt::format("{}\r\n{}", text, request.body);
 }

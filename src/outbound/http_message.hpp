@@ -1,4 +1,4 @@
-// http_message: formats an HTTP/1.1 POST request and parses its response. It supports the three
+// http_message: formats an HTTP/1.1 request and parses its response. It supports the three
 // ways in which RFC 9112 delimits a body: Content-Length, chunks and the end of the connection. The
 // input is untrusted, and the reader limits it to kHttpResponseMax. It also splits the heads of
 // requests, for our servers, and of responses to handshakes. Pure functions; any thread.
@@ -21,9 +21,11 @@ inline constexpr std::size_t kHttpResponseMax = 65'536;  // Bytes, including the
 struct HttpRequest {
   std::string path;
   std::string body;
+  std::string_view method = "POST";  // A string literal, like content_type.
+  std::string_view content_type = "application/json";
 };
 
-// Returns the text of a POST request, with head and body. An empty `token` omits the Authorization
+// Returns the text of a request, with head and body. An empty `token` omits the Authorization
 // header.
 std::string http_text(const HttpRequest& request, const std::string& host,
                       const std::string& token);
