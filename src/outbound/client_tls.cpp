@@ -61,9 +61,9 @@ std::string client_tls_failure(SSL* connection, const asio::error_code& error) {
   const long verified = SSL_get_verify_result(connection);
   if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED &&
       (verified == X509_V_ERR_HOSTNAME_MISMATCH || verified == X509_V_ERR_IP_ADDRESS_MISMATCH))
-    return "its certificate is refused: it does not match the host name of the address";
+    return kCertificateRefused + std::string("it does not match the host name of the address");
   if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED)
-    return "its certificate is refused: " + std::string(X509_verify_cert_error_string(verified));
+    return kCertificateRefused + std::string(X509_verify_cert_error_string(verified));
   return "no TLS with it: " + error.message();
 }
 

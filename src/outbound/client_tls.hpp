@@ -1,5 +1,5 @@
-// client_tls: sets up TLS for connections to etcd, auth.http_url and MQTT brokers, with the trusted
-// CAs and an optional client certificate. It also explains failures to the operator. Plain
+// client_tls: sets up TLS for connections to a witness, auth.http_url and MQTT brokers, with the
+// trusted CAs and an optional client certificate. It also explains failures to the operator. Plain
 // functions; any thread.
 #pragma once
 
@@ -28,6 +28,8 @@ Result<std::shared_ptr<asio::ssl::context>> make_client_context(const ClientTlsF
 // Makes the handshake fail unless the server's certificate is valid for `host`, which is a name or
 // an IP address. Also sends a name as SNI.
 void expect_server_name(SSL* connection, const std::string& host);
+// The start of client_tls_failure() if the server's certificate was not accepted.
+inline constexpr const char* kCertificateRefused = "its certificate is refused: ";
 // Returns the reason for a failed handshake, as a clause.
 std::string client_tls_failure(SSL* connection, const asio::error_code& error);
 // Returns the negotiated TLS version and the days until the server's certificate expires, as text.

@@ -1,6 +1,6 @@
 // The outbound directory has the client's side of the connections that this software opens: to
-// other brokers, to etcd and to the login service. Bridges, the sink and the tools share it, so
-// proxies, TLS and WebSocket behave and report errors in the same way everywhere. All I/O is
+// other brokers, etcd, Kubernetes and the login service. Bridges, the sink and the tools share it,
+// so proxies, TLS and WebSocket behave and report errors in the same way everywhere. All I/O is
 // asynchronous, so a slow server cannot block a thread, and the parsers are pure so that they can
 // be fuzzed.
 //
