@@ -33,6 +33,9 @@ struct Settings {
   Milliseconds replication_timeout = 2s;
   // This node's place in replication.nodes; `none` without that list, or with the policy `manual`.
   StartRank start_rank = StartRank::none;
+  // A primary writes its record again if the witness has lost it. This holds for a Lease, which
+  // belongs to one pair. In etcd, only the operator knows that no other pair has the same key.
+  bool restores_record = false;
 };
 // Returns the failover settings of `config`, with the policy `auto` resolved.
 Settings settings_of(const Config& config);

@@ -1,8 +1,6 @@
 #include "failover/witness/etcd_witness.hpp"
 
 #include "base/text.hpp"
-#include "config/config.hpp"
-#include "config/text_files.hpp"
 #include "failover/witness/etcd_gateway.hpp"
 #include "failover/witness/queued_witness.hpp"
 #include "outbound/client_tls.hpp"
@@ -164,26 +162,6 @@ Result<std::unique_ptr<Witness>> make_etcd_witness(asio::io_context& io,
   std::vector<HttpClient> endpoints;
   for (EtcdUrl& url : urls) endpoints.emplace_back(io, std::move(url), url.tls ? tls : nullptr);
   return std::make_unique<EtcdWitness>(io, config, std::move(endpoints));
-}
-
-Result<std::unique_ptr<Witness>> make_witness(asio::io_context& io, const Config& config,
-                                              Milliseconds timeout) {
-  const WitnessConfig& witness = config.witness;
-  if (witness.etcd.empty()) return std::unique_ptr<Witness>();
-  EtcdWitnessConfig etcd;
-  etcd.timeout = timeout;
-  etcd.urls = witness.etcd;
-  etcd.cluster = config.cluster_id;
-  etcd.user = witness.etcd_user;
-  etcd.ca = witness.etcd_ca;
-  etcd.cert = witness.etcd_cert;
-  etcd.key = witness.etcd_key;
-  if (!witness.etcd_password_file.empty()) {
-    auto password = read_first_line(witness.etcd_password_file);
-    if (!password) return failure("witness.etcd_password_file: " + password.error().text);
-    etcd.password = std::move(*password);
-  }
-  return make_etcd_witness(io, etcd);
 }
 
 }  // namespace tandemq

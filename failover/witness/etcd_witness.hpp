@@ -19,8 +19,6 @@
 
 namespace tandemq {
 
-struct Config;
-
 struct EtcdWitnessConfig {
   std::vector<std::string> urls;  // "http://HOST:PORT" or "https://HOST:PORT", at least one.
   std::string cluster;
@@ -37,8 +35,5 @@ struct EtcdWitnessConfig {
 // Creates the witness without contacting etcd. Fails if the configuration is invalid.
 Result<std::unique_ptr<Witness>> make_etcd_witness(asio::io_context& io,
                                                    const EtcdWitnessConfig& config);
-// Creates the witness from the witness.* settings. Returns null if witness.etcd is not set.
-Result<std::unique_ptr<Witness>> make_witness(asio::io_context& io, const Config& config,
-                                              Milliseconds timeout = EtcdWitnessConfig().timeout);
 
 }  // namespace tandemq

@@ -1,6 +1,6 @@
 // This directory lets a third party decide what two nodes cannot decide alone (invariants I4, I5).
 // All decisions are compare-and-swaps on one record, so safety depends on no clock. The protocol is
-// pure and modelled in failover/model; only EtcdWitness does I/O.
+// pure and modelled in failover/model; only the witnesses in etcd and in a Lease do I/O.
 //
 // Witness is the interface to that record. Every read is linearizable. A full witness refuses
 // writes but still deletes. Each record is therefore stored together with the record of its heir,
@@ -12,6 +12,7 @@
 #pragma once
 
 #include "failover/witness/witness_record.hpp"
+#include "outbound/kubernetes_fault.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -21,7 +22,10 @@
 
 namespace tandemq {
 
-// The stored state. A key that does not exist has no record and revision 0.
+// A revision that never matches. A swap with it changes nothing, but fails if writes would fail.
+inline constexpr std::uint64_t kNoRevision = UINT64_MAX;
+
+// The stored state. Without a record the revision is 0. Revisions are only compared for equality.
 struct WitnessEntry {
   std::optional<WitnessRecord> record;
   std::uint64_t revision = 0;
@@ -48,6 +52,7 @@ struct WitnessUnknown {
   std::uint64_t damaged_revision = 0;
   // The witness accepts no writes. This swap was not applied, and never will be.
   bool full = false;
+  std::optional<KubernetesFault> api_fault{};  // The cause, if the Kubernetes API has failed.
 };
 
 using WitnessOutcome = std::variant<WitnessDone, WitnessConflict, WitnessUnknown>;

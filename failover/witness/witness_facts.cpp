@@ -1,6 +1,7 @@
 #include "failover/witness/witness_facts.hpp"
 
 #include <algorithm>
+#include <optional>
 
 namespace tandemq::failover {
 namespace {
@@ -45,6 +46,8 @@ WitnessFacts witness_facts(const WitnessProtocol& protocol, const Eligibility& e
   seen.renewed_at = protocol.renewed_at();
   seen.superseded = protocol.superseded();
   seen.full = protocol.full();
+  const std::optional<KubernetesFault> fault = protocol.api_fault();
+  seen.api_away = fault && is_outage(*fault) && protocol.responded_at().ms > 0;
   const auto& record = protocol.entry().record;
   if (!record) return seen;
   const std::string& us = protocol.us().node;

@@ -18,6 +18,8 @@ struct WitnessFacts {
   bool own = false;        // This node led last and may continue, or replaces a damaged peer.
   bool released = false;   // The primary has stepped down.
   bool superseded = false;
+  // The Kubernetes API has responded in this run of the node, and is away now.
+  bool api_away = false;
   bool full = false;  // The witness accepts no writes.
   // The time since which this node has seen the same revision.
   Instant unchanged_since = Instant::never();

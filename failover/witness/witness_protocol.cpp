@@ -11,7 +11,6 @@ constexpr Milliseconds kWatchInterval = 1s;
 constexpr Milliseconds kUrgentWatchInterval = 100ms;
 constexpr Milliseconds kUnknownRetryDelay = 100ms;
 constexpr Milliseconds kProveInterval = 10s;
-constexpr std::uint64_t kNoRevision = UINT64_MAX;
 
 const std::string kNoRecord =
     "The witness has no record of this cluster: 'tandemqctl witness init' on the node that is to "
@@ -19,6 +18,8 @@ const std::string kNoRecord =
 
 const std::string kNoRecordYet =
     "The witness has no record of this cluster yet: the nodes write one when both are running";
+
+const std::string kRestoring = "The witness has lost its record, and this node writes it again";
 
 const std::string kOld =
     "The record at the witness is older than what this node knows: the witness was restored from a "
@@ -100,6 +101,7 @@ void WitnessProtocol::refuse(std::string why) {
 // ---------------------------------------------------------------- requests
 
 const std::string& WitnessProtocol::no_record_error() const {
+  if (restores()) return kRestoring;
   return starts_itself_ ? kNoRecordYet : kNoRecord;
 }
 
@@ -124,9 +126,9 @@ Result<WitnessRecord> WitnessProtocol::wanted() const {
     return failure("node '{}' has written a record meanwhile", entry_.record->primary);
   if (goal_ == Goal::establish || goal_ == Goal::adopt) return record_;
   if (goal_ == Goal::claim) return claimed(claim_);
-  if (!entry_.record) return failure(no_record_error());
+  if (!entry_.record && !restores()) return failure(no_record_error());
   // Only a newer term changes the record of a leader, even if the witness shows an older one.
-  const bool knows_better = held_.term == ours_ && !(ours_ < entry_.record->term);
+  const bool knows_better = held_.term == ours_ && !(entry_.record && ours_ < entry_.record->term);
   const WitnessRecord& record = knows_better ? held_ : *entry_.record;
   switch (goal_) {
     case Goal::admit:
@@ -175,7 +177,7 @@ std::optional<WitnessProtocol::Request> WitnessProtocol::swap(Instant now) {
   auto record = wanted();
   if (!record) {
     if (verdict_ == Verdict::pending) refuse(record.error().text);
-    error_ = record.error().text;
+    if (!api_fault_) error_ = record.error().text;
     // Read again, to see whether the record is back or another node has written one.
     return goal_ == Goal::claim ? std::nullopt : read(now);
   }
@@ -196,6 +198,10 @@ std::optional<WitnessProtocol::Request> WitnessProtocol::swap(Instant now) {
 
 bool WitnessProtocol::is_ours() const {
   return entry_.record && entry_.record->term == ours_ && entry_.record->primary == us_.node;
+}
+
+bool WitnessProtocol::restores() const {
+  return may_restore_ && held_.term == ours_ && !held_.insync.empty();
 }
 
 bool WitnessProtocol::is_foreign() const {
@@ -219,6 +225,8 @@ void WitnessProtocol::remember(const WitnessEntry& entry, Instant now) {
   entry_ = entry;
   damaged_revision_ = 0;
   responded_at_ = now;
+  api_fault_.reset();
+  if (is_ours()) confirmed_at_ = last_request_.sent_at;
   if (needs_record_) {
     error_ = !entry.record                             ? no_record_error()
              : entry.record->term < last_request_.seen ? kOld
@@ -234,6 +242,7 @@ void WitnessProtocol::on_outcome(const WitnessOutcome& outcome, Instant now) {
     if (unknown->full) return on_full();
     responds_ = false;
     error_ = unknown->why;
+    api_fault_ = unknown->api_fault;
     damaged_revision_ = unknown->damaged_revision;
     if (damaged_revision_ != 0) knows_entry_ = true;  // It is known that there is no valid record.
     again_at_ = now + kUnknownRetryDelay;

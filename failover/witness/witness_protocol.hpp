@@ -27,8 +27,9 @@ inline constexpr const char* kWitnessNotSet =
     "There is no witness: neither witness.etcd nor witness.kubernetes_lease is set.";
 inline constexpr const char* kForeignRecord =
     "The witness has the record of another pair, or of an earlier one, with the same cluster.id. "
-    "Use another etcd. If no pair uses the record any more, delete the keys /tandemq/CLUSTER and "
-    "/tandemq/CLUSTER/heir with 'etcdctl del'";
+    "Use another etcd or Lease. If no pair uses the record any more, delete the keys "
+    "/tandemq/CLUSTER and /tandemq/CLUSTER/heir with 'etcdctl del', or the Lease's annotation "
+    "tandemq/witness-record";
 
 class WitnessProtocol {
  public:
@@ -92,6 +93,9 @@ class WitnessProtocol {
   void set_starts_itself(bool starts) { starts_itself_ = starts; }
   // Sets whether a leader renews the record and a standby reads it often; see misses_peer().
   void set_urgent(bool urgent) { urgent_ = urgent; }
+  // Sets whether this leader writes its record again if the witness has none. Allow that only if
+  // no other node can have claimed the lead before the record was lost.
+  void set_may_restore(bool may) { may_restore_ = may; }
   // Raises the highest term that this node has seen. An older record counts as stale.
   void set_seen(Term term) { seen_ = std::max(seen_, term); }
 
@@ -120,6 +124,9 @@ class WitnessProtocol {
   // Returns when the last request that confirmed this node's lead at the witness was sent, or zero
   // if there was none.
   [[nodiscard]] Instant renewed_at() const { return renewed_at_; }
+  // Returns when the last request was sent whose response, even to a read, named this node as the
+  // primary of its term. Zero if there was none.
+  [[nodiscard]] Instant confirmed_at() const { return confirmed_at_; }
   // Returns whether the record has a newer term than this node's last claim.
   [[nodiscard]] bool superseded() const;
   // Returns whether the witness was last found to refuse writes. A read that shows this node
@@ -127,6 +134,8 @@ class WitnessProtocol {
   [[nodiscard]] bool full() const { return full_; }
   // Returns why the witness does not respond or its record is unusable. Empty if all is well.
   [[nodiscard]] const std::string& error() const { return error_; }
+  // Returns the cause of error(), if the last request has failed at the Kubernetes API.
+  [[nodiscard]] std::optional<KubernetesFault> api_fault() const { return api_fault_; }
   // Returns error() or, if that is empty and the witness is full, a message about that.
   [[nodiscard]] const std::string& warning() const;
   // Returns the record that `claim` would write. The error says why this node may not lead.
@@ -144,6 +153,7 @@ class WitnessProtocol {
   [[nodiscard]] Result<WitnessRecord> wanted() const;
   [[nodiscard]] const std::string& no_record_error() const;
   [[nodiscard]] bool is_ours() const;
+  [[nodiscard]] bool restores() const;
   [[nodiscard]] bool is_foreign() const;
 
   const WitnessMember us_;
@@ -175,11 +185,14 @@ class WitnessProtocol {
   Instant unchanged_since_ = Instant::never();
   Instant responded_at_;
   Instant renewed_at_;
+  Instant confirmed_at_;
   std::string error_;
+  std::optional<KubernetesFault> api_fault_;
 
   bool needs_record_ = true;
   bool starts_itself_ = false;
   bool urgent_ = false;
+  bool may_restore_ = false;
   bool full_ = false;
   bool reads_next_ = false;  // The next request is a read.
   Instant proven_at_;        // The time of the last test whether the witness accepts writes.

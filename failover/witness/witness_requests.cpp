@@ -129,17 +129,24 @@ std::optional<WitnessProtocol::Request> WitnessRequests::due(const Facts& facts,
   const Settings& settings = machine_.settings();
   protocol_.set_urgent(settings.witness && misses_peer(machine_.role(), facts, settings, now));
   protocol_.set_seen(facts.eligibility.term_seen);
+  // The lost record may have had a claim of the standby, unless it was not listed or still follows.
+  const bool is_followed =
+      machine_.role() == Role::paired && facts.promised_at > protocol_.unchanged_since();
+  protocol_.set_may_restore(settings.witness && settings.restores_record &&
+                            (machine_.role() == Role::solo || is_followed));
   return protocol_.due(now);
 }
 
 std::optional<LogLine> WitnessRequests::on_response(const WitnessOutcome& outcome, Instant now) {
+  const std::optional<KubernetesFault> last_fault = protocol_.api_fault();
   protocol_.on_outcome(outcome, now);
   const auto* unknown = std::get_if<WitnessUnknown>(&outcome);
   const std::string& error = protocol_.warning();
   const bool had_error = std::exchange(had_error_, !error.empty());
   const bool had_responded = std::exchange(responded_, unknown == nullptr || unknown->full);
   if (error.empty() && had_error) return LogLine{Severity::info, "witness: it responds"};
-  if (error.empty() || (had_error && responded_ == had_responded)) return std::nullopt;
+  const bool has_same_cause = responded_ == had_responded && protocol_.api_fault() == last_fault;
+  if (error.empty() || (had_error && has_same_cause)) return std::nullopt;
   return LogLine{Severity::warning, "witness: " + error};
 }
 

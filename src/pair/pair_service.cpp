@@ -2,7 +2,7 @@
 
 #include "config/command_words.hpp"
 #include "failover/forecast.hpp"
-#include "failover/witness/etcd_witness.hpp"
+#include "failover/witness/make_witness.hpp"
 #include "pair/pair_status.hpp"
 #include "store/damage_report.hpp"
 

@@ -1,7 +1,7 @@
 #include "cli/setup/remote_probes.hpp"
 
 #include "config/text_files.hpp"
-#include "failover/witness/etcd_witness.hpp"
+#include "failover/witness/make_witness.hpp"
 #include "os/path_owner.hpp"
 #include "replication/follower_key.hpp"
 #include "replication/peer_link.hpp"
@@ -95,7 +95,7 @@ Result<Term> probe_term(const Config& config, const std::string& address,
 
 // A swap that no revision allows changes nothing, returns the record, and needs the right to write.
 Result<WitnessEntry> probe_witness(const Config& config) {
-  return swap_record(config, UINT64_MAX, {}).map([](const WitnessOutcome& outcome) {
+  return swap_record(config, kNoRevision, {}).map([](const WitnessOutcome& outcome) {
     const auto* conflict = std::get_if<WitnessConflict>(&outcome);
     return conflict != nullptr ? conflict->entry : WitnessEntry{};
   });

@@ -2,12 +2,11 @@
 #include "failover/witness/etcd_witness.hpp"
 
 #include "tests/failover/witness/etcd_server.hpp"
+#include "tests/failover/witness/witness_contract.hpp"
 #include "tests/free_port.hpp"
 #include "tests/outbound/fake_http_server.hpp"
 #include "tests/replication/certificates.hpp"
 
-#include <chrono>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -19,18 +18,12 @@
 namespace tandemq {
 namespace {
 
+using namespace tests::contract;
 using tests::Authority;
 using tests::EtcdServer;
 using tests::FakeHttpServer;
 using tests::TempDirectory;
-using Clock = std::chrono::steady_clock;
 using Urls = std::vector<std::string>;
-
-constexpr Seconds kTimeout = 20s;
-
-WitnessRecord record_of(const std::string& node, std::uint64_t counter) {
-  return first_record({node, 1, "boot"}, {counter, 1}, ReplicationMode::written);
-}
 
 EtcdWitnessConfig config_of(const Urls& urls) {
   EtcdWitnessConfig config;
@@ -48,60 +41,14 @@ EtcdWitnessConfig hasty(const Urls& urls) {
   return config;
 }
 
-struct Lab {
+struct Lab : WitnessDriver {
   std::unique_ptr<Witness> connect(const EtcdWitnessConfig& config) {
     auto witness = make_etcd_witness(io, config);
     REQUIRE(witness.has_value());
     return std::move(*witness);
   }
   std::unique_ptr<Witness> connect(const Urls& urls) { return connect(config_of(urls)); }
-
-  void run_until(const std::function<bool()>& is_done) {
-    const auto deadline = Clock::now() + kTimeout;
-    while (!is_done() && Clock::now() < deadline) {
-      io.restart();
-      io.run_one_for(kTimeout);
-    }
-    REQUIRE(is_done());
-  }
-  WitnessOutcome outcome_of(const std::function<void(Witness::Callback)>& ask) {
-    std::optional<WitnessOutcome> outcome;
-    ask([&](WitnessOutcome told) { outcome = std::move(told); });
-    CHECK_FALSE(outcome.has_value());
-    run_until([&] { return outcome.has_value(); });
-    return *outcome;
-  }
-  WitnessOutcome read(Witness& witness) {
-    return outcome_of([&](Witness::Callback callback) { witness.read(std::move(callback)); });
-  }
-  WitnessOutcome swap(Witness& witness, std::uint64_t revision, const WitnessRecord& record) {
-    return outcome_of(
-        [&](Witness::Callback callback) { witness.swap(revision, record, std::move(callback)); });
-  }
-
-  asio::io_context io;
 };
-
-std::string why_of(const WitnessOutcome& outcome) {
-  REQUIRE(std::holds_alternative<WitnessUnknown>(outcome));
-  return std::get<WitnessUnknown>(outcome).why;
-}
-
-WitnessEntry done(const WitnessOutcome& outcome) {
-  if (const auto* unknown = std::get_if<WitnessUnknown>(&outcome)) FAIL(unknown->why);
-  REQUIRE(std::holds_alternative<WitnessDone>(outcome));
-  return std::get<WitnessDone>(outcome).entry;
-}
-
-WitnessEntry conflict(const WitnessOutcome& outcome) {
-  if (const auto* unknown = std::get_if<WitnessUnknown>(&outcome)) FAIL(unknown->why);
-  REQUIRE(std::holds_alternative<WitnessConflict>(outcome));
-  return std::get<WitnessConflict>(outcome).entry;
-}
-
-bool contains(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
 
 std::string nobody() {
   return "http://127.0.0.1:" + std::to_string(tests::free_port());
@@ -122,21 +69,7 @@ TEST_CASE("the key of etcd is created once, and swapped at its revision only") {
   Lab lab;
   const auto a = lab.connect(Urls{etcd.url()});
   const auto b = lab.connect(Urls{etcd.url()});
-  CHECK(done(lab.read(*a)) == WitnessEntry{});
-
-  const WitnessEntry created = done(lab.swap(*a, 0, record_of("a", 1)));
-  CHECK(created.record == record_of("a", 1));
-  CHECK(created.revision > 0);
-  CHECK(done(lab.read(*b)) == created);
-  CHECK(conflict(lab.swap(*b, 0, record_of("b", 1))) == created);
-
-  const WitnessEntry swapped = done(lab.swap(*b, created.revision, record_of("b", 2)));
-  CHECK(swapped.revision > created.revision);
-  CHECK(conflict(lab.swap(*a, created.revision, record_of("a", 3))) == swapped);
-  CHECK(conflict(lab.swap(*a, swapped.revision + 1, record_of("a", 3))) == swapped);
-  // Without a request whose answer was lost, the same record is somebody else's.
-  CHECK(conflict(lab.swap(*a, created.revision, record_of("b", 2))) == swapped);
-  CHECK(done(lab.read(*a)) == swapped);
+  check_swaps(lab, *a, *b);
 
   EtcdWitnessConfig west = config_of({etcd.url()});
   west.cluster = "west";
@@ -155,18 +88,13 @@ TEST_CASE("of two clients that swap at the same time exactly one wins") {
   Lab lab;
   const auto a = lab.connect(Urls{etcd.url()});
   const auto b = lab.connect(Urls{etcd.url()});
-  std::uint64_t revision = 0;
-  for (std::uint64_t round = 1; round <= 50; ++round) {
-    std::vector<WitnessOutcome> outcomes;
-    const auto listen = [&](WitnessOutcome outcome) { outcomes.push_back(std::move(outcome)); };
-    a->swap(revision, record_of("a", round), listen);
-    b->swap(revision, record_of("b", round), listen);
-    lab.run_until([&] { return outcomes.size() == 2; });
-    const bool first_won = std::holds_alternative<WitnessDone>(outcomes[0]);
-    const WitnessEntry won = done(outcomes[first_won ? 0 : 1]);
-    REQUIRE(conflict(outcomes[first_won ? 1 : 0]) == won);
-    revision = won.revision;
-  }
+  check_races(lab, *a, *b);
+}
+
+TEST_CASE("deleting a key of etcd changes the record at its revision only") {
+  const EtcdServer etcd;
+  Lab lab;
+  check_removals(lab, *lab.connect(Urls{etcd.url()}));
 }
 
 TEST_CASE("while etcd is stopped all is unknown in time, and known again when it goes on") {

@@ -2,6 +2,9 @@
 
 #include "tests/failover/witness/witness_lab.hpp"
 
+#include <memory>
+#include <optional>
+
 #include <doctest/doctest.h>
 
 using namespace tandemq;
@@ -41,6 +44,50 @@ struct StandbyAtWitness {
   Facts facts;
   Machine machine{Settings{FailoverPolicy::heartbeat, true}};
   WitnessRequests requests{machine, lab.b.protocol.us(), ReplicationMode::written, 2};
+};
+
+// Node a, which leads in term 1, and whose witness has just lost the record.
+struct PrimaryWithoutRecord {
+  PrimaryWithoutRecord(bool restores_record, bool paired)
+      : machine(Settings{FailoverPolicy::heartbeat, true, 500ms, 2s, StartRank::none,
+                         restores_record}) {
+    pass();
+    REQUIRE(requests.establish(facts.eligibility, std::nullopt).has_value());
+    pass();
+    requests.promote(facts, false);
+    pass();
+    REQUIRE(requests.take_decision(now).agrees);
+    machine.on_event(Event::promote, now);
+    machine.on_event(Event::serving, now);
+    requests.hold();
+    if (paired) {
+      machine.on_event(Event::standby_caught_up, now);
+      requests.admit({"b", 2, "boot b"}, now);
+    }
+    pass();
+    held = witness.entry().record.value();
+    facts.promised_at = now;
+    witness.lose_data();
+  }
+  // Lets a second pass, and sends the requests that become due.
+  void pass() {
+    for (int i = 0; i < 10; ++i) {
+      now += 100ms;
+      const auto request = requests.due(facts, now);
+      if (!request) continue;
+      request->send(*way,
+                    [this](const WitnessOutcome& outcome) { requests.on_response(outcome, now); });
+      witness.deliver();
+    }
+  }
+
+  MemoryWitness witness;
+  std::unique_ptr<Witness> way = witness.connect("a");
+  Instant now{1'000'000};
+  Facts facts;
+  Machine machine;
+  WitnessRequests requests{machine, {"a", 1, "boot a"}, ReplicationMode::written, 1};
+  WitnessRecord held;
 };
 
 }  // namespace
@@ -95,4 +142,58 @@ TEST_CASE("trouble with the witness is logged when it begins and when it ends") 
   CHECK_FALSE(node.requests.on_response(WitnessUnknown{"timeout"}, now).has_value());
   CHECK(node.requests.on_response(WitnessDone{node.lab.witness.entry()}, now).has_value());
   CHECK_FALSE(node.requests.on_response(WitnessDone{node.lab.witness.entry()}, now).has_value());
+}
+
+TEST_CASE("a failure of the Kubernetes API is logged once for each cause") {
+  StandbyAtWitness node;
+  const auto is_logged = [&](const char* text, KubernetesFault fault) {
+    return node.requests.on_response(WitnessUnknown{text, 0, false, fault}, node.lab.now)
+        .has_value();
+  };
+  const auto is_away = [&] {
+    return witness_facts(node.requests.protocol(), {}, 2, node.lab.now).api_away;
+  };
+  CHECK(is_logged("timeout", KubernetesFault::unreachable));
+  CHECK_FALSE(is_logged("refused", KubernetesFault::unreachable));
+  CHECK(is_away());
+  CHECK(is_logged("lacks get", KubernetesFault::forbidden));
+  CHECK_FALSE(is_logged("lacks get", KubernetesFault::forbidden));
+  CHECK_FALSE(is_away());
+  CHECK(node.requests.on_response(WitnessDone{node.lab.witness.entry()}, node.lab.now).has_value());
+  CHECK_FALSE(node.requests.protocol().api_fault().has_value());
+}
+
+TEST_CASE("a primary without a standby writes a lost record again in a Lease, but not in etcd") {
+  for (const bool restores_record : {true, false}) {
+    PrimaryWithoutRecord node(restores_record, false);
+    const Instant lost_at = node.now;
+    node.pass();
+    CHECK(node.witness.entry().record.has_value() == restores_record);
+    CHECK(node.requests.protocol().error().empty() == restores_record);
+    CHECK((node.requests.protocol().confirmed_at() > lost_at) == restores_record);
+  }
+}
+
+TEST_CASE("a primary writes a lost record again only after its standby has shown that it follows") {
+  PrimaryWithoutRecord node(true, true);
+  node.pass();
+  CHECK_FALSE(node.witness.entry().record.has_value());
+  node.facts.promised_at = node.now;
+  node.pass();
+  REQUIRE(node.witness.entry().record.has_value());
+  CHECK(node.witness.entry().record->term == node.held.term);
+  CHECK(node.witness.entry().record->insync == node.held.insync);
+  CHECK(node.held.insync.size() == 2);
+}
+
+TEST_CASE("a primary that has lost both its standby and the record does not continue alone") {
+  PrimaryWithoutRecord node(true, true);
+  node.pass();
+  node.facts.promised_at = node.now;
+  node.machine.on_event(Event::standby_lost, node.now);
+  node.requests.on_role_changed(Role::paired);
+  node.requests.prove(node.facts);
+  node.pass();
+  CHECK_FALSE(node.requests.take_decision(node.now).agrees);
+  CHECK_FALSE(node.witness.entry().record.has_value());
 }

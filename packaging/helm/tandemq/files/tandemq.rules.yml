@@ -74,7 +74,7 @@ groups:
         annotations:
           summary: "{{ $labels.pair }}: {{ $labels.instance }} cannot use the witness"
           description: >-
-            etcd does not respond, has lost the record of this pair, or is full. Until it is
+            The witness does not respond, has lost the record of this pair, or is full. Until it is
             repaired, a failover may be impossible. To see the cause, run: tandemqctl witness show
 
       - alert: TandemqSecondPathDown
