@@ -110,6 +110,16 @@ std::string blocker_of(Role role, const Facts& facts, const LocalFaults& faults,
   return with_remedy("it " + forecast.text.substr(0, forecast.text.rfind('.')), kRunDoctor);
 }
 
+bool is_blocked_only_by_api(Role role, Facts facts, LocalFaults faults, const Settings& settings,
+                            Instant now) {
+  if (role != Role::insync || !facts.eligibility.follows) return false;
+  if (!facts.witness.api_away && !faults.route_api_away) return false;
+  // A standby is listed before it is told that it is in sync, but may not have read that yet.
+  if (facts.witness.api_away) facts.witness.responds = facts.witness.may_claim = true;
+  if (faults.route_api_away) faults.route.clear();
+  return blocker_of(role, facts, faults, settings, now).empty();
+}
+
 bool is_gateway_blocker(std::string_view blocker) {
   return blocker == kGatewayBlocker;
 }

@@ -23,13 +23,19 @@ struct LocalFaults {
   // Why the clients' address does not lead to this primary, or could not be moved to this standby.
   // Unlike the others, this text ends with a remedy; see VipTracker::blocker().
   std::string route;
-  bool lacks_vip = false;  // This node's vip.address lacks one of the peer's addresses.
+  bool lacks_vip = false;       // This node's vip.address lacks one of the peer's addresses.
+  bool route_api_away = false;  // `route` only says that the Kubernetes API is away.
 };
 
 // Returns the fault that keeps this node from serving clients, as "reason. Remedy"; empty if there
 // is none. For a standby: after its primary has died. For a primary: now.
 std::string blocker_of(Role role, const Facts& facts, const LocalFaults& faults,
                        const Settings& settings, Instant now);
+
+// Returns whether this is a standby in sync that is blocked only because the Kubernetes API is
+// away. Its pod stays ready: it is not at fault, and no rollout or eviction runs without the API.
+bool is_blocked_only_by_api(Role role, Facts facts, LocalFaults faults, const Settings& settings,
+                            Instant now);
 
 // Returns whether `blocker`, a result of blocker_of(), says that no gateway responds to its node.
 bool is_gateway_blocker(std::string_view blocker);

@@ -216,6 +216,7 @@ std::string status_screen(const Json& status, const std::vector<Json>& problems,
     lines.add("what to do", text_at(status, "/failover/verdict/remedy"));
   lines.add("took over", takeover_of(status));
   lines.add("address", text_at(status, "/vip/address"));
+  lines.add("Service", text_at(status, "/vip/kubernetes_service"));
   lines.add(
       "node",
       fmt::format("{}, version {}{}", text_at(status, "/node"), text_at(status, "/version"),

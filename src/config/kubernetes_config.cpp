@@ -23,11 +23,6 @@ bool is_object_name(const std::string& name, std::size_t size_max) {
 
 }  // namespace
 
-bool uses_kubernetes(const Config& config) {
-  return !config.witness.kubernetes_lease.empty() ||
-         !config.failover.vip_kubernetes_service.empty();
-}
-
 void check_kubernetes(const Config& config, std::vector<Finding>& findings) {
   const auto error = [&](std::string text) {
     findings.push_back({Finding::Severity::error, std::move(text)});
@@ -50,6 +45,10 @@ void check_kubernetes(const Config& config, std::vector<Finding>& findings) {
     error(
         "vip.kubernetes_service is set and there is no witness: in Kubernetes, a refused "
         "connection does not prove that the other node is dead. Set witness.kubernetes_lease");
+  if (!service.empty() && !is_in_pair(config))
+    findings.push_back({Finding::Severity::warning,
+                        "vip.kubernetes_service is not used without replication.nodes or "
+                        "replication.peer: give the Service of a single node a selector"});
   if (config.kubernetes.api.empty()) return;
   if (const auto url = parse_kubernetes_url(config.kubernetes.api); !url) error(url.error().text);
 }

@@ -19,9 +19,8 @@ struct KubernetesConfig {
   std::string pod;  // The name of this node's pod. Empty: the host name.
 };
 
-// Returns whether the node calls the Kubernetes API.
-bool uses_kubernetes(const Config& config);
-// Adds the errors in the settings that concern Kubernetes to `findings`. Reads no file.
+// Adds the errors and warnings for the settings that concern Kubernetes to `findings`. Reads no
+// file.
 void check_kubernetes(const Config& config, std::vector<Finding>& findings);
 
 }  // namespace tandemq

@@ -262,7 +262,9 @@ void Node::note_storage(Problems& problems, Instant now) const {
   };
   note_damage(problems, config_, data_.store->damage().message(), now);
   note(ProblemKind::disk_stalled, disk_guard_.is_stalled() ? config_.data_dir : "");
-  note(ProblemKind::resyncing, pair_ ? pair_->status().replication.resync : "");
+  const PairStatus pair = pair_ ? pair_->status() : PairStatus();
+  note(ProblemKind::resyncing, pair.replication.resync);
+  note(ProblemKind::kubernetes_api, pair.kubernetes_error);
   note(ProblemKind::config_refused, config_service_.problem());
   note(ProblemKind::archive_stalled, archiver_ ? archiver_->error() : "");
   note(ProblemKind::no_backup, problem_log_.backups().problem());

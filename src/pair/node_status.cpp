@@ -167,6 +167,12 @@ Json to_json(const NodeStatus& status) {
       vip["location"] = name_of(pair.vip_report.location);
     put(vip, "problem", pair.vip_report.problem);
   }
+  if (pair.service) {
+    Json& vip = json["vip"];
+    vip["kubernetes_service"] = pair.service->name;
+    put(vip, "selected_pod", pair.service->selected_pod);
+    put(vip, "problem", pair.service->problem);
+  }
   if (pair.witness) json["witness"] = to_json(*pair.witness);
   if (!pair.unreachable_sites.empty()) json["unreachable_sites"] = pair.unreachable_sites;
   if (!pair.follower_listen.empty() && status.leads) {

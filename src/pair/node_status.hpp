@@ -116,6 +116,13 @@ struct WitnessStatus {
   std::optional<WitnessRecord> record{};
 };
 
+struct ServiceStatus {  // The Service of vip.kubernetes_service.
+  std::string name;
+  std::string selected_pod;  // The pod in its selector as last seen; empty if none is known.
+  bool confirmed = false;    // Whether this primary has seen its own pod and term there.
+  std::string problem;       // The last error, or why the selector is not confirmed.
+};
+
 struct PairStatus {
   PeerStatus peer;
   ReplicationStatus replication;
@@ -124,6 +131,9 @@ struct PairStatus {
   std::optional<bool> vip_assigned{};      // Whether this node has the virtual IP, if known.
   failover::VipReport vip_report{};        // The results of vip.command.
   std::optional<WitnessStatus> witness{};  // Empty without a witness.
+  std::optional<ServiceStatus> service{};  // Empty without vip.kubernetes_service.
+  std::string kubernetes_error{};          // The failure of a request for the Lease or the Service.
+  bool blocked_only_by_api = false;        // See failover::is_blocked_only_by_api().
   // A message for each bridge site that the standby cannot reach. Both nodes report them.
   std::vector<std::string> unreachable_sites{};
   std::vector<FollowerStatus> followers{};  // The followers; primary only.

@@ -88,6 +88,7 @@ Result<void> PairService::prepare() {
   auto witness = make_witness(node_.io, config);
   if (!witness) return tl::unexpected(std::move(witness.error()));
   witness_ = std::move(*witness);
+  if (auto prepared = service_.start(); !prepared) return prepared;
   virtual_ip_.emplace(
       node_.io, vip_config_of(config), *vip,
       failover::VirtualIp::Callbacks{[this] { return node_.clock.now(); },
@@ -169,6 +170,7 @@ void PairService::poll() {
     controller_.on_superseded(why);
   controller_.poll();
   schedule_actions();
+  service_.poll();
   log_wait();
   watch_blocker();
   probes_.announce();
@@ -213,14 +215,17 @@ void PairService::watch_blocker() {
   // In a cloud the address needs no keepalived, and may never appear on an interface.
   if (!node_.config().failover.vip_command.empty()) facts.address_gone_at = Instant::never();
   const bool leads = links_.leads();
-  const failover::LocalFaults faults{
+  failover::LocalFaults faults{
       leads ? "" : listeners_.blocker(), keepalived_ ? keepalived_->fault() : "",
       virtual_ip_->tracker().blocker(),
       !node_.is_follower() && peer_status_.has_other_vip(node_.config().failover.vip_address)};
-  std::string found = failover::blocker_of(controller_.machine().role(), facts, faults,
-                                           controller_.settings(), now);
+  service_.add_to(faults);
+  const failover::Role role = controller_.machine().role();
+  std::string found = blocker_of(role, facts, faults, controller_.settings(), now);
   const bool leaves = !leads && callbacks_.is_leaving();
   if (leaves) found = failover::kShuttingDown;
+  blocked_only_by_api_ =
+      !leaves && is_blocked_only_by_api(role, facts, faults, controller_.settings(), now);
   const bool at_once = !faults.listeners.empty() || facts.rules_differ || leaves;
   if (blocker_.update(std::move(found), at_once, leads, now)) peer_status_.resend();
   const bool may_be_blocked = !(leads ? peer_status_.blocker() : blocker_.text()).empty();
@@ -275,6 +280,7 @@ void PairService::schedule_actions() {
 void PairService::execute(const failover::RoleChanged& action) {
   const failover::Machine::Change& change = action.change;
   if (!vip_released_) virtual_ip_->on_role_changed(change.to);
+  service_.poll();
   record_role_event(std::string(name_of(change.from)), name_of(change.event),
                     std::string(name_of(change.to)), std::string(change.why));
 }
@@ -375,6 +381,7 @@ void PairService::release_vip() {
   if (std::exchange(vip_released_, true)) return;
   poll_timer_.cancel();
   fence_.cancel();
+  service_.stop();
   virtual_ip_->release(controller_.machine().has_heir());
 }
 
@@ -404,6 +411,8 @@ PairStatus PairService::status() const {
   status.vip_assigned = virtual_ip_->is_here();
   status.vip_report = virtual_ip_->tracker().report();
   if (const auto* witness = controller_.witness()) status.witness = witness_status(*witness, now);
+  service_.add_to(status);
+  status.blocked_only_by_api = blocked_only_by_api_;
 
   FailoverStatus& failover = status.failover;
   failover = failover_status(controller_.machine().role(), controller_.facts(),

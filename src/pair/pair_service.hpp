@@ -23,6 +23,7 @@
 #include "pair/fence_command.hpp"
 #include "pair/forwarded_commands.hpp"
 #include "pair/keepalived_watch.hpp"
+#include "pair/kubernetes_service.hpp"
 #include "pair/listener_probe.hpp"
 #include "pair/log_sender.hpp"
 #include "pair/network_probes.hpp"
@@ -176,6 +177,7 @@ class PairService {
   PairSwitchover switchover_;
   FenceCommand fence_;
   PairRequests requests_;
+  KubernetesService service_{node_, controller_, [this](const failover::LogLine& l) { log(l); }};
   std::unique_ptr<Witness> witness_;  // Null without a witness.
   std::optional<failover::VirtualIp> virtual_ip_;
   std::unique_ptr<failover::Tickler> tickler_;  // Null if tickle ACKs cannot be sent.
@@ -183,7 +185,8 @@ class PairService {
   Wait wait_;
   std::optional<KeepalivedWatch> keepalived_;  // Empty unless keepalived moves the virtual IP.
   failover::DebouncedBlocker blocker_;
-  std::string logged_blocker_;  // The last logged reason for a blocked verdict.
+  bool blocked_only_by_api_ = false;  // See failover::is_blocked_only_by_api().
+  std::string logged_blocker_;        // The last logged reason for a blocked verdict.
   asio::steady_timer poll_timer_;
   bool actions_scheduled_ = false;  // Whether the task of schedule_actions() is pending.
   bool vip_released_ = false;

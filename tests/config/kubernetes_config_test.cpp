@@ -20,16 +20,16 @@ std::string findings_in(const std::string& text) {
 }
 
 const std::string kBoth = "witness.kubernetes_lease = mq\nvip.kubernetes_service = mq\n";
+const std::string kPair =
+    "replication.listen = a:7400\nreplication.peer = b:7400\nreplication.secret_file = /secret\n";
 
 }  // namespace
 
 TEST_CASE("a Lease is a witness, and both nodes need the same Lease and Service") {
-  const LoadedConfig loaded = loaded_from(kBoth);
+  const LoadedConfig loaded = loaded_from(kPair + kBoth);
   CHECK(report_of(loaded.findings).empty());
   CHECK(has_witness(loaded.config));
-  CHECK(uses_kubernetes(loaded.config));
   CHECK_FALSE(has_witness(Config{}));
-  CHECK_FALSE(uses_kubernetes(Config{}));
   CHECK(is_pair_setting("witness.kubernetes_lease"));
   CHECK(is_pair_setting("vip.kubernetes_service"));
   CHECK_FALSE(is_shared(*find_option("kubernetes.pod")));
@@ -40,7 +40,8 @@ TEST_CASE("a pair has one witness, and a Service needs one") {
   CHECK(findings_in(kBoth + etcd).starts_with("error: witness.etcd and witness.kubernetes_lease"));
   CHECK(findings_in("vip.kubernetes_service = mq\n")
             .starts_with("error: vip.kubernetes_service is set and there is no witness"));
-  CHECK(findings_in("vip.kubernetes_service = mq\n" + etcd).empty());
+  CHECK(findings_in(kPair + "vip.kubernetes_service = mq\n" + etcd).empty());
+  CHECK(findings_in(kBoth).starts_with("warning: vip.kubernetes_service is not used"));
 }
 
 TEST_CASE("only valid names of Kubernetes objects are accepted") {
@@ -66,7 +67,8 @@ TEST_CASE("a follower uses neither the Lease nor the Service of its pair") {
   const LoadedConfig loaded =
       loaded_from(kBoth + "follower.of = a:7402\nfollower.key_file = /key\n");
   CHECK(report_of(loaded.findings).empty());
-  CHECK_FALSE(uses_kubernetes(loaded.config));
+  CHECK_FALSE(has_witness(loaded.config));
+  CHECK(loaded.config.failover.vip_kubernetes_service.empty());
 }
 
 }  // namespace tandemq

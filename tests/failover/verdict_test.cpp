@@ -129,3 +129,22 @@ TEST_CASE("a standby that is shutting down could not take over, and has no fault
   CHECK(verdict.reason == "it is shutting down");
   CHECK_FALSE(verdict.may_switch);
 }
+
+TEST_CASE("a standby is excused only if an outage of the Kubernetes API is its sole fault") {
+  Facts facts = following();
+  LocalFaults faults;
+  const auto is_excused = [&](Role role = Role::insync) {
+    return is_blocked_only_by_api(role, facts, faults, kWitness, kNow);
+  };
+  CHECK_FALSE(is_excused());
+  facts.witness.api_away = true;
+  CHECK(is_excused());
+  CHECK_FALSE(blocker(Role::insync, facts, faults, kWitness).empty());
+  CHECK_FALSE(is_excused(Role::syncing));
+  faults.route = "it lacks a right. Grant it";
+  CHECK_FALSE(is_excused());
+  faults.route_api_away = true;
+  CHECK(is_excused());
+  faults.listeners = "port in use";
+  CHECK_FALSE(is_excused());
+}

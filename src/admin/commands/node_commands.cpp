@@ -55,6 +55,8 @@ constexpr Command kNodeCommands[] = {
                  {"vip.address", "virtual address"},
                  {"vip.assigned", "- assigned here"},
                  {"vip.location", "- leads"},
+                 {"vip.kubernetes_service", "Service"},
+                 {"vip.selected_pod", "- selects"},
                  {"vip.problem", "- problem"},
                  {"replication.mode", "replication"},
                  {"replication.acknowledges", "- acknowledges"},

@@ -32,6 +32,9 @@ std::string describe_vip_problem(const NodeStatus& status) {
 std::string describe_standby(const PairStatus& pair) {
   const failover::Verdict& verdict = pair.failover.verdict;
   if (verdict.is_standby_fit()) return "This node is the standby and is in sync.";
+  if (pair.blocked_only_by_api)
+    return "This node is the standby and is in sync, but cannot take over while the Kubernetes API "
+           "is away.";
   if (!pair.failover.waiting_for.empty()) return pair.failover.waiting_for;
   if (pair.replication.phase == "no primary")
     return "Neither node is the primary: see 'tandemqctl status' on both.";
@@ -56,12 +59,18 @@ HealthReport health_of(const Result<NodeStatus>& status, bool stopping) {
     health.primary = true;  // A keepalived that tracks this must be able to add the address.
     health.reason = "This node is the primary, but clients cannot reach it: " +
                     status->pair->failover.verdict.unreachable;
+  } else if (status->leads && status->pair && status->pair->service &&
+             !status->pair->service->confirmed) {
+    health.primary = true;  // The verdict follows if this lasts.
+    health.reason = fmt::format("This node is the primary, but clients may not reach it yet: {}.",
+                                status->pair->service->problem);
   } else if (status->leads) {
     health.ready = health.primary = true;
     health.reason =
         describe_primary(*status) + describe_memory(*status) + describe_vip_problem(*status);
   } else if (status->pair) {
-    health.ready = status->pair->failover.verdict.is_standby_fit();
+    health.ready =
+        status->pair->failover.verdict.is_standby_fit() || status->pair->blocked_only_by_api;
     health.reason = describe_standby(*status->pair);
   }
   return health;

@@ -31,6 +31,10 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::no_standby, "no_standby", 10, 10s, 10s,
      "The other node of the pair is not connected ({detail}).",
      "Start tandemqd there and look at the network between both: 'tandemqctl doctor'."},
+    {Kind::kubernetes_api, "kubernetes_api", 4, 10s, 10s, "Kubernetes: {detail}.",
+     "A failover may not work until this is resolved. Check the API server, and the pod's service "
+     "account and Role.",
+     false, false, true},
     {Kind::repaired, "repaired", 1, 1min, 24h,
      "Is primary without the data that were damaged: {detail}.",
      "See the log and data.dir/quarantine for the missing data, and check the disk."},

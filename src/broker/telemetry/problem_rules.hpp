@@ -21,6 +21,7 @@ enum class ProblemKind : std::uint8_t {
   disk_stalled,           // A node.
   certificate_expired,    // A listener.
   no_standby,             // The other node of the pair.
+  kubernetes_api,         // A node whose requests for the Lease or the Service fail.
   repaired,               // A primary whose data lack a damaged part.
   resyncing,              // A damaged node that is not primary.
   archive_stalled,        // A node.
@@ -108,6 +109,8 @@ struct ProblemRule {
   bool hides_connections = false;
   // Whether another problem causes it, so that it is not logged and only listed on request.
   bool is_effect = false;
+  // Whether the code that detects it logs each cause, so that the problem adds no line.
+  bool logs_itself = false;
 };
 
 const ProblemRule& rule_of(ProblemKind kind);

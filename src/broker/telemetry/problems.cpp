@@ -202,18 +202,19 @@ std::vector<Problems::Update> Problems::poll(Instant now) {
     for (auto& [subject, row] : rows) {
       Problem& problem = row.problem;
       if (!problem.is_open()) continue;
-      const bool hides = rule_of(problem.kind).hides_connections;
-      if (row.resolve_pending || now - problem.last >= rule_of(problem.kind).resolved_after) {
+      const ProblemRule& rule = rule_of(problem.kind);
+      const bool is_logged = !rule.is_effect && !rule.logs_itself;
+      if (row.resolve_pending || now - problem.last >= rule.resolved_after) {
         problem.resolved = true;
         row.window = now;
         touch(row);
-        if (!rule_of(problem.kind).is_effect) updates.push_back({Change::ended, problem});
-      } else if (rule_of(problem.kind).is_effect) {
+        if (is_logged) updates.push_back({Change::ended, problem});
+      } else if (!is_logged) {
         continue;
       } else if (row.reported.ms == 0) {
         updates.push_back({Change::began, problem});
         row.reported = now;
-      } else if (hides && now - row.reported >= kProblemReportInterval &&
+      } else if (rule.hides_connections && now - row.reported >= kProblemReportInterval &&
                  problem.last > row.reported) {
         updates.push_back({Change::continues, problem});
         row.reported = now;

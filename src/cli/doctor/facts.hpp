@@ -93,7 +93,7 @@ struct Facts {
   std::vector<std::string> full_queues;  // A message for each of the fullest queues.
   std::optional<bool> vip_assigned;      // Whether this machine has the virtual IP.
   std::string vip_location;              // "here" or "elsewhere" if vip.command has found that out.
-  std::string vip_problem;               // The fault of vip.command; empty if there is none.
+  std::string vip_problem;               // The fault of vip.command or the Service, if any.
   std::uint64_t idle_sessions = 0;       // The sessions unused for kIdleSessionAge.
   std::uint64_t idle_messages = 0;       // The messages queued in those sessions.
   std::string idle_client;               // The idle client with the most messages.

@@ -155,9 +155,14 @@ void check_file(const FailoverConfig& config, const KeepalivedCheck& conf) {
 void check_vip(const Facts& facts, Report& report) {
   if (!facts.config) return;
   const FailoverConfig& config = facts.config->failover;
+  if (!config.vip_kubernetes_service.empty() && !facts.vip_problem.empty())
+    return report.error(fmt::format(
+        "vip.kubernetes_service = {}: {}. The Service must exist, and the service account needs "
+        "the verbs get and patch on it",
+        config.vip_kubernetes_service, facts.vip_problem));
   if (!config.vip_kubernetes_service.empty())
     return report.ok("clients use the Service " + config.vip_kubernetes_service +
-                     ", which the primary points at itself; a failure to do so shows as a problem");
+                     ", which the primary points at itself");
   const bool is_used = !config.vip_role_file.empty() || !config.vip_command.empty();
   if (!is_used && config.vip_address.empty()) {
     if (facts.config->replication.peer.empty()) return;

@@ -128,4 +128,22 @@ TEST_CASE("a core that does not answer is not alive") {
   CHECK(health.reason == "The broker does not respond.");
 }
 
+TEST_CASE("a primary is not ready until its Service is confirmed, whatever the API does then") {
+  NodeStatus status = primary(true, true);
+  status.pair->service = ServiceStatus{"mq", "mq-1", false, "it selects mq-1"};
+  CHECK_FALSE(health_of(status, false).ready);
+  CHECK(health_of(status, false).primary);
+  CHECK(health_of(status, false).reason.ends_with("it selects mq-1."));
+  status.pair->service = ServiceStatus{"mq", "mq-0", true, "no response in time"};
+  CHECK(health_of(status, false).ready);
+}
+
+TEST_CASE("a standby stays ready while only the Kubernetes API is away, and says so") {
+  NodeStatus status = standby("following", true, "the witness does not respond. Look");
+  CHECK_FALSE(health_of(status, false).ready);
+  status.pair->blocked_only_by_api = true;
+  CHECK(health_of(status, false).ready);
+  CHECK(health_of(status, false).reason.ends_with("while the Kubernetes API is away."));
+}
+
 }  // namespace tandemq

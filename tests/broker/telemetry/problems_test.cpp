@@ -145,6 +145,14 @@ TEST_CASE("no remedy has an unquoted name in a command, or a name that was cut")
   CHECK(remedy_of(problem).ends_with(": tandemqctl sessions delete NAME"));
 }
 
+TEST_CASE("a problem that logs itself is listed, and adds no line to the log") {
+  Problems problems;
+  problems.record({ProblemKind::kubernetes_api, "mq-0", {}, "cannot get the Lease", {}, 4}, kStart);
+  CHECK(problems.poll(kStart).empty());
+  CHECK(problems.is_open(ProblemKind::kubernetes_api, "mq-0"));
+  CHECK(first_of_each_kind(problems.list()).size() == 1);
+}
+
 TEST_CASE("why a bridge is down is kept with the advice at its end") {
   Problems problems;
   const std::string why = std::string(Problems::kTextMax, 'x') + "; set another client_id";

@@ -135,3 +135,11 @@ TEST_CASE("nopreempt and init_file are told") {
   CHECK(found(facts, "keepalived", kError, "nopreempt"));
   CHECK(found(facts, "keepalived", kError, "init_file"));
 }
+
+TEST_CASE("a fault of the Kubernetes Service is an error that names it") {
+  Facts facts = sound_facts();
+  facts.config->failover.vip_kubernetes_service = "mq";
+  facts.vip_problem = "cannot patch the Service iot/mq";
+  CHECK(found(facts, "vip", kError, "cannot patch the Service iot/mq"));
+  CHECK_FALSE(found(facts, "vip", kOk, ""));
+}
