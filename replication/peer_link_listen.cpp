@@ -18,7 +18,7 @@ namespace {
 
 using asio::ip::tcp;
 
-constexpr int kBacklog = 16;                   // There is one other node.
+constexpr int kBacklog = 256;  // Far more than the handshakes of a relay, so the link finds room.
 constexpr Milliseconds kNoFilesPause = 100ms;  // The pause after running out of descriptors.
 
 bool is_missing_family(const asio::error_code& error) {

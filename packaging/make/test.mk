@@ -124,6 +124,7 @@ long:
 	$(STEP) $(MAKE) soak ARGS=
 	$(STEP) env $(WITH_TOOLS) /usr/bin/python3 tests/bench/failovers.py $(ARGS)
 	$(STEP) env $(WITH_TOOLS) /usr/bin/python3 tests/bench/stalled_disk.py
+	$(STEP) env $(WITH_TOOLS) /usr/bin/python3 tests/bench/balancer.py
 	$(STEP) /usr/bin/python3 tests/bench/upgrades.py
 	$(STEP) /usr/bin/python3 tests/bench/stop.py
 	$(STEP) /usr/bin/python3 tests/bench/config_change.py

@@ -31,6 +31,7 @@ struct Origin {
   bool admin : 1 = false;      // The client is inside this process: tandemqctl's, or a bridge.
   bool bridge : 1 = false;     // The client is a bridge of this broker.
   bool fast_path : 1 = false;  // Its hub can forward messages from and to it, see FastRoute.
+  bool relayed : 1 = false;    // The client is connected through the standby.
   std::uint16_t listener_number = 0;  // The number in ListenerConfig, or 0 without a listener.
   std::chrono::duration<std::uint32_t, std::milli> waited{};  // The time from accept to Opened.
   Instant opened_at;                                          // Set by the broker.

@@ -9,6 +9,8 @@
 #include "daemon/arguments.hpp"
 #include "daemon/daemon_config.hpp"
 #include "failover/vip/vip.hpp"
+#include "net/relay/relay.hpp"
+#include "net/relay/relayed_listeners.hpp"
 #include "node/first_users.hpp"
 #include "node/log_format.hpp"
 #include "node/node.hpp"
@@ -150,6 +152,7 @@ int serve(const Arguments& arguments) {
 
   failover::RoleCounts counts;
   AdminSocket admin_socket(config.admin_socket);
+  const auto relay = uses_relay(config) ? std::make_unique<Relay>(config, log) : nullptr;
   bool again = true;  // A new Node is built after a loss of the role or a change of data.
   std::optional<Signals> signals;
   Node::ExitTime exit_at;
@@ -166,7 +169,7 @@ int serve(const Arguments& arguments) {
       print_warnings(configuration);
       signals.emplace();  // Until now, a signal simply ends the process.
     }
-    Node node(configuration, admin_socket, std::move(*data), counts, log);
+    Node node(configuration, admin_socket, relay.get(), std::move(*data), counts, log);
     if (const auto started = node.start(exit_at); !started)
       return fail(with_variables(started.error().text, config));
     if (signals->stop_requested(exit_at)) node.stop();  // It has arrived while the data were read.

@@ -19,6 +19,7 @@ ClientReport report_client(const BrokerContext& context, const Session& session,
   report.user_name = session.user_name;
   report.address = connection.origin->address;
   report.listener = connection.origin->listener.text();
+  report.relayed = connection.origin->relayed;
   report.protocol = mqtt::version_name(connection.version);
   report.connected_at = connection.origin->opened_at;
   report.received_at = connection.received_at;

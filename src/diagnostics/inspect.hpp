@@ -81,6 +81,7 @@ struct ClientReport {
   std::string user_name;
   std::string address;
   std::string listener;
+  bool relayed = false;       // Whether it is connected through the standby.
   std::string_view protocol;  // "3.1", "3.1.1" or "5.0"
   Instant connected_at;
   Instant received_at;  // The time of the client's last packet.

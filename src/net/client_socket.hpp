@@ -85,6 +85,7 @@ class ClientSocket {
   // A hang-up before the response to the CONNECT has been handled.
   bool hangup_handled : 1 = false;
   bool is_internal : 1 = false;    // The client is part of this process, and has no rate limit.
+  bool is_relayed : 1 = false;     // The other end of the socket is the standby, not the client.
   bool routed : 1 = false;         // The client may have routes in the FastPath.
   bool notify : 1 = false;         // The broker waits for a SentAll event.
   std::uint16_t listener = 0;      // ListenerConfig::number

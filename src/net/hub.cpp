@@ -112,6 +112,7 @@ void Hub::add_socket(Descriptor offered, std::unique_ptr<Origin> origin, Transpo
   if (transport.websocket) slot->websocket = std::make_unique<WebSocketStream>();
   slot->listener = origin->listener_number;
   slot->is_internal = origin->admin;
+  slot->is_relayed = origin->relayed;
   note_newcomer(*slot);
   set_gate(*slot);
   setup_.begin(*slot, std::move(origin), transport);
@@ -119,7 +120,8 @@ void Hub::add_socket(Descriptor offered, std::unique_ptr<Origin> origin, Transpo
 }
 
 void Hub::open(ClientSocket& socket, std::unique_ptr<Origin> origin) {
-  if (const auto ends = callbacks_.opened ? ends_of(socket.descriptor.number()) : std::nullopt)
+  const bool is_reported = callbacks_.opened && !socket.is_relayed;
+  if (const auto ends = is_reported ? ends_of(socket.descriptor.number()) : std::nullopt)
     callbacks_.opened(socket.id, *ends);
   origin->fast_path = !socket.is_internal;
   add_event(Opened{socket.id, std::move(origin)});

@@ -49,7 +49,8 @@ struct TlsBuffers;
 
 struct HubCallbacks {
   std::function<void(std::vector<Event>&)> put_events;  // Moves the events to the core.
-  // These two are optional. `opened` is not called for a socket whose endpoints are unknown.
+  // These two are optional. `opened` is not called for a relayed client, or for a socket whose
+  // endpoints are unknown.
   std::function<void(ConnectionId, const FourTuple&)> opened = nullptr;
   std::function<void(ConnectionId)> closed = nullptr;
   // Logs a failed TLS handshake, upgrade or PROXY header, at most once a second. Optional.

@@ -33,7 +33,7 @@ bool is_backed_up(const ClientSocket& socket, std::size_t bytes_max) {
 void identify_sink(const ClientSocket& socket, Event& event) {
   auto* const received = std::get_if<Received>(&event);
   auto* const connect = received ? std::get_if<mqtt::Connect>(&received->packet) : nullptr;
-  if (connect != nullptr && connect->client_id.starts_with(kSinkPrefix))
+  if (connect != nullptr && !socket.is_relayed && connect->client_id.starts_with(kSinkPrefix))
     connect->from_sink_user = is_local_peer_of(socket.descriptor.number(), kSinkUser);
 }
 

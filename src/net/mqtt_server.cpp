@@ -5,9 +5,12 @@
 #include "config/files.hpp"
 #include "config/net_threads.hpp"
 #include "core/memory_guard.hpp"
+#include "net/relay/relay_acceptor.hpp"
+#include "net/relay/relayed_listeners.hpp"
 #include "os/entropy.hpp"
 #include "os/process_limits.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
@@ -22,8 +25,10 @@ namespace tandemq {
 
 Config with_clients_max(const Config& config) {
   Config known = with_memory_limit(config);
+  std::uint64_t files = open_files_max();
+  if (uses_relay(config)) files -= std::min<std::uint64_t>(RelayAcceptor::kFilesMax, files / 2);
   known.limits.max_connections =
-      clients_max(config.limits.max_connections, open_files_max(), known.memory.max_bytes);
+      clients_max(config.limits.max_connections, files, known.memory.max_bytes);
   return known;
 }
 
@@ -132,33 +137,37 @@ HubCallbacks MqttServer::hub_callbacks(std::uint8_t sink) {
 
 // ---------------------------------------------------------------- listeners
 
+asio::io_context& MqttServer::accept_io() const {
+  return net_threads_.empty() ? parts_.io : net_threads_.front()->io();
+}
+
 void MqttServer::run_on_accept_thread(const std::function<void()>& work) {
   if (net_threads_.empty()) return work();
   std::promise<void> done;
-  asio::post(net_threads_.front()->io(), [&] {
+  asio::post(accept_io(), [&] {
     work();
     done.set_value();
   });
   done.get_future().wait();
 }
 
-Result<void> MqttServer::open() {
+Result<void> MqttServer::open(OpenSockets inherited) {
   Result<void> opened;
   run_on_accept_thread([&] {
-    opened = open_all();
+    opened = open_all(std::move(inherited));
     if (!opened) listeners_.clear();
   });
   return opened;
 }
 
-Result<void> MqttServer::open_all() {
-  asio::io_context& accept_io = net_threads_.empty() ? parts_.io : net_threads_.front()->io();
-  for (const ListenerConfig& config : config_.listeners) {
-    ListenerConfig numbered = config;
-    numbered.number = static_cast<std::uint16_t>(listeners_.size() + 1);
-    listeners_.push_back(std::make_unique<Listener>(
-        accept_io, numbered, *acceptor_, parts_.certificates.contexts()[listeners_.size()]));
-    if (auto opened = listeners_.back()->open(); !opened) return opened;
+Result<void> MqttServer::open_all(OpenSockets inherited) {
+  inherited.resize(config_.listeners.size());
+  for (std::size_t i = 0; i < config_.listeners.size(); ++i) {
+    ListenerConfig numbered = config_.listeners[i];
+    numbered.number = static_cast<std::uint16_t>(i + 1);
+    listeners_.push_back(std::make_unique<Listener>(accept_io(), numbered, *acceptor_,
+                                                    parts_.certificates.contexts()[i]));
+    if (auto opened = listeners_.back()->open(std::move(inherited[i])); !opened) return opened;
   }
   return {};
 }
@@ -175,16 +184,33 @@ void MqttServer::serve() {
 
 std::string MqttServer::try_to_open() {
   std::string blocker;
-  for (const ListenerConfig& config : config_.listeners)
-    if (const auto tried = Listener(parts_.io, config, *acceptor_).try_to_open(); !tried)
+  for (const ListenerConfig& config : config_.listeners) {
+    if (is_relayed(config, config_)) continue;
+    if (const auto tried = ListenerSockets(parts_.io, config, {}).try_to_open(); !tried)
       blocker = tried.error().text;
+  }
   return blocker;
 }
 
-void MqttServer::close() {
+OpenSockets MqttServer::close() {
   bridges_.stop();
-  run_on_accept_thread([this] {
-    for (const auto& listener : listeners_) listener->close();
+  OpenSockets relayed;
+  run_on_accept_thread([&] {
+    for (std::size_t i = 0; i < listeners_.size(); ++i) {
+      if (is_relayed(config_.listeners[i], config_)) {
+        relayed.resize(i + 1);
+        relayed.back() = listeners_[i]->release();
+      }
+      listeners_[i]->close();
+    }
+  });
+  return relayed;
+}
+
+void MqttServer::accept_relayed(RelayedClient client) {
+  asio::post(accept_io(), [this, relayed = std::move(client)]() mutable {
+    Listener& listener = *listeners_[relayed.listener];
+    listener.accept_relayed(std::move(relayed));
   });
 }
 

@@ -51,14 +51,19 @@ class MqttServer {
   // Creates the hubs and starts the threads, but opens no listener. The hubs become the first sinks
   // of the runner. The error is for the operator.
   Result<void> start();
-  // Binds all listeners, or none. Nothing is accepted before serve().
-  Result<void> open();
+  // Opens all listeners, or none, with the relay's sockets if there are any. Nothing is accepted
+  // before serve().
+  Result<void> open(OpenSockets inherited);
   void serve();
   [[nodiscard]] bool serves() const { return serves_; }
   // Returns the reason why open() would fail now, or "" if it would succeed. Clients notice
-  // nothing.
+  // nothing. Skips the listeners that the relay checks.
   [[nodiscard]] std::string try_to_open();
-  void close();  // Closes the listeners and stops the bridges, but keeps connected clients.
+  // Closes the listeners and stops the bridges, but keeps connected clients. Returns the sockets of
+  // the relayed listeners, which listen until they are destroyed.
+  OpenSockets close();
+  // Passes a client of the standby to its listener. Only after serve().
+  void accept_relayed(RelayedClient client);
   [[nodiscard]] Bridges& bridges() { return bridges_; }
 
   // Starts a slow login check, whose result is passed to the runner.
@@ -84,9 +89,10 @@ class MqttServer {
   // descriptor of the other. Any thread.
   Result<int> connect_bridge();
   HubCallbacks hub_callbacks(std::uint8_t sink);
+  [[nodiscard]] asio::io_context& accept_io() const;
   // Runs `work` on the thread that owns the listeners and the Acceptor, and waits for it.
   void run_on_accept_thread(const std::function<void()>& work);
-  Result<void> open_all();
+  Result<void> open_all(OpenSockets inherited);
 
   const Parts parts_;
   const Config& config_;

@@ -51,7 +51,7 @@ LoginMemory make_login_memory(const std::string& secret_file) {
 
 }  // namespace
 
-Node::Node(Configuration& configuration, AdminSocket& admin_socket, Data data,
+Node::Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay, Data data,
            failover::RoleCounts& counts, std::shared_ptr<spdlog::logger> log)
     : settings_(configuration.in_force.settings),
       config_(settings_.config),
@@ -64,6 +64,7 @@ Node::Node(Configuration& configuration, AdminSocket& admin_socket, Data data,
           [this](DiskGuard::Job job) { disk_guard_.run(std::move(job)); }),
       role_counts_(counts),
       certificates_(configuration.in_force.certificates),
+      relay_(relay),
       incarnation_(Entropy().take_number()),
       connection_log_(log_),
       archiver_(make_archiver(config_.store.archive_dir, data_, log_)),
@@ -231,7 +232,11 @@ void Node::check_as_standby() {
   } else {
     problems.end(ProblemKind::disk_full, config_.node_id);
   }
-  if (pair_) note_waiting(problems, config_.node_id, pair_->status().failover.waiting_for, now);
+  if (pair_) {
+    const PairStatus pair = pair_->status();
+    note_waiting(problems, config_.node_id, pair.failover.waiting_for, now);
+    note_relay(problems, config_.node_id, pair, now);
+  }
   note_storage(problems, now);
   expire_http_problems(problems, now);
   skip_bridge_file();
@@ -354,7 +359,7 @@ void Node::stop() {
   // A node that has stepped down can neither write node.state nor forward commands, so they wait
   // for its next role.
   if (after_run_ == AfterRun::restart && !disk_guard_.is_late()) admin_->set_accepting(false);
-  server_->close();
+  close_listeners();
   if (pair_) pair_->begin_stop();
   if (after_run_ == AfterRun::restart && runner_.leads()) disk_guard_.prove(clock_.now());
   wait_for_clients();

@@ -23,6 +23,7 @@
 #include "core/scrubber.hpp"
 #include "failover/role_history.hpp"
 #include "net/mqtt_server.hpp"
+#include "net/relay/relay.hpp"
 #include "net/tls/certificates.hpp"
 #include "node/config_service.hpp"
 #include "node/problem_log.hpp"
@@ -50,7 +51,8 @@ class Node {
   // The end of shutdown.delay_ms, once a primary has handed over after SIGTERM.
   using ExitTime = std::optional<std::chrono::steady_clock::time_point>;
 
-  Node(Configuration& configuration, AdminSocket& admin_socket, Data data,
+  // `relay` is null without failover.relay.
+  Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay, Data data,
        failover::RoleCounts& counts, std::shared_ptr<spdlog::logger> log);
   ~Node();
 
@@ -87,6 +89,8 @@ class Node {
   void make_admin(AdminSocket& admin_socket);
   Result<void> begin_role();
   void note_begin();
+  [[nodiscard]] std::string try_listeners();  // Returns why clients could not be served, or "".
+  void close_listeners();
   Result<void> lead();
   Result<PairService::LeadPosition> begin_lone_term();
   void set_up_broker(BrokerContext& context);
@@ -141,6 +145,7 @@ class Node {
   failover::RoleHistory history_;
   failover::RoleCounts& role_counts_;
   Certificates& certificates_;
+  Relay* const relay_;
   const std::uint64_t incarnation_;
   std::unique_ptr<Primary> primary_;  // Null on a standby.
   std::unique_ptr<Feed> feed_;

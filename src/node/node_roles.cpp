@@ -37,9 +37,9 @@ void Node::make_pair() {
   callbacks.is_serving = [this] { return server_->serves(); };
   callbacks.is_stopping = [this] { return !stop_at_.is_never(); };
   callbacks.is_leaving = [this] { return exit_at_.has_value(); };
-  callbacks.try_listeners = [this] {
-    if (disk_guard_.is_stalled()) return std::string("its disk is stalled");
-    return config_service_.blocker().empty() ? server_->try_to_open() : config_service_.blocker();
+  callbacks.try_listeners = [this] { return try_listeners(); };
+  callbacks.accept_relayed = [this](RelayedClient client) {
+    server_->accept_relayed(std::move(client));
   };
   callbacks.archived = archived();
   callbacks.status = [this] { return status(); };
@@ -53,7 +53,7 @@ void Node::make_pair() {
   };
   pair_ = std::make_unique<PairService>(
       NodeParts{io_, clock_, settings_, data_, file_, history_, role_counts_, runner_, disk_guard_,
-                known_logins_, incarnation_, log_},
+                known_logins_, incarnation_, log_, relay_},
       std::move(callbacks));
 }
 
@@ -107,11 +107,25 @@ std::function<Lsn()> Node::archived() const {
   return [archiver = archiver_.get()] { return archiver->archived(); };
 }
 
+std::string Node::try_listeners() {
+  if (disk_guard_.is_stalled()) return "its disk is stalled";
+  if (!config_service_.blocker().empty()) return config_service_.blocker();
+  const std::string relayed = relay_ != nullptr ? relay_->blocker() : "";
+  return relayed.empty() ? server_->try_to_open() : relayed;
+}
+
+// The next Node begins as a standby, and the relay need not wait until that has loaded its data.
+void Node::close_listeners() {
+  OpenSockets relayed = server_->close();
+  if (relay_ != nullptr && after_run_ == AfterRun::restart) relay_->start(std::move(relayed));
+}
+
 // A node that cannot open its listeners begins no term, so that the other one can lead.
 Result<void> Node::lead() {
   const auto config_puts = config_service_.prepare_lead();
   if (!config_puts) return tl::unexpected(config_puts.error());
-  if (auto opened = server_->open(); !opened) return opened;
+  if (auto opened = server_->open(relay_ != nullptr ? relay_->stop() : OpenSockets()); !opened)
+    return opened;
   skip_bridge_file();
   const auto begun = pair_ ? pair_->begin_term() : begin_lone_term();
   if (!begun) return tl::unexpected(begun.error());

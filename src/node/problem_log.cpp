@@ -99,6 +99,13 @@ void note_condition(Problems& problems, ProblemKind kind, const std::string& nod
   problems.record({kind, node, {}, detail, {}, 0}, now);
 }
 
+// Without a primary, no_primary names the cause.
+void note_relay(Problems& problems, const std::string& node, const PairStatus& pair, Instant now) {
+  const bool follows = pair.relay && pair.peer.role == "primary";
+  note_condition(problems, ProblemKind::relay_failed, node, follows ? pair.relay->problem : "",
+                 now);
+}
+
 void note_certificates(Problems& problems, const std::vector<CertificateStats>& certificates,
                        Instant now) {
   for (const CertificateStats& one : certificates) {
@@ -135,6 +142,7 @@ void note_nodes(Problems& problems, const std::string& node, const PairStatus& p
   if (pair.is_follower && !pair.other_primary.empty())
     problems.record({ProblemKind::two_primary_sites, pair.other_primary, {}, pair.peer.address},
                     now);
+  problems.end(ProblemKind::relay_failed, node);
   note_followers(problems, pair, now);
   if (!pair.is_follower) note_standby(problems, pair.peer, now);
 }

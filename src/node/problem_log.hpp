@@ -66,6 +66,8 @@ void note_waiting(Problems& problems, const std::string& node, const std::string
 // Records a problem of `node`, or ends it if `detail` is empty.
 void note_condition(Problems& problems, ProblemKind kind, const std::string& node,
                     const std::string& detail, Instant now);
+// Records the problem that a standby cannot pass clients on to its primary, or ends it.
+void note_relay(Problems& problems, const std::string& node, const PairStatus& pair, Instant now);
 // Records a problem for each listener whose certificate has expired or is due for renewal.
 void note_certificates(Problems& problems, const std::vector<CertificateStats>& certificates,
                        Instant now);

@@ -21,6 +21,8 @@
 
 namespace tandemq {
 
+class Relay;
+
 // Receives the response to an operator's command.
 using PairReply = std::function<void(Result<Json>)>;
 
@@ -37,6 +39,7 @@ struct NodeParts {
   LoginMemory& logins;  // The known logins, used until this node becomes the primary.
   std::uint64_t incarnation;
   std::shared_ptr<spdlog::logger> log;
+  Relay* relay = nullptr;  // Null without failover.relay.
 
   [[nodiscard]] const Config& config() const { return settings.config; }
   // Returns whether this node is a follower of another site, or was one until it was promoted.

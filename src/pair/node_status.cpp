@@ -173,6 +173,10 @@ Json to_json(const NodeStatus& status) {
     put(vip, "selected_pod", pair.service->selected_pod);
     put(vip, "problem", pair.service->problem);
   }
+  if (pair.relay) {
+    Json& relay = json["relay"] = Json{{"connections", pair.relay->connections}};
+    put(relay, "problem", pair.relay->problem);
+  }
   if (pair.witness) json["witness"] = to_json(*pair.witness);
   if (!pair.unreachable_sites.empty()) json["unreachable_sites"] = pair.unreachable_sites;
   if (!pair.follower_listen.empty() && status.leads) {

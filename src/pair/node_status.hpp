@@ -9,6 +9,7 @@
 #include "failover/verdict.hpp"
 #include "failover/vip/vip_tracker.hpp"
 #include "failover/witness/witness_record.hpp"
+#include "net/relay/relay_stats.hpp"
 #include "replication/protocol.hpp"
 
 #include <cstdint>
@@ -138,8 +139,9 @@ struct PairStatus {
   std::vector<std::string> unreachable_sites{};
   std::vector<FollowerStatus> followers{};  // The followers; primary only.
   std::string follower_listen;              // The value of follower.listen; empty if it is not set.
-  bool is_follower = false;     // Whether this node is a follower, or was one until promoted.
-  std::string other_primary{};  // The node that is also a primary, at another site.
+  bool is_follower = false;           // Whether this node is a follower, or was one until promoted.
+  std::string other_primary{};        // The node that is also a primary, at another site.
+  std::optional<RelayStats> relay{};  // Empty unless this node or its primary has failover.relay.
 };
 
 struct NodeStatus {

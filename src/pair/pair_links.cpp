@@ -73,6 +73,15 @@ void PairLinks::on_accepted(PeerConnector::Link link, Hello&& hello) {
   link->close();
 }
 
+bool PairLinks::serves_clients() const {
+  const PairService::Callbacks& node = pair_.callbacks();
+  return node.is_serving() && !node.is_stopping();
+}
+
+void PairLinks::on_relayed(RelayedClient client) {
+  pair_.callbacks().accept_relayed(std::move(client));
+}
+
 void PairLinks::on_dialled(const PeerConnector::Link& link) {
   if (!controller_.may_dial()) return link->close();
   sites_.on_dialled();

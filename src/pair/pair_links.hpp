@@ -57,6 +57,8 @@ class PairLinks {
   // Returns the standby's node.id; empty if it has never been seen. Only for a primary.
   [[nodiscard]] const std::string& standby() const { return sender_->peer(); }
 
+  [[nodiscard]] RelayRefusals relay_refusals() const { return connector_->relay_refusals(); }
+
   void add_to(failover::PairView& view) const;
   void add_to(PairStatus& status) const;
 
@@ -65,6 +67,9 @@ class PairLinks {
   [[nodiscard]] bool wants_link() const;
   // Accepts or refuses a peer that has connected and sent its Hello.
   void on_accepted(PeerConnector::Link link, Hello&& hello);
+  // Returns whether this node is the primary, and is not about to close its listeners.
+  [[nodiscard]] bool serves_clients() const;
+  void on_relayed(RelayedClient client);  // Serves a client of the standby.
   // Sends the Hello on a connection that this node has opened.
   void on_dialled(const PeerConnector::Link& link);
   // Passes the peer's Welcome or Refused to the controller, before the Standby gets it.

@@ -31,6 +31,7 @@
 #include "pair/node_status.hpp"
 #include "pair/other_sites.hpp"
 #include "pair/pair_links.hpp"
+#include "pair/pair_relay.hpp"
 #include "pair/pair_requests.hpp"
 #include "pair/pair_switchover.hpp"
 #include "pair/peer_status_exchange.hpp"
@@ -60,6 +61,7 @@ class PairService {
     std::function<std::string()> try_listeners;  // See ListenerProbe.
     std::function<Lsn()> archived;               // See Committer.
     std::function<NodeStatus()> status;
+    std::function<void(RelayedClient)> accept_relayed;
     std::function<ConsoleUpdate()> console;  // See PeerStatusExchange for these four.
     std::function<void(const ConsoleUpdate&)> on_console;
     std::function<DoctorFindings()> findings;
@@ -172,6 +174,7 @@ class PairService {
   ForwardedCommands forwarded_;
   OtherSites sites_;
   PairLinks links_;
+  PairRelay relay_{node_, links_};
   NetworkProbes probes_;
   ListenerProbe listeners_;
   PairSwitchover switchover_;

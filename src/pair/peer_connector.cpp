@@ -4,6 +4,7 @@
 #include "base/text.hpp"
 #include "config/files.hpp"
 #include "config/nodes/pair_nodes.hpp"
+#include "net/relay/relayed_listeners.hpp"
 #include "pair/pair_links.hpp"
 #include "replication/follower_key.hpp"
 #include "replication/peer_address.hpp"
@@ -53,7 +54,9 @@ PeerConnector::PeerConnector(asio::io_context& io, const Clock& clock, const Con
       peer_budget_(kPeersPerSecond),
       unlisted_budget_(kUnlistedPerSecond),
       addresses_{config_.replication.peer},
-      timer_(io) {}
+      timer_(io) {
+  if (uses_relay(config_)) relay_acceptor_.emplace(config_, relay_callbacks());
+}
 
 PeerConnector::~PeerConnector() {
   stop();
@@ -98,11 +101,13 @@ void PeerConnector::open_fallbacks() {
 void PeerConnector::set_secrets(std::vector<std::string> secrets) {
   secrets_ = std::move(secrets);
   secret_index_ = 0;
+  if (relay_acceptor_) relay_acceptor_->set_secrets(secrets_);
 }
 
 void PeerConnector::stop() {
   listener_.close();
   for (PeerListener& listener : fallbacks_) listener.close();
+  if (relay_acceptor_) relay_acceptor_->close();
   dialler_.cancel();
   timer_.cancel();
   for (const Link& link : std::exchange(waiting_, {})) link->close();
@@ -128,6 +133,18 @@ bool PeerConnector::admit(const asio::ip::tcp::socket& socket) {
 }
 
 void PeerConnector::accept(asio::ip::tcp::socket socket) {
+  relay_acceptor_ ? relay_acceptor_->add(std::move(socket)) : accept_link(std::move(socket));
+}
+
+RelayAcceptor::Callbacks PeerConnector::relay_callbacks() {
+  return {[this](asio::ip::tcp::socket socket) { accept_link(std::move(socket)); },
+          [this](const asio::ip::address& address) { return dialler_.has_resolved_to(address); },
+          [this] { return links_.serves_clients(); },
+          [this](RelayedClient client) { links_.on_relayed(std::move(client)); },
+          [this](const std::string& message) { warn_throttled(message); }};
+}
+
+void PeerConnector::accept_link(asio::ip::tcp::socket socket) {
   if (!admit(socket)) return;
   // Silent connections must not keep the peer out.
   if (waiting_.size() >= kWaitingMax) {

@@ -1,7 +1,8 @@
 // PeerConnector: connects this node to its peer. It listens on replication.listen, dials
 // replication.peer when PairLinks wants a link, and hands over the links whose peer is
 // authenticated. A follower at another site dials follower.of instead, and does not listen. Other
-// connections are refused, and logged once a minute.
+// connections are refused, and logged once a minute. With failover.relay, a RelayAcceptor first
+// takes the relayed connections out.
 // Owned by PairLinks; core thread.
 #pragma once
 
@@ -10,6 +11,7 @@
 #include "config/config.hpp"
 #include "core/clock.hpp"
 #include "core/log.hpp"
+#include "net/relay/relay_acceptor.hpp"
 #include "os/entropy.hpp"
 #include "replication/peer_link.hpp"
 
@@ -17,6 +19,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -50,11 +53,16 @@ class PeerConnector {
   void dial_now();
   // Returns why the last dial failed; empty if it succeeded.
   [[nodiscard]] const std::string& problem() const { return problem_; }
+  [[nodiscard]] RelayRefusals relay_refusals() const {
+    return relay_acceptor_ ? relay_acceptor_->refusals() : RelayRefusals();
+  }
 
  private:
   void open_fallbacks();
   bool admit(const asio::ip::tcp::socket& socket);
   void accept(asio::ip::tcp::socket socket);
+  void accept_link(asio::ip::tcp::socket socket);
+  [[nodiscard]] RelayAcceptor::Callbacks relay_callbacks();
   void await_hello(const Link& link);
   void dial_later();
   void dial();
@@ -75,6 +83,7 @@ class PeerConnector {
   PeerListener listener_;
   std::list<PeerListener> fallbacks_;
   PeerDialler dialler_;
+  std::optional<RelayAcceptor> relay_acceptor_;  // Empty without failover.relay.
   RateBudget peer_budget_;              // The rate limit for connections from the peer's addresses.
   RateBudget unlisted_budget_;          // The rate limit for all other addresses.
   std::vector<std::string> addresses_;  // The peer's addresses, which are dialled in turn.

@@ -3,7 +3,9 @@
 #include "tests/net/loopback.hpp"
 
 #include <chrono>
+#include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <asio/ip/tcp.hpp>
@@ -38,6 +40,13 @@ struct ListenSocket {
     tcp::socket socket(clients);
     socket.connect({asio::ip::make_address("127.0.0.1"), port_of(listener)});
     return socket;
+  }
+
+  // Passes a client of the standby to the listener, and returns the standby's end.
+  std::unique_ptr<tests::Peer> relay(const char* from) {
+    const std::pair<int, int> ends = tests::make_connection();
+    listener.accept_relayed({Descriptor(ends.first), {*parse_ip_address(from), 50'123}, 0, "go"});
+    return std::make_unique<tests::Peer>(ends.second);
   }
 
   tests::Loopback loop;
@@ -107,6 +116,48 @@ TEST_CASE("connections above the rate wait, and are accepted in the end") {
   const auto begin = std::chrono::steady_clock::now();
   REQUIRE(listen_socket.loop.run_until([&] { return listen_socket.loop.count<Opened>() == 30; }));
   CHECK(std::chrono::steady_clock::now() - begin >= 40ms);
+}
+
+TEST_CASE("a relayed client has its own address, is never local, and is not tickled") {
+  ListenSocket listen_socket({});
+  const auto standby = listen_socket.relay("127.0.0.7");
+  REQUIRE(listen_socket.loop.run_until([&] { return listen_socket.loop.count<Opened>() == 1; }));
+  const Origin& origin = *listen_socket.loop.last<Opened>().origin;
+  CHECK(origin.address == "127.0.0.7:50123");
+  CHECK(origin.listener.text() == "mqtt://127.0.0.1:0");
+  CHECK(origin.relayed);
+  CHECK_FALSE(origin.loopback);
+  CHECK(listen_socket.loop.ends.empty());
+  CHECK(listen_socket.loop.run_until([&] { return standby->read() && standby->received == "go"; }));
+}
+
+TEST_CASE("the standby gets no response for a client while the listener is full") {
+  LimitsConfig limits;
+  limits.max_connections = 1;
+  ListenSocket listen_socket(limits);
+  std::vector<std::unique_ptr<tests::Peer>> clients;
+  for (std::uint32_t i = 0; i < 1 + kNewcomers; ++i)
+    clients.push_back(listen_socket.relay("192.0.2.7"));
+  const auto another = listen_socket.relay("192.0.2.7");
+  CHECK(another->read());
+  CHECK(another->received.empty());
+  clients.pop_back();
+  CHECK(listen_socket.loop.run_until([&] { return another->read() && another->received == "go"; }));
+}
+
+TEST_CASE("a client that connects while the sockets pass to another owner is served") {
+  ListenSocket listen_socket({});
+  const std::uint16_t port = port_of(listen_socket.listener);
+  std::vector<Descriptor> sockets = listen_socket.listener.release();
+  tcp::socket client(listen_socket.clients);
+  client.connect({asio::ip::make_address("127.0.0.1"), port});
+  Listener next(listen_socket.loop.io, at("127.0.0.1", 0), listen_socket.acceptor);
+  REQUIRE(next.open(std::move(sockets)).has_value());
+  CHECK(port_of(next) == port);
+  next.start();
+  REQUIRE(listen_socket.loop.run_until([&] { return listen_socket.loop.count<Opened>() == 1; }));
+  const Origin& origin = *listen_socket.loop.last<Opened>().origin;
+  CHECK(origin.loopback);
 }
 
 TEST_CASE("an address in use is an error that names it and says what to do") {

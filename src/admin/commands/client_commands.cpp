@@ -66,6 +66,7 @@ constexpr Command kClientCommands[] = {
                  {"user", "user"},
                  {"address", "address"},
                  {"listener", "listener"},
+                 {"relayed", "through the standby"},
                  {"protocol", "MQTT version"},
                  {"connected_at", "connected since", Show::time},
                  {"received_at", "last packet", Show::age},

@@ -58,6 +58,8 @@ constexpr Command kNodeCommands[] = {
                  {"vip.kubernetes_service", "Service"},
                  {"vip.selected_pod", "- selects"},
                  {"vip.problem", "- problem"},
+                 {"relay.connections", "relayed clients", Show::count},
+                 {"relay.problem", "- problem"},
                  {"replication.mode", "replication"},
                  {"replication.acknowledges", "- acknowledges"},
                  {"replication.phase", "- phase"},

@@ -67,11 +67,12 @@ void add_hint_of_standby(const AdminContext& admin, std::vector<Json>& rows) {
   const auto text_at = [&](const char* pointer) {
     return status->value(Json::json_pointer(pointer), std::string());
   };
+  const char* const clients = status->contains("relay") && text_at("/relay/problem").empty()
+                                  ? "passes its clients on"
+                                  : "takes no clients: they connect";
   if (text_at("/peer/role") == "primary")
-    rows.push_back(Json{
-        {"note",
-         fmt::format("This node is the standby and takes no clients: they connect to node '{}'.",
-                     text_at("/peer/node"))}});
+    rows.push_back(Json{{"note", fmt::format("This node is the standby and {} to node '{}'.",
+                                             clients, text_at("/peer/node"))}});
 }
 
 // With --follow, a problem is listed again when it begins or ends.

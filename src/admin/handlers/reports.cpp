@@ -136,6 +136,7 @@ Json to_json(const ClientReport& report) {
           {"user", report.user_name},
           {"address", report.address},
           {"listener", report.listener},
+          {"relayed", report.relayed},
           {"protocol", report.protocol},
           {"connected_at", report.connected_at.ms},
           {"received_at", report.received_at.ms},

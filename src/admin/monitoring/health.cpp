@@ -29,8 +29,19 @@ std::string describe_vip_problem(const NodeStatus& status) {
                      status.pair->vip_report.problem);
 }
 
+bool is_ready_standby(const PairStatus& pair) {
+  return pair.failover.verdict.is_standby_fit() || pair.blocked_only_by_api;
+}
+
+bool relay_fails(const PairStatus& pair) {
+  return pair.relay && !pair.relay->problem.empty();
+}
+
 std::string describe_standby(const PairStatus& pair) {
   const failover::Verdict& verdict = pair.failover.verdict;
+  if (is_ready_standby(pair) && relay_fails(pair))
+    return fmt::format("This standby is in sync, but cannot pass clients on to the primary: {}.",
+                       pair.relay->problem);
   if (verdict.is_standby_fit()) return "This node is the standby and is in sync.";
   if (pair.blocked_only_by_api)
     return "This node is the standby and is in sync, but cannot take over while the Kubernetes API "
@@ -69,8 +80,7 @@ HealthReport health_of(const Result<NodeStatus>& status, bool stopping) {
     health.reason =
         describe_primary(*status) + describe_memory(*status) + describe_vip_problem(*status);
   } else if (status->pair) {
-    health.ready =
-        status->pair->failover.verdict.is_standby_fit() || status->pair->blocked_only_by_api;
+    health.ready = is_ready_standby(*status->pair) && !relay_fails(*status->pair);
     health.reason = describe_standby(*status->pair);
   }
   return health;

@@ -159,6 +159,22 @@ void add_peer(MetricsPage& page, const PeerStats& peer) {
                to_seconds(*peer.witness_age));
 }
 
+void add_relay(MetricsPage& page, const RelayStats& relay) {
+  constexpr const char* kFailures = "Clients that the relay closed without passing them on.";
+  constexpr const char* kRefusals = "Connections to replication.listen that the relay refused.";
+  page.gauge("relay_up", "0 while this node is a standby that cannot pass its clients on.",
+             relay.problem.empty() ? 1 : 0);
+  page.gauge("relay_connections", "Clients that are connected to the primary through this node.",
+             relay.connections);
+  page.counter("relay_connections_total", "Clients that this node has passed on to the primary.",
+               relay.passed);
+  page.counter("relay_failures_total", kFailures, relay.failed, {"reason", "primary"});
+  page.counter("relay_failures_total", kFailures, relay.over_limit, {"reason", "full"});
+  page.counter("relay_refused_total", kRefusals, relay.refusals.unproved, {"reason", "proof"});
+  page.counter("relay_refused_total", kRefusals, relay.refusals.no_listener,
+               {"reason", "listener"});
+}
+
 void add_net(MetricsPage& page, const NetStats& net) {
   page.gauge("net_threads_in_use",
              "Network threads in use. At low load the core thread does their work.",
@@ -307,6 +323,7 @@ CoreStats core_stats(const NodeStatus& status) {
   stats.disk_stalled_for = status.disk_stalled_for;
   if (!status.pair) return stats;
   const PairStatus& pair = *status.pair;
+  stats.relay = pair.relay;
   if (status.leads && !pair.follower_listen.empty()) {
     FollowersStats& followers = stats.followers.emplace();
     for (const FollowerStatus& one : pair.followers) {
@@ -389,6 +406,7 @@ std::string metrics_text(const NodeStats& node, const CommitTimings& timings) {
   if (node.core) add_store(page, *node.core);
   if (node.core && node.core->peer) add_peer(page, *node.core->peer);
   if (node.core && node.core->followers) add_followers(page, *node.core->followers);
+  if (node.core && node.core->relay) add_relay(page, *node.core->relay);
   if (node.core) add_net(page, node.core->net);
   add_bridges(page, node.bridges);
   page.histogram("commit_duration_seconds", "How long responses waited for their commit.",

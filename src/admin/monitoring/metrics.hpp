@@ -71,6 +71,7 @@ struct CoreStats {
   bool store_damaged = false;
   std::optional<Milliseconds> scrubbed_ago{};  // Unset before the first completed scrub.
   Milliseconds disk_stalled_for{};
+  std::optional<RelayStats> relay{};  // See PairStatus::relay.
 };
 
 struct NodeStats {

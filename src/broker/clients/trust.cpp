@@ -9,16 +9,23 @@
 namespace tandemq {
 namespace {
 
+// Returns the host that 'address' rules are matched with. A loopback address in a rule means this
+// machine, so it does not match a client on the standby's.
+std::string_view trusted_host(const Origin& origin) {
+  const std::string_view host = host_of(origin.address);
+  const auto address = origin.relayed ? parse_ip_address(host) : std::nullopt;
+  return address && is_loopback(*address) ? std::string_view() : host;
+}
+
 bool has_role(const Step& step, const Connection& connection, TrustRule::Role role) {
-  return connection.origin->admin ||
-         grants(step.context.policy.config.trust_rules, role, connection.user_name,
-                host_of(connection.origin->address));
+  return connection.origin->admin || grants(step.context.policy.config.trust_rules, role,
+                                            connection.user_name, trusted_host(*connection.origin));
 }
 
 // Returns the part of a rule that would name this client.
 std::string rule_subject(const Connection& connection) {
   if (!connection.user_name.empty()) return "user " + connection.user_name;
-  const std::string host(host_of(connection.origin->address));
+  const std::string host(trusted_host(*connection.origin));
   return parse_ip_address(host) ? "address " + host : "user NAME";
 }
 

@@ -35,6 +35,10 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "A failover may not work until this is resolved. Check the API server, and the pod's service "
      "account and Role.",
      false, false, true},
+    {Kind::relay_failed, "relay_failed", 3, 10s, 10s,
+     "Cannot pass clients on to the primary, so /health/ready fails here: {detail}.",
+     "Remove that cause. Both nodes need the same failover.relay, secret and listener parameters: "
+     "'tandemqctl doctor'."},
     {Kind::repaired, "repaired", 1, 1min, 24h,
      "Is primary without the data that were damaged: {detail}.",
      "See the log and data.dir/quarantine for the missing data, and check the disk."},

@@ -22,6 +22,7 @@ enum class ProblemKind : std::uint8_t {
   certificate_expired,    // A listener.
   no_standby,             // The other node of the pair.
   kubernetes_api,         // A node whose requests for the Lease or the Service fail.
+  relay_failed,           // A standby that cannot pass its clients on.
   repaired,               // A primary whose data lack a damaged part.
   resyncing,              // A damaged node that is not primary.
   archive_stalled,        // A node.

@@ -14,9 +14,10 @@ constexpr Seconds kProblemReportInterval = 60s;
 // The details of these problems may name files, and may end with advice.
 std::string_view cut_detail(ProblemKind kind, std::string_view text) {
   const bool is_long = kind == ProblemKind::bridge_down || kind == ProblemKind::sink_stalled ||
-                       kind == ProblemKind::store_damaged || kind == ProblemKind::archive_stalled ||
-                       kind == ProblemKind::no_backup || kind == ProblemKind::standby_not_ready ||
-                       kind == ProblemKind::unreachable || kind == ProblemKind::vip_unchecked;
+                       kind == ProblemKind::relay_failed || kind == ProblemKind::store_damaged ||
+                       kind == ProblemKind::archive_stalled || kind == ProblemKind::no_backup ||
+                       kind == ProblemKind::standby_not_ready || kind == ProblemKind::unreachable ||
+                       kind == ProblemKind::vip_unchecked;
   return is_long ? text.substr(0, 4 * Problems::kTextMax) : Problems::cut(text);
 }
 

@@ -52,6 +52,18 @@ TEST_CASE("no node is ready while two sites lead, but a primary keeps its client
   }
 }
 
+TEST_CASE("a standby with a relay is ready only if it could take over and the relay works") {
+  NodeStatus status = standby("following", true);
+  status.pair->relay.emplace();
+  CHECK(health_of(status, false).ready);
+  status.pair->relay->problem = "the port is in use";
+  CHECK_FALSE(health_of(status, false).ready);
+  CHECK(health_of(status, false).reason.ends_with("to the primary: the port is in use."));
+  NodeStatus behind = standby("following", false);
+  behind.pair->relay.emplace();
+  CHECK_FALSE(health_of(behind, false).ready);
+}
+
 TEST_CASE("a node that leads is ready, with its standby or without") {
   for (const NodeStatus& status : {alone(), primary(false, false), primary(true, true)}) {
     const HealthReport health = health_of(status, false);

@@ -86,6 +86,7 @@ NodeStats complete() {
   CoreStats core = leading(PeerStats{true, true, 1, 2, 3ms, 4ms, 5ms, true, true, 6ms, true});
   core.peer->has_second_path = true;
   core.followers = FollowersStats{1, 2, 3, 4ms};
+  core.relay.emplace();
   core.net = {{true, true, true}, {}, {{"mqtts://a", 24h}}};
   NodeStats node = node_with(core);
   node.audit_lines = 7;

@@ -57,6 +57,22 @@ int run_ring(Lab& lab, Client& entry, Client& exit, std::string_view topic) {
 
 }  // namespace
 
+TEST_CASE("an address rule trusts a relayed client, unless that address is a loopback address") {
+  for (const std::string host : {"192.0.2.7", "127.0.0.1"}) {
+    Lab lab;
+    reload_trust(lab, "bridge address " + host);
+    Origin origin;
+    origin.address = host + ":5000";
+    origin.loopback = true;  // Only so that the anonymous login succeeds.
+    origin.relayed = true;
+    Client& client = lab.open(origin);
+    client.send(claiming("far"));
+    CHECK(client.take<mqtt::Connack>().reason == ReasonCode::success);
+    CHECK(lab.context().telemetry.notes.problems.is_open(ProblemKind::untrusted_bridge, "far") ==
+          (host == "127.0.0.1"));
+  }
+}
+
 TEST_CASE("a ring without MQTT 5 is cut, whichever of its bridges are trusted") {
   for (const bool trusts_entry : {false, true})
     for (const bool trusts_exit : {false, true}) {

@@ -47,6 +47,9 @@ HELD_BY = {
         ["test_strangers_are_refused", "test_a_flood_of_connections_does_not_keep_the_peer_out"],
         ["certificates do not make up for another secret"],
         ["certificates do not make up for another secret"]),
+    "`replication.listen` with `failover.relay`": (
+        ["test_a_forged_or_replayed_header_is_refused",
+         "silent strangers evict neither a replication link nor a relayed client"],) * 3,
     "`heartbeat.listen`": (
         ["strangers are refused, and told apart", "what comes again, or late, is no sign of life"],)
     * 3,
