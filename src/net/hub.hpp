@@ -107,6 +107,9 @@ class Hub {
   void events_processed(std::size_t count);
   void on_forwarded(const ForwardBatch& batch);
   void set_limits(const ListenerLimits& limits);
+  // Sends the pending output as far as the sockets take it, and shuts down their sending sides.
+  // Call it when the hub's loop has stopped for good.
+  void finish();
 
  private:
   using Clock = std::chrono::steady_clock;

@@ -164,6 +164,14 @@ void Hub::flush(ClientSocket& socket) {
   }
 }
 
+void Hub::finish() {
+  for (const auto& socket : sockets_) {
+    if (!socket) continue;
+    if (!socket->in_setup() && (socket->dirty || socket->send_waiting)) flush(*socket);
+    if (socket->phase != ClientSocket::Phase::lingering) socket->shut_output();
+  }
+}
+
 void Hub::lose_output(ClientSocket& socket) {
   // The client's earlier input is still processed, because it may end with a DISCONNECT that
   // cancels the will. So the connection is closed only when a read finds its end.

@@ -207,6 +207,12 @@ OpenSockets MqttServer::close() {
   return relayed;
 }
 
+void MqttServer::finish() {
+  for (const auto& thread : net_threads_) thread->stop();
+  for (const auto& thread : net_threads_) thread->finish();
+  if (core_hub_) core_hub_->finish();
+}
+
 void MqttServer::accept_relayed(RelayedClient client) {
   asio::post(accept_io(), [this, relayed = std::move(client)]() mutable {
     Listener& listener = *listeners_[relayed.listener];

@@ -62,6 +62,9 @@ class MqttServer {
   // Closes the listeners and stops the bridges, but keeps connected clients. Returns the sockets of
   // the relayed listeners, which listen until they are destroyed.
   OpenSockets close();
+  // Stops the threads, sends the remaining clients their pending output, and ends their
+  // connections. Call it once the core thread's loop has ended.
+  void finish();
   // Passes a client of the standby to its listener. Only after serve().
   void accept_relayed(RelayedClient client);
   [[nodiscard]] Bridges& bridges() { return bridges_; }

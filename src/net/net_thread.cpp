@@ -21,6 +21,11 @@ NetThread::NetThread(std::uint8_t sink, const ListenerLimits& limits, HubCallbac
     : hub_(worker_.io(), sink, limits, std::move(callbacks)),
       work_(kUnbounded, [this] { hub_.loop().post([this] { drain(); }); }) {}
 
+void NetThread::finish() {
+  drain();
+  hub_.finish();
+}
+
 void NetThread::execute(Outputs&& outputs) {
   if (!hub_.loop().is_on_core()) return put(std::move(outputs));
   drain();  // Earlier outputs, and messages that other hubs have forwarded, go first.

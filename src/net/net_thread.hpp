@@ -29,6 +29,8 @@ class NetThread {
   void start() { worker_.start("net"); }
   // Stops the thread and waits for it to exit. The caller may then destroy its loop.
   void stop() { worker_.stop(); }
+  // Executes the queued work on this thread, and then Hub::finish(). Only after stop().
+  void finish();
   void execute(Outputs&& outputs);
   void events_processed(std::size_t count);
   void set_limits(const ListenerLimits& limits);

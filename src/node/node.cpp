@@ -21,6 +21,7 @@ namespace {
 constexpr Milliseconds kShutdownTimeout = 5s;       // For clients to read their last packets.
 constexpr Milliseconds kAddressHoldMax = 300ms;     // How long stop() keeps the virtual IP.
 constexpr Milliseconds kWitnessReleaseMax = 300ms;  // How long it waits for the witness.
+constexpr Milliseconds kHandedOverMax = 30ms;  // How long it waits for clients after a switchover.
 constexpr Milliseconds kShutdownPollInterval = 20ms;
 constexpr Milliseconds kProbePoll = 2ms;
 constexpr auto kPeriodicCheckInterval = 500ms;
@@ -124,6 +125,7 @@ bool Node::run() {
       [log = log_](const std::string& text) { log->error("stored data are damaged: {}", text); });
   runner_.loop();
   admin_->set_accepting(false);
+  server_->finish();
   const bool restarts = after_run_ == AfterRun::restart;
   if (restarts) supervisor_.restarting();  // First, because the next steps wait for the disk.
   if (pair_) pair_->stop();
@@ -369,7 +371,12 @@ void Node::stop() {
 void Node::wait_for_clients() {
   const Instant at = clock_.now();
   if (disk_guard_.is_late()) admin_->set_accepting(true);  // The next role may be far off.
-  const bool ends = !runner_.leads() || server_->connections() == 0 || at >= stop_at_;
+  // After a switchover the pair lacks its standby, and the clients that have just arrived get no
+  // response, until this run ends. MqttServer::finish() sends what is left.
+  const bool gives_up = runner_.leads() &&
+                        feed_->switchover().phase() == Switchover::Phase::accepted &&
+                        at >= stop_at_ + (kHandedOverMax - kShutdownTimeout);
+  const bool ends = !runner_.leads() || server_->connections() == 0 || gives_up || at >= stop_at_;
   if (pair_ && (ends || at >= stop_at_ + (kAddressHoldMax - kShutdownTimeout)))
     pair_->release_vip();
   if (!runner_.leads()) return io_.stop();
@@ -381,7 +388,7 @@ void Node::wait_for_clients() {
     runner_.run([](Primary& primary, Instant) { primary.abandon_outputs(); });
   const bool released = !pair_ || pair_->has_released_witness() ||
                         clock_.now() >= stop_at_ + (kWitnessReleaseMax - kShutdownTimeout);
-  const bool gone = server_->connections() == 0 && released;
+  const bool gone = (server_->connections() == 0 || gives_up) && released;
   if (gone || clock_.now() >= stop_at_) return wait_for_disk();
   stop_timer_.expires_after(kShutdownPollInterval);
   stop_timer_.async_wait([this](const asio::error_code& error) {

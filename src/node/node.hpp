@@ -63,7 +63,8 @@ class Node {
   // Runs until stop(), SIGTERM or SIGINT; SIGHUP reloads. Returns true if main() must build a new
   // Node.
   bool run();
-  // Disconnects the clients, and ends run() when they are gone or after 5 s.
+  // Disconnects the clients, and ends run() when they are gone or after 5 s. After a completed
+  // switchover it waits only for a moment.
   void stop();
   [[nodiscard]] ExitTime exit_at() const { return exit_at_; }
 

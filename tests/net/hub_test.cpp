@@ -304,6 +304,19 @@ TEST_CASE("the last packet reaches a client that still sends when it is closed")
   CHECK(loop.count<Received>() == 0);
 }
 
+TEST_CASE("a hub whose loop has stopped sends its last packets, and ends all connections") {
+  Loopback loop;
+  const auto unknown = loop.connect();
+  const auto peer = loop.connect();
+  const ConnectionId id = loop.last<Opened>().connection;
+  loop.put_out(id, std::make_unique<mqtt::Packet>(mqtt::Disconnect{}));
+  loop.put_out(id, Close{"the server stops"});
+  loop.hub.finish();
+  Loopback idle;  // Only provides the wait, so that `loop` does not run again.
+  REQUIRE(idle.run_until([&] { return !peer->read() && !unknown->read(); }));
+  CHECK(peer->received == encoded(mqtt::Disconnect{}));
+}
+
 TEST_CASE("whoever asks is told when everything is with the kernel") {
   Loopback loop;
   auto peer = loop.connect();

@@ -15,6 +15,7 @@ from support.paths import CTL
 from support.scale import scaled
 
 pytestmark = pytest.mark.also_without_net_threads
+USE_ANOTHER_SERVER = 0x9C
 WORK = RATE // 5  # Messages between two steps.
 
 
@@ -59,13 +60,14 @@ def test_every_mode_hands_over_all_that_was_acknowledged(pair, mode):
 
 
 def test_a_command_right_after_a_switchover_waits_for_the_new_role(pair):
-    one = pair()
+    one = pair("--mqtt.server_reference=other")
     one.await_equal()
     old = one.primary
-    with one.connected():  # The old primary waits for this client to close its connection.
+    with one.connected() as late:  # The old primary waits a moment for this client to close.
         one.switch_over(old)
         assert old.status()["role"] == "standby"
         done = old.ctl("witness", "suspend")  # Writes node.state, as 'witness add' does.
+        late.expect_refusal(USE_ANOTHER_SERVER)
     assert done.returncode == 0, done.stderr
     assert not old.says("the standby is lost"), old.text()
 
