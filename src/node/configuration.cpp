@@ -26,6 +26,9 @@ Result<void> Configuration::open(const Config& config, std::string_view users,
     saved_ = std::move(*text);
     copies_ = LocalCopies(saved_);
     managed_copies_ = ManagedCopies(saved_);
+    std::vector<std::string> groups;
+    for (const auto& group : managed_groups(config)) groups.push_back(group.first);
+    managed_copies_.set_groups(groups);
   }
   const LocalConfigRef local = read_local_config(config);
   const ConfigHistory history(entries.snapshot());

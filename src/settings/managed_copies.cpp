@@ -12,6 +12,8 @@ namespace tandemq {
 namespace {
 
 constexpr std::string_view kMarkWord = "managed";
+// Mark::known of a group that has just become managed. No combined_hash() looks like this.
+constexpr std::string_view kNewlyManaged = "new";
 
 }  // namespace
 
@@ -34,6 +36,13 @@ std::string ManagedCopies::to_text() const {
   return text;
 }
 
+void ManagedCopies::set_groups(const std::vector<std::string>& groups) {
+  std::erase_if(marks_,
+                [&](const auto& one) { return std::ranges::count(groups, one.first) == 0; });
+  for (const std::string& group : groups)
+    if (!marks_.contains(group)) marks_[group].known = kNewlyManaged;
+}
+
 ManagedState ManagedCopies::review(const std::string& group, const std::vector<ItemEdit>& files,
                                    const ConfigHistory& history, const ReviewingNode& node,
                                    Instant now) {
@@ -46,8 +55,12 @@ ManagedState ManagedCopies::review(const std::string& group, const std::vector<I
   const std::string hash = combined_hash(hashes);
   const std::vector<ItemChange> changes = changes_of(history, names);
   if (changes.empty()) return ManagedState::waiting;
-  const bool is_first_review = !marks_.contains(group);
+  const ItemChange& newest = changes.back();
+  const bool is_first_review = !marks_.contains(group) || marks_[group].known == kNewlyManaged;
   Mark& mark = marks_[group];
+  // Neither node has made the newest version, so both would wait if the content is an earlier one.
+  if (mark.known == kNewlyManaged && newest.node.empty() && newest.hash != hash)
+    return ManagedState::due;
 
   std::size_t reached = 0;  // The number of changes that the copy was seen to reach.
   std::size_t old = 0;      // The number of changes that a working tool has delivered by now.
@@ -61,7 +74,6 @@ ManagedState ManagedCopies::review(const std::string& group, const std::vector<I
   if (least < changes.size() && changes[least].hash == hash) reached = least + 1;
   if (reached > 0) mark.version = changes[reached - 1].version, mark.at = changes[reached - 1].at;
 
-  const ItemChange& newest = changes.back();
   // Without a mark, as on a new disk, nothing says that the copy has changed.
   bool is_known = mark.known == hash || (is_first_review && !newest.node.empty());
   for (std::size_t i = reached == 0 ? 0 : reached - 1; i < changes.size(); ++i)

@@ -7,7 +7,8 @@
 //
 //   - the newest version came from this node's own copy, or the node runs alone; or
 //   - the copy has changed, to content that is not just the other node's change arriving late, and
-//     this node has had each recent change of the log in turn, or no change is recent.
+//     this node has had each recent change of the log in turn, or no change is recent; or
+//   - the file has just become managed, and the newest version came from no node's copy.
 //
 // Any other copy waits. The node that made the newest version gets the same content soon, and
 // applies it by the first rule. An unchanged copy is never applied because of a timeout, so a node
@@ -44,6 +45,10 @@ class ManagedCopies {
   // Loads the output of to_text(), and ignores all other lines.
   explicit ManagedCopies(std::string_view text);
   [[nodiscard]] std::string to_text() const;
+
+  // Tells which groups are managed now, and forgets the others. Call it at the start, unless the
+  // disk is new.
+  void set_groups(const std::vector<std::string>& groups);
 
   // Compares the files of a group, which change together, with the log. The newest version must
   // have all of their items.

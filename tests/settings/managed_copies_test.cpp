@@ -68,6 +68,25 @@ TEST_CASE_FIXTURE(ManagedNode, "the rule for a managed file") {
     copies = {};
     CHECK(state("A") == ManagedState::due);
   }
+  SUBCASE("a file that is managed again is applied, even with its earlier content") {
+    CHECK(state("B") == ManagedState::settled);
+    history = history.with(
+        history.append({{"acl", nullptr}}, now, author_of(NodeChangeKind::start, "a"), ""));
+    copies.set_groups({"acl"});  // A restart before the rolling update has reached this node.
+    CHECK(state("B") == ManagedState::waiting);
+    copies.set_groups({});
+    copies.set_groups({"acl"});
+    CHECK(state("B") == ManagedState::due);
+    CHECK(state("B") == ManagedState::due);  // The commit may have failed.
+    commit("B", author_of(NodeChangeKind::managed, "b"));
+    CHECK(state("B") == ManagedState::settled);
+  }
+  SUBCASE("a file that becomes managed does not replace the other node's") {
+    copies.set_groups({});
+    copies.set_groups({"acl"});
+    now += 2 * kToolDelayMax;
+    CHECK(state("C") == ManagedState::waiting);
+  }
   SUBCASE("a file that becomes managed replaces what a command has made") {
     commit("C", "root");
     copies = {};
