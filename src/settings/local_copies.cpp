@@ -154,7 +154,7 @@ CopyState LocalCopies::review(const LocalCopy& copy, const ConfigHistory& histor
   const std::uint64_t since = first != nullptr && has_base(*first) ? base.first : 0;
   const bool is_whole = is_replaced_whole(kind_of_item(copy.name));
   if (item->hash == copy.hash) {
-    if (base.offered == copy.hash || is_setting(kind_of_item(copy.name)))
+    if (base.offered == copy.hash || copy.is_managed || is_setting(kind_of_item(copy.name)))
       return move_base(history.newest(), CopyState::current);
     // The content may have come and gone before, and a tool may still bring what lay in between.
     if (base.hash != copy.hash || since == 0) {

@@ -98,6 +98,24 @@ TEST_CASE_FIXTURE(Copies, "a reload and a pull leave a managed file alone") {
   }
 }
 
+TEST_CASE_FIXTURE(Copies, "a managed file can be removed a second time") {
+  const ItemContent strict = make_content("strict");
+  const auto state_of = [&](const ItemContent& content) {
+    std::vector<LocalCopy> all = {{"acl", content ? "/acl" : "", content, hash_of(content)}};
+    all[0].is_managed = content != nullptr;
+    copies.review(all, history);
+    return all[0].state;
+  };
+  for (int round = 0; round < 2; ++round) {
+    history = history.with(history.append({{"acl", nullptr}}, Instant{1}, "", ""));
+    CHECK(state_of(nullptr) == Copy::current);
+    CHECK(state_of(strict) == Copy::managed);
+    commit("acl", "strict");
+    CHECK(state_of(strict) == Copy::current);
+    CHECK(state_of(nullptr) == Copy::edited);
+  }
+}
+
 TEST_CASE_FIXTURE(Copies, "the rule for a node's copy of a file") {
   commit("acl", "open");
   CHECK(state("acl", "open") == Copy::current);
