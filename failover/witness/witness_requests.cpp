@@ -130,10 +130,13 @@ std::optional<WitnessProtocol::Request> WitnessRequests::due(const Facts& facts,
   protocol_.set_urgent(settings.witness && misses_peer(machine_.role(), facts, settings, now));
   protocol_.set_seen(facts.eligibility.term_seen);
   // The lost record may have had a claim of the standby, unless it was not listed or still follows.
-  const bool is_followed =
-      machine_.role() == Role::paired && facts.promised_at > protocol_.unchanged_since();
-  protocol_.set_may_restore(settings.witness && settings.restores_record &&
-                            (machine_.role() == Role::solo || is_followed));
+  // A stalled primary whose standby has returned is not cut off, so only the record ends its wait.
+  const Role role = machine_.role();
+  const bool has_standby = role == Role::paired || (role == Role::stalled && facts.standby_follows);
+  const bool is_followed = has_standby && facts.promised_at > protocol_.unchanged_since();
+  const bool is_automatic = settings.restores_record || settings.start_rank != StartRank::none;
+  protocol_.set_may_restore(settings.witness && ((settings.restores_record && role == Role::solo) ||
+                                                 (is_automatic && is_followed)));
   return protocol_.due(now);
 }
 

@@ -197,3 +197,19 @@ TEST_CASE("a primary that has lost both its standby and the record does not cont
   CHECK_FALSE(node.requests.take_decision(node.now).agrees);
   CHECK_FALSE(node.witness.entry().record.has_value());
 }
+
+TEST_CASE("a stalled primary writes a lost record again once its standby has returned") {
+  PrimaryWithoutRecord node(true, true);
+  node.machine.on_event(Event::standby_lost, node.now);
+  node.requests.on_role_changed(Role::paired);
+  node.facts.standby_follows = true;
+  node.requests.prove(node.facts);
+  node.pass();
+  CHECK_FALSE(node.requests.take_decision(node.now).agrees);  // The promise is older than the loss.
+  node.facts.promised_at = node.now;
+  node.requests.prove(node.facts);
+  node.pass();
+  CHECK(node.requests.take_decision(node.now).agrees);
+  REQUIRE(node.witness.entry().record.has_value());
+  CHECK(node.witness.entry().record->insync.size() == 1);
+}
