@@ -38,9 +38,13 @@ void WitnessRequests::claim(const Facts& facts, bool forced) {
   const Settings& settings = machine_.settings();
   wanted.first = facts.witness.empty && settings.start_rank != StartRank::none &&
                  (forced || starts_pair(facts, settings));
-  // Without a record, only the peer knows of the terms that it has begun.
-  if (wanted.first)
-    wanted.term.counter = std::max(wanted.term.counter, facts.eligibility.peer_term.counter + 1);
+  // Without a record, only the peer knows of the terms that it has begun. A forced claim may not
+  // have heard from the peer, so it skips terms as it does without a witness.
+  if (wanted.first) {
+    const Eligibility& own = facts.eligibility;
+    wanted.term =
+        next_term(std::max({own.term_seen, own.end.term, own.peer_term}), term_number_, forced);
+  }
   claimed_term_ = wanted.term;
   // Decided now, because the claim itself changes these facts.
   needs_fence_ = failover::needs_fence(machine_.role(), facts, settings);

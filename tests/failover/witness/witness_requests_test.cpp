@@ -213,3 +213,13 @@ TEST_CASE("a stalled primary writes a lost record again once its standby has ret
   REQUIRE(node.witness.entry().record.has_value());
   CHECK(node.witness.entry().record->insync.size() == 1);
 }
+
+TEST_CASE("a forced claim without a record outbids the terms that this node has missed") {
+  const Machine machine(Settings{FailoverPolicy::heartbeat, true, 500ms, 2s, StartRank::second});
+  WitnessRequests requests{machine, {"b", 2, "boot b"}, ReplicationMode::written, 2};
+  Facts facts;
+  facts.witness.empty = true;
+  facts.eligibility.term_seen = {3, 1};
+  requests.promote(facts, true);
+  CHECK(requests.claimed_term() == Term{1'003, 2});
+}
