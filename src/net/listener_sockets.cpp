@@ -1,5 +1,6 @@
 #include "net/listener_sockets.hpp"
 
+#include "base/platform.hpp"
 #include "replication/peer_address.hpp"
 
 #include <algorithm>
@@ -197,9 +198,8 @@ bool ListenerSockets::accept_one(const Shared& one) {
     const int error = errno;
     if (error == EINTR || error == ECONNABORTED) return true;
     if (error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM) {
-      callbacks_.warn(
-          "no file descriptor or memory for a new connection; raise LimitNOFILE of the service, or "
-          "lower limits.max_connections");
+      callbacks_.warn("no file descriptor or memory for a new connection; raise " +
+                      advice_for(Advice::file_limit) + ", or lower limits.max_connections");
       accept_later(one, kNoFilesPause);
     } else {
       wait(one);

@@ -1,6 +1,7 @@
 #include "net/relay/relay.hpp"
 
 #include "base/file_budget.hpp"
+#include "base/platform.hpp"
 #include "base/text.hpp"
 #include "net/client_socket.hpp"
 #include "net/relay/relayed_listeners.hpp"
@@ -309,9 +310,9 @@ void Relay::publish() {
   std::string problem = listen_error_.empty() ? probe_error_ : listen_error_;
   if (problem.empty() && connections_.clients() >= clients_max_)
     problem = fmt::format(
-        "the relay is full with {} clients; raise limits.max_connections, LimitNOFILE or "
+        "the relay is full with {} clients; raise limits.max_connections, {} or "
         "net.ipv4.ip_local_port_range",
-        clients_max_.load());
+        clients_max_.load(), advice_for(Advice::file_limit));
   // The ListenerProbe logs a listener that cannot be opened, and a full relay comes and goes.
   const bool works = primary_ && is_listening_;
   const std::string state =
