@@ -67,6 +67,17 @@ groups:
             The standby is down, not in sync or unable to serve, or the primary could not continue
             without it. To see the cause, run on both nodes: tandemqctl doctor
 
+      # The same fault on the standby raises TandemqNoFailover.
+      - alert: TandemqVipUnchecked
+        expr: tandemq_problems{kind="vip_unchecked"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pair }}: {{ $labels.instance }} cannot check the floating address"
+          description: >-
+            The cloud's API does not respond to the primary, or refuses its key. If the address
+            were moved away, it would stay there. To see the cause, run: tandemqctl problems
+
       - alert: TandemqWitnessDown
         expr: tandemq_witness_up == 0 or tandemq_witness_writable == 0
         for: 1m
