@@ -111,7 +111,7 @@ def test_the_board_and_the_documentation_name_what_a_pair_exports(pair, tmp_path
         f"[west]\naddress = mqtt://127.0.0.1:{free_port()}\ntopic = hall/# out 1\n")
     one = pair(f"--admin.http_token_file={token}", "--audit.destination=stderr",
                f"--bridge.file={tmp_path / 'bridges.conf'}", "--failover.gateway=127.0.0.1",
-               policy="gateway", own=lambda name: [
+               "--failover.relay=true", policy="gateway", own=lambda name: [
                    f"--admin.http=127.0.0.1:{ports[name]}",
                    f"--listener=wss://127.0.0.1:{free_port()}?cert={server.cert}"
                    f"&key={server.key}&proxy=127.0.0.1",
