@@ -51,6 +51,7 @@ monitoring-test: $(TOOLS)
 	$(call say,RUN,promtool)
 	$(Q){ $(PROMTOOL) check config --syntax-only etc/prometheus/tandemq.scrape.yml && \
 	  $(PROMTOOL) check rules --lint=all --lint-fatal etc/prometheus/tandemq.rules.yml && \
+	  diff -u etc/prometheus/tandemq.rules.yml packaging/helm/tandemq/files/tandemq.rules.yml && \
 	  $(PROMTOOL) test rules tests/monitoring/alerts.yml; } > build/monitoring.log 2>&1 || \
 	  { cat build/monitoring.log; exit 1; }
 

@@ -78,6 +78,17 @@ groups:
             The cloud's API does not respond to the primary, or refuses its key. If the address
             were moved away, it would stay there. To see the cause, run: tandemqctl problems
 
+      # Without a link to the other node, TandemqNoPrimary or TandemqNoFailover names the cause.
+      - alert: TandemqRelayDown
+        expr: tandemq_relay_up == 0 and on (instance) tandemq_peer_connected == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.pair }}: {{ $labels.instance }} cannot pass clients on"
+          description: >-
+            The standby is not ready, so a load balancer uses only the primary, and clients wait
+            longer in a switchover. To see the cause, run on the standby: tandemqctl problems
+
       - alert: TandemqWitnessDown
         expr: tandemq_witness_up == 0 or tandemq_witness_writable == 0
         for: 1m
