@@ -40,6 +40,13 @@ std::size_t count_ephemeral_ports() {
   return first < last ? last - first + 1 : kLinuxDefault;
 }
 
+// Leaves a quarter of the ports to the probes and the replication link, which go to the same
+// address.
+std::size_t relay_ports_max() {
+  static const std::size_t most = count_ephemeral_ports() * 3 / 4;
+  return most;
+}
+
 // The sinks of both machines have one client id, and only that of the primary may be connected.
 bool is_own_sink(const Descriptor& client, const FourTuple& ends) {
   return (is_loopback(ends.theirs.address) || ends.theirs.address == ends.ours.address) &&
@@ -51,7 +58,7 @@ bool is_own_sink(const Descriptor& client, const FourTuple& ends) {
 std::size_t relay_clients_max(std::uint32_t max_connections) {
   const FileBudget files = split_file_limit(open_files_max());
   return std::min({std::size_t{max_connections} + files.pending, std::size_t{files.clients} / 2,
-                   count_ephemeral_ports() * 3 / 4});
+                   relay_ports_max()});
 }
 
 // ---------------------------------------------------------------- core thread
@@ -204,7 +211,7 @@ Instant Relay::next_at(std::uint16_t listener, Instant now) const {
 void Relay::accept(const Entrance& entrance, Descriptor client) {
   const auto ends = ends_of(client.number());
   if (!ends || is_own_sink(client, *ends)) return;
-  if (connections_.clients() >= clients_max_) {
+  if (connections_.clients() >= clients_max_ || connections_.ports() >= relay_ports_max()) {
     ++over_limit_;
     return;
   }
@@ -313,6 +320,10 @@ void Relay::publish() {
         "the relay is full with {} clients; raise limits.max_connections, {} or "
         "net.ipv4.ip_local_port_range",
         clients_max_.load(), advice_for(Advice::file_limit));
+  if (problem.empty() && connections_.ports() >= relay_ports_max())
+    problem =
+        "the relay has used up its ports, because clients connect and leave too often; widen "
+        "net.ipv4.ip_local_port_range";
   // The ListenerProbe logs a listener that cannot be opened, and a full relay comes and goes.
   const bool works = primary_ && is_listening_;
   const std::string state =

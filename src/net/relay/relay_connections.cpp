@@ -17,6 +17,7 @@ constexpr std::size_t kRelayCopyBytes = 65'536;  // The most for one connection 
 constexpr int kRelaySocketBytes = 131'072;       // Each buffer of a socket to the primary.
 // The time that a client may go without reading or closing after the primary has closed.
 constexpr Milliseconds kRelayLinger = 2s;
+constexpr Milliseconds kTimeWait = 60s;  // TCP_TIMEWAIT_LEN of Linux.
 // Detects a primary that has dropped a connection whose client does not read.
 constexpr int kRelayKeepAliveIdleS = 60;
 constexpr const char* kRelayNotWatched = "the kernel cannot watch another socket";
@@ -154,6 +155,7 @@ void RelayConnections::copy(Connection& connection, std::size_t from) {
     }
   }
   source.has_ended = true;
+  if (from == kClient && !target.has_ended) time_waits_.push_back(monotonic_now() + kTimeWait);
   ::shutdown(output, SHUT_WR);  // If the target has gone, a read from it finds out.
 }
 
@@ -177,6 +179,7 @@ bool RelayConnections::watch(std::uint64_t id, Connection& connection) {
 // ---------------------------------------------------------------- end
 
 void RelayConnections::sweep(Instant now) {
+  while (!time_waits_.empty() && time_waits_.front() <= now) time_waits_.pop_front();
   std::vector<std::uint64_t> late;
   for (const auto& [id, connection] : connections_)
     if (connection.deadline <= now) late.push_back(id);

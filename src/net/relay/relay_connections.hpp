@@ -17,6 +17,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -54,6 +55,9 @@ class RelayConnections {
   [[nodiscard]] std::size_t setups(std::uint16_t listener) const;
   // Returns the number of clients, including those in the handshake. Any thread.
   [[nodiscard]] std::size_t clients() const { return clients_.load(std::memory_order_relaxed); }
+  // Returns the number of ephemeral ports that are held for clients. If a client closes first, its
+  // port stays in TIME_WAIT for a minute.
+  [[nodiscard]] std::size_t ports() const { return clients() + time_waits_.size(); }
 
  private:
   static constexpr std::size_t kPrimary = 0;  // The indexes in Connection::ends.
@@ -95,7 +99,8 @@ class RelayConnections {
   std::uint64_t next_id_ = 0;
   std::map<std::uint16_t, std::size_t> setups_;
   std::atomic<std::size_t> clients_{0};
-  std::vector<char> buffer_;  // Shared by all connections.
+  std::deque<Instant> time_waits_;  // When each TIME_WAIT ends, the earliest first.
+  std::vector<char> buffer_;        // Shared by all connections.
 };
 
 }  // namespace tandemq

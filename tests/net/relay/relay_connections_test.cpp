@@ -132,6 +132,9 @@ TEST_CASE("the relay carries bytes both ways, and passes on the end of each dire
   primary.close();
   CHECK(ends.is_closed(client));
   CHECK(client.received == "late");
+  CHECK(ends.standby.ports() == 1);  // The client has closed first, so the port is in TIME_WAIT.
+  ends.standby.sweep(monotonic_now() + 61s);
+  CHECK(ends.standby.ports() == 0);
 }
 
 TEST_CASE("the relay stops reading for a side that does not read, and loses nothing") {
