@@ -36,6 +36,7 @@ docs: $(P)/tandemqd $(UNIT_TESTS)
 	$(Q)mkdir -p docs/man
 	$(Q)$(P)/tandemqd --print-config-sample > $(B)/tandemq.conf && mv $(B)/tandemq.conf etc/
 	$(Q)$(P)/tandemqd --print-config-man > $(B)/tandemq.conf.5 && mv $(B)/tandemq.conf.5 docs/man/
+	$(Q)cp etc/prometheus/tandemq.rules.yml packaging/helm/tandemq/files/  # Helm warns about links.
 
 # Builds the web console and the Grafana dashboard. The results are checked in.
 console: $(NODE_MODULES)
