@@ -269,7 +269,7 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "the output of the command."},
     {Kind::config_refused, "config_refused", 1, 10s, 10s,
      "Its configuration was refused ({detail}).",
-     "Run 'tandemqctl config reload' on that node to see the whole reason."},
+     "Run 'tandemqctl config reload' on that node to see the whole reason.", false, false, true},
 }};
 
 constexpr bool is_in_order() {
