@@ -19,7 +19,6 @@
 #include <fmt/core.h>
 
 namespace tandemq::tests {
-namespace {
 
 struct ApiCall {
   std::string method;
@@ -149,8 +148,6 @@ bool strikes_once(int& remaining) {
   --remaining;
   return true;
 }
-
-}  // namespace
 
 struct FakeKubernetes::Server : std::enable_shared_from_this<Server> {
   explicit Server(asio::io_context& io) : acceptor(io, {asio::ip::address_v4::loopback(), 0}) {}

@@ -1,6 +1,7 @@
 """The Helm chart in a real cluster of three nodes. With -s the tests print their measurements.
 `-k guide` is the short part."""
 
+import contextlib
 import json
 import random
 import socket
@@ -229,14 +230,17 @@ def test_a_changed_secret_applies_and_disconnects_nobody_else(plant, tmp_path):
     assert refused.returncode != 0 and "/secrets/users/users" in refused.stderr, refused
 
 
-def await_one_line(release, host, *words):
-    """Waits for a warning or an error with all `words`, and checks that it is the only one."""
+@contextlib.contextmanager
+def one_line(release, host, *words):
+    """Waits for a warning or an error with all `words`. It must still be the only one after the
+    block, in which clients are served."""
     def found():
         return [line for line in troubles(release, host) if all(word in line for word in words)]
 
-    wait_until(found, f"a line with {words}", release.text, 120)
-    print(found()[0])
-    return lambda: len(found()) == 1
+    print(wait_until(found, f"a line with {words}", release.text, 120)[0])
+    wait_until(release.accepts_a_message, "a message", release.text)
+    yield
+    assert len(found()) == 1, release.text()
 
 
 def test_a_wrong_value_gives_one_line_and_loses_nothing(plant):
@@ -244,18 +248,22 @@ def test_a_wrong_value_gives_one_line_and_loses_nothing(plant):
         name = plant.api.get("pod", pod)["spec"]["nodeName"]
         return next(host for host in plant.cluster.nodes if host.name == name)
 
+    def await_problem(host, text):
+        wait_until(lambda: text in json.dumps(plant.ask(host, "problems")), "the problem", plant.text)
+
     def unknown_variable(host):
         plant.values["settings"] = {"limits.max_inflihgt": 5}
         plant.helm("upgrade", "--wait")
-        assert await_one_line(plant, host, "TANDEMQ_LIMITS_MAX_INFLIHGT", "MAX_INFLIGHT?")()
+        with one_line(plant, host, "TANDEMQ_LIMITS_MAX_INFLIHGT", "MAX_INFLIGHT?"):
+            plant.await_healthy()
 
     def failed_upgrade(change, *words):
         def fault(_):
             before, host = plant.values, host_of("mq-1")
             plant.values = {**before, **change}
             plant.helm("upgrade")
-            assert await_one_line(plant, host, *words)()
-            assert len(troubles(plant, host)) <= 2, plant.text()
+            with one_line(plant, host, *words):
+                assert len(troubles(plant, host)) == 1, plant.text()
             plant.values = before
             plant.helm("upgrade", "--wait")
         return fault
@@ -263,29 +271,25 @@ def test_a_wrong_value_gives_one_line_and_loses_nothing(plant):
     def unreadable_secret(host):
         put_secret(plant, "users", users="no password here\n")
         plant.kubectl("annotate", "--overwrite", "pods", "--all", f"sync={time.time_ns()}")
-        is_single = await_one_line(plant, host, "/secrets/users/users", "line 1")
-        assert plant.accepts_a_message()
+        with one_line(plant, host, "/secrets/users/users", "line 1"):
+            await_problem(host, "/secrets/users/users")
         put_secret(plant, "users", users=USERS)
-        assert is_single()
 
     def missing_right(rule, verbs, *words):
         def fault(host):
             path = f"/rules/{rule}/verbs"
             plant.kubectl("patch", "role", "mq", "--type=json", "--patch",
                           json.dumps([{"op": "replace", "path": path, "value": verbs}]))
-            is_single = await_one_line(plant, host, *words)
-            wait_until(lambda: words[-1] in json.dumps(plant.ask(host, "problems")), "the problem",
-                       plant.text)
-            assert plant.accepts_a_message() and is_single()
+            with one_line(plant, host, *words):
+                await_problem(host, words[0])
             plant.helm("upgrade", "--force-conflicts")
         return fault
 
     def api_is_away(host):
         plant.api.pause()
-        is_single = await_one_line(plant, host, "Lease", "does not respond")
-        assert plant.accepts_a_message()
+        with one_line(plant, host, "Lease", "API"):
+            await_problem(host, "API")
         plant.api.resume()
-        assert is_single()
 
     def course(measure):
         put_secret(plant, "incomplete", **{"metrics-token": 32 * "x"})

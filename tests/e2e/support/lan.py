@@ -45,6 +45,9 @@ mount -t overlay -o "lowerdir=$3/usr:/usr" overlay /usr
 mount -t overlay -o "lowerdir=$3/etc:/etc,upperdir=etc,workdir=etc.work" overlay /etc
 for name in var/lib var/log opt root; do mount --bind "$name" "/$name"; done
 mount -t tmpfs tmpfs /run
+# runc gives /dev/null to a container's user, and dockerd keeps a lock on it.
+mknod --mode=666 /run/null c 1 3
+mount --bind /run/null /dev/null
 mount --make-rshared /
 ip link set lo up
 echo booted
@@ -99,6 +102,7 @@ def _own_cgroups():
 def _traces():
     """Returns the state of this machine that a Lan must leave as it is."""
     return ({name: pathlib.Path("/proc/sys", name).read_text() for name in SYSCTLS},
+            os.stat(os.devnull).st_uid,
             [line for line in pathlib.Path("/proc/mounts").read_text().splitlines()
              if "tandemq-lan-" in line],
             [path for group in _own_cgroups() for path in group.glob(f"tandemq-{os.getpid()}-*")])

@@ -27,7 +27,7 @@ def _build_lock():
 def _make(words, variables):
     """Runs make as from a shell, also if another make runs the tests. Compression is fast."""
     environment = {name: value for name, value in os.environ.items() if "MAKE" not in name}
-    subprocess.run(["make", "-s", *words], cwd=ROOT, check=True, stdout=subprocess.DEVNULL,
+    subprocess.run(["make", "-s", *words], cwd=ROOT, check=True, stdout=subprocess.PIPE,
                    env={**environment, "DEB_BUILD_OPTIONS": "noautodbgsym",
                         "DPKG_DEB_COMPRESSOR_LEVEL": "1", **variables})
 

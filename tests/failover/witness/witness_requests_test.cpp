@@ -69,9 +69,9 @@ struct PrimaryWithoutRecord {
     facts.promised_at = now;
     witness.lose_data();
   }
-  // Lets a second pass, and sends the requests that become due.
-  void pass() {
-    for (int i = 0; i < 10; ++i) {
+  // Lets time pass, and sends the requests that become due.
+  void pass(Milliseconds duration = 1s) {
+    for (const Instant end = now + duration; now < end;) {
       now += 100ms;
       const auto request = requests.due(facts, now);
       if (!request) continue;
@@ -208,7 +208,7 @@ TEST_CASE("a stalled primary writes a lost record again once its standby has ret
   CHECK_FALSE(node.requests.take_decision(node.now).agrees);  // The promise is older than the loss.
   node.facts.promised_at = node.now;
   node.requests.prove(node.facts);
-  node.pass();
+  node.pass(100ms);
   CHECK(node.requests.take_decision(node.now).agrees);
   REQUIRE(node.witness.entry().record.has_value());
   CHECK(node.witness.entry().record->insync.size() == 1);
