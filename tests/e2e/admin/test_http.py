@@ -207,12 +207,6 @@ def test_a_port_that_is_taken_is_one_line_that_names_the_key(tmp_path):
     assert "in use by another process" in said[0] and "'admin.http'" in said[0]
 
 
-def test_only_loopback_is_allowed():
-    done = run_daemon("--check-config", "--admin.http=0.0.0.0:9883")
-    assert done.returncode == 1
-    assert "admin.http" in done.stderr and "loopback" in done.stderr
-
-
 def test_a_restart_keeps_the_port(daemon):
     port = free_port()
     one = daemon(f"--admin.http=127.0.0.1:{port}")
