@@ -182,7 +182,8 @@ def test_a_certificate_that_is_slow_to_read_does_not_hold_up_the_core(daemon, tm
     server, pipe = Authority(tmp_path / "authority").issue("server"), tmp_path / "pipe"
     one = daemon(ANY_PORT, f"--listener=mqtts://127.0.0.1:0?cert={server.cert}&key={server.key}")
     os.mkfifo(pipe)
-    pipe.rename(server.cert)
+    server.cert.unlink()
+    os.link(pipe, server.cert)
     reload = ctl_of(one).stream(command, "reload")
     try:
         with open(server.cert, "wb"):  # Returns when the daemon opens the pipe.
@@ -191,6 +192,12 @@ def test_a_certificate_that_is_slow_to_read_does_not_hold_up_the_core(daemon, tm
         wait_until(lambda: let_go(server.cert) or reload.poll() is not None, "the end of the reload")
         reload.communicate(timeout=TIMEOUT_S)
     assert reload.returncode == 1
+    # After a reload the daemon reads its files once more, and could not stop while it waits for the
+    # pipe. The same thread then runs this command.
+    server.cert.unlink()
+    history = ctl_of(one).stream("config", "history")
+    wait_until(lambda: let_go(pipe) or history.poll() is not None, "the last read")
+    history.communicate(timeout=TIMEOUT_S)
 
 
 def test_a_port_that_is_taken_is_one_line_that_names_the_key(tmp_path):
