@@ -96,6 +96,8 @@ std::string blocker_of(Role role, const Facts& facts, const LocalFaults& faults,
   const bool leads = traits_of(role).leads;
   if (!leads && !faults.listeners.empty()) return with_remedy(faults.listeners, kRunDoctor);
   if (std::string blocker = address_blocker(leads, facts, faults); !blocker.empty()) return blocker;
+  if (!leads && settings.witness && facts.witness.empty)
+    return "the witness has no record of the pair. Run 'tandemqctl witness show' on that node";
   if (!leads && settings.witness && !facts.witness.responds)
     return "the witness does not respond to it. Run 'tandemqctl witness show' on that node";
   if (facts.has_gateways && reach_of(facts, settings, now) != Reach::gateway)

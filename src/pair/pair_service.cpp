@@ -103,7 +103,10 @@ Result<void> PairService::prepare() {
 }
 
 void PairService::prepare_tickler() {
-  if (auto able = failover::Tickler::check(); !able) {
+  const bool has_service = !node_.config().failover.vip_kubernetes_service.empty();
+  const Result<void> able =
+      has_service ? failure("they cannot be woken through a Service") : failover::Tickler::check();
+  if (!able) {
     tickler_error_ = able.error().text;
     node_.log->info(
         "failover: after a takeover idle clients reconnect at their next keep-alive and not at "

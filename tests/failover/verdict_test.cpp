@@ -60,6 +60,9 @@ TEST_CASE("a blocker names the fault, and only one that counts in the role") {
   CHECK(blocker(Role::solo, facts, {"", "", "", true}).empty());
   CHECK(blocker(Role::insync, facts, {}, kWitness).starts_with("the witness does not respond"));
   CHECK(blocker(Role::paired, facts, {}, kWitness).empty());
+  facts.witness.empty = true;
+  CHECK(blocker(Role::insync, facts, {}, kWitness).starts_with("the witness has no record"));
+  facts.witness.empty = false;
   facts.witness.responds = true;
   CHECK(blocker(Role::insync, facts, {}, kWitness).starts_with("the witness does not list"));
   CHECK(blocker(Role::syncing, facts, {}, kWitness).empty());
