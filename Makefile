@@ -21,7 +21,7 @@ SHELL := /bin/bash
 .SECONDARY:
 ifeq ($(MAKELEVEL),0)
 # Group the output by target, except for the targets that people watch as they run.
-WATCHED := deps dev-deps ci-deps run demo test e2e packages-test soak long bench
+WATCHED := deps dev-deps ci-deps run demo test e2e packages-test helm-test soak long bench
 MAKEFLAGS += --no-print-directory -j$(shell nproc) \
              $(if $(filter $(WATCHED),$(MAKECMDGOALS)),,--output-sync=target)
 endif
@@ -71,6 +71,7 @@ define HELP
     make check             run the style rules and the unit tests (ARGS=-tc='pattern*')
     make e2e               test real daemons with real clients (ARGS goes to pytest)
     make packages-test     test the deb and the rpm on booted machines, and the images
+    make helm-test         install and upgrade the chart in a real Kubernetes (needs micromamba)
     make monitoring-test   test the Prometheus alerts with promtool
     make sim               simulate a pair with RUNS=n seeds, or trace the run of SEED=n
     make analysis          run asan, tsan, fuzz-corpora, model and lint (needs ci-deps)

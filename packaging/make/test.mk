@@ -1,7 +1,7 @@
 # Runs the tests. CONTRIBUTING.md says when to use which.
 
 .PHONY: test test-programs check unit-tests monitoring-test model asan tsan sim fuzz fuzzers \
-        fuzz-corpora e2e packages-test soak long bench
+        fuzz-corpora e2e packages-test helm-test soak long bench
 
 # There are three tiers: `make test`, .ci/run and `make long`. The steps of a tier run one after
 # another, each on all processors.
@@ -105,6 +105,10 @@ packages-test: all $(TOOLS)-ci
 	@$(MAKE) LINK=static all build/image/debian-$(IMAGE_ARCH)
 	$(call say,RUN,tests/e2e/packages)
 	$(Q)$(PYTEST) tests/e2e/packages $(ARGS)
+
+# The short part of `make long` for Kubernetes: types its guide in a real cluster, as root.
+helm-test: all $(TOOLS)
+	$(Q)$(PYTEST) -n0 -s tests/e2e/long/test_kubernetes.py $(or $(ARGS),-k guide)
 
 # Runs failovers of every kind under load, and checks that nothing is lost and nothing leaks.
 MINUTES ?= 10

@@ -294,8 +294,8 @@ def test_a_wrong_value_gives_one_line_and_loses_nothing(plant):
     def course(measure):
         put_secret(plant, "incomplete", **{"metrics-token": 32 * "x"})
         for fault in (unreadable_secret, api_is_away,
-                      missing_right(0, ["patch"], "Service", "get"),
-                      missing_right(1, ["update"], "Lease", "get"),
+                      missing_right(0, ["patch"], "Service", "verb 'get'"),
+                      missing_right(1, ["update"], "Lease", "verb 'get'"),
                       failed_upgrade({"settings": {"replication.mode": "fast"}},
                                      "TANDEMQ_REPLICATION_MODE", "fast"),
                       failed_upgrade({"existingSecret": "incomplete"}, "replication-secret"),

@@ -248,7 +248,9 @@ def run_under_load(release, seed, course):
             began = time.monotonic()
             began = fault(host) or began
             release.await_healthy()
-            asyncio.run_coroutine_threadsafe(load.serving(), loop).result()
+            # kube-proxy writes its rules once a second, so one fault would delay the next.
+            for recovery in (load.serving(), load.traffic(RATE)):
+                asyncio.run_coroutine_threadsafe(recovery, loop).result()
             return watch.longest_gap_s(began)
 
         await load.begin()
