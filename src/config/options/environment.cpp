@@ -19,10 +19,10 @@ constexpr std::string_view kEmptyValue = "\"\"";
 
 // Returns whether the name, without the prefix, belongs to our programs or tests but is no setting.
 bool is_own_variable(std::string_view name) {
-  constexpr std::string_view kNames[] = {
+  constexpr std::string_view kOwnVariables[] = {
       "USERS", "SOCKET",       "LOGIN_CACHE_DIR", "ROOT",      "FULL",           "GIVEN",
       "SEED",  "CONFIG_SEEDS", "LOG_SEED",        "LOG_SEEDS", "SPARKPLUG_PLUS", "IMAGE"};
-  return std::ranges::count(kNames, name) > 0 || name.starts_with("SIM_") ||
+  return std::ranges::count(kOwnVariables, name) > 0 || name.starts_with("SIM_") ||
          name.starts_with("WRITE_");
 }
 
