@@ -181,6 +181,8 @@ Result<std::vector<DrillTarget>> drill_targets(const Config& config, const std::
   if (is_closed_here(*listener)) return failure("No listener can be tried from here: " + missing);
   if (listener->port == 0) return failure("The listener has no fixed port: " + missing);
   const bool plain = listener->scheme == kPlain;
+  if (const std::string& service = config.failover.vip_kubernetes_service; !service.empty())
+    return std::vector<DrillTarget>{{service, listener->port, plain}};
   const std::vector<std::string> vips = vip_addresses(config.failover.vip_address);
   // A floating address may be on this machine whichever node leads.
   if (!vips.empty() && !has_floating_address(config.failover))

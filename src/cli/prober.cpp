@@ -1,5 +1,6 @@
 #include "cli/prober.hpp"
 
+#include "broker/telemetry/problem_notes.hpp"
 #include "outbound/mqtt_connection.hpp"
 
 #include <memory>
@@ -49,7 +50,7 @@ struct Prober::Probe : std::enable_shared_from_this<Prober::Probe> {
     handlers.progress = [this] { connection->read(); };
     connection->start(mqtt::Version::v311, kConnackSize, std::move(handlers), kConnackSize);
     mqtt::Connect connect;
-    connect.client_id = fmt::format("tandemq-drill-{}-{}", ::getpid(), number);
+    connect.client_id = fmt::format("{}{}-{}", kDrillClientPrefix, ::getpid(), number);
     connection->queue(std::move(connect));
     connection->flush();
   }

@@ -194,6 +194,9 @@ TEST_CASE("clients connect where they are said to, to the virtual address, or to
 
   config.failover.vip_command = "/bin/move";
   CHECK(drill_targets(config, "").value().size() == 2);
+
+  config.failover.vip_kubernetes_service = "mq";
+  CHECK(drill_targets(config, "").value().front().host == "mq");
 }
 
 TEST_CASE("a plain listener for other machines is asked first, and any free port cannot be") {

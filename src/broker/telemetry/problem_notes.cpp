@@ -64,6 +64,8 @@ void note_refused_connect(Step& step, const Connection& connection, ReasonCode r
   const std::string& address = connection.origin->address;
   ProblemObservation observed{ProblemKind::refused, client_or_host(connection), address, cause};
   const bool logs_in = connection.connect != nullptr;
+  if (cause.ends_with(kAnonymousRefused) && observed.subject.starts_with(kDrillClientPrefix))
+    return;
   std::string detail;
   if (logs_in &&
       (reason == ReasonCode::bad_user_name_or_password || reason == ReasonCode::not_authorized)) {

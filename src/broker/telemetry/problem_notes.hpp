@@ -10,6 +10,10 @@
 
 namespace tandemq {
 
+// The client ids of `tandemqctl drill` begin with this. Its probes have no login, and take a
+// refusal as a response.
+inline constexpr std::string_view kDrillClientPrefix = "tandemq-drill-";
+
 // Reports that the broker refuses or ends a connection. Call it before the phase changes.
 void note_refusal(Step& step, const Connection& connection, mqtt::ReasonCode reason,
                   std::string_view cause);

@@ -38,6 +38,7 @@ def test_a_drill_under_load_ends_as_it_began(pair):
         one.until(lambda: flow.acknowledged >= wanted, "traffic")
     one.tries_both = False
     assert leader.leads()
+    assert "tandemq-drill" not in json.dumps(leader.ask_rows("problems"))
     assert list(rows) == ["before", "switchover", "switched", "switchback", "after", "result"]
     print(rows)
     for step, to in (("switchover", "b"), ("switchback", "a")):

@@ -196,7 +196,7 @@ class Cluster:
         host.write("/root/kubelet.json", json.dumps({**KUBELET, "clusterDNS": [self.lan.address]}))
         host.run("sh", "-c", "rm -f /etc/cni/net.d/*; cat > /etc/cni/net.d/pods.conf",
                  input=json.dumps({"cniVersion": "0.4.0", "name": "pods", "type": "bridge",
-                                   "isDefaultGateway": True, "ipam": {
+                                   "isDefaultGateway": True, "hairpinMode": True, "ipam": {
                                        "type": "host-local", "subnet": f"10.37.{host.number}.0/24"}}))
         self.lan.ip(f"route add 10.37.{host.number}.0/24 via {host.address}")
 
