@@ -2,6 +2,7 @@
 
 #include "admin/handlers/ask.hpp"
 #include "base/base64.hpp"
+#include "base/platform.hpp"
 #include "base/text.hpp"
 #include "config/admin_address.hpp"
 #include "config/files.hpp"
@@ -155,8 +156,9 @@ Result<Json> ConsoleService::execute(const Json& arguments) {
       address && !address->tls && !is_loopback(address->host))
     return failure(
         "The web console needs TLS, because admin.http = {} is not on a loopback address. Set "
-        "admin.http to https://HOST:PORT?cert=FILE&key=FILE.",
-        config_.admin_http);
+        "admin.http to https://HOST:PORT?cert=FILE&key=FILE{}.",
+        config_.admin_http,
+        platform() == Platform::kubernetes ? ", or tls.existingSecret of the Helm chart" : "");
   ConsoleLogins::CodeRequest asked;
   const bool views = arguments.value("read_only", false);
   asked.role = views ? ConsolePass::Role::viewer : ConsolePass::Role::operator_;

@@ -4,6 +4,7 @@
 #include "access/lines.hpp"
 #include "access/password_edit.hpp"
 #include "access/password_file.hpp"
+#include "base/platform.hpp"
 #include "base/text.hpp"
 #include "cli/config_pull.hpp"
 #include "cli/handlers.hpp"
@@ -70,8 +71,8 @@ Result<std::string> read_password() {
     password = prompt_for("Password: ");
     if (prompt_for("Again: ") != password)
       return failure("The two passwords differ; nothing is changed.");
-  } else {
-    std::getline(std::cin, password);
+  } else if (!std::getline(std::cin, password) && in_container()) {
+    return failure("The password is empty; nothing is changed. To type one, add -it after 'exec'.");
   }
   if (password.empty()) return failure("The password is empty; nothing is changed.");
   return password;
