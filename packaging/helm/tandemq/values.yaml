@@ -36,7 +36,8 @@ settings: {}
 
 # A Secret with the keys `replication-secret` and `metrics-token`, each at least 16 bytes long. If
 # empty, the chart creates one. Set it for a tool that only renders the chart, such as Argo CD,
-# because each rendering would make a new secret.
+# because each rendering would make a new secret. For a pair that runs already, copy the keys of the
+# chart's Secret: pods with different secrets do not pair.
 existingSecret: ""
 
 service:

@@ -33,7 +33,7 @@ class Release:
 
     def helm(self, verb, *words):
         """Runs `helm install`, `upgrade` or `template` with `values`."""
-        said = self.cluster.lan.run("helm", verb, "mq", CHART, "--values=-", *words,
+        said = self.cluster.lan.run("helm", verb, "mq", CHART, "--values=-", "--timeout=90s", *words,
                                     input=json.dumps(self.values))
         self.host = self.api.get("service", "mq")["spec"]["clusterIP"]
         return said

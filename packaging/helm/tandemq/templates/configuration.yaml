@@ -6,6 +6,9 @@ kind: Secret
 metadata:
   name: {{ $name }}
   {{- include "tandemq.metadata" . | nindent 2 }}
+  annotations:
+    # If an upgrade to existingSecret is undone, a running pod still has this secret.
+    helm.sh/resource-policy: keep
 data:
   {{- range list "replication-secret" "metrics-token" }}
   {{ . }}: {{ get $kept . | default (randAlphaNum 48 | b64enc) }}
