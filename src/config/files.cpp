@@ -32,7 +32,7 @@ std::string node_id_of_host(std::string_view host) {
   constexpr std::size_t kEndSize = kNodeIdSizeMax / 2;
   std::string id(host.substr(0, host.find('.')));
   if (id.size() > kNodeIdSizeMax)
-    id = id.substr(0, kEndSize - 1) + "-" + id.substr(id.size() - kEndSize);
+    id.replace(kEndSize - 1, id.size() - 2 * kEndSize + 1, "-");
   for (char& c : id)
     if (std::isalnum(static_cast<unsigned char>(c)) == 0) c = '-';
   return id.empty() ? "node" : id;

@@ -133,7 +133,8 @@ bool PeerConnector::admit(const asio::ip::tcp::socket& socket) {
 }
 
 void PeerConnector::accept(asio::ip::tcp::socket socket) {
-  relay_acceptor_ ? relay_acceptor_->add(std::move(socket)) : accept_link(std::move(socket));
+  if (relay_acceptor_) return relay_acceptor_->add(std::move(socket));
+  accept_link(std::move(socket));
 }
 
 RelayAcceptor::Callbacks PeerConnector::relay_callbacks() {
