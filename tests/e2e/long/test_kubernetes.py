@@ -147,6 +147,7 @@ def test_the_table_of_faults(plant):
             ("rollout", plant.roll_out, 3),
             ("node without power", plant.cut_power, 3),
             ("node without cable", plant.pull_cable, 3),
+            ("the standby's node without cable", lambda _: plant.pull_cable(plant.standby()), 3),
             ("both pods deleted at once", plant.delete_both_pods, 3),
             (f"API away for {API_AWAY_S} s, pair healthy", api_away(plant, API_AWAY_S), 1),
             ("API away during a takeover, after its return", takeover_without_api(plant), 2),
