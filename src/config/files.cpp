@@ -31,8 +31,7 @@ std::string own_host_name() {
 std::string node_id_of_host(std::string_view host) {
   constexpr std::size_t kEndSize = kNodeIdSizeMax / 2;
   std::string id(host.substr(0, host.find('.')));
-  if (id.size() > kNodeIdSizeMax)
-    id.replace(kEndSize - 1, id.size() - 2 * kEndSize + 1, "-");
+  if (id.size() > kNodeIdSizeMax) id.replace(kEndSize - 1, id.size() - 2 * kEndSize + 1, "-");
   for (char& c : id)
     if (std::isalnum(static_cast<unsigned char>(c)) == 0) c = '-';
   return id.empty() ? "node" : id;
