@@ -23,8 +23,8 @@ class FakeKubernetes {
     bool hangs = false;  // A connection that sends a request now never gets a response.
     int status = 0;      // Unless 0, each request gets this status and `body`.
     std::string body;
-    int lost_responses = 0;  // So many PUTs are applied, and then their connection is closed.
-    int rival_writes = 0;    // So many PUTs find that the resourceVersion has just changed.
+    int lost_responses = 0;  // The number of PUTs that are applied without a response.
+    int rival_writes = 0;    // The number of PUTs that meet a changed resourceVersion.
     // ---- Observations.
     int connections = 0;
     std::vector<std::string> methods;
