@@ -131,13 +131,14 @@ MachineFacts collect_machine_facts(const AdminClient& client, const std::string&
   MachineFacts facts;
   facts.node = node.empty() ? node_id_of_host() : node;
   facts.version = kVersion;
-  facts.clock_ms = to_instant(std::chrono::system_clock::now()).ms;
   if (auto here = network_addresses()) facts.addresses = std::move(*here);
   facts.gateways = default_gateways();
   std::erase_if(facts.gateways, [](const std::string& one) { return !responds_to_ping(one); });
   std::error_code error;
   facts.has_keepalived = fs::exists("/usr/sbin/keepalived", error);
   add_broker_facts(client, ports, facts);
+  // Last, because the checks above may take seconds, and the other machine compares this reading.
+  facts.clock_ms = to_instant(std::chrono::system_clock::now()).ms;
   return facts;
 }
 

@@ -23,6 +23,7 @@
 #include "replication/follower_key.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <filesystem>
 #include <system_error>
 
@@ -118,9 +119,11 @@ int PairCreator::run() {
   if (const auto blockers = blockers_of(first); !blockers.empty()) return print_refusal(blockers);
 
   const auto check = [&](const JoiningMachine& second) {
+    const Instant received_at = to_instant(std::chrono::system_clock::now());
     const auto record =
         needs_record() ? check_record(first.node, second.facts.node) : Result<void>();
-    first = own_facts();  // Refreshes the clock reading in particular.
+    first = own_facts();
+    first.clock_ms = received_at.ms;  // The other machine has read its clock just before.
     auto blockers = route_blockers(route_, first, second.facts, second.link, second.discard);
     if (!record) blockers.push_back(record.error().text);
     return blockers;
