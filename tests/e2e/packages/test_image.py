@@ -34,7 +34,7 @@ def images(scratch):
 
 
 @pytest.fixture
-def network():
+def network(tmp_path):  # Naming tmp_path makes pytest end the containers before it removes files.
     made = netns.Network()
     yield made
     made.close()
