@@ -11,7 +11,8 @@ namespace tandemq {
 
 // The end of an error message about damage that prevents a start.
 inline constexpr const char* kRepairAdvice =
-    "; start tandemqd once with --repair, which keeps all that can be read";
+    "; to keep only the readable data, set 'store.on_damage = quarantine' for one start, or add "
+    "--repair to the usual command line of tandemqd";
 
 // Returns `system` if the text of a failed read names an errno such as EMFILE or EACCES, and
 // otherwise `damage`.

@@ -441,7 +441,7 @@ TEST_CASE("damage in what was on the disk is an error, and in repair skipped and
     const auto log = Wal::open(options_of(directory.path()));
     REQUIRE_FALSE(log.has_value());
     CHECK(says(log.error().text, "is damaged after record "));
-    CHECK(says(log.error().text, "start tandemqd once with --repair"));
+    CHECK(says(log.error().text, "set 'store.on_damage = quarantine' for one start"));
   }
   SUBCASE("of an older one") {
     flip_byte(files[1], 10'000);
