@@ -345,8 +345,8 @@ std::string PeerLink::Wire::describe_error(const asio::error_code& error) const 
   if (!is_hang_up(error)) return fmt::format("{} is lost: {}", the_peer(), error.message());
   if (opened) return the_peer() + " closed the connection";
   if (phase == Phase::securing)
-    return "the peer closed the connection during the TLS handshake: are "
-           "replication.encrypt and replication.tls.* the same on both nodes?";
+    return "the peer closed the connection during the TLS handshake: unless it was stopping, check "
+           "that replication.encrypt and replication.tls.* match on both nodes";
   return "the peer closed the connection before it had proved itself; its log may say why";
 }
 

@@ -32,7 +32,7 @@ struct PeerStats {
   std::optional<bool> witness_up{};               // Unset without a witness.
   std::optional<bool> witness_writable{};         // Unset without a witness.
   std::optional<Milliseconds> witness_age{};      // Unset before its first response.
-  std::optional<bool> gateway_up{};               // Unset unless the policy uses gateways.
+  std::optional<bool> gateway_up{};               // Unset without failover.gateway.
   bool would_serve = false;                       // True if it would serve if the peer died now.
   std::uint64_t different_settings = 0;
   bool has_second_path = false;

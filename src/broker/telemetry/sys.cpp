@@ -64,14 +64,15 @@ std::uint64_t messages_stored(const BrokerContext& context) {
 
 constexpr SysTopic kSysTopics[] = {
     {"version", "`tandemq` and its version", "", Form::text},
-    {"uptime", "how long this node has been serving, as `3600 seconds`", "", Form::text},
-    {"bytes/received", "bytes from clients, of all packets", "", Form::number, bytes_received},
-    {"bytes/sent", "bytes to clients", "", Form::number, bytes_sent},
-    {"clients/connected", "clients that are connected", "connections", Form::number, clients},
-    {"clients/disconnected", "sessions whose client is away", "", Form::number, clients_away},
-    {"clients/total", "sessions, with and without a connected client", "sessions", Form::number,
+    {"uptime", "how long this node has been serving, such as `3600 seconds`", "", Form::text},
+    {"bytes/received", "bytes received from clients, in packets of any type", "", Form::number,
+     bytes_received},
+    {"bytes/sent", "bytes sent to clients", "", Form::number, bytes_sent},
+    {"clients/connected", "connected clients", "connections", Form::number, clients},
+    {"clients/disconnected", "sessions of offline clients", "", Form::number, clients_away},
+    {"clients/total", "sessions of connected and offline clients", "sessions", Form::number,
      [](const BrokerContext& context) -> std::uint64_t { return context.state.session_count(); }},
-    {"clients/maximum", "most clients that were connected at the same time", "", Form::number,
+    {"clients/maximum", "highest number of simultaneously connected clients", "", Form::number,
      [](const BrokerContext& context) -> std::uint64_t {
        return context.telemetry.sys.clients_max;
      }},
@@ -85,8 +86,8 @@ constexpr SysTopic kSysTopics[] = {
      Form::number, publishes_received},
     {"publish/messages/sent", "PUBLISH packets to clients", "messages_sent_total", Form::number,
      publishes_sent},
-    {"publish/messages/dropped", "messages that a client did not get", "messages_dropped_total",
-     Form::number, publishes_dropped},
+    {"publish/messages/dropped", "messages dropped instead of being delivered",
+     "messages_dropped_total", Form::number, publishes_dropped},
     {"publish/bytes/received", "payload bytes of PUBLISH packets from clients",
      "received_bytes_total", Form::number,
      [](const BrokerContext& context) { return context.telemetry.counters.bytes_received; }},
@@ -97,17 +98,16 @@ constexpr SysTopic kSysTopics[] = {
      [](const BrokerContext& context) -> std::uint64_t {
        return context.state.retained_topics().size();
      }},
-    {"store/messages/count", "messages that are retained or wait for a client", "stored_messages",
-     Form::number, messages_stored},
-    {"store/messages/bytes",
-     "memory that these messages take; those that are only on disk take none", "", Form::number,
-     [](const BrokerContext& context) { return context.state.body_bytes(); }},
+    {"store/messages/count", "retained and queued messages", "stored_messages", Form::number,
+     messages_stored},
+    {"store/messages/bytes", "memory used by these messages, excluding those that are only on disk",
+     "", Form::number, [](const BrokerContext& context) { return context.state.body_bytes(); }},
     {"subscriptions/count", "subscriptions", "subscriptions", Form::number,
      [](const BrokerContext& context) -> std::uint64_t {
        return context.state.subscriptions().size();
      }},
-    {"load/sockets", "connections that were opened", "", Form::per_minute, sockets},
-    {"load/connections", "clients that were accepted", "", Form::per_minute, connections},
+    {"load/sockets", "new connections", "", Form::per_minute, sockets},
+    {"load/connections", "accepted clients", "", Form::per_minute, connections},
     {"load/bytes/received", "`bytes/received`", "", Form::per_minute, bytes_received},
     {"load/bytes/sent", "`bytes/sent`", "", Form::per_minute, bytes_sent},
     {"load/messages/received", "`messages/received`", "", Form::per_minute, packets_received},

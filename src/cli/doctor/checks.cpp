@@ -186,8 +186,8 @@ void check_bridge(const BridgeFacts& facts, Report& report) {
                         ": our certificate has expired: renew it. The bridge reads it again "
                         "when it connects");
   if (days < kExpiryWarningDays)
-    return report.warning(fmt::format(
-        "{}: our certificate expires in {} days: renew it, on both nodes", named, days));
+    return report.warning(
+        fmt::format("{}: our certificate expires in {} days: renew it", named, days));
   report.ok(fmt::format("{}: our certificate is valid for {} days", named, days));
 }
 
