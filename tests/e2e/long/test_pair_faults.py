@@ -7,7 +7,7 @@ import pytest
 
 from support.machine import TIMEOUT_S
 from support.netns import VIP
-from support.pairing import creating, files_of, interrupt, pair_up
+from support.pairing import creating, expect_files, files_of, interrupt, pair_up
 from support.upgrades import await_in_sync, leader
 from support.wait import wait_until
 
@@ -25,11 +25,11 @@ def bare(machines):
 
 def refusal(a, b, *options):
     """What `join` says, while `create` waits; afterwards both machines are as before."""
-    before = [files_of(one) for one in (a, b)]
+    before = files_of(a, b)
     with creating(a) as (_, join):
         done = b.call("tandemqctl", *join, *options)
     assert done.returncode == 1, done.stdout
-    assert [files_of(one) for one in (a, b)] == before
+    expect_files(before, a, b)
     return done.stderr
 
 
@@ -63,7 +63,7 @@ def test_wrong_codes_do_not_end_it(bare):
 def test_an_interruption_at_each_step(bare, where, signal):
     """Ctrl-C, or a closed terminal, on either machine, ever later until the pair is there."""
     a, b = bare
-    before = [files_of(one) for one in bare]
+    before = files_of(a, b)
     interrupted = 0
     for tenths in range(1, 100, 5):
         with creating(a) as (create, join):
@@ -79,7 +79,7 @@ def test_an_interruption_at_each_step(bare, where, signal):
             break
         interrupted += 1
         assert create.returncode == joining.returncode == 1, said
-        assert [files_of(one) for one in bare] == before, said
+        expect_files(before, a, b)
         for one in bare:
             one.run("tandemqctl", "wait", "--role=primary")
     assert interrupted > 2
