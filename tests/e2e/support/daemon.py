@@ -84,6 +84,7 @@ class Daemon:
         """Sends SIGTERM, and expects exit code 0 and no alarming log lines."""
         self.check()
         self.process.send_signal(signal.SIGTERM)
+        self.process.send_signal(signal.SIGCONT)  # A failed test may have left it paused.
         code = self.process.wait(STOP_TIMEOUT_S)
         assert code == 0, f"exit code {code} after SIGTERM:\n{self.text()}"
         self.check_log()
