@@ -18,7 +18,7 @@ from soak.faults import KINDS, NODE, PRIMARY, Faults, schedule
 from soak.ledger import Ledger
 from soak.load import AT_PAIR, BRIDGED, USERS, Load
 from soak.plant import FOLLOWER, PACKAGES, Failure, Plant
-from soak.resources import Resources
+from soak.resources import SAMPLES_MIN, WARM_UP_S, Resources
 from support.packages import built_package
 from support.paths import ROOT
 
@@ -35,6 +35,7 @@ class Soak:
         self.chores = Chores(plant, self.load, self.dice)
         self.faults = Faults(plant, self.load, self.chores, self.dice)
         self.resources = Resources()
+        self.expects_trend = False  # Set if the last quarter was long enough to judge the primary.
         self.outcomes = []
         self.began = time.monotonic()
 
@@ -46,8 +47,8 @@ class Soak:
         count = len(first) + len(third) + len(last)
         self.load.start()
         for index, kind in enumerate(first + third + last):
-            is_second_half, is_last_quarter = index >= len(first), index >= count - len(last)
-            self.faults.keeps_primary = is_last_quarter
+            is_second_half = index >= len(first)
+            self.faults.keeps_primary = index >= count - len(last)
             if index % FAULTS_PER_SHIFT == 0:
                 self.load.change_shifts()
             self.chores.do_routine()
@@ -55,9 +56,10 @@ class Soak:
             self.plant.pause(index * interval_s - self.age_s())
             self.plant.await_whole()
             if is_second_half:
-                self.resources.sample(self.plant, is_last_quarter)
+                self.resources.sample(self.plant, self.age_s())
             self._play(kind, count, spares_a=is_second_half)
         self.plant.pause(count * interval_s - self.age_s())
+        self.expects_trend = (len(last) - 2 * SAMPLES_MIN) * interval_s > WARM_UP_S
         self._lose_site()
 
     def _node_with(self, role):
@@ -119,8 +121,7 @@ class Soak:
 
     def findings(self):
         return [*self.ledger.violations, *(f"a crash: {line}" for line in self.plant.crashes()),
-                *(f"growth of {', '.join(trend.grown())} in {trend.name}"
-                  for trend in self.resources.trends() if trend.grown())]
+                *self.resources.findings(self.expects_trend)]
 
 
 def parse_options():
@@ -182,6 +183,8 @@ def main():
         print(f"\n{text}")
         plant.keep_evidence(output)
         (output / "report.txt").write_text(f"{text}\n")
+        if soak:
+            (output / "resources.tsv").write_text("\n".join(soak.resources.table) + "\n")
         print(f"The report and the journals are in {output}")
     return 1 if failures else 0
 

@@ -13,6 +13,7 @@ Usage = collections.namedtuple("Usage", "memory files tables threads disk")  # S
 # file for each column family, and RocksDB compacts them after the fourth.
 ALLOWANCE = Usage(memory=8, files=6, tables=40, threads=2, disk=10)
 SAMPLES_MIN = 3  # For each of the two medians.
+WARM_UP_S = 300  # A broker that has just started or stepped down is still filling its buffers.
 MB = 1 << 20
 
 
@@ -48,21 +49,30 @@ class Resources:
 
     def __init__(self):
         self.samples = collections.defaultdict(list)  # By machine, unit and role.
+        self.table = ["\t".join(("seconds", "process", "judged", *Usage._fields))]
 
-    def add(self, name, usage):
-        self.samples[name].append(usage)
+    def add(self, name, usage, age_s=0, is_warm=True):
+        self.table.append("\t".join((f"{age_s:.0f}", name, "yes" if is_warm else "no",
+                                     *(f"{value:.1f}" for value in usage))))
+        if is_warm:
+            self.samples[name].append(usage)
 
-    def sample(self, plant, is_last_quarter):
-        """The primary of the last quarter keeps its role, so it also gets a group of its own."""
+    def sample(self, plant, age_s):
         roles = {**{node: "standby" for node in plant.nodes}, plant.primary(): "primary",
                  plant.follower: "follower", plant.remote: "remote site"}
         for machine, role in roles.items():
+            is_warm = plant.status(machine).get("uptime_ms", 0) >= WARM_UP_S * 1000
             for unit in plant.units_of(machine):
-                name = f"{machine.host}: {unit}, {role}"
                 usage = _usage(machine, unit, *machine.unit("MainPID", of=unit))
-                self.add(name, usage)
-                if is_last_quarter and (unit, role) == ("tandemq", "primary"):
-                    self.add(f"{name}, last quarter", usage)
+                self.add(f"{machine.host}: {unit}, {role}", usage, age_s,
+                         is_warm or unit != "tandemq")
+
+    def findings(self, expects_primary):
+        trends = self.trends()
+        if expects_primary and not any(one.name.endswith("tandemq, primary") for one in trends):
+            yield "no primary kept its role long enough for its resources to be judged"
+        yield from (f"growth of {', '.join(one.grown())} in {one.name}"
+                    for one in trends if one.grown())
 
     def trends(self):
         return [Trend(name, _median(samples[:len(samples) // 2]),

@@ -64,3 +64,14 @@ def test_a_leak_of_one_file_per_fault_is_found(files_per_fault, grown):
     for fault in range(30):
         resources.add("a", Usage(40, 100 + fault * files_per_fault, 10, 12, 20))
     assert [trend.grown() for trend in resources.trends()] == [grown]
+
+
+@pytest.mark.parametrize("memory_by_minute, found", [
+    ([20, 24, 28, 32, 36] + [40] * 10, []),
+    (range(20, 50, 2), ["growth of memory in a: tandemq, primary"]),
+    ([40] * 8, ["no primary kept its role long enough for its resources to be judged"])])
+def test_a_primary_is_judged_after_its_warm_up(memory_by_minute, found):
+    resources = Resources()
+    for minute, memory in enumerate(memory_by_minute):
+        resources.add("a: tandemq, primary", Usage(memory, 100, 10, 12, 20), is_warm=minute >= 5)
+    assert list(resources.findings(expects_primary=True)) == found
