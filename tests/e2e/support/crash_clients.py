@@ -62,7 +62,9 @@ class Peer(asyncio.Protocol):
         while not self.load.over:
             self.ended.clear()
             try:
-                await asyncio.wait_for(self.load.dial(self), self.load.connect_s)
+                # Python 3.11's wait_for() can swallow a cancellation, and a failed run then hangs.
+                async with asyncio.timeout(self.load.connect_s):
+                    await self.load.dial(self)
                 await self.ended.wait()
             except (OSError, asyncio.TimeoutError):
                 pass
