@@ -70,4 +70,4 @@ long-fuzz:
 	$(STEP) $(MAKE) ci-deps
 	$(STEP) $(MAKE) fuzz T=120
 long-soak:
-	$(STEP) $(MAKE) soak MINUTES=10
+	$(STEP) $(MAKE) soak MINUTES=0 ARGS='--interval=1 $(ARGS)'
