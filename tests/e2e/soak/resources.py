@@ -13,7 +13,7 @@ Usage = collections.namedtuple("Usage", "memory files tables threads disk")  # S
 # file for each column family, and RocksDB compacts them after the fourth.
 ALLOWANCE = Usage(memory=8, files=6, tables=40, threads=2, disk=10)
 SAMPLES_MIN = 3  # For each of the two medians.
-WARM_UP_S = 300  # A broker that has just started or stepped down is still filling its buffers.
+WARM_UP_S = 300  # A new primary is still filling its buffers.
 MB = 1 << 20
 
 
@@ -61,7 +61,7 @@ class Resources:
         roles = {**{node: "standby" for node in plant.nodes}, plant.primary(): "primary",
                  plant.follower: "follower", plant.remote: "remote site"}
         for machine, role in roles.items():
-            is_warm = plant.status(machine).get("uptime_ms", 0) >= WARM_UP_S * 1000
+            is_warm = role != "primary" or plant.status(machine)["uptime_ms"] >= WARM_UP_S * 1000
             for unit in plant.units_of(machine):
                 usage = _usage(machine, unit, *machine.unit("MainPID", of=unit))
                 self.add(f"{machine.host}: {unit}, {role}", usage, age_s,
