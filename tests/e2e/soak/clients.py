@@ -90,13 +90,14 @@ class Session:
         while True:
             await asyncio.sleep(RETRY_S * dice.uniform(0.2, 1))
             if self.is_wanted:
-                with contextlib.suppress(OSError, asyncio.TimeoutError):
+                with contextlib.suppress(OSError):
                     await self._connect()
 
     async def _connect(self):
-        transport, link = await asyncio.wait_for(asyncio.get_running_loop().create_connection(
-            lambda: Link(self), self.site.host, TLS_PORT, ssl=self.site.trust,
-            server_hostname=self.site.certified_name), CONNECT_S)
+        async with asyncio.timeout(CONNECT_S):
+            transport, link = await asyncio.get_running_loop().create_connection(
+                lambda: Link(self), self.site.host, TLS_PORT, ssl=self.site.trust,
+                server_hostname=self.site.certified_name)
         self.link = link
         try:
             self.send(wire.connect(self.name, self.version, False, KEEP_ALIVE_S, SESSION,
