@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import resource
 import shutil
 import tempfile
 
@@ -36,6 +37,8 @@ def pytest_addoption(parser):
 
 def pytest_configure(config):
     openapi.watch_http_client()
+    hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))  # A login shell allows only 1,024.
     if config.getoption("--full"):
         os.environ[scale.FULL_VARIABLE] = "1"
 

@@ -343,7 +343,7 @@ TEST_CASE("a process with thousands of connections still answers") {
   // Beyond what select() could look at, as with many clients of the broker.
   while (files.empty() || files.back() < 1'100) {
     const int file = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
-    if (file < 0) break;
+    REQUIRE_MESSAGE(file >= 0, "this test needs a higher hard limit on open files");
     files.push_back(file);
   }
   CHECK(served.get("/health/live").status == 200);

@@ -42,7 +42,6 @@ def test_clients_of_both_nodes_lose_nothing_in_switchovers_and_crashes(pair):
 
 def test_a_storm_of_relayed_connections_does_not_disturb_the_pair(pair):
     files = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
     count = min(STORM, files // 3)  # The standby needs two descriptors for each client.
     one = pair(RELAY, "--limits.connect_timeout_ms=60000", policy="heartbeat", timing=as_shipped)
     await_ready(one)

@@ -2,7 +2,6 @@
 session of TLS that it has, instead of a handshake that costs both sides a signature."""
 
 import concurrent.futures
-import resource
 
 import pytest
 
@@ -64,8 +63,6 @@ class Crowd:
 @pytest.mark.scaled
 @TLS
 def test_clients_resume_at_the_new_primary(witnessed, door, tls):
-    hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     authority, listener = door
     pair = witnessed(listener, "--admin.http=127.0.0.1:0", "--limits.accept_rate=0")
     crowd = Crowd(pair, context(authority, version=tls))

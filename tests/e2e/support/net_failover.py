@@ -1,7 +1,6 @@
 """Failovers of a pair in network namespaces, as its clients see them."""
 
 import contextlib
-import resource
 import select
 import time
 
@@ -75,8 +74,6 @@ def fail_over(pair, harm, payload):
 
 def idle_clients(pair, count):
     """Connected by the virtual IP, and known to the standby."""
-    hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     clients = {}
     with pair.network.inside("client"):
         for number in range(count):
