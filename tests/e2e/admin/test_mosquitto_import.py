@@ -108,7 +108,8 @@ def test_the_translated_configuration_serves_its_users_and_their_rights(daemon, 
     rights.chmod(0o600)
     old = mosquitto("allow_anonymous false", f"password_file {passwords}", f"acl_file {rights}",
                     "log_type websockets", "max_keepalive 600", "max_inflight_bytes 9000")
-    login = {"user": "ann", "password": b"secret"}
+    # Since 2.0.12, Mosquitto refuses an MQTT 3.1.1 client whose Keep Alive is 0 or above the limit.
+    login = {"user": "ann", "password": b"secret", "keep_alive": 600}
     with old.connected(wire.V311, "ann-1", clean=False, **login) as ann:
         ann.subscribe(("own/#", 1))
         ann.disconnect()

@@ -40,6 +40,9 @@ class Site:
         assert row["certificate"] == str(self.cert)
         return row["names"]
 
+    def alternative_names(self):
+        return openssl("x509", "-in", self.cert, "-noout", "-ext", "subjectAltName")
+
 
 @pytest.fixture
 def site(tmp_path, daemon):
@@ -49,9 +52,9 @@ def site(tmp_path, daemon):
 def test_devices_accept_the_new_certificate_with_the_ca_that_they_have(site, tmp_path):
     devices = Devices(tmp_path)
     company = site.company.cert.read_text()
-    # mbedTLS 2.28 ignores an address that is not listed as a DNS name.
-    assert WRONG_NAME in devices.mbedtls_error(HERE, site.port, site.ca, HERE)
+    assert f"DNS:{HERE}" not in site.alternative_names()
     assert site.issue() == [HERE, "a"]
+    assert f"DNS:{HERE}" in site.alternative_names()  # mbedTLS 2.28 checks only DNS names.
     devices.expect_trust(HERE, site.port, site.ca, LOGIN, "a")
 
     added = ["mqtt.example.com", "192.0.2.20", "2001:db8::a"]

@@ -22,7 +22,7 @@ class Seen:
 
     def __init__(self, port):
         self.counts = collections.Counter()
-        self.client = paho.Client(unique("reader"), clean_session=False)
+        self.client = paho.Client(client_id=unique("reader"), clean_session=False)
         self.client.on_connect = lambda client, *_: client.subscribe("load/#", 2)
         self.client.on_message = lambda _c, _u, message: self.counts.update([message.payload])
         self.client.reconnect_delay_set(1, 1)

@@ -46,27 +46,25 @@ def door(daemon, tmp_path):
     return KeyDoor(daemon, tmp_path)
 
 
-VERSION_WORDS = pytest.mark.parametrize("version", ["tlsv1.2", "tlsv1.3"])
-
-
-@VERSION_WORDS
-def test_mosquitto_by_a_shared_key_is_who_the_key_belongs_to(door, version):
+@VERSIONS
+def test_a_client_with_a_shared_key_is_who_the_key_belongs_to(door, version):
+    """Since 2.0.12, Mosquitto's clients use a shared key only with TLS 1.2."""
     topic = unique("tools")
     add_rules(door.one, f"user sensor\ntopic readwrite {topic}")
-    known = ("--psk", KEY, "--psk-identity", "sensor", "--tls-version", version)
-    sub = Sub(At(door.port), wire.V5, *known, "-t", topic, "-q", 1, "-C", 1)
+    sub = Sub(At(door.port), wire.V5, "--psk", KEY, "--psk-identity", "sensor", "--tls-version",
+              "tlsv1.2", "-t", topic, "-q", 1, "-C", 1)
     assert door.users() == ["sensor"]
-    done = tls_pub(door.port, *known, "-t", topic, "-q", 1, "-m", "hidden")
-    assert done.returncode == 0, done.stderr
+    s_client(door.port, "-psk", KEY, "-psk_identity", "sensor", version, "-ign_eof",
+             sends=wire.connect("", login=None) + wire.publish(topic, b"hidden") + wire.disconnect())
     assert sub.lines() == ["hidden"]
     assert handshakes(door.one)["full"] >= 2 and handshakes(door.one)["resumed"] == 0
 
 
-@VERSION_WORDS
+@VERSIONS
 def test_a_wrong_key_and_an_unknown_identity_get_no_entry(door, version):
     for key, identity in ((OTHER, "sensor"), (KEY, "nobody"), (KEY, "sensors")):
-        done = door.pub(key, identity, "--tls-version", version)
-        assert done.returncode != 0, (key, identity)
+        said = s_client(door.port, "-psk", key, "-psk_identity", identity, version)
+        assert "alert" in said, (key, identity)
     wait_until(lambda: handshakes(door.one)["failed"] == 3, "three failed handshakes")
     assert handshakes(door.one)["full"] == 0
     assert door.pub().returncode == 0
@@ -80,7 +78,6 @@ def test_openssl_by_a_shared_key(door, version):
     assert "no peer certificate available" in said
     # There is no ticket by which one would come back without the key.
     assert "TLS session ticket:" not in said
-    assert "alert" in s_client(door.port, "-psk", OTHER, "-psk_identity", "sensor", version)
     assert "alert" in s_client(door.port, version)
 
 
@@ -106,8 +103,7 @@ def test_a_hint_and_a_certificate_beside_the_keys(daemon, tmp_path, version):
     assert "no peer certificate available" in said
     if version == "-tls1_2":
         assert "PSK identity hint: plant 7" in said
-    shown = s_client(door.port, version)
-    assert "subject=CN = server" in shown
+    assert "subject=CN=server" in s_client(door.port, version, "-nameopt", "RFC2253")
     # Who shows neither is nobody.
     done = tls_pub(door.port, "--cafile", authority.pem, "-t", "t", "-m", "x")
     assert done.returncode != 0 and "not authori" in done.stderr.lower()

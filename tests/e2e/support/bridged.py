@@ -81,7 +81,7 @@ class End:
 
     def _client(self, port, filters):
         ready = threading.Event()
-        client = paho.Client(unique(self.name), clean_session=False)
+        client = paho.Client(client_id=unique(self.name), clean_session=False)
         client.username_pw_set(*self.login)
         client.reconnect_delay_set(1, 1)
         # Mosquitto 2.0.11 loses QoS 1 messages of a client with more than 20 others in flight.
@@ -157,7 +157,7 @@ class Sites:
         self.hub_end = End("hub", self.address.port, "sensors/#", "up/#", "state/#")
         self.edge_end = End("edge", self.edge.port, "sensors/#", "down/#", "state/#")
         self.states = []
-        self.watch = paho.Client(unique("watch"), clean_session=False)
+        self.watch = paho.Client(client_id=unique("watch"), clean_session=False)
         self.watch.on_message = lambda _c, _u, message: self.states.append(message.payload)
         self.watch.on_connect = lambda client, *_: client.subscribe(STATE, 1)
         self.watch.username_pw_set(USER, PASSWORD)

@@ -85,11 +85,11 @@ def tls_pub(port, *words):
     return subprocess.run(command, capture_output=True, text=True, timeout=TIMEOUT_S)
 
 
-def s_client(port, *words):
-    """Returns the output of `openssl s_client` for a connection that sends nothing."""
+def s_client(port, *words, sends=b""):
+    """Returns the output of `openssl s_client` for a connection that sends these bytes."""
     command = ["openssl", "s_client", "-connect", f"127.0.0.1:{port}", *map(str, words)]
-    done = subprocess.run(command, input="", capture_output=True, text=True, timeout=TIMEOUT_S)
-    return done.stdout + done.stderr
+    done = subprocess.run(command, input=sends, capture_output=True, timeout=TIMEOUT_S)
+    return (done.stdout + done.stderr).decode(errors="replace")
 
 
 def handshakes(one):
