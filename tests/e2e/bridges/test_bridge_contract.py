@@ -22,8 +22,12 @@ def test_mosquitto_with_mqtt_311(pair, tmp_path):
 
 
 def test_nats(pair, tmp_path):
-    caveats = check_contract(pair(), Nats(tmp_path), Line(), tmp_path)
-    assert "'trial/a.b' does not arrive" in "".join(caveats)
+    """Version 2.9 refuses QoS 2, which the bridge must find out. Version 2.10.27 accepts QoS 2 but
+    loses messages with it, so the bridge follows the advice of `bridge test`."""
+    one, nats = pair(), Nats(tmp_path)
+    settings = [] if nats.version.startswith("2.9.") else ["max_qos = 1"]
+    caveats = check_contract(one, nats, Line(), tmp_path, settings=settings)
+    assert "'trial/a b' does not arrive" in "".join(caveats)
 
 
 def test_bridge_test_names_the_settings_that_aedes_needs(daemon, tmp_path):
