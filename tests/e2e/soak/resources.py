@@ -5,6 +5,7 @@ import contextlib
 import os
 import pathlib
 import statistics
+import time
 
 from support.pairing import DATA
 
@@ -13,7 +14,8 @@ Usage = collections.namedtuple("Usage", "memory files tables threads disk")  # S
 # file for each column family, and RocksDB compacts them after the fourth.
 ALLOWANCE = Usage(memory=8, files=6, tables=40, threads=2, disk=10)
 SAMPLES_MIN = 3  # For each of the two medians.
-WARM_UP_S = 300  # A new primary is still filling its buffers.
+WARM_UP_S = 300  # A broker that is new in its role is still filling its buffers.
+LASTING_ROLES = ("primary", "follower")  # The schedule lets them run long enough to be judged.
 MB = 1 << 20
 
 
@@ -29,8 +31,12 @@ def _median(samples):
     return Usage(*map(statistics.median, zip(*samples)))
 
 
-def _usage(machine, unit, pid):
-    process = pathlib.Path(f"{machine.root()}/proc/{pid}")
+def _age_s(process):
+    ticks = int((process / "stat").read_text().rpartition(")")[2].split()[19])  # starttime
+    return time.clock_gettime(time.CLOCK_BOOTTIME) - ticks / os.sysconf("SC_CLK_TCK")
+
+
+def _usage(machine, unit, process):
     status = dict(line.split(":", 1) for line in (process / "status").read_text().splitlines())
     # The store of the last repair is left out: it appears once, and each repair replaces it.
     disk_kb = (machine.call("du", "-sk", f"--exclude={DATA}/quarantine/refilled", DATA)
@@ -61,16 +67,19 @@ class Resources:
         roles = {**{node: "standby" for node in plant.nodes}, plant.primary(): "primary",
                  plant.follower: "follower", plant.remote: "remote site"}
         for machine, role in roles.items():
-            is_warm = role != "primary" or plant.status(machine)["uptime_ms"] >= WARM_UP_S * 1000
             for unit in plant.units_of(machine):
-                usage = _usage(machine, unit, *machine.unit("MainPID", of=unit))
-                self.add(f"{machine.host}: {unit}, {role}", usage, age_s,
-                         is_warm or unit != "tandemq")
+                [pid] = machine.unit("MainPID", of=unit)
+                process = pathlib.Path(f"{machine.root()}/proc/{pid}")
+                in_role_s = (plant.status(machine)["uptime_ms"] / 1000 if role == "primary"
+                             else _age_s(process))
+                self.add(f"{machine.host}: {unit}, {role}", _usage(machine, unit, process), age_s,
+                         unit != "tandemq" or in_role_s >= WARM_UP_S)
 
-    def findings(self, expects_primary):
+    def findings(self, is_full_run):
         trends = self.trends()
-        if expects_primary and not any(one.name.endswith("tandemq, primary") for one in trends):
-            yield "no primary kept its role long enough for its resources to be judged"
+        for role in LASTING_ROLES if is_full_run else ():
+            if not any(one.name.endswith(f"tandemq, {role}") for one in trends):
+                yield f"no {role} kept its role long enough for its resources to be judged"
         yield from (f"growth of {', '.join(one.grown())} in {one.name}"
                     for one in trends if one.grown())
 

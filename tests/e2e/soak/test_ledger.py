@@ -74,4 +74,10 @@ def test_a_primary_is_judged_after_its_warm_up(memory_by_minute, found):
     resources = Resources()
     for minute, memory in enumerate(memory_by_minute):
         resources.add("a: tandemq, primary", Usage(memory, 100, 10, 12, 20), is_warm=minute >= 5)
-    assert list(resources.findings(expects_primary=True)) == found
+        resources.add("far: tandemq, follower", Usage(30, 40, 10, 12, 20))
+    assert list(resources.findings(is_full_run=True)) == found
+
+
+def test_a_full_run_must_judge_the_primary_and_the_follower():
+    assert len(list(Resources().findings(is_full_run=True))) == 2
+    assert not list(Resources().findings(is_full_run=False))
