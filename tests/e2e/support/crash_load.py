@@ -6,6 +6,7 @@ tells the seed and the number of the kill before it.
 
 import asyncio
 import random
+import time
 
 from support import scale, wire
 from support.client import Client
@@ -159,6 +160,18 @@ class Load:
             task.add_done_callback(self._ended)
             self.tasks.append(task)
 
+    def keep_alive(self, silence_s):
+        """Makes a client reconnect if it hears nothing for this long while messages flow."""
+        async def watch():
+            while True:
+                await asyncio.sleep(silence_s / 3)
+                for peer in self.publishers + self.subscribers + self.watchers:
+                    is_silent = time.monotonic() - peer.heard_at > silence_s
+                    if peer.online and is_silent and not self.resting:
+                        peer.leave(politely=False)
+
+        self.tasks.append(asyncio.ensure_future(watch()))
+
     def _ended(self, task):
         if not task.cancelled() and task.exception():
             self.fail(f"a client broke: {task.exception()!r}")
@@ -213,7 +226,10 @@ class Load:
             return ", ".join(one.name for one in self.subscribers if "fence" not in
                              one.reader.receipts or not arrived(one))
 
-        await self.until(lambda: not missing(), f"fence {number}")
+        try:
+            await self.until(lambda: not missing(), f"fence {number}")
+        except AssertionError as failure:
+            raise AssertionError(f"{failure}\nStill without the fence: {missing()}") from None
 
     def _check_retained(self):
         wanted = {one.name: one.messages[-1].payload() for one in self.retained}

@@ -13,6 +13,9 @@ from support.paths import ROOT
 RATE = 400  # Messages a second, all publishers together.
 SYN_S = 10  # A client waits for its kernel, which sends a lost SYN again after 1 s.
 PAUSE_S = 3  # A harm lasts at least this long.
+# The Keep Alive of the clients, well above any gap. A new primary cannot wake a client whose port
+# belongs to a connection that the kernel still holds from this node's last term.
+SILENCE_S = 10
 # In the log of a primary that clients cannot reach.
 OFFER = "the standby takes over if they reach it"
 
@@ -110,10 +113,15 @@ class Failovers:
 
     async def _course(self, count):
         await self.load.begin()
+        self.load.keep_alive(SILENCE_S)
         row = []
         for _ in range(count):
             row = row or self.load.dice.sample(self.kinds, len(self.kinds))
             await self._fail_over(row.pop())
+        ended = time.monotonic()
+        await self.load.until(
+            lambda: all(one.heard_at > ended for one in self.load.subscribers if one.online),
+            "the subscribers to hear from the last primary")
         await self.load.settle()
 
     async def _fail_over(self, kind):

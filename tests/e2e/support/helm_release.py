@@ -230,15 +230,6 @@ class Watch:
         return max(later - earlier for earlier, later in zip(times, times[1:]))
 
 
-async def _reconnect_silent_clients(load):
-    """Nothing tells a client that the machine of its broker is gone."""
-    while True:
-        await asyncio.sleep(SILENCE_S / 3)
-        for peer in load.publishers + load.subscribers + load.watchers:
-            if peer.online and not load.resting and time.monotonic() - peer.heard_at > SILENCE_S:
-                peer.leave(politely=False)
-
-
 def run_under_load(release, seed, course):
     """Calls `course(measure)` while numbered messages of QoS 1 and 2 flow, and then checks that
     none was lost or doubled. `measure(fault, host)` causes a fault, waits until the pair has
@@ -260,10 +251,9 @@ def run_under_load(release, seed, course):
 
         await load.begin()
         await load.serving()
-        keep_alive = asyncio.ensure_future(_reconnect_silent_clients(load))
+        load.keep_alive(SILENCE_S)  # Nothing tells a client that its broker's machine is gone.
         await asyncio.to_thread(course, measure)
         await load.settle()
-        keep_alive.cancel()
 
     release.await_healthy()
     wait_until(release.accepts_a_message, "the Service", release.text)
