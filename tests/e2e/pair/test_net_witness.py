@@ -265,7 +265,10 @@ def test_without_the_witness_a_switchover_is_refused_and_the_primary_goes_on(wit
     pair.network.cut("b", "witness", network="witness")
     with pair.connect("client") as client:
         declined = switch_over(pair, a, "The witness does not respond, and")
-        assert declined.returncode == 1 and "did not take over" in declined.stderr, declined
+        # The standby declines, unless it has already told the primary that it lacks the witness.
+        refusals = ("The standby did not take over", "the witness does not respond to it")
+        assert declined.returncode == 1, declined
+        assert any(refusal in declined.stderr for refusal in refusals), declined
         client.ping()  # On its connection.
     pair.write()
     pair.heal()
