@@ -54,8 +54,8 @@ def test_a_client_with_a_shared_key_is_who_the_key_belongs_to(door, version):
     sub = Sub(At(door.port), wire.V5, "--psk", KEY, "--psk-identity", "sensor", "--tls-version",
               "tlsv1.2", "-t", topic, "-q", 1, "-C", 1)
     assert door.users() == ["sensor"]
-    s_client(door.port, "-psk", KEY, "-psk_identity", "sensor", version, "-ign_eof",
-             sends=wire.connect("", login=None) + wire.publish(topic, b"hidden") + wire.disconnect())
+    packets = wire.connect("", login=None) + wire.publish(topic, b"hidden") + wire.disconnect()
+    s_client(door.port, "-psk", KEY, "-psk_identity", "sensor", version, "-ign_eof", sends=packets)
     assert sub.lines() == ["hidden"]
     assert handshakes(door.one)["full"] >= 2 and handshakes(door.one)["resumed"] == 0
 
