@@ -2,6 +2,7 @@
 
 import collections
 import contextlib
+import math
 import os
 import pathlib
 import statistics
@@ -64,14 +65,16 @@ class Resources:
             self.samples[name].append(usage)
 
     def sample(self, plant, age_s):
-        roles = {**{node: "standby" for node in plant.nodes}, plant.primary(): "primary",
+        primary = plant.primary()
+        roles = {**{node: "standby" for node in plant.nodes}, primary: "primary",
                  plant.follower: "follower", plant.remote: "remote site"}
+        # A node that steps down executes itself again, which does not reset the age of its process.
+        term_s = plant.status(primary)["uptime_ms"] / 1000
         for machine, role in roles.items():
             for unit in plant.units_of(machine):
                 [pid] = machine.unit("MainPID", of=unit)
                 process = pathlib.Path(f"{machine.root()}/proc/{pid}")
-                in_role_s = (plant.status(machine)["uptime_ms"] / 1000 if role == "primary"
-                             else _age_s(process))
+                in_role_s = min(_age_s(process), term_s if machine in plant.nodes else math.inf)
                 self.add(f"{machine.host}: {unit}, {role}", _usage(machine, unit, process), age_s,
                          unit != "tandemq" or in_role_s >= WARM_UP_S)
 
