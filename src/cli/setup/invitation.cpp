@@ -95,7 +95,7 @@ int invite(const Invitation& invitation) {
       print_error(machine->facts.node +
                   " may have received secrets of this machine. If you did not run 'pair "
                   "join' there, change them: see docs/guides/manual-setup.md.");
-    if (is_interrupted()) return print_refusal({"Interrupted."});
+    if (is_interrupted()) return print_refusal({});
     invitation.print(
         fmt::format("Nothing was changed. When this is corrected, run 'tandemqctl pair join' "
                     "again{}. Ctrl-C ends this command.",
