@@ -15,6 +15,16 @@ extern "C" int mallctl(const char* name, void* old, std::size_t* old_size, void*
 namespace tandemq {
 namespace {
 
+// Without a background thread, jemalloc returns an arena's free pages only while a thread allocates
+// from that arena. Most threads of a standby are idle, so it would keep the pages of every peak.
+void start_allocator_thread() {
+  if (mallctl == nullptr) return;
+  std::size_t threads = 1;  // The default is one for each core.
+  mallctl("max_background_threads", nullptr, nullptr, &threads, sizeof threads);
+  bool enabled = true;
+  mallctl("background_thread", nullptr, nullptr, &enabled, sizeof enabled);
+}
+
 // jemalloc keeps free pages for ten seconds, in each thread's arena. Under a small limit they would
 // take a fifth of it.
 void set_allocator_decay(std::uint64_t max_bytes) {
@@ -36,6 +46,11 @@ void set_allocator_decay(std::uint64_t max_bytes) {
 Config with_memory_limit(Config config) {
   if (config.memory.max_bytes == 0) config.memory.max_bytes = memory_available();
   return config;
+}
+
+MemoryGuard::MemoryGuard(std::uint64_t max_bytes) {
+  start_allocator_thread();
+  set_max(max_bytes);
 }
 
 void MemoryGuard::set_max(std::uint64_t max_bytes) {

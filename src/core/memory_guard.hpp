@@ -14,7 +14,8 @@ Config with_memory_limit(Config config);
 
 class MemoryGuard {
  public:
-  explicit MemoryGuard(std::uint64_t max_bytes) { set_max(max_bytes); }
+  // Also starts the allocator's thread that returns free memory, unless that thread is running.
+  explicit MemoryGuard(std::uint64_t max_bytes);
 
   // Sets the limit to memory.max_bytes, or to memory_available() if that is 0.
   void set_max(std::uint64_t max_bytes);

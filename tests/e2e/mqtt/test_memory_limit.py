@@ -10,6 +10,7 @@ import pytest
 from support import wire
 from support.ctl import dropped
 from support.scale import scaled, seed
+from support.wait import wait_until
 
 pytestmark = [pytest.mark.scaled, pytest.mark.on_disk]
 
@@ -104,3 +105,21 @@ def test_a_backlog_beyond_the_limit_waits_on_a_pair(pair):
     assert_no_refusal(nodes.primary)
     for node in nodes.nodes:
         print_peak(f"whole run, node {node.name}", node)
+
+
+def test_an_idle_broker_returns_the_memory_that_it_has_freed(daemon):
+    def anonymous_mb():
+        with open(f"/proc/{one.process.pid}/status", encoding="ascii") as status:
+            return int(re.search(r"RssAnon:\s+(\d+)", status.read())[1]) >> 10
+
+    # Under this limit, free pages are due after 100 ms instead of 10 s.
+    one = daemon("--memory.max_bytes=512M")
+    before = anonymous_mb()
+    unfinished = wire.publish("large", payload(0, 900_000))[:-1]
+    clients = [one.connected() for _ in range(64)]
+    for client in clients:
+        client.send(unfinished)
+    wait_until(lambda: anonymous_mb() > before + 48, "the packets to be buffered", anonymous_mb)
+    for client in clients:
+        client.drop()
+    wait_until(lambda: anonymous_mb() < before + 8, "the memory to be returned", anonymous_mb)
