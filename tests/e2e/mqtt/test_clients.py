@@ -33,8 +33,14 @@ def test_tools(broker, version, qos):
 def test_tools_many(broker, version, qos):
     topic, lines = unique("many"), [f"line {n}" for n in range(500)]
     sub = Sub(broker, version, "-t", topic, "-q", qos, "-C", len(lines))
-    pub(broker, version, "-t", topic, "-q", qos, "-l", input="\n".join(lines).encode())
-    assert sub.lines() == lines
+    command = tool("mosquitto_pub", broker, version, "-t", topic, "-q", qos, "-l")
+    with subprocess.Popen(command, stdin=subprocess.PIPE, text=True) as publisher:
+        try:
+            print(*lines, sep="\n", file=publisher.stdin, flush=True)
+            assert sub.lines() == lines
+        finally:
+            # Version 2.0.11 occasionally fails to exit at the end of its input.
+            publisher.kill()
 
 
 @rule("a retained message, its removal, and -R", ALL)
