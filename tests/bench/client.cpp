@@ -65,6 +65,7 @@ Result<Client> Client::connect(const Settings& settings, std::string client_id, 
 Client::Client(Client&& other) noexcept
     : client_id_(std::move(other.client_id_)),
       descriptor_(std::exchange(other.descriptor_, -1)),
+      blocking_(other.blocking_),
       tls_(std::move(other.tls_)),
       kept_(std::move(other.kept_)),
       outbox_(std::move(other.outbox_)) {}
@@ -82,6 +83,7 @@ Result<void> Client::subscribe(const Settings& settings, std::string_view filter
 
 void Client::start_traffic() {
   ::fcntl(descriptor_, F_SETFL, O_NONBLOCK);
+  blocking_ = false;
 }
 
 Result<ByteView> Client::read(std::vector<char>& scratch) {
@@ -113,7 +115,8 @@ Result<void> Client::flush() {
   return {};
 }
 
-// As recv() and send() tell it.
+// Returns the same values as recv(). SSL_read() returns one record at a time, and an edge-triggered
+// epoll does not report the remaining ones, so a non-blocking client reads until none is left.
 ssize_t Client::receive(char* to, std::size_t room) {
   if (!tls_) return ::recv(descriptor_, to, room, 0);
   std::size_t size = 0;
@@ -121,7 +124,7 @@ ssize_t Client::receive(char* to, std::size_t room) {
   while (size < room && last > 0) {
     last = SSL_read(tls_.get(), to + size, static_cast<int>(room - size));
     if (last > 0) size += static_cast<std::size_t>(last);
-    if (last > 0 && SSL_pending(tls_.get()) == 0) break;  // A read that blocks has what it needs.
+    if (blocking_) break;
   }
   if (size > 0) return static_cast<ssize_t>(size);
   const int error = SSL_get_error(tls_.get(), last);
