@@ -31,8 +31,9 @@ ENDLESS_QUEUES = ("--limits.max_queued_messages=100000000", "--limits.max_queued
                   "--memory.message_cache_bytes=1M")
 FILL = "fill --connections 2 --qos 1 --window 1000 --pid 0"
 # Messages before and between the two readings of memory. The first ones fill buffers of a fixed
-# size. Mosquitto has no such buffers.
-BACKLOGS = {"tandemq": (1_000_000, 1_000_000), "mosquitto": (20_000, 100_000)}
+# size, which Mosquitto does not have. Each reading includes up to a whole memtable of RocksDB, so
+# the difference must be much larger than that.
+BACKLOGS = {"tandemq": (1_000_000, 5_000_000), "mosquitto": (20_000, 100_000)}
 LONG_QUEUE = 10_000_000
 TABLES_DELAY_S = 1.2  # tandemq begins to move a waiting message to its tables after a second.
 COUNTED_SYNC = """\
