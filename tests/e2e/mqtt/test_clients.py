@@ -39,7 +39,7 @@ def test_tools_many(broker, version, qos):
             print(*lines, sep="\n", file=publisher.stdin, flush=True)
             assert sub.lines() == lines
         finally:
-            # Version 2.0.11 occasionally fails to exit at the end of its input.
+            # Version 2.0.11 occasionally fails to exit, also with Mosquitto's own broker.
             publisher.kill()
 
 
