@@ -26,7 +26,8 @@ METHOD = """\
 
 The table shows the broker's CPU time for one connection, from accept to close, including CONNECT
 and DISCONNECT. OpenSSL clients repeat the key exchange when they resume a TLS 1.3 session, so
-resumption saves less than it does with TLS 1.2.
+resumption saves less than it does with TLS 1.2. The key exchange uses P-256. If the clients or
+the system's `openssl.cnf` select P-384, a handshake costs several times as much.
 
 """
 MESSAGE_METHOD = """
@@ -71,6 +72,7 @@ class Bench:
     def handshakes(self, key, version):
         """(plain, full, resumed), µs a connection."""
         trust = context(self.authority, version=VERSIONS[version])
+        trust.set_ecdh_curve("prime256v1")  # Otherwise the system's openssl.cnf would choose.
         port = self.ports[key]
         with TlsClient(port, trust) as client:
             client.connect("bench")
