@@ -60,10 +60,10 @@ persistent messages to disk, and in a pair it also replicates them to the standb
 **Where tandemq loses:**
 
 - **Many quiet devices.** This is the typical load in a plant. A single node uses about as much CPU
-  as Mosquitto, and a pair uses about twice as much.
+  as Mosquitto, and a pair uses more than twice as much.
 - **Latency.** Mosquitto acknowledges a message from memory, many times faster than tandemq can
   commit it for a persistent session.
-- **Large payloads.** A pair uses several times as much CPU as Mosquitto, because it encrypts the
+- **Large payloads.** A pair uses about ten times as much CPU as Mosquitto, because it encrypts the
   data for the standby, and checksums and writes it on both nodes.
 - **Frequent retained updates.** tandemq logs every update, whereas FlashMQ only replaces a value in
   memory.
@@ -85,8 +85,9 @@ The brokers and the load generator share one machine. Unless a section states ot
 - Each figure is the median of all rounds. The brokers take turns within a round.
 
 A ratio is tandemq's figure divided by the other broker's, so a ratio below 1 favours tandemq.
-Ratios carry over to other machines better than absolute figures do, but on a shared virtual machine
-even they vary by 10 to 25% between runs. No test uses a physical network or runs for long.
+Ratios carry over to other machines better than absolute figures do. On shared virtual machines,
+absolute figures can differ by a factor of two or more between runs, and ratios by 50% or more.
+No test uses a physical network or runs for long.
 [Testing](../internals/testing.md#benchmarks) explains how to repeat the measurements.
 """
 
