@@ -53,7 +53,7 @@ class Client {
 
   std::string client_id_;
   int descriptor_ = -1;
-  bool blocking_ = true;  // Until start_traffic().
+  bool blocking_ = true;
   std::unique_ptr<SSL, void (*)(SSL*)> tls_{nullptr, SSL_free};  // Null: plain TCP.
   std::string kept_;    // The head of a frame whose tail has not arrived.
   std::string outbox_;  // Not yet written.
