@@ -7,6 +7,7 @@
 #include "node/node.hpp"
 #include "os/files.hpp"
 #include "os/path_owner.hpp"
+#include "os/process_limits.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -276,6 +277,7 @@ Result<ConfigService::Lines> ConfigService::reload_now(const View& view, bool fo
   };
   const LoadedConfig loaded = configuration_.reread();
   if (any_error(loaded.findings)) return refuse({report_of(loaded.findings)});
+  refresh_memory_available();
   const Config& running = view.in_force.settings.config;
   const auto local = read_local_config(merged(view.in_force.local->config, loaded.config));
   const std::vector<LocalCopy> reviewed = configuration_.review(*local, view.history);

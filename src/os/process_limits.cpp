@@ -6,6 +6,7 @@
 #include "os/files.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <cstdio>
 
 #include <linux/capability.h>
@@ -35,6 +36,17 @@ CgroupLimits own_cgroup_limits() {
                             read_file("/proc/self/cgroup").value_or(""));
 }
 
+std::uint64_t read_memory_available() {
+  const auto machine = static_cast<std::uint64_t>(std::max(0L, ::sysconf(_SC_PHYS_PAGES))) *
+                       static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+  return std::min(machine, own_cgroup_limits().memory_bytes);
+}
+
+std::atomic<std::uint64_t>& cached_memory_available() {
+  static std::atomic<std::uint64_t> bytes = read_memory_available();
+  return bytes;
+}
+
 }  // namespace
 
 std::uint64_t resident_bytes() {
@@ -46,9 +58,11 @@ std::uint64_t resident_bytes() {
 }
 
 std::uint64_t memory_available() {
-  const auto machine = static_cast<std::uint64_t>(std::max(0L, ::sysconf(_SC_PHYS_PAGES))) *
-                       static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
-  return std::min(machine, own_cgroup_limits().memory_bytes);
+  return cached_memory_available();
+}
+
+void refresh_memory_available() {
+  cached_memory_available() = read_memory_available();
 }
 
 std::uint32_t processors_available() {

@@ -8,8 +8,11 @@ namespace tandemq {
 
 // Returns the resident set size in bytes, or 0 if it is not available.
 std::uint64_t resident_bytes();
-// Returns the lesser of the cgroup's limit and the machine's RAM, in bytes, or 0 if unknown.
+// Returns the lesser of the cgroup's limit and the machine's RAM, in bytes, or 0 if unknown. Only
+// the first call reads the limit.
 std::uint64_t memory_available();
+// Reads that limit again. This opens a dozen files, so keep it off the core thread.
+void refresh_memory_available();
 // Returns how many processors the calling thread may use, at least 1: the lesser of its affinity
 // mask and the cgroup's CPU quota, which is rounded up.
 std::uint32_t processors_available();

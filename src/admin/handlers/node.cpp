@@ -56,10 +56,9 @@ Result<Json> show_status(const AdminContext& admin, const Json&) {
   status["memory_bytes"] = resident_bytes();
   // The cgroups are read only once, because the status is polled often.
   static const std::uint32_t processors = processors_available();
-  static const std::uint64_t memory_bytes = memory_available();
   status["process"] = {{"platform", platform_name(platform())},
                        {"processors", processors},
-                       {"memory_available_bytes", memory_bytes},
+                       {"memory_available_bytes", memory_available()},
                        {"max_open_files", open_files_max()}};
   if (const auto raw = has_cap_net_raw()) status["process"]["net_raw"] = *raw;
   return status;

@@ -8,7 +8,9 @@ import shutil
 import pytest
 
 from support import wire
-from support.ctl import dropped
+from support.capabilities import CGROUP_MOUNTS, require
+from support.ctl import ctl_of, dropped
+from support.daemon import Daemon, stop_and_remove
 from support.scale import scaled, seed
 from support.wait import wait_until
 
@@ -18,6 +20,10 @@ LIMIT = "--memory.max_bytes=128M"
 SESSIONS = 8  # The backlog of each one stays below limits.max_queued_bytes.
 WINDOW = 50
 PERSISTENT = {"clean": False, "props": {"session_expiry": 3600}}
+# Replaces every cgroup hierarchy by the directory $0, and runs the other arguments.
+WITH_OWN_CGROUPS = """for point in $(findmnt --list --noheadings -t cgroup,cgroup2 -o TARGET); do
+  mount --bind "$0" "$point"
+done && exec "$@" """
 
 
 def payload(number, size):
@@ -123,3 +129,23 @@ def test_an_idle_broker_returns_the_memory_that_it_has_freed(daemon):
     for client in clients:
         client.drop()
     wait_until(lambda: anonymous_mb() < before + 8, "the memory to be returned", anonymous_mb)
+
+
+def test_a_reload_reads_the_limit_of_the_cgroup_again(tmp_path):
+    def set_limit(limit_bytes):
+        for name in ("memory.max", "memory.limit_in_bytes"):  # Cgroup v2 and v1.
+            (tmp_path / name).write_text(f"{limit_bytes}\n")
+
+    def reported_limit():
+        return one.ask("status")["process"]["memory_available_bytes"]
+
+    require(CGROUP_MOUNTS)
+    set_limit(600 << 20)
+    one = Daemon([], lambda _: ["unshare", "--mount", "sh", "-ec", WITH_OWN_CGROUPS, tmp_path])
+    try:
+        set_limit(700 << 20)
+        assert reported_limit() == 600 << 20
+        ctl_of(one).text("config", "reload")
+        assert reported_limit() == 700 << 20
+    finally:
+        stop_and_remove([one])

@@ -10,6 +10,8 @@ import pytest
 NETWORK_NAMESPACES = ("network namespaces", "ip netns add tandemq-probe-$$ && "
                       "ip netns delete tandemq-probe-$$ && unshare --net ip link add type veth")
 MOUNTS = ("mount namespaces", "unshare --mount mount -t tmpfs tmpfs /tmp")
+CGROUP_MOUNTS = ("mount namespaces and a mounted cgroup hierarchy",
+                 "findmnt -t cgroup,cgroup2 && " + MOUNTS[1])
 OVERLAYS = ("overlay mounts",
             "unshare --mount mount -t overlay -o lowerdir=/usr/share:/etc overlay /etc")
 USER_MOUNTS = ("user and mount namespaces",
