@@ -1,7 +1,8 @@
 #!/usr/bin/python3
 """Counts the daemon's user instructions for each NDATA of many edge nodes, with callgrind, and for
-the same load on topics of the same length outside Sparkplug. As in tests/bench/run, the cost is the
-difference between a long and a short run. The exit code is 1 if a ratio exceeds its budget.
+the same load on topics of the same length outside Sparkplug. Only the data messages are counted,
+because the cost of the births and wills varies by more than the budget. The exit code is 1 if a
+ratio exceeds its budget.
 
 The nodes wait for the host after each 10 ms of messages, so no message is dropped. Under callgrind
 the daemon may therefore stay below --rate; the rate that it reached is printed. The daemon is stopped
@@ -15,6 +16,7 @@ import pathlib
 import resource
 import signal
 import statistics
+import subprocess
 import sys
 import time
 
@@ -75,20 +77,29 @@ def send_data(one, host, nodes, topics, rate, messages):
     return messages / (time.monotonic() - began)
 
 
-def count(program, namespace, options, messages):
-    """Returns the instructions of a whole run, and its rate."""
+def set_counting(one, switch):
+    subprocess.run(["vgdb", f"--pid={one.process.pid}", "instrumentation", switch], check=True,
+                   capture_output=True, timeout=60)
+
+
+def count(program, namespace, options):
+    """Returns the instructions per message, and the rate."""
     daemon.DAEMON = program
-    one = daemon.Daemon([], lambda directory: ["valgrind", "--tool=callgrind",
+    messages = int(options.rate * options.seconds)
+    one = daemon.Daemon([], lambda directory: ["valgrind", "--tool=callgrind", "--instr-atstart=no",
                                                f"--callgrind-out-file={directory / 'callgrind'}"])
     try:
         with contextlib.ExitStack() as stack:
             names = [f"node-{number:05}" for number in range(options.nodes)]
             host, nodes = connect_all(stack, one, namespace, names)
+            set_counting(one, "on")
             rate = send_data(one, host, nodes, [topic("NDATA", name, namespace) for name in names],
                              options.rate, messages)
+            set_counting(one, "off")
             one.stop()
         lines = (one.directory / "callgrind").read_text().splitlines()
-        return next(int(line.split()[1]) for line in lines if line.startswith("totals:")), rate
+        total = next(int(line.split()[1]) for line in lines if line.startswith("totals:"))
+        return total / messages, rate
     finally:
         one.remove()
 
@@ -112,13 +123,11 @@ def main():
         loads["baseline"] = (options.baseline, OTHER)
         ratios.append(("other topics", "baseline", BASELINE_RATIO_MAX))
     costs = {name: [] for name in loads}
-    messages = int(options.rate * options.seconds)
     for _ in range(options.rounds):
         for name, load in loads.items():
-            short, _ = count(*load, options, options.nodes)
-            long, rate = count(*load, options, options.nodes + messages)
-            costs[name].append((long - short) / messages)
-            print(f"{name:12} {costs[name][-1]:8,.0f} instructions a message, "
+            cost, rate = count(*load, options)
+            costs[name].append(cost)
+            print(f"{name:12} {cost:8,.0f} instructions a message, "
                   f"at {rate:,.0f} messages a second", flush=True)
     is_over = False
     for name, base, budget in ratios:
