@@ -55,6 +55,7 @@ class Peer(asyncio.Protocol):
             wire.PUBCOMP: self.on_pubcomp,
             wire.SUBACK: self.on_suback,
             wire.UNSUBACK: self.on_unsuback,
+            wire.PINGRESP: lambda _: None,
             wire.DISCONNECT: self.on_other,
         }
 

@@ -161,14 +161,16 @@ class Load:
             self.tasks.append(task)
 
     def keep_alive(self, silence_s):
-        """Makes a client reconnect if it hears nothing for this long while messages flow."""
+        """Makes a client reconnect if it hears nothing for this long, not even a PINGRESP."""
         async def watch():
             while True:
                 await asyncio.sleep(silence_s / 3)
                 for peer in self.publishers + self.subscribers + self.watchers:
-                    is_silent = time.monotonic() - peer.heard_at > silence_s
-                    if peer.online and is_silent and not self.resting:
+                    silent_s = time.monotonic() - peer.heard_at if peer.online else 0
+                    if silent_s > silence_s:
                         peer.leave(politely=False)
+                    elif silent_s > silence_s / 3:
+                        peer.send(wire.pingreq())
 
         self.tasks.append(asyncio.ensure_future(watch()))
 

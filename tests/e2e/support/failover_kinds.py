@@ -118,10 +118,6 @@ class Failovers:
         for _ in range(count):
             row = row or self.load.dice.sample(self.kinds, len(self.kinds))
             await self._fail_over(row.pop())
-        ended = time.monotonic()
-        await self.load.until(
-            lambda: all(one.heard_at > ended for one in self.load.subscribers if one.online),
-            "the subscribers to hear from the last primary")
         await self.load.settle()
 
     async def _fail_over(self, kind):
