@@ -63,13 +63,15 @@ class Site:
         return self.pair.primary.ask("bridge list") or {}
 
     def retained(self):
-        """Returns the retained messages that a new subscriber gets before its own marker."""
+        """Returns the retained messages that a new subscriber gets before its own marker. Each
+        filter has its own client, because the marker can overtake a second filter's messages."""
         found = {}
-        with self.pair.connected() as client:
-            client.subscribe(*((f"{name}/#", 1) for name in NAMES), "fence")
-            client.publish("fence", b"")
-            while (message := client.take()).topic != "fence":
-                found[message.topic] = message.payload
+        for name in NAMES:
+            with self.pair.connected() as client:
+                client.subscribe((f"{name}/#", 1), "fence")
+                client.publish("fence", b"")
+                while (message := client.take()).topic != "fence":
+                    found[message.topic] = message.payload
         return found
 
 
