@@ -121,8 +121,9 @@ def test_wrong_servers_are_refused_by_clients(daemon, tmp_path, door):
     old = door.authority.issue("old", dates=PAST)
     far = door.authority.issue("far", san="DNS:broker.example.org")
     daemon(door.option())
-    done = tls_pub(door.port, "--cafile", other.pem, "-t", "t", "-m", "m")
-    assert done.returncode != 0 and "TLS" in done.stderr or "certificate" in done.stderr
+    # Without -d, mosquitto_pub 2.0.21 often reports this failure only as "Protocol error".
+    done = tls_pub(door.port, "-d", "--cafile", other.pem, "-t", "t", "-m", "m")
+    assert done.returncode != 0 and "certificate verify failed" in done.stdout
     for certificate, words in ((old, "expired"), (far, "mismatch")):
         one = Door(tmp_path / words[:3], cert=certificate.cert, key=certificate.key)
         one.authority = door.authority
