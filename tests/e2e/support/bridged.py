@@ -64,6 +64,19 @@ class Edge(Mosquitto):
         super().__init__(directory, "allow_anonymous true", *bridge, *lines)
 
 
+class ExactlyOncePaho(paho.Client):
+    """Paho, without its duplicates at QoS 2. If an attempt to reconnect fails, Paho 1.6.1 and 2.1.0
+    forget which messages they have released, and publish them again, contrary to [MQTT-4.3.3-1].
+    See findings/paho_python_qos2_twice.sh."""
+
+    def _messages_reconnect_reset_out(self):
+        with self._out_message_mutex:
+            for message in self._out_messages.values():
+                if message.state == paho.mqtt_ms_resend_pubrel:
+                    message.state = paho.mqtt_ms_wait_for_pubcomp
+        super()._messages_reconnect_reset_out()
+
+
 class End:
     """One side of the bridge: a client that publishes, and one that counts what it sees. Both come
     back by themselves and keep their sessions."""
@@ -81,7 +94,7 @@ class End:
 
     def _client(self, port, filters):
         ready = threading.Event()
-        client = paho.Client(client_id=unique(self.name), clean_session=False)
+        client = ExactlyOncePaho(client_id=unique(self.name), clean_session=False)
         client.username_pw_set(*self.login)
         client.reconnect_delay_set(1, 1)
         # Mosquitto 2.0.11 loses QoS 1 messages of a client with more than 20 others in flight.
