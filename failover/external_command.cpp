@@ -1,6 +1,7 @@
 #include "failover/external_command.hpp"
 
 #include "base/ensure.hpp"
+#include "base/fmt.hpp"
 #include "os/descriptor.hpp"
 
 #include <algorithm>
@@ -17,7 +18,6 @@
 #include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
 #include <fcntl.h>
-#include <fmt/core.h>
 #include <spawn.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>

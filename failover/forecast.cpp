@@ -1,10 +1,10 @@
 #include "failover/forecast.hpp"
 
+#include "base/fmt.hpp"
+
 #include <algorithm>
 #include <optional>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq::failover {
 namespace {

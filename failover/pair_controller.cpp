@@ -1,9 +1,9 @@
 #include "failover/pair_controller.hpp"
 
+#include "base/fmt.hpp"
+
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq::failover {
 namespace {

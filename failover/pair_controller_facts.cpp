@@ -1,10 +1,10 @@
 // PairController: turns its observations of this node and the peer into facts for the rules.
 #include "failover/pair_controller.hpp"
 
+#include "base/fmt.hpp"
+
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq::failover {
 

@@ -1,10 +1,10 @@
 // PairController: planned handovers of the lead to the standby.
 #include "failover/pair_controller.hpp"
 
+#include "base/fmt.hpp"
+
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq::failover {
 namespace {

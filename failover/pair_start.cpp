@@ -1,9 +1,9 @@
 #include "failover/pair_start.hpp"
 
+#include "base/fmt.hpp"
+
 #include <array>
 #include <cstddef>
-
-#include <fmt/core.h>
 
 namespace tandemq::failover {
 namespace {

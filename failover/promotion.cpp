@@ -1,8 +1,8 @@
 #include "failover/promotion.hpp"
 
-#include <utility>
+#include "base/fmt.hpp"
 
-#include <fmt/core.h>
+#include <utility>
 
 namespace tandemq::failover {
 namespace {

@@ -1,12 +1,11 @@
 #include "failover/role_event.hpp"
 
 #include "base/checksum.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 
 #include <algorithm>
 #include <optional>
-
-#include <fmt/core.h>
 
 namespace tandemq::failover {
 namespace {

@@ -1,5 +1,6 @@
 #include "failover/role_history.hpp"
 
+#include "base/fmt.hpp"
 #include "config/text_files.hpp"
 #include "failover/rules.hpp"
 #include "os/files.hpp"
@@ -10,7 +11,6 @@
 #include <utility>
 
 #include <fcntl.h>
-#include <fmt/core.h>
 
 namespace tandemq::failover {
 namespace {

@@ -1,8 +1,8 @@
 #include "failover/rule_change.hpp"
 
-#include <string_view>
+#include "base/fmt.hpp"
 
-#include <fmt/core.h>
+#include <string_view>
 
 namespace tandemq::failover {
 namespace {

@@ -1,6 +1,6 @@
 #include "replication/catch_up.hpp"
 
-#include <fmt/core.h>
+#include "base/fmt.hpp"
 
 namespace tandemq {
 

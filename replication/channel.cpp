@@ -2,12 +2,11 @@
 
 #include "access/lines.hpp"
 #include "base/ensure.hpp"
+#include "base/fmt.hpp"
 
 #include <algorithm>
 #include <array>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,10 +1,9 @@
 #include "replication/comparison.hpp"
 
 #include "base/checksum.hpp"
+#include "base/fmt.hpp"
 
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

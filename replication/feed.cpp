@@ -1,12 +1,11 @@
 #include "replication/feed.hpp"
 
 #include "base/ensure.hpp"
+#include "base/fmt.hpp"
 #include "replication/catch_up.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

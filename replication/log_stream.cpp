@@ -1,11 +1,10 @@
 #include "replication/log_stream.hpp"
 
 #include "base/ensure.hpp"
+#include "base/fmt.hpp"
 #include "replication/catch_up.hpp"
 
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

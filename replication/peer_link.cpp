@@ -2,6 +2,7 @@
 
 #include "access/lines.hpp"
 #include "base/ensure.hpp"
+#include "base/fmt.hpp"
 #include "replication/peer_address.hpp"
 #include "replication/peer_link_tls.hpp"
 
@@ -16,7 +17,6 @@
 #include <asio/error.hpp>
 #include <asio/post.hpp>
 #include <asio/steady_timer.hpp>
-#include <fmt/core.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>

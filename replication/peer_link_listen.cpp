@@ -1,3 +1,4 @@
+#include "base/fmt.hpp"
 #include "config/host_port.hpp"
 #include "replication/peer_address.hpp"
 #include "replication/peer_link.hpp"
@@ -10,7 +11,6 @@
 #include <asio/ip/v6_only.hpp>
 #include <asio/steady_timer.hpp>
 #include <fcntl.h>
-#include <fmt/core.h>
 #include <sys/socket.h>
 
 namespace tandemq {

@@ -1,6 +1,7 @@
 #include "replication/peer_link_tls.hpp"
 
 #include "base/ensure.hpp"
+#include "base/fmt.hpp"
 #include "config/tls/bio.hpp"
 #include "config/tls/tls_files.hpp"
 #include "replication/peer_link.hpp"
@@ -12,7 +13,6 @@
 #include <utility>
 
 #include <asio/ssl/context.hpp>
-#include <fmt/core.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>

@@ -1,11 +1,10 @@
 #include "replication/site_feed.hpp"
 
+#include "base/fmt.hpp"
 #include "replication/catch_up.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,8 +1,8 @@
 #include "replication/site_handover.hpp"
 
-#include <utility>
+#include "base/fmt.hpp"
 
-#include <fmt/core.h>
+#include <utility>
 
 namespace tandemq {
 

@@ -2,11 +2,10 @@
 
 #include "base/checksum.hpp"
 #include "base/ensure.hpp"
+#include "base/fmt.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,6 @@
 #include "replication/switchover.hpp"
 
-#include <fmt/core.h>
+#include "base/fmt.hpp"
 
 namespace tandemq {
 

@@ -1,11 +1,11 @@
 #include "failover/probes/heartbeat_socket.hpp"
 
+#include "base/fmt.hpp"
 #include "config/host_port.hpp"
 
 #include <utility>
 
 #include <asio/post.hpp>
-#include <fmt/core.h>
 
 namespace tandemq {
 

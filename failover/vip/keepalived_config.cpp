@@ -1,11 +1,10 @@
 #include "failover/vip/keepalived_config.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/vip_addresses.hpp"
 
 #include <string_view>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,10 +1,9 @@
 #include "failover/vip/service_selector.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "outbound/json_reply.hpp"
-
-#include <fmt/core.h>
 
 namespace tandemq::failover {
 namespace {

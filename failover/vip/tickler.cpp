@@ -1,5 +1,6 @@
 #include "failover/vip/tickler.hpp"
 
+#include "base/fmt.hpp"
 #include "config/vip_addresses.hpp"
 #include "failover/vip/tickle.hpp"
 #include "os/socket_address.hpp"
@@ -9,7 +10,6 @@
 #include <cstring>
 #include <utility>
 
-#include <fmt/core.h>
 #include <linux/filter.h>
 #include <netinet/in.h>
 #include <sys/socket.h>

@@ -1,5 +1,6 @@
 #include "failover/vip/vip.hpp"
 
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/platform.hpp"
 #include "base/text.hpp"
@@ -16,8 +17,6 @@
 #include <string_view>
 #include <system_error>
 #include <thread>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

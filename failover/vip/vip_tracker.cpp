@@ -1,5 +1,6 @@
 #include "failover/vip/vip_tracker.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 
@@ -7,8 +8,6 @@
 #include <array>
 #include <cstddef>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq::failover {
 namespace {

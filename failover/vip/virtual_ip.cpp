@@ -1,12 +1,11 @@
 #include "failover/vip/virtual_ip.hpp"
 
+#include "base/fmt.hpp"
 #include "base/platform.hpp"
 #include "config/vip_addresses.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq::failover {
 namespace {

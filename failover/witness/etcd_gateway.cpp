@@ -1,14 +1,13 @@
 #include "failover/witness/etcd_gateway.hpp"
 
 #include "base/base64.hpp"
+#include "base/fmt.hpp"
 #include "base/json.hpp"
 #include "base/text.hpp"
 #include "outbound/json_reply.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

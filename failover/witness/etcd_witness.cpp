@@ -1,5 +1,6 @@
 #include "failover/witness/etcd_witness.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "failover/witness/etcd_gateway.hpp"
 #include "failover/witness/queued_witness.hpp"
@@ -11,8 +12,6 @@
 #include <cstddef>
 #include <optional>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,10 +1,9 @@
 #include "failover/witness/lease_protocol.hpp"
 
 #include "access/digest.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "outbound/json_reply.hpp"
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "failover/witness/witness_record.hpp"
 
 #include "base/ensure.hpp"
+#include "base/fmt.hpp"
 #include "base/json.hpp"
 #include "base/text.hpp"
 #include "replication/node_state.hpp"
@@ -9,8 +10,6 @@
 #include <array>
 #include <optional>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

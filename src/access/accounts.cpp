@@ -4,13 +4,12 @@
 #include "access/lines.hpp"
 #include "access/password_file.hpp"
 #include "base/base64.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/wire.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "access/acl.hpp"
 
 #include "access/lines.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "topic/name.hpp"
@@ -10,8 +11,6 @@
 #include <map>
 #include <optional>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

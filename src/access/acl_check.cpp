@@ -1,6 +1,7 @@
 #include "access/acl_check.hpp"
 
 #include "access/lines.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "topic/name.hpp"
 
@@ -8,8 +9,6 @@
 #include <cstdint>
 #include <string>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,13 +1,13 @@
 #include "access/argon2.hpp"
 
 #include "access/lines.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 
 #include <memory>
 #include <new>
 
 #include <argon2.h>
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -4,13 +4,12 @@
 #include "access/lines.hpp"
 #include "access/role_list.hpp"
 #include "access/strict_json.hpp"
+#include "base/fmt.hpp"
 #include "base/json.hpp"
 #include "base/utf8.hpp"
 
 #include <iterator>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 

@@ -1,12 +1,11 @@
 #include "access/lines.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 
 #include <algorithm>
 #include <cstddef>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 

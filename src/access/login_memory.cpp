@@ -1,9 +1,9 @@
 #include "access/login_memory.hpp"
 
+#include "base/fmt.hpp"
+
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -3,12 +3,11 @@
 #include "access/lines.hpp"
 #include "access/password_file.hpp"
 #include "access/plain_users.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

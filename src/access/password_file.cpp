@@ -4,6 +4,7 @@
 #include "access/lines.hpp"
 #include "base/base64.hpp"
 #include "base/ensure.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "base/wire.hpp"
@@ -12,8 +13,6 @@
 #include <optional>
 #include <utility>
 #include <vector>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

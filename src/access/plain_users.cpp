@@ -3,9 +3,8 @@
 #include "access/digest.hpp"
 #include "access/lines.hpp"
 #include "access/password_file.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

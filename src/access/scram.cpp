@@ -3,6 +3,7 @@
 #include "access/digest.hpp"
 #include "base/base64.hpp"
 #include "base/ensure.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 
@@ -10,8 +11,6 @@
 #include <cstddef>
 #include <optional>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

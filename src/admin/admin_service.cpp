@@ -4,6 +4,7 @@
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/http/socket_group.hpp"
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/version.hpp"
 #include "config/admin_address.hpp"
@@ -20,8 +21,6 @@
 #include <set>
 #include <string_view>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

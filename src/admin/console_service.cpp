@@ -3,6 +3,7 @@
 #include "access/digest.hpp"
 #include "admin/handlers/ask.hpp"
 #include "base/base64.hpp"
+#include "base/fmt.hpp"
 #include "base/platform.hpp"
 #include "base/text.hpp"
 #include "config/admin_address.hpp"
@@ -19,8 +20,6 @@
 #include <type_traits>
 #include <utility>
 #include <vector>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

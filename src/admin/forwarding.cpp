@@ -2,6 +2,7 @@
 
 #include "admin/commands/command.hpp"
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -9,8 +10,6 @@
 #include <memory>
 #include <string>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

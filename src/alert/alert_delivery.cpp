@@ -2,6 +2,7 @@
 
 #include "alert/alert_text.hpp"
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/result.hpp"
 #include "base/text.hpp"
@@ -18,7 +19,6 @@
 
 #include <curl/curl.h>
 #include <dlfcn.h>
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

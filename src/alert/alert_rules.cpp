@@ -1,12 +1,11 @@
 #include "alert/alert_rules.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "failover/rules.hpp"
 
 #include <algorithm>
 #include <array>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,13 +1,12 @@
 #include "alert/alert_service.hpp"
 
 #include "alert/alert_text.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "os/entropy.hpp"
 
 #include <memory>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 

@@ -1,5 +1,6 @@
 #include "base/format.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 
 #include <algorithm>
@@ -8,8 +9,6 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

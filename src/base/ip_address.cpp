@@ -1,12 +1,12 @@
 #include "base/ip_address.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 
 #include <algorithm>
 #include <cstring>
 
 #include <arpa/inet.h>
-#include <fmt/core.h>
 
 namespace tandemq {
 

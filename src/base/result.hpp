@@ -9,12 +9,13 @@
 // Plain values; any thread.
 #pragma once
 
+#include "base/fmt.hpp"
+
 #include <cstdint>
 #include <string>
 #include <type_traits>
 #include <utility>
 
-#include <fmt/core.h>
 #include <tl/expected.hpp>
 
 namespace tandemq {

@@ -1,8 +1,8 @@
 #include "base/text.hpp"
 
-#include <algorithm>
+#include "base/fmt.hpp"
 
-#include <fmt/core.h>
+#include <algorithm>
 
 namespace tandemq {
 namespace {

@@ -1,11 +1,10 @@
 #include "bridge/bridge_caveats.hpp"
 
+#include "base/fmt.hpp"
 #include "bridge/bridge_topics.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 

@@ -1,6 +1,7 @@
 #include "bridge/bridge_files.hpp"
 
 #include "base/c_ptr.hpp"
+#include "base/fmt.hpp"
 #include "bridge/bridge_text.hpp"
 #include "config/text_files.hpp"
 #include "config/tls/bio.hpp"
@@ -11,7 +12,6 @@
 #include <utility>
 #include <vector>
 
-#include <fmt/core.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <sys/stat.h>

@@ -1,5 +1,6 @@
 #include "bridge/bridge_link.hpp"
 
+#include "base/fmt.hpp"
 #include "base/shell_word.hpp"
 #include "bridge/bridge_caveats.hpp"
 #include "bridge/bridge_files.hpp"
@@ -11,7 +12,6 @@
 #include <utility>
 
 #include <asio/post.hpp>
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "bridge/bridge_protocol.hpp"
 
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 #include "base/shell_word.hpp"
 #include "bridge/bridge_echoes.hpp"
 #include "bridge/bridge_suspects.hpp"
@@ -9,8 +10,6 @@
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

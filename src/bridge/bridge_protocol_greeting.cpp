@@ -1,4 +1,5 @@
 // The part of BridgeProtocol that sends CONNECT to each broker and interprets the remote CONNACK.
+#include "base/fmt.hpp"
 #include "bridge/bridge_echoes.hpp"
 #include "bridge/bridge_protocol.hpp"
 #include "bridge/bridge_suspects.hpp"
@@ -8,8 +9,6 @@
 #include <algorithm>
 #include <memory>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,5 +1,6 @@
 // The part of BridgeProtocol between CONNACK and forwarding: it subscribes on both brokers.
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 #include "bridge/bridge_echoes.hpp"
 #include "bridge/bridge_protocol.hpp"
 #include "bridge/bridge_suspects.hpp"
@@ -9,8 +10,6 @@
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,13 +1,12 @@
 // The part of BridgeProtocol that runs once a second: timeouts, pings and repeated subscriptions.
 // Any traffic on the connection resets the timeouts for silence.
+#include "base/fmt.hpp"
 #include "bridge/bridge_echoes.hpp"
 #include "bridge/bridge_protocol.hpp"
 #include "bridge/bridge_suspects.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

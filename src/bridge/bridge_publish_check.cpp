@@ -1,13 +1,12 @@
 #include "bridge/bridge_publish_check.hpp"
 
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 #include "bridge/bridge_caveats.hpp"
 #include "bridge/bridge_topics.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

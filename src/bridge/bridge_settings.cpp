@@ -1,6 +1,7 @@
 #include "bridge/bridge_settings.hpp"
 
 #include "base/base64.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "bridge/bridge_text.hpp"
@@ -12,8 +13,6 @@
 #include <algorithm>
 #include <array>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

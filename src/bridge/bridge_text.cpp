@@ -1,14 +1,13 @@
 #include "bridge/bridge_text.hpp"
 
 #include "base/checksum.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 
 #include <algorithm>
 #include <map>
 #include <set>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,12 +1,11 @@
 #include "bridge/bridge_topics.hpp"
 
+#include "base/fmt.hpp"
 #include "base/utf8.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

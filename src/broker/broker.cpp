@@ -1,5 +1,6 @@
 #include "broker/broker.hpp"
 
+#include "base/fmt.hpp"
 #include "broker/clients/admission.hpp"
 #include "broker/clients/connect.hpp"
 #include "broker/clients/connect_queue.hpp"
@@ -27,8 +28,6 @@
 #include <algorithm>
 #include <utility>
 #include <vector>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "broker/step.hpp"
 
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 #include "broker/bridging/site.hpp"
 #include "broker/messages/message_identity.hpp"
 #include "mqtt/encode.hpp"
@@ -8,8 +9,6 @@
 
 #include <type_traits>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,5 +1,6 @@
 #include "cli/client.hpp"
 
+#include "base/fmt.hpp"
 #include "base/platform.hpp"
 
 #include <algorithm>
@@ -8,7 +9,6 @@
 #include <cstring>
 #include <utility>
 
-#include <fmt/core.h>
 #include <httplib.h>
 #include <sys/socket.h>
 #include <sys/stat.h>

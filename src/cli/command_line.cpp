@@ -1,6 +1,7 @@
 #include "cli/command_line.hpp"
 
 #include "base/edit_distance.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 
 #include <algorithm>
@@ -9,8 +10,6 @@
 #include <span>
 #include <string_view>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

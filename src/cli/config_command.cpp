@@ -1,5 +1,6 @@
 #include "cli/config_command.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "cli/config_pull.hpp"
 #include "cli/output.hpp"
@@ -17,7 +18,6 @@
 #include <system_error>
 #include <utility>
 
-#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {

@@ -1,5 +1,6 @@
 #include "cli/config_files.hpp"
 
+#include "base/fmt.hpp"
 #include "cli/service.hpp"
 #include "os/files.hpp"
 
@@ -10,7 +11,6 @@
 #include <system_error>
 #include <utility>
 
-#include <fmt/core.h>
 #include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>

@@ -1,6 +1,7 @@
 #include "cli/config_pull.hpp"
 
 #include "access/digest.hpp"
+#include "base/fmt.hpp"
 #include "bridge/bridge_text.hpp"
 #include "cli/output.hpp"
 #include "cli/service.hpp"
@@ -17,7 +18,6 @@
 #include <utility>
 
 #include <fcntl.h>
-#include <fmt/core.h>
 #include <pwd.h>
 #include <sys/file.h>
 #include <sys/stat.h>

@@ -1,5 +1,6 @@
 #include "cli/dispatch.hpp"
 
+#include "base/fmt.hpp"
 #include "base/platform.hpp"
 #include "base/utf8.hpp"
 #include "cli/config_command.hpp"
@@ -30,7 +31,6 @@
 #include <iterator>
 #include <string>
 
-#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {

@@ -1,5 +1,6 @@
 #include "cli/drill.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/config.hpp"
 #include "config/host_port.hpp"
@@ -7,8 +8,6 @@
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

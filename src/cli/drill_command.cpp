@@ -1,6 +1,7 @@
 // Runs `tandemqctl drill`, which rehearses a failover on a healthy pair: it switches over to the
 // standby and back while a Prober connects like a client. cli/drill evaluates the measurements.
 #include "admin/commands/table.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "cli/drill.hpp"
 #include "cli/handlers.hpp"
@@ -15,8 +16,6 @@
 #include <optional>
 #include <thread>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 // tandemqctl inspects and operates a running tandemqd, or the data of a stopped one. cli/dispatch
 // runs the commands, and cli/output.hpp has the exit statuses.
 #include "base/components.hpp"
+#include "base/fmt.hpp"
 #include "base/platform.hpp"
 #include "base/version.hpp"
 #include "cli/command_line.hpp"
@@ -15,7 +16,6 @@
 #include <utility>
 #include <vector>
 
-#include <fmt/core.h>
 #include <sys/stat.h>
 
 namespace tandemq {

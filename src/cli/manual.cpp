@@ -1,13 +1,12 @@
 #include "cli/manual.hpp"
 
 #include "admin/commands/command.hpp"
+#include "base/fmt.hpp"
 #include "base/wrap.hpp"
 
 #include <algorithm>
 #include <cstddef>
 #include <iterator>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

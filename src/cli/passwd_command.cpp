@@ -3,6 +3,7 @@
 // replaces the file atomically instead.
 #include "access/new_users.hpp"
 #include "access/password_edit.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "cli/config_command.hpp"
@@ -26,7 +27,6 @@
 #include <utility>
 #include <vector>
 
-#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {

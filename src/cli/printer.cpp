@@ -1,11 +1,10 @@
 #include "cli/printer.hpp"
 
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 
 #include <cstddef>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,5 +1,6 @@
 #include "cli/prober.hpp"
 
+#include "base/fmt.hpp"
 #include "broker/telemetry/problem_notes.hpp"
 #include "outbound/mqtt_connection.hpp"
 
@@ -9,7 +10,6 @@
 #include <variant>
 
 #include <asio/ip/tcp.hpp>
-#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {

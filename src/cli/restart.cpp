@@ -1,6 +1,6 @@
 #include "cli/restart.hpp"
 
-#include <fmt/core.h>
+#include "base/fmt.hpp"
 
 namespace tandemq {
 

@@ -1,4 +1,5 @@
 // The commands that report their result in the exit status: wait, health, verify and fence.
+#include "base/fmt.hpp"
 #include "cli/handlers.hpp"
 #include "cli/output.hpp"
 #include "cli/wanted_state.hpp"
@@ -6,8 +7,6 @@
 #include <algorithm>
 #include <chrono>
 #include <thread>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

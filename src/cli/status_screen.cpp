@@ -1,14 +1,13 @@
 #include "cli/status_screen.hpp"
 
 #include "admin/commands/table.hpp"
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/text.hpp"
 
 #include <algorithm>
 #include <cstdint>
 #include <string_view>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

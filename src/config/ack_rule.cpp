@@ -1,12 +1,11 @@
 #include "config/ack_rule.hpp"
 
+#include "base/fmt.hpp"
 #include "config/config.hpp"
 #include "config/rule_text.hpp"
 #include "config/sync_policy.hpp"
 
 #include <array>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

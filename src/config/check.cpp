@@ -1,5 +1,6 @@
 #include "config/check.hpp"
 
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "config/admin_address.hpp"
@@ -15,8 +16,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,5 +1,6 @@
 #include "config/files.hpp"
 
+#include "base/fmt.hpp"
 #include "base/platform.hpp"
 #include "config/admin_address.hpp"
 #include "config/config.hpp"
@@ -17,7 +18,6 @@
 #include <string_view>
 #include <system_error>
 
-#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {

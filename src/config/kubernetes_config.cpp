@@ -1,5 +1,6 @@
 #include "config/kubernetes_config.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/config.hpp"
 #include "config/service_url.hpp"
@@ -7,8 +8,6 @@
 #include <cstddef>
 #include <string_view>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

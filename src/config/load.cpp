@@ -1,6 +1,7 @@
 #include "config/load.hpp"
 
 #include "base/ensure.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/check.hpp"
 #include "config/listeners/listener_url.hpp"
@@ -11,8 +12,6 @@
 #include <string>
 #include <string_view>
 #include <vector>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

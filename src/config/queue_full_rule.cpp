@@ -1,10 +1,9 @@
 #include "config/queue_full_rule.hpp"
 
+#include "base/fmt.hpp"
 #include "config/rule_text.hpp"
 
 #include <algorithm>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 

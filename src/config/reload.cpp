@@ -1,9 +1,8 @@
 #include "config/reload.hpp"
 
+#include "base/fmt.hpp"
 #include "config/options/options.hpp"
 #include "config/options/secret_values.hpp"
-
-#include <fmt/core.h>
 
 namespace tandemq {
 

@@ -1,12 +1,11 @@
 #include "config/service_url.hpp"
 
+#include "base/fmt.hpp"
 #include "config/host_port.hpp"
 
 #include <algorithm>
 #include <string_view>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 

@@ -1,5 +1,6 @@
 #include "config/settings.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/options/options.hpp"
 
@@ -9,7 +10,6 @@
 #include <utility>
 
 #include <boost/program_options.hpp>
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

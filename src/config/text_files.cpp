@@ -1,6 +1,7 @@
 #include "config/text_files.hpp"
 
 #include "base/base64.hpp"
+#include "base/fmt.hpp"
 #include "base/platform.hpp"
 #include "base/shell_word.hpp"
 #include "base/text.hpp"
@@ -12,7 +13,6 @@
 #include <utility>
 
 #include <fcntl.h>
-#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {

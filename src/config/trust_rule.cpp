@@ -1,11 +1,10 @@
 #include "config/trust_rule.hpp"
 
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "config/rule_text.hpp"
 
 #include <algorithm>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 

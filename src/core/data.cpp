@@ -1,6 +1,7 @@
 #include "core/data.hpp"
 
 #include "access/lines.hpp"
+#include "base/fmt.hpp"
 #include "config/buffer_sizes.hpp"
 #include "config/files.hpp"
 #include "core/memory_guard.hpp"
@@ -18,8 +19,6 @@
 #include <system_error>
 #include <utility>
 #include <vector>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

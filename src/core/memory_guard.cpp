@@ -1,11 +1,11 @@
 #include "core/memory_guard.hpp"
 
+#include "base/fmt.hpp"
 #include "os/process_limits.hpp"
 
 #include <cstddef>
 #include <string>
 
-#include <fmt/core.h>
 #include <sys/types.h>
 
 // Null unless the process uses jemalloc.

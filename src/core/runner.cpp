@@ -1,6 +1,7 @@
 #include "core/runner.hpp"
 
 #include "base/ensure.hpp"
+#include "base/fmt.hpp"
 #include "core/split_outputs.hpp"
 #include "store/damage_report.hpp"
 
@@ -9,7 +10,6 @@
 #include <utility>
 
 #include <asio/post.hpp>
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,5 +1,6 @@
 #include "core/scrubber.hpp"
 
+#include "base/fmt.hpp"
 #include "config/config.hpp"
 #include "config/text_files.hpp"
 #include "os/thread_name.hpp"
@@ -11,8 +12,6 @@
 #include <filesystem>
 #include <system_error>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,11 +1,10 @@
 #include "core/standby.hpp"
 
+#include "base/fmt.hpp"
 #include "config/config.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "daemon/arguments.hpp"
 
 #include "access/access.hpp"
+#include "base/fmt.hpp"
 #include "base/version.hpp"
 #include "base/wrap.hpp"
 #include "bridge/bridge_settings.hpp"
@@ -20,8 +21,6 @@
 #include <array>
 #include <string_view>
 #include <vector>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,5 +1,6 @@
 #include "daemon/daemon_config.hpp"
 
+#include "base/fmt.hpp"
 #include "config/check.hpp"
 #include "config/files.hpp"
 #include "config/options/environment.hpp"
@@ -9,8 +10,6 @@
 #include <algorithm>
 #include <string>
 #include <string_view>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 

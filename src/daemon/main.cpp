@@ -3,6 +3,7 @@
 #include "alert/alert_service.hpp"
 #include "base/checksum.hpp"
 #include "base/components.hpp"
+#include "base/fmt.hpp"
 #include "base/platform.hpp"
 #include "base/utf8.hpp"
 #include "config/files.hpp"
@@ -36,7 +37,6 @@
 #include <asio/io_context.hpp>
 #include <asio/signal_set.hpp>
 #include <fcntl.h>
-#include <fmt/core.h>
 #include <spdlog/sinks/stdout_color_sinks.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>

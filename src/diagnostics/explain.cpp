@@ -1,5 +1,6 @@
 #include "diagnostics/explain.hpp"
 
+#include "base/fmt.hpp"
 #include "broker/messages/deliver.hpp"
 #include "diagnostics/problem_watch.hpp"
 
@@ -8,8 +9,6 @@
 #include <set>
 #include <tuple>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

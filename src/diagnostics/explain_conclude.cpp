@@ -1,14 +1,13 @@
 // Writes the notes that explain.hpp declares.
 #include "diagnostics/explain.hpp"
 
+#include "base/fmt.hpp"
 #include "base/shell_word.hpp"
 #include "base/text.hpp"
 
 #include <algorithm>
 #include <array>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,11 +1,10 @@
 #include "diagnostics/inspect.hpp"
 
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 #include "config/queue_full_rule.hpp"
 
 #include <algorithm>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "diagnostics/problem_watch.hpp"
 
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "broker/messages/deliver.hpp"
 #include "broker/sparkplug/sparkplug.hpp"
@@ -13,8 +14,6 @@
 #include <array>
 #include <utility>
 #include <variant>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,14 +1,13 @@
 #include "diagnostics/rule_preview.hpp"
 
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "broker/clients/denied_subscriptions.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,12 +1,11 @@
 #include "diagnostics/sparkplug_report.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "broker/sparkplug/sparkplug.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,11 +1,10 @@
 #include "journal/record.hpp"
 
 #include "base/checksum.hpp"
+#include "base/fmt.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "migrate/import.hpp"
 
 #include "access/lines.hpp"
+#include "base/fmt.hpp"
 #include "broker/clients/ending.hpp"
 #include "broker/clients/will.hpp"
 #include "broker/messages/deliver.hpp"
@@ -12,8 +13,6 @@
 #include <algorithm>
 #include <memory>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,14 +1,13 @@
 #include "migrate/line_fields.hpp"
 
 #include "base/base64.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

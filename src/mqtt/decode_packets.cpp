@@ -1,8 +1,8 @@
 #include "mqtt/decode_packets.hpp"
 
-#include <utility>
+#include "base/fmt.hpp"
 
-#include <fmt/core.h>
+#include <utility>
 
 namespace tandemq::mqtt {
 namespace {

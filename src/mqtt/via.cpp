@@ -1,8 +1,7 @@
 #include "mqtt/via.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
-
-#include <fmt/core.h>
 
 namespace tandemq::mqtt {
 

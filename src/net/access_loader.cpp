@@ -1,5 +1,6 @@
 #include "net/access_loader.hpp"
 
+#include "base/fmt.hpp"
 #include "config/files.hpp"
 #include "os/entropy.hpp"
 #include "os/files.hpp"
@@ -9,8 +10,6 @@
 #include <map>
 #include <string>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

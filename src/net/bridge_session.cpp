@@ -1,5 +1,6 @@
 #include "net/bridge_session.hpp"
 
+#include "base/fmt.hpp"
 #include "base/shell_word.hpp"
 #include "bridge/bridge_topics.hpp"
 #include "broker/bridging/site.hpp"
@@ -8,8 +9,6 @@
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

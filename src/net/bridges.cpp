@@ -1,5 +1,6 @@
 #include "net/bridges.hpp"
 
+#include "base/fmt.hpp"
 #include "base/shell_word.hpp"
 #include "broker/bridging/bridge_seed.hpp"
 #include "broker/bridging/refused_messages.hpp"
@@ -12,8 +13,6 @@
 #include <future>
 #include <set>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

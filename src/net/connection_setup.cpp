@@ -1,5 +1,6 @@
 #include "net/connection_setup.hpp"
 
+#include "base/fmt.hpp"
 #include "net/proxy_header.hpp"
 #include "net/tls/tls_stream.hpp"
 #include "net/websocket/websocket_stream.hpp"
@@ -11,7 +12,6 @@
 #include <cstring>
 #include <utility>
 
-#include <fmt/core.h>
 #include <sys/socket.h>
 
 namespace tandemq {

@@ -1,13 +1,12 @@
 #include "net/inbox.hpp"
 
+#include "base/fmt.hpp"
 #include "mqtt/decode.hpp"
 #include "mqtt/frame.hpp"
 #include "net/publish_gate.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

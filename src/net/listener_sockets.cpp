@@ -1,5 +1,6 @@
 #include "net/listener_sockets.hpp"
 
+#include "base/fmt.hpp"
 #include "base/platform.hpp"
 #include "replication/peer_address.hpp"
 
@@ -9,7 +10,6 @@
 #include <utility>
 
 #include <asio/ip/v6_only.hpp>
-#include <fmt/core.h>
 #include <sys/socket.h>
 
 namespace tandemq {

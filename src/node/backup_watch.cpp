@@ -1,11 +1,10 @@
 #include "node/backup_watch.hpp"
 
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "recovery/backup_status.hpp"
 
 #include <memory>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 

@@ -1,5 +1,6 @@
 #include "node/built_config.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "bridge/bridge_files.hpp"
 #include "config/admin_address.hpp"
@@ -12,8 +13,6 @@
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

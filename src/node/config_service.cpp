@@ -2,6 +2,7 @@
 
 #include "admin/forwarding.hpp"
 #include "admin/handlers/ask.hpp"
+#include "base/fmt.hpp"
 #include "broker/operate.hpp"
 #include "config/reload.hpp"
 #include "node/node.hpp"
@@ -16,7 +17,6 @@
 
 #include <asio/executor_work_guard.hpp>
 #include <asio/post.hpp>
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

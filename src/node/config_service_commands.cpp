@@ -2,6 +2,7 @@
 #include "admin/commands/admin_call.hpp"
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/connected_users.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "net/bridge_session.hpp"
 #include "node/config_service.hpp"
@@ -11,8 +12,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,5 +1,6 @@
 // ConfigService: applies the files that config.managed lists. Each group of files becomes a version
 // of its own, so that a mistake in the ACL does not hold back the removal of a user.
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "node/config_service.hpp"
 
@@ -8,7 +9,6 @@
 
 #include <asio/executor_work_guard.hpp>
 #include <asio/post.hpp>
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

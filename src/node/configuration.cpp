@@ -1,5 +1,6 @@
 #include "node/configuration.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "node/first_users.hpp"
 #include "os/files.hpp"
@@ -11,8 +12,6 @@
 #include <optional>
 #include <system_error>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 

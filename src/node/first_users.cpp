@@ -1,5 +1,6 @@
 #include "node/first_users.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/options/environment.hpp"
 #include "config/text_files.hpp"
@@ -9,7 +10,6 @@
 #include <cstdlib>
 #include <vector>
 
-#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {

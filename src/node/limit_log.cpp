@@ -1,6 +1,6 @@
 #include "node/limit_log.hpp"
 
-#include <fmt/core.h>
+#include "base/fmt.hpp"
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "node/login_cache.hpp"
 
 #include "base/checksum.hpp"
+#include "base/fmt.hpp"
 #include "base/platform.hpp"
 #include "base/result.hpp"
 #include "os/files.hpp"
@@ -12,7 +13,6 @@
 #include <utility>
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <linux/magic.h>
 #include <sys/stat.h>
 #include <sys/vfs.h>

@@ -1,5 +1,6 @@
 #include "node/managed_files.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/text_files.hpp"
 #include "node/first_users.hpp"
@@ -8,8 +9,6 @@
 #include "settings/managed_items.hpp"
 
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,5 +1,6 @@
 #include "node/node.hpp"
 
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "config/files.hpp"
 #include "failover/vip/vip.hpp"
@@ -12,8 +13,6 @@
 #include <csignal>
 #include <cstdlib>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,5 +1,6 @@
 // Node: its roles. It is the primary at once without a peer, and otherwise when the pair decides
 // so.
+#include "base/fmt.hpp"
 #include "base/shell_word.hpp"
 #include "base/text.hpp"
 #include "config/sync_policy.hpp"
@@ -9,8 +10,6 @@
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

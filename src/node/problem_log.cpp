@@ -1,13 +1,12 @@
 #include "node/problem_log.hpp"
 
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/text.hpp"
 #include "node/queue_log.hpp"
 
 #include <algorithm>
 #include <cstddef>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

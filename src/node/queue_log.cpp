@@ -1,12 +1,11 @@
 #include "node/queue_log.hpp"
 
+#include "base/fmt.hpp"
 #include "core/clock.hpp"
 
 #include <algorithm>
 #include <cstddef>
 #include <vector>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

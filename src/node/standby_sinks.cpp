@@ -1,9 +1,9 @@
 #include "node/standby_sinks.hpp"
 
+#include "base/fmt.hpp"
 #include "os/local_peer.hpp"
 #include "topic/name.hpp"
 
-#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {

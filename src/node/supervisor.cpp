@@ -1,10 +1,10 @@
 #include "node/supervisor.hpp"
 
+#include "base/fmt.hpp"
 #include "base/time.hpp"
 
 #include <cstdint>
 
-#include <fmt/core.h>
 #include <systemd/sd-daemon.h>
 
 namespace tandemq {

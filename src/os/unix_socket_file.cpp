@@ -1,10 +1,11 @@
 #include "os/unix_socket_file.hpp"
 
+#include "base/fmt.hpp"
+
 #include <cerrno>
 #include <cstring>
 #include <utility>
 
-#include <fmt/core.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>

@@ -1,12 +1,11 @@
 #include "outbound/client_handshakes.hpp"
 
 #include "base/base64.hpp"
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "outbound/http_message.hpp"
 #include "outbound/websocket_wire.hpp"
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -2,13 +2,13 @@
 
 #include "base/base64.hpp"
 #include "base/ensure.hpp"
+#include "base/fmt.hpp"
 #include "outbound/websocket_wire.hpp"
 
 #include <system_error>
 
 #include <asio/post.hpp>
 #include <asio/write.hpp>
-#include <fmt/core.h>
 #include <netinet/tcp.h>
 #include <openssl/rand.h>
 

@@ -2,13 +2,13 @@
 
 #include "base/c_ptr.hpp"
 #include "base/ensure.hpp"
+#include "base/fmt.hpp"
 #include "config/tls/tls_files.hpp"
 
 #include <ctime>
 #include <memory>
 
 #include <asio/ssl/error.hpp>
-#include <fmt/core.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>

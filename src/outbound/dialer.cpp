@@ -1,5 +1,6 @@
 #include "outbound/dialer.hpp"
 
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "outbound/client_handshakes.hpp"
@@ -13,7 +14,6 @@
 #include <asio/ssl/error.hpp>
 #include <asio/write.hpp>
 #include <fcntl.h>
-#include <fmt/core.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <openssl/ssl.h>

@@ -1,5 +1,6 @@
 #include "outbound/kubernetes_api.hpp"
 
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "os/files.hpp"
@@ -13,7 +14,6 @@
 #include <utility>
 
 #include <asio/post.hpp>
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

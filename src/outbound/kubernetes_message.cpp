@@ -1,12 +1,11 @@
 #include "outbound/kubernetes_message.hpp"
 
+#include "base/fmt.hpp"
 #include "outbound/json_reply.hpp"
 
 #include <array>
 #include <cstddef>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

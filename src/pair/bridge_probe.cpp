@@ -1,10 +1,9 @@
 #include "pair/bridge_probe.hpp"
 
+#include "base/fmt.hpp"
 #include "net/bridge_session.hpp"
 
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,11 +1,12 @@
 #include "pair/command_forwarder.hpp"
 
+#include "base/fmt.hpp"
+
 #include <chrono>
 #include <string>
 #include <utility>
 
 #include <asio/post.hpp>
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

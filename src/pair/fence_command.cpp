@@ -1,12 +1,11 @@
 #include "pair/fence_command.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/command_words.hpp"
 #include "pair/pair_service.hpp"
 
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,5 +1,6 @@
 #include "pair/keepalived_watch.hpp"
 
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "config/vip_addresses.hpp"
 #include "os/files.hpp"
@@ -11,7 +12,6 @@
 #include <utility>
 
 #include <fcntl.h>
-#include <fmt/core.h>
 #include <sys/inotify.h>
 #include <unistd.h>
 

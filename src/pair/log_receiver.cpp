@@ -1,5 +1,6 @@
 #include "pair/log_receiver.hpp"
 
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "core/disk_guard.hpp"
 #include "core/memory_guard.hpp"
@@ -12,7 +13,6 @@
 #include <utility>
 
 #include <asio/post.hpp>
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

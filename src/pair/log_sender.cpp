@@ -1,12 +1,12 @@
 #include "pair/log_sender.hpp"
 
+#include "base/fmt.hpp"
 #include "failover/verdict.hpp"
 #include "pair/pair_service.hpp"
 
 #include <utility>
 
 #include <asio/post.hpp>
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "pair/node_settings.hpp"
 
 #include "access/digest.hpp"
+#include "base/fmt.hpp"
 #include "config/files.hpp"
 #include "config/listeners/listener_url.hpp"
 #include "config/options/options.hpp"
@@ -12,8 +13,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,12 +1,11 @@
 #include "pair/pair_relay.hpp"
 
+#include "base/fmt.hpp"
 #include "net/mqtt_server.hpp"
 #include "net/relay/relay.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 

@@ -1,9 +1,8 @@
 #include "pair/pair_requests.hpp"
 
+#include "base/fmt.hpp"
 #include "pair/pair_service.hpp"
 #include "pair/pair_status.hpp"
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

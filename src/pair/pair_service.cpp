@@ -1,5 +1,6 @@
 #include "pair/pair_service.hpp"
 
+#include "base/fmt.hpp"
 #include "config/command_words.hpp"
 #include "failover/forecast.hpp"
 #include "failover/witness/make_witness.hpp"
@@ -11,7 +12,6 @@
 #include <utility>
 
 #include <asio/post.hpp>
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,5 +1,6 @@
 #include "pair/peer_connector.hpp"
 
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "config/files.hpp"
@@ -12,8 +13,6 @@
 #include <algorithm>
 #include <string_view>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,5 +1,6 @@
 #include "pair/peer_status_exchange.hpp"
 
+#include "base/fmt.hpp"
 #include "base/platform.hpp"
 #include "base/text.hpp"
 #include "base/version.hpp"
@@ -11,8 +12,6 @@
 #include <chrono>
 #include <string_view>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,12 +1,11 @@
 #include "pair/site_log_sender.hpp"
 
+#include "base/fmt.hpp"
 #include "base/version.hpp"
 #include "pair/peer_connector.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,12 +1,11 @@
 #include "pair/snapshot_receiver.hpp"
 
+#include "base/fmt.hpp"
 #include "recovery/recover.hpp"
 
 #include <filesystem>
 #include <system_error>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 

@@ -1,14 +1,13 @@
 #include "recovery/archive.hpp"
 
 #include "base/ensure.hpp"
+#include "base/fmt.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <system_error>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "recovery/backup_file.hpp"
 
 #include "base/ensure.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "os/files.hpp"
 
@@ -11,7 +12,6 @@
 #include <set>
 #include <utility>
 
-#include <fmt/core.h>
 #include <openssl/evp.h>
 #include <unistd.h>
 

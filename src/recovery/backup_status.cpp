@@ -1,5 +1,6 @@
 #include "recovery/backup_status.hpp"
 
+#include "base/fmt.hpp"
 #include "base/platform.hpp"
 #include "base/text.hpp"
 #include "os/files.hpp"
@@ -10,8 +11,6 @@
 #include <sstream>
 #include <system_error>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

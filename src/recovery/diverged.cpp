@@ -1,5 +1,6 @@
 #include "recovery/diverged.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "os/files.hpp"
 #include "recovery/backup.hpp"
@@ -13,8 +14,6 @@
 #include <tuple>
 #include <utility>
 #include <variant>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

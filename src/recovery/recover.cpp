@@ -1,12 +1,11 @@
 #include "recovery/recover.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "store/bodies.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

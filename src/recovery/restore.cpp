@@ -1,5 +1,6 @@
 #include "recovery/restore.hpp"
 
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "os/files.hpp"
 #include "os/path_owner.hpp"
@@ -12,7 +13,6 @@
 #include <vector>
 
 #include <fcntl.h>
-#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {

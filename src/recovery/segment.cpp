@@ -1,5 +1,6 @@
 #include "recovery/segment.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/wire.hpp"
 #include "os/files.hpp"
@@ -9,8 +10,6 @@
 #include <optional>
 #include <string_view>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

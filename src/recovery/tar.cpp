@@ -1,10 +1,9 @@
 #include "recovery/tar.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 
 #include <optional>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,12 +1,11 @@
 #include "recovery/timeline.hpp"
 
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 
 #include <algorithm>
 #include <map>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,11 +1,11 @@
 #include "recovery/verify.hpp"
 
+#include "base/fmt.hpp"
+
 #include <algorithm>
 #include <optional>
 #include <set>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "session/state.hpp"
 
 #include "base/checksum.hpp"
+#include "base/fmt.hpp"
 #include "session/rows.hpp"
 
 #include <algorithm>
@@ -9,8 +10,6 @@
 #include <map>
 #include <numeric>
 #include <string>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,13 +1,12 @@
 #include "session/tables.hpp"
 
 #include "base/checksum.hpp"
+#include "base/fmt.hpp"
 
 #include <algorithm>
 #include <array>
 #include <bit>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "settings/item_diff.hpp"
 
 #include "access/accounts.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "bridge/bridge_text.hpp"
 #include "config/tls/tls_chain.hpp"
@@ -9,8 +10,6 @@
 #include <cstdint>
 #include <map>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

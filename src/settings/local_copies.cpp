@@ -1,6 +1,7 @@
 #include "settings/local_copies.hpp"
 
 #include "base/base64.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "settings/item_diff.hpp"
 
@@ -8,8 +9,6 @@
 #include <array>
 #include <sstream>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,12 +1,11 @@
 #include "settings/managed_copies.hpp"
 
 #include "base/base64.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 
 #include <algorithm>
 #include <cstddef>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,12 +1,11 @@
 #include "settings/managed_items.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/options/environment.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

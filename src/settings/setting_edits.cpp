@@ -1,5 +1,6 @@
 #include "settings/setting_edits.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/check.hpp"
 #include "config/shared_settings.hpp"
@@ -8,8 +9,6 @@
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

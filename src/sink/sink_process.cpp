@@ -1,5 +1,6 @@
 #include "sink/sink_process.hpp"
 
+#include "base/fmt.hpp"
 #include "base/utf8.hpp"
 #include "os/process_limits.hpp"
 
@@ -9,7 +10,6 @@
 #include <exception>
 
 #include <asio/signal_set.hpp>
-#include <fmt/core.h>
 #include <systemd/sd-daemon.h>
 
 namespace tandemq {

@@ -1,12 +1,11 @@
 #include "sink/sink_protocol.hpp"
 
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 #include "topic/name.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "sink/sink_settings.hpp"
 
 #include "base/edit_distance.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "config/host_port.hpp"
@@ -8,8 +9,6 @@
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

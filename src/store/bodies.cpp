@@ -1,12 +1,11 @@
 #include "store/bodies.hpp"
 
+#include "base/fmt.hpp"
 #include "store/damage_report.hpp"
 
 #include <algorithm>
 #include <set>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 // Finding damage while the store is in use: the scrub, and the errors of compactions.
 #include "store/rocks_store.hpp"
 
+#include "base/fmt.hpp"
 #include "os/files.hpp"
 #include "store/disk_failure.hpp"
 #include "store/read_failure.hpp"
@@ -10,7 +11,6 @@
 #include <filesystem>
 #include <utility>
 
-#include <fmt/core.h>
 #include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
 #include <rocksdb/listener.h>

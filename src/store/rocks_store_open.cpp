@@ -1,4 +1,5 @@
 // Opens a store, and handles a database that is damaged, locked or missing.
+#include "base/fmt.hpp"
 #include "os/files.hpp"
 #include "store/read_failure.hpp"
 #include "store/rocks_store.hpp"
@@ -10,7 +11,6 @@
 #include <utility>
 
 #include <fcntl.h>
-#include <fmt/core.h>
 #include <rocksdb/db.h>
 
 namespace tandemq {

@@ -3,6 +3,7 @@
 #include "store/rocks_store.hpp"
 
 #include "base/ensure.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "store/read_failure.hpp"
 #include "store/rocks_store_options.hpp"
@@ -12,7 +13,6 @@
 #include <optional>
 #include <utility>
 
-#include <fmt/core.h>
 #include <rocksdb/db.h>
 
 namespace tandemq {

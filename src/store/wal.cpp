@@ -1,6 +1,7 @@
 #include "store/wal.hpp"
 
 #include "base/ensure.hpp"
+#include "base/fmt.hpp"
 #include "os/files.hpp"
 #include "store/disk_failure.hpp"
 #include "store/read_failure.hpp"
@@ -15,7 +16,6 @@
 #include <utility>
 
 #include <fcntl.h>
-#include <fmt/core.h>
 #include <sys/uio.h>
 #include <unistd.h>
 

@@ -2,6 +2,7 @@
 // damage. No file is changed until everything has been checked.
 #include "store/wal.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "os/files.hpp"
 
@@ -15,7 +16,6 @@
 #include <utility>
 
 #include <fcntl.h>
-#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {

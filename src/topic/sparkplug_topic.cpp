@@ -1,10 +1,10 @@
 #include "topic/sparkplug_topic.hpp"
 
+#include "base/fmt.hpp"
+
 #include <algorithm>
 #include <array>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 

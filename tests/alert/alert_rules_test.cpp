@@ -1,5 +1,6 @@
 #include "alert/alert_rules.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "failover/rules.hpp"
 
@@ -10,7 +11,6 @@
 #include <vector>
 
 #include <doctest/doctest.h>
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

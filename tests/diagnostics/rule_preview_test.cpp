@@ -1,5 +1,6 @@
 #include "diagnostics/rule_preview.hpp"
 
+#include "base/fmt.hpp"
 #include "tests/broker/lab.hpp"
 #include "tests/broker/packets.hpp"
 
@@ -14,7 +15,6 @@
 #include <vector>
 
 #include <doctest/doctest.h>
-#include <fmt/core.h>
 
 using namespace tandemq;
 

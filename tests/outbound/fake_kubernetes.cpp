@@ -1,5 +1,6 @@
 #include "tests/outbound/fake_kubernetes.hpp"
 
+#include "base/fmt.hpp"
 #include "base/json.hpp"
 #include "base/text.hpp"
 #include "outbound/http_message.hpp"
@@ -16,7 +17,6 @@
 #include <asio/ssl/context.hpp>
 #include <asio/ssl/stream.hpp>
 #include <asio/write.hpp>
-#include <fmt/core.h>
 
 namespace tandemq::tests {
 

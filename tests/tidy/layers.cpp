@@ -20,6 +20,7 @@ constexpr std::array kLibraries = {
     Library{"sqlite3", "src/migrate/mosquitto/mosquitto_sqlite"},
     Library{"librdkafka/", "src/sink/kafka/rdkafka_"},
     Library{"curl/", "src/alert/alert_delivery"},
+    Library{"fmt/core.h", "src/base/fmt"},
     Library{"doctest/", "tests/"},
 };
 

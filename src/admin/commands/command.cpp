@@ -1,10 +1,9 @@
 #include "admin/commands/command.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 
 #include <algorithm>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

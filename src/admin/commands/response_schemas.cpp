@@ -1,12 +1,11 @@
 #include "admin/commands/response_schemas.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 
 #include <algorithm>
 #include <cstddef>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

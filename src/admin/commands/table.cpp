@@ -1,12 +1,11 @@
 #include "admin/commands/table.hpp"
 
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 
 #include <algorithm>
 #include <cstdint>
 #include <cstring>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -6,6 +6,7 @@
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/config_edit.hpp"
 #include "admin/handlers/handlers.hpp"
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/text.hpp"
 #include "broker/clients/denied_subscriptions.hpp"
@@ -21,8 +22,6 @@
 #include <string>
 #include <utility>
 #include <vector>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

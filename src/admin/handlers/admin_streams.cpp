@@ -1,9 +1,9 @@
 #include "admin/handlers/admin_streams.hpp"
 
+#include "base/fmt.hpp"
+
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

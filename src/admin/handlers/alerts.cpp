@@ -4,6 +4,7 @@
 #include "admin/handlers/handlers.hpp"
 #include "alert/alert_service.hpp"
 #include "alert/alert_text.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/options/options.hpp"
 #include "settings/setting_edits.hpp"
@@ -13,8 +14,6 @@
 #include <string>
 #include <utility>
 #include <vector>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -2,6 +2,7 @@
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/store_copy.hpp"
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/text.hpp"
 #include "core/disk_guard.hpp"
@@ -21,7 +22,6 @@
 #include <thread>
 #include <utility>
 
-#include <fmt/core.h>
 #include <openssl/crypto.h>
 
 namespace tandemq {

@@ -4,6 +4,7 @@
 #include "admin/handlers/config_edit.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 #include "base/shell_word.hpp"
 #include "base/text.hpp"
 #include "bridge/bridge_tester.hpp"
@@ -22,8 +23,6 @@
 #include <optional>
 #include <thread>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

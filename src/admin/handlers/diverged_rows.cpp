@@ -1,13 +1,12 @@
 #include "admin/handlers/diverged_rows.hpp"
 
+#include "base/fmt.hpp"
 #include "journal/config_entries.hpp"
 #include "topic/subscription.hpp"
 
 #include <cstdint>
 #include <utility>
 #include <variant>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

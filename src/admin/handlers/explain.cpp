@@ -1,15 +1,16 @@
 // The handler of `explain`. The core thread supplies the client's state and, page by page, its
 // events. The log is read and decoded on the request's thread.
-#include "diagnostics/explain.hpp"
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/client_search.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "broker/telemetry/problem_notes.hpp"
 #include "core/clock.hpp"
+#include "diagnostics/explain.hpp"
 #include "diagnostics/problem_watch.hpp"
 #include "topic/name.hpp"
 
@@ -19,8 +20,6 @@
 #include <map>
 #include <optional>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

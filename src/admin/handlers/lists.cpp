@@ -3,6 +3,7 @@
 #include "admin/handlers/client_filter.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/reports.hpp"
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/text.hpp"
 #include "diagnostics/devices.hpp"
@@ -17,8 +18,6 @@
 #include <string_view>
 #include <thread>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

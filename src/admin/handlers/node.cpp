@@ -2,6 +2,7 @@
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/reports.hpp"
+#include "base/fmt.hpp"
 #include "base/platform.hpp"
 #include "base/text.hpp"
 #include "base/version.hpp"
@@ -15,8 +16,6 @@
 #include <thread>
 #include <utility>
 #include <vector>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,14 +1,13 @@
 // Handlers that compare the nodes of a pair, move the primary role, and manage the witness.
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "failover/witness/witness_protocol.hpp"
 #include "replication/comparison.hpp"
 
 #include <chrono>
 #include <thread>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

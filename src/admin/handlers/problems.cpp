@@ -2,6 +2,7 @@
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/topic_watch_scope.hpp"
+#include "base/fmt.hpp"
 #include "core/clock.hpp"
 #include "diagnostics/traffic.hpp"
 
@@ -12,8 +13,6 @@
 #include <memory>
 #include <thread>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

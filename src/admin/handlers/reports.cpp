@@ -1,12 +1,11 @@
 #include "admin/handlers/reports.hpp"
 
+#include "base/fmt.hpp"
 #include "config/queue_full_rule.hpp"
 #include "core/clock.hpp"
 
 #include <string>
 #include <string_view>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

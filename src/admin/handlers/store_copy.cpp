@@ -1,6 +1,7 @@
 #include "admin/handlers/store_copy.hpp"
 
 #include "admin/commands/command_handlers.hpp"
+#include "base/fmt.hpp"
 #include "os/files.hpp"
 #include "recovery/backup.hpp"
 
@@ -8,8 +9,6 @@
 #include <cstdint>
 #include <filesystem>
 #include <system_error>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -3,6 +3,7 @@
 #include "admin/handlers/handlers.hpp"
 #include "admin/handlers/topic_watch_scope.hpp"
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 #include "base/utf8.hpp"
 #include "diagnostics/topic_branches.hpp"
 #include "migrate/line_fields.hpp"
@@ -15,8 +16,6 @@
 #include <optional>
 #include <thread>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

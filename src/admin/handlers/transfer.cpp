@@ -1,6 +1,7 @@
 // Handlers for `export` and `import lines`.
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/handlers.hpp"
+#include "base/fmt.hpp"
 #include "base/version.hpp"
 #include "core/body_reader.hpp"
 #include "core/clock.hpp"
@@ -9,8 +10,6 @@
 
 #include <memory>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

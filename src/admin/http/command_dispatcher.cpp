@@ -2,14 +2,13 @@
 
 #include "base/ensure.hpp"
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <memory>
 #include <string_view>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

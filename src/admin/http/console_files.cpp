@@ -1,12 +1,11 @@
 #include "admin/http/console_files.hpp"
 
 #include "base/checksum.hpp"
+#include "base/fmt.hpp"
 
 #include <algorithm>
 #include <array>
 #include <iterator>
-
-#include <fmt/core.h>
 
 // Defined in console_files.S.
 extern "C" {

@@ -2,12 +2,11 @@
 
 #include "admin/http/console_files.hpp"
 #include "admin/http/openapi.hpp"
+#include "base/fmt.hpp"
 
 #include <algorithm>
 #include <array>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,5 +1,6 @@
 // ConsoleRequest: the routes of a session (login, session, logout and password), and its cookie.
 #include "admin/http/console_request.hpp"
+#include "base/fmt.hpp"
 #include "base/time.hpp"
 
 #include <algorithm>
@@ -7,8 +8,6 @@
 #include <string>
 #include <utility>
 #include <vector>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

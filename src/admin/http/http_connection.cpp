@@ -1,5 +1,6 @@
 #include "admin/http/http_connection.hpp"
 
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/time.hpp"
 #include "os/socket_address.hpp"
@@ -11,7 +12,6 @@
 #include <string_view>
 #include <utility>
 
-#include <fmt/core.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <openssl/err.h>

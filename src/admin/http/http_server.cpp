@@ -4,6 +4,7 @@
 #include "admin/http/console_request.hpp"
 #include "admin/http/http_loop.hpp"
 #include "base/ensure.hpp"
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "config/host_port.hpp"
 #include "os/descriptor.hpp"
@@ -14,7 +15,6 @@
 #include <string_view>
 #include <utility>
 
-#include <fmt/core.h>
 #include <httplib.h>
 #include <openssl/crypto.h>
 #include <sys/socket.h>

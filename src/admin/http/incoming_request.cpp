@@ -1,12 +1,11 @@
 #include "admin/http/incoming_request.hpp"
 
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "outbound/http_message.hpp"
 
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

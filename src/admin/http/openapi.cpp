@@ -2,6 +2,7 @@
 
 #include "admin/commands/command.hpp"
 #include "admin/commands/response_schemas.hpp"
+#include "base/fmt.hpp"
 #include "base/json.hpp"
 
 #include <algorithm>
@@ -10,8 +11,6 @@
 #include <string_view>
 #include <utility>
 #include <vector>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,5 +1,6 @@
 #include "admin/monitoring/audit_line.hpp"
 
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
@@ -7,8 +8,6 @@
 #include "mqtt/reason.hpp"
 
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

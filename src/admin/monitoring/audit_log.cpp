@@ -1,11 +1,12 @@
 #include "admin/monitoring/audit_log.hpp"
 
+#include "base/fmt.hpp"
+
 #include <cerrno>
 #include <cstring>
 #include <utility>
 
 #include <fcntl.h>
-#include <fmt/core.h>
 #include <sys/uio.h>
 #include <systemd/sd-journal.h>
 #include <unistd.h>

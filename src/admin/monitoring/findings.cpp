@@ -1,13 +1,12 @@
 #include "admin/monitoring/findings.hpp"
 
+#include "base/fmt.hpp"
 #include "base/platform.hpp"
 
 #include <algorithm>
 #include <array>
 #include <string_view>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,8 +1,8 @@
 #include "admin/monitoring/health.hpp"
 
-#include <string>
+#include "base/fmt.hpp"
 
-#include <fmt/core.h>
+#include <string>
 
 namespace tandemq {
 namespace {

@@ -1,11 +1,10 @@
 #include "broker/bridging/refused_messages.hpp"
 
+#include "base/fmt.hpp"
 #include "broker/messages/deliver.hpp"
 #include "broker/messages/queue_room.hpp"
 #include "broker/operate.hpp"
 #include "broker/telemetry/queue_levels.hpp"
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -2,6 +2,7 @@
 
 #include "access/digest.hpp"
 #include "base/checksum.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "broker/step.hpp"
@@ -12,8 +13,6 @@
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

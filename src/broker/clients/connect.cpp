@@ -1,5 +1,6 @@
 #include "broker/clients/connect.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "broker/bridging/site.hpp"
 #include "broker/clients/admission.hpp"
@@ -28,8 +29,6 @@
 #include <algorithm>
 #include <string>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,5 +1,6 @@
 #include "broker/clients/expire.hpp"
 
+#include "base/fmt.hpp"
 #include "broker/clients/connect_queue.hpp"
 #include "broker/clients/ending.hpp"
 #include "broker/clients/leave.hpp"
@@ -15,8 +16,6 @@
 
 #include <algorithm>
 #include <string>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

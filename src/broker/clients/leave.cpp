@@ -1,5 +1,6 @@
 #include "broker/clients/leave.hpp"
 
+#include "base/fmt.hpp"
 #include "broker/clients/admission.hpp"
 #include "broker/clients/ending.hpp"
 #include "broker/clients/will.hpp"
@@ -11,8 +12,6 @@
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 

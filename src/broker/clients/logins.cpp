@@ -1,5 +1,6 @@
 #include "broker/clients/logins.hpp"
 
+#include "base/fmt.hpp"
 #include "broker/clients/connect.hpp"
 #include "broker/clients/leave.hpp"
 #include "broker/telemetry/audit.hpp"
@@ -9,8 +10,6 @@
 #include <chrono>
 #include <string>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 

@@ -1,10 +1,9 @@
 #include "broker/clients/trust.hpp"
 
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "config/trust_rule.hpp"
 #include "topic/name.hpp"
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

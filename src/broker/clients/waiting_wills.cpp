@@ -1,10 +1,9 @@
 #include "broker/clients/waiting_wills.hpp"
 
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 
 #include <algorithm>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

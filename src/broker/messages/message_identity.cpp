@@ -1,5 +1,6 @@
 #include "broker/messages/message_identity.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "broker/messages/sink_position.hpp"
 #include "mqtt/identity.hpp"
@@ -7,8 +8,6 @@
 
 #include <algorithm>
 #include <memory>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

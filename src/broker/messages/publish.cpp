@@ -1,5 +1,6 @@
 #include "broker/messages/publish.hpp"
 
+#include "base/fmt.hpp"
 #include "base/utf8.hpp"
 #include "broker/bridging/site.hpp"
 #include "broker/clients/leave.hpp"
@@ -17,8 +18,6 @@
 #include <algorithm>
 #include <optional>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "broker/messages/subscribe.hpp"
 
 #include "access/lines.hpp"
+#include "base/fmt.hpp"
 #include "base/utf8.hpp"
 #include "broker/bridging/demand.hpp"
 #include "broker/clients/leave.hpp"
@@ -17,8 +18,6 @@
 #include <string_view>
 #include <utility>
 #include <vector>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,14 +1,13 @@
 #include "broker/telemetry/audit.hpp"
 
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 #include "broker/clients/denied_subscriptions.hpp"
 #include "broker/step.hpp"
 
 #include <array>
 #include <string_view>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 

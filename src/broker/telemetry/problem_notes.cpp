@@ -1,12 +1,11 @@
 #include "broker/telemetry/problem_notes.hpp"
 
 #include "base/checksum.hpp"
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 
 #include <algorithm>
 #include <string>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

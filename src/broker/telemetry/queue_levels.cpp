@@ -1,6 +1,7 @@
 #include "broker/telemetry/queue_levels.hpp"
 
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "broker/context.hpp"
 #include "config/queue_full_rule.hpp"
@@ -8,8 +9,6 @@
 #include <algorithm>
 #include <string_view>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

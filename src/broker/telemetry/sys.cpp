@@ -1,5 +1,6 @@
 #include "broker/telemetry/sys.hpp"
 
+#include "base/fmt.hpp"
 #include "base/version.hpp"
 #include "broker/messages/deliver.hpp"
 #include "broker/messages/route.hpp"
@@ -10,8 +11,6 @@
 #include <iterator>
 #include <numeric>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

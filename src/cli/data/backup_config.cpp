@@ -1,5 +1,6 @@
 #include "cli/data/backup_config.hpp"
 
+#include "base/fmt.hpp"
 #include "cli/output.hpp"
 #include "cli/service.hpp"
 #include "os/files.hpp"
@@ -15,7 +16,6 @@
 #include <system_error>
 
 #include <fcntl.h>
-#include <fmt/core.h>
 #include <grp.h>
 #include <pwd.h>
 #include <sys/stat.h>

@@ -2,6 +2,7 @@
 
 #include "base/base64.hpp"
 #include "base/c_ptr.hpp"
+#include "base/fmt.hpp"
 #include "base/platform.hpp"
 #include "cli/data/backup_config.hpp"
 #include "cli/setup/pair_wire.hpp"
@@ -17,7 +18,6 @@
 #include <system_error>
 
 #include <fcntl.h>
-#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {

@@ -1,5 +1,6 @@
 #include "cli/data/backup_restore.hpp"
 
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "cli/data/backup_config.hpp"
 #include "cli/data/backup_schedule.hpp"
@@ -22,7 +23,6 @@
 #include <system_error>
 
 #include <fcntl.h>
-#include <fmt/core.h>
 #include <pwd.h>
 #include <sys/stat.h>
 #include <unistd.h>

@@ -1,5 +1,6 @@
 #include "cli/data/backup_retention.hpp"
 
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/text.hpp"
 
@@ -7,8 +8,6 @@
 #include <functional>
 #include <optional>
 #include <set>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

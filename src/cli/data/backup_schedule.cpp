@@ -1,5 +1,6 @@
 #include "cli/data/backup_schedule.hpp"
 
+#include "base/fmt.hpp"
 #include "cli/config_files.hpp"
 #include "cli/data/backup_create.hpp"
 #include "cli/data/backup_retention.hpp"
@@ -13,7 +14,6 @@
 #include <utility>
 #include <vector>
 
-#include <fmt/core.h>
 #include <pwd.h>
 #include <unistd.h>
 

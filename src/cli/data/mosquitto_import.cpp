@@ -1,5 +1,6 @@
 #include "cli/data/mosquitto_import.hpp"
 
+#include "base/fmt.hpp"
 #include "base/platform.hpp"
 #include "cli/data/import_sender.hpp"
 #include "cli/data/offline_broker.hpp"
@@ -23,7 +24,6 @@
 #include <vector>
 
 #include <fcntl.h>
-#include <fmt/core.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 

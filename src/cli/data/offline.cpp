@@ -1,5 +1,6 @@
 #include "cli/data/offline.hpp"
 
+#include "base/fmt.hpp"
 #include "os/files.hpp"
 #include "os/path_owner.hpp"
 #include "recovery/reports.hpp"
@@ -7,8 +8,6 @@
 #include <filesystem>
 #include <system_error>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

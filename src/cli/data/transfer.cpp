@@ -1,5 +1,6 @@
 #include "cli/data/transfer.hpp"
 
+#include "base/fmt.hpp"
 #include "cli/output.hpp"
 #include "migrate/line.hpp"
 #include "migrate/line_check.hpp"
@@ -13,7 +14,6 @@
 #include <iostream>
 #include <variant>
 
-#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {

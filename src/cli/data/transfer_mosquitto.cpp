@@ -1,5 +1,6 @@
 // Runs `import mosquitto`: translates the configuration, and passes the database to
 // cli/data/mosquitto_import.
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "cli/data/mosquitto_conf_files.hpp"
@@ -17,8 +18,6 @@
 #include <iostream>
 #include <utility>
 #include <vector>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

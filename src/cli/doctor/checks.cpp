@@ -1,6 +1,7 @@
 #include "cli/doctor/checks.hpp"
 
 #include "base/file_budget.hpp"
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/platform.hpp"
 #include "base/text.hpp"
@@ -10,8 +11,6 @@
 #include <algorithm>
 #include <chrono>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq::doctor {
 namespace {

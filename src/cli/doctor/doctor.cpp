@@ -2,6 +2,7 @@
 
 #include "access/argon2.hpp"
 #include "access/digest.hpp"
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/platform.hpp"
 #include "base/version.hpp"
@@ -29,7 +30,6 @@
 #include <system_error>
 #include <utility>
 
-#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {

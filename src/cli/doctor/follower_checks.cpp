@@ -1,7 +1,6 @@
 // The checks of followers at other sites, and of this node if it is a follower.
+#include "base/fmt.hpp"
 #include "cli/doctor/checks.hpp"
-
-#include <fmt/core.h>
 
 namespace tandemq::doctor {
 namespace {

@@ -1,11 +1,10 @@
 // The checks whose result depends on where the broker runs: on a host, in a container or in
 // Kubernetes.
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/platform.hpp"
 #include "base/text.hpp"
 #include "cli/doctor/checks.hpp"
-
-#include <fmt/core.h>
 
 namespace tandemq::doctor {
 namespace {

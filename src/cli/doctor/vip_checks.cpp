@@ -1,11 +1,10 @@
 // The checks of the virtual IP address, and of the keepalived that moves it.
+#include "base/fmt.hpp"
 #include "base/platform.hpp"
 #include "cli/doctor/checks.hpp"
 #include "config/vip_addresses.hpp"
 
 #include <algorithm>
-
-#include <fmt/core.h>
 
 namespace tandemq::doctor {
 namespace {

@@ -1,5 +1,6 @@
 // Runs `tandemqctl pair add-follower`, which makes a third machine at another site follow the pair.
 // That machine uses `pair join`, as the second node does.
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "cli/handlers.hpp"
 #include "cli/output.hpp"
@@ -16,8 +17,6 @@
 #include <thread>
 #include <utility>
 #include <vector>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,5 +1,6 @@
 #include "cli/setup/client_route.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "cli/setup/pair_change.hpp"
@@ -10,8 +11,6 @@
 #include <array>
 #include <string_view>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,8 +1,8 @@
 #include "cli/setup/follower_wait.hpp"
 
-#include <utility>
+#include "base/fmt.hpp"
 
-#include <fmt/core.h>
+#include <utility>
 
 namespace tandemq {
 namespace {

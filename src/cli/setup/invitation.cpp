@@ -1,5 +1,6 @@
 #include "cli/setup/invitation.hpp"
 
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "cli/setup/pair_code.hpp"
@@ -8,7 +9,6 @@
 #include <array>
 #include <set>
 
-#include <fmt/core.h>
 #include <openssl/rand.h>
 
 namespace tandemq {

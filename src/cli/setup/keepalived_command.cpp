@@ -1,5 +1,6 @@
 #include "cli/setup/keepalived_command.hpp"
 
+#include "base/fmt.hpp"
 #include "cli/output.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/setup/keepalived_choice.hpp"
@@ -11,7 +12,6 @@
 #include <system_error>
 #include <vector>
 
-#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq {

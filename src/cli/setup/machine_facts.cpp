@@ -1,5 +1,6 @@
 #include "cli/setup/machine_facts.hpp"
 
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "base/version.hpp"
@@ -20,7 +21,6 @@
 
 #include <arpa/inet.h>
 #include <asio/io_context.hpp>
-#include <fmt/core.h>
 #include <net/if_arp.h>
 #include <netinet/in.h>
 #include <sys/ioctl.h>

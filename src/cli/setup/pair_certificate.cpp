@@ -1,6 +1,7 @@
 #include "cli/setup/pair_certificate.hpp"
 
 #include "base/c_ptr.hpp"
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "base/time.hpp"
@@ -11,7 +12,6 @@
 #include <string_view>
 #include <utility>
 
-#include <fmt/core.h>
 #include <openssl/bio.h>
 #include <openssl/bn.h>
 #include <openssl/ec.h>

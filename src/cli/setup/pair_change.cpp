@@ -1,5 +1,6 @@
 #include "cli/setup/pair_change.hpp"
 
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "config/host_port.hpp"
@@ -11,7 +12,6 @@
 #include <utility>
 
 #include <asio/ip/address.hpp>
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,5 +1,6 @@
 // Runs `tandemqctl pair create`, `replace`, `join`, `leave`, `plan` and `follower-key`. `create` is
 // itself the server that the other machine joins, so the broker needs no protocol for that.
+#include "base/fmt.hpp"
 #include "base/shell_word.hpp"
 #include "base/text.hpp"
 #include "cli/handlers.hpp"
@@ -29,8 +30,6 @@
 #include <filesystem>
 #include <set>
 #include <system_error>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,5 +1,6 @@
 #include "cli/setup/pair_plan.hpp"
 
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "cli/setup/keepalived_choice.hpp"
@@ -15,8 +16,6 @@
 #include <span>
 #include <string_view>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

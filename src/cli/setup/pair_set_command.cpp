@@ -1,4 +1,5 @@
 // Plans `tandemqctl pair set address`, `network` and `gateway`, and `witness add` and `remove`.
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/version.hpp"
 #include "cli/output.hpp"
@@ -11,8 +12,6 @@
 #include <algorithm>
 #include <array>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,5 +1,6 @@
 // Runs `tandemqctl site follow` and `site switchover`. The file that root writes comes from the
 // command line; the broker's responses decide only whether and when it is written.
+#include "base/fmt.hpp"
 #include "cli/config_files.hpp"
 #include "cli/handlers.hpp"
 #include "cli/output.hpp"
@@ -18,7 +19,6 @@
 #include <utility>
 
 #include <asio/io_context.hpp>
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,13 +1,12 @@
 #include "cli/setup/site_plan.hpp"
 
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "cli/setup/pair_plan.hpp"
 #include "config/host_port.hpp"
 #include "config/settings_file.hpp"
 
 #include <algorithm>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 

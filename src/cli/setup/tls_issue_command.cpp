@@ -1,4 +1,5 @@
 // `tandemqctl tls issue` signs the server certificate again with the CA of the pair.
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "cli/config_pull.hpp"
 #include "cli/handlers.hpp"
@@ -13,8 +14,6 @@
 #include <string>
 #include <utility>
 #include <vector>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

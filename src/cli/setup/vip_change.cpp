@@ -1,5 +1,6 @@
 #include "cli/setup/vip_change.hpp"
 
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "config/vip_addresses.hpp"
@@ -8,8 +9,6 @@
 #include <algorithm>
 #include <optional>
 #include <string_view>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,13 +1,12 @@
 // Plans `tandemqctl vip add` and `vip remove` for this machine. A primary switches over first, so
 // keepalived and the broker change only on a standby.
+#include "base/fmt.hpp"
 #include "cli/setup/machine_facts.hpp"
 #include "cli/setup/node_change.hpp"
 #include "cli/setup/pair_plan.hpp"
 #include "cli/setup/vip_change.hpp"
 #include "config/settings.hpp"
 #include "config/vip_addresses.hpp"
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

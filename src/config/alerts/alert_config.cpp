@@ -1,13 +1,12 @@
 #include "config/alerts/alert_config.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/options/options.hpp"
 
 #include <algorithm>
 #include <cstddef>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

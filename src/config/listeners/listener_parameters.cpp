@@ -1,5 +1,6 @@
 #include "config/listeners/listener_parameters.hpp"
 
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
@@ -15,8 +16,6 @@
 #include <span>
 #include <utility>
 #include <vector>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,12 +1,11 @@
 #include "config/listeners/listener_url.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/listeners/listener_parameters.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "config/options/environment.hpp"
 
 #include "base/edit_distance.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/options/options.hpp"
 
@@ -8,8 +9,6 @@
 #include <cstddef>
 #include <utility>
 #include <variant>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "config/options/options.hpp"
 
 #include "base/edit_distance.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "config/ack_rule.hpp"
@@ -14,8 +15,6 @@
 #include <chrono>
 #include <optional>
 #include <type_traits>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

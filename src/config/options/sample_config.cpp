@@ -1,12 +1,11 @@
 #include "config/options/sample_config.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/options/options.hpp"
 
 #include <string_view>
 #include <vector>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "config/tls/listener_tls.hpp"
 
 #include "base/c_ptr.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/listeners/listener_config.hpp"
 #include "config/tls/tls_chain.hpp"
@@ -11,7 +12,6 @@
 #include <string_view>
 #include <utility>
 
-#include <fmt/core.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 

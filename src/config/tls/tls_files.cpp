@@ -1,13 +1,13 @@
 #include "config/tls/tls_files.hpp"
 
 #include "base/c_ptr.hpp"
+#include "base/fmt.hpp"
 #include "config/tls/bio.hpp"
 
 #include <array>
 #include <ctime>
 #include <memory>
 
-#include <fmt/core.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>

@@ -3,6 +3,7 @@
 #include "access/acl.hpp"
 #include "access/lines.hpp"
 #include "access/password_file.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "migrate/mosquitto/mosquitto_dynsec.hpp"
 
@@ -11,8 +12,6 @@
 #include <set>
 #include <utility>
 #include <vector>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "migrate/mosquitto/mosquitto_bridges.hpp"
 
 #include "access/lines.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "bridge/bridge_settings.hpp"
 #include "config/listeners/listener_url.hpp"
@@ -9,8 +10,6 @@
 #include <algorithm>
 #include <utility>
 #include <vector>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

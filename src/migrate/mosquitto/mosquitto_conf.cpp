@@ -3,6 +3,7 @@
 #include "access/lines.hpp"
 #include "access/password_edit.hpp"
 #include "base/ensure.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/listeners/listener_url.hpp"
 #include "config/options/options.hpp"
@@ -18,8 +19,6 @@
 #include <optional>
 #include <set>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,8 +1,8 @@
 #include "migrate/mosquitto/mosquitto_db.hpp"
 
-#include <variant>
+#include "base/fmt.hpp"
 
-#include <fmt/core.h>
+#include <variant>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "migrate/mosquitto/mosquitto_db_lines.hpp"
 
 #include "access/lines.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "migrate/line_fields.hpp"
 #include "migrate/mosquitto/mosquitto_db_chunks.hpp"
@@ -15,8 +16,6 @@
 #include <string_view>
 #include <tuple>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "migrate/mosquitto/mosquitto_dynsec.hpp"
 
 #include "access/password_file.hpp"
+#include "base/fmt.hpp"
 #include "base/json.hpp"
 #include "topic/name.hpp"
 
@@ -8,8 +9,6 @@
 #include <map>
 #include <set>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,14 +1,13 @@
 #include "migrate/mosquitto/mosquitto_listener.hpp"
 
 #include "access/lines.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/listeners/listener_url.hpp"
 #include "config/tls/tls_chain.hpp"
 
 #include <algorithm>
 #include <array>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

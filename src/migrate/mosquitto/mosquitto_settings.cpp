@@ -1,13 +1,12 @@
 #include "migrate/mosquitto/mosquitto_settings.hpp"
 
 #include "access/lines.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "migrate/mosquitto/mosquitto_conf_options.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,6 +1,7 @@
 #include "net/relay/relay.hpp"
 
 #include "base/file_budget.hpp"
+#include "base/fmt.hpp"
 #include "base/platform.hpp"
 #include "base/text.hpp"
 #include "net/client_socket.hpp"
@@ -15,8 +16,6 @@
 #include <future>
 #include <string_view>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

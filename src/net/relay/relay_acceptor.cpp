@@ -1,9 +1,10 @@
 #include "net/relay/relay_acceptor.hpp"
 
+#include "base/fmt.hpp"
+
 #include <algorithm>
 #include <utility>
 
-#include <fmt/core.h>
 #include <sys/socket.h>
 
 namespace tandemq {

@@ -1,6 +1,7 @@
 #include "net/tls/tls_stream.hpp"
 
 #include "base/ensure.hpp"
+#include "base/fmt.hpp"
 #include "config/tls/bio.hpp"
 #include "net/websocket/websocket_output.hpp"
 
@@ -9,7 +10,6 @@
 #include <cstring>
 #include <utility>
 
-#include <fmt/core.h>
 #include <openssl/bio.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>

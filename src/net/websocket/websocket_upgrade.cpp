@@ -1,6 +1,7 @@
 #include "net/websocket/websocket_upgrade.hpp"
 
 #include "base/base64.hpp"
+#include "base/fmt.hpp"
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "outbound/http_message.hpp"
@@ -8,8 +9,6 @@
 
 #include <algorithm>
 #include <optional>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,5 +1,6 @@
 #include "sink/kafka/check.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "sink/kafka/rdkafka_consumer.hpp"
@@ -11,7 +12,6 @@
 #include <string>
 
 #include <asio/io_context.hpp>
-#include <fmt/core.h>
 
 namespace tandemq::kafka {
 namespace {

@@ -1,12 +1,12 @@
 #include "sink/kafka/export_service.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "sink/sink_process.hpp"
 
 #include <utility>
 
 #include <asio/post.hpp>
-#include <fmt/core.h>
 
 namespace tandemq::kafka {
 

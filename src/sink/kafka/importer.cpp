@@ -1,14 +1,13 @@
 #include "sink/kafka/importer.hpp"
 
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "mqtt/encode.hpp"
 
 #include <algorithm>
 #include <set>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq::kafka {
 namespace {

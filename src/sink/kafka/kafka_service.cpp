@@ -1,5 +1,6 @@
 #include "sink/kafka/kafka_service.hpp"
 
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/text.hpp"
 #include "sink/sink_process.hpp"
@@ -7,7 +8,6 @@
 #include <utility>
 
 #include <asio/post.hpp>
-#include <fmt/core.h>
 
 namespace tandemq::kafka {
 namespace {

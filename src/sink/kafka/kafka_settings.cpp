@@ -1,5 +1,6 @@
 #include "sink/kafka/kafka_settings.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "config/config.hpp"
@@ -8,8 +9,6 @@
 
 #include <algorithm>
 #include <array>
-
-#include <fmt/core.h>
 
 namespace tandemq::kafka {
 namespace {

@@ -2,6 +2,7 @@
 // signal or a completed command, and 1 if the configuration is invalid or a command has failed.
 // check.hpp describes status 2.
 #include "base/components.hpp"
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/text.hpp"
 #include "base/version.hpp"
@@ -21,7 +22,6 @@
 #include <vector>
 
 #include <asio/io_context.hpp>
-#include <fmt/core.h>
 #include <pwd.h>
 #include <unistd.h>
 

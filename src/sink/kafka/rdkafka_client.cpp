@@ -1,6 +1,7 @@
 #include "sink/kafka/rdkafka_client.hpp"
 
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "config/text_files.hpp"
 
@@ -9,7 +10,6 @@
 #include <span>
 #include <utility>
 
-#include <fmt/core.h>
 #include <librdkafka/rdkafka.h>
 
 namespace tandemq::kafka {

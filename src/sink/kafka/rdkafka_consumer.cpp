@@ -1,11 +1,11 @@
 #include "sink/kafka/rdkafka_consumer.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 
 #include <algorithm>
 #include <utility>
 
-#include <fmt/core.h>
 #include <librdkafka/rdkafka.h>
 
 namespace tandemq::kafka {

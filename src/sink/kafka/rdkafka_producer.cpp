@@ -1,6 +1,7 @@
 #include "sink/kafka/rdkafka_producer.hpp"
 
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 #include "base/format.hpp"
 #include "base/text.hpp"
 #include "sink/kafka/rdkafka_consumer.hpp"
@@ -9,7 +10,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <fmt/core.h>
 #include <librdkafka/rdkafka.h>
 
 namespace tandemq::kafka {

@@ -1,5 +1,6 @@
 #include "sink/kafka/replay.hpp"
 
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "mqtt/encode.hpp"
 #include "sink/kafka/importer.hpp"
@@ -13,7 +14,6 @@
 #include <vector>
 
 #include <asio/io_context.hpp>
-#include <fmt/core.h>
 #include <unistd.h>
 
 namespace tandemq::kafka {

@@ -1,6 +1,7 @@
 #include "sink/kafka/topic_import.hpp"
 
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "sink/sink_link.hpp"
 #include "sink/sink_process.hpp"
@@ -11,7 +12,6 @@
 #include <utility>
 
 #include <asio/post.hpp>
-#include <fmt/core.h>
 
 namespace tandemq::kafka {
 

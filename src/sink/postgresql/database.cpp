@@ -1,6 +1,7 @@
 #include "sink/postgresql/database.hpp"
 
 #include "base/c_ptr.hpp"
+#include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "base/time.hpp"
 #include "config/text_files.hpp"
@@ -10,7 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include <fmt/core.h>
 #include <postgresql/libpq-fe.h>
 
 namespace tandemq {

@@ -1,6 +1,7 @@
 // tandemq-sink-postgresql writes the messages of the local broker to a PostgreSQL table. It exits
 // with status 0 after a signal or a completed option, and 1 if the configuration is invalid.
 #include "base/components.hpp"
+#include "base/fmt.hpp"
 #include "base/version.hpp"
 #include "config/text_files.hpp"
 #include "sink/postgresql/postgresql_settings.hpp"
@@ -13,7 +14,6 @@
 #include <string_view>
 
 #include <asio/io_context.hpp>
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,12 +1,11 @@
 #include "sink/postgresql/sink_columns.hpp"
 
+#include "base/fmt.hpp"
 #include "base/wire.hpp"
 
 #include <algorithm>
 #include <bit>
 #include <cstdint>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

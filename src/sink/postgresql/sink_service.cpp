@@ -1,5 +1,6 @@
 #include "sink/postgresql/sink_service.hpp"
 
+#include "base/fmt.hpp"
 #include "sink/sink_process.hpp"
 
 #include <algorithm>
@@ -7,7 +8,6 @@
 #include <utility>
 
 #include <asio/post.hpp>
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {

@@ -1,11 +1,10 @@
 #include "sink/postgresql/sink_store.hpp"
 
 #include "base/excerpt.hpp"
+#include "base/fmt.hpp"
 
 #include <algorithm>
 #include <utility>
-
-#include <fmt/core.h>
 
 namespace tandemq {
 namespace {
