@@ -80,7 +80,7 @@ std::string random_text(Entropy& entropy) {
 }  // namespace
 
 ConsoleService::ConsoleService(asio::io_context& io, const Clock& clock, const Config& config,
-                               const ConfigEntries& entries, std::shared_ptr<spdlog::logger> log,
+                               const ConfigEntries& entries, std::shared_ptr<Logger> log,
                                std::function<void()> changed,
                                std::function<bool()> is_peer_connected)
     : io_(io),

@@ -38,7 +38,7 @@ class ConsoleService {
   // `config` and `entries` must outlive this object. `changed` is called when the peer needs an
   // update.
   ConsoleService(asio::io_context& io, const Clock& clock, const Config& config,
-                 const ConfigEntries& entries, std::shared_ptr<spdlog::logger> log,
+                 const ConfigEntries& entries, std::shared_ptr<Logger> log,
                  std::function<void()> changed, std::function<bool()> is_peer_connected);
 
   // Loads the keys that sign login codes and tokens; a single node creates its secret on first use.
@@ -85,7 +85,7 @@ class ConsoleService {
   const Clock& clock_;
   const Config& config_;
   const ConfigEntries& entries_;
-  const std::shared_ptr<spdlog::logger> log_;
+  const std::shared_ptr<Logger> log_;
   const std::function<void()> changed_;
   const std::function<bool()> is_peer_connected_;
   const std::chrono::steady_clock::time_point started_at_ = std::chrono::steady_clock::now();

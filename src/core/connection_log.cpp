@@ -18,7 +18,7 @@ std::string_view address_of(const Connection& connection) {
 }  // namespace
 
 void ConnectionLog::connected(const Connection& connection, Instant now) {
-  if (!log_->should_log(spdlog::level::info) || !may_write(now)) return;
+  if (!log_->should_log(LogLevel::info) || !may_write(now)) return;
   log_->info("client '{}' connected from {} (MQTT {}, user '{}', keep alive {} s)",
              excerpt(connection.client_id), address_of(connection),
              mqtt::version_name(connection.version), excerpt(connection.user_name),
@@ -26,7 +26,7 @@ void ConnectionLog::connected(const Connection& connection, Instant now) {
 }
 
 void ConnectionLog::closed(const Connection& connection, const std::string& reason, Instant now) {
-  if (!log_->should_log(spdlog::level::info) || !may_write(now)) return;
+  if (!log_->should_log(LogLevel::info) || !may_write(now)) return;
   if (connection.client_id.empty()) {
     log_->info("connection from {} closed before it was accepted: {}", address_of(connection),
                excerpt(reason));

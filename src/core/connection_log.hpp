@@ -15,7 +15,7 @@ namespace tandemq {
 
 class ConnectionLog {
  public:
-  explicit ConnectionLog(std::shared_ptr<spdlog::logger> log) : log_(std::move(log)) {}
+  explicit ConnectionLog(std::shared_ptr<Logger> log) : log_(std::move(log)) {}
 
   void connected(const Connection& connection, Instant now);
   // Logs the event's `cause` as a warning, at most once a second. Omitted ones are counted in the
@@ -26,7 +26,7 @@ class ConnectionLog {
  private:
   [[nodiscard]] bool may_write(Instant now);
 
-  std::shared_ptr<spdlog::logger> log_;
+  std::shared_ptr<Logger> log_;
   Instant second_;                         // The start of the current second.
   std::uint32_t count_ = 0;                // Lines in the current second.
   std::uint32_t suppressed_ = 0;           // Lines left out since the last one written.

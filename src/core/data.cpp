@@ -77,8 +77,7 @@ Result<void> read_whole_log(const Store& store) {
 
 class Opener {
  public:
-  Opener(const Config& config, spdlog::logger& log,
-         const std::function<void(const std::string&)>& progress)
+  Opener(const Config& config, Logger& log, const std::function<void(const std::string&)>& progress)
       : config_(config), log_(log), progress_(progress) {}
 
   Result<Data> open(bool tolerant) {
@@ -200,7 +199,7 @@ class Opener {
 
   const Config& config_;
   const BufferSizes buffers_ = buffer_sizes(with_memory_limit(config_).memory);
-  spdlog::logger& log_;
+  Logger& log_;
   const std::function<void(const std::string&)>& progress_;
   std::vector<Damage> skipped_;
 };
@@ -244,7 +243,7 @@ bool belongs_to(const NodeState& state, const Config& config) {
 }
 
 // Returns true if the data can be deleted without losing anything.
-bool is_unused(const Config& config, const NodeState& state, spdlog::logger& log,
+bool is_unused(const Config& config, const NodeState& state, Logger& log,
                const std::function<void(const std::string&)>& progress) {
   const bool was_alone = state.role == NodeState::Role::solo || state.term_seen == Term{};
   if (!was_alone || state.outdated || state.sync != NodeState::Sync::none) return false;
@@ -254,7 +253,7 @@ bool is_unused(const Config& config, const NodeState& state, spdlog::logger& log
 
 // Takes over another node's unused data.dir. The log is deleted too, because its terms name that
 // node.
-Result<NodeState> adopt_unused(const Config& config, const NodeState& old, spdlog::logger& log) {
+Result<NodeState> adopt_unused(const Config& config, const NodeState& old, Logger& log) {
   log.warn(
       "data.dir = {} belonged to node.id = {} of cluster.id = {} and is empty: now {} of {} uses "
       "it",
@@ -271,7 +270,7 @@ Result<NodeState> adopt_unused(const Config& config, const NodeState& old, spdlo
 }
 
 // Must precede any repair, after which the store would look intact.
-Result<NodeState> note_incomplete(const Config& config, NodeState node, spdlog::logger& log) {
+Result<NodeState> note_incomplete(const Config& config, NodeState node, Logger& log) {
   log.error(
       "the data of this node are incomplete: it does not become primary, and gets a full sync from "
       "the other node");
@@ -282,7 +281,7 @@ Result<NodeState> note_incomplete(const Config& config, NodeState node, spdlog::
 }
 
 // Loads this node's identity. The data of another node or cluster are not touched.
-Result<NodeState> open_node_state(const Config& config, spdlog::logger& log,
+Result<NodeState> open_node_state(const Config& config, Logger& log,
                                   const std::function<void(const std::string&)>& progress) {
   auto found = read_node_state(config.data_dir);
   if (!found && has_remote_node(config) && is_node_state_damaged(config.data_dir)) {
@@ -321,8 +320,7 @@ bool has_lost_store(const Config& config, const NodeState& node) {
   return node.term_seen != Term{} && (!is_present(store) || fs::is_empty(store, error));
 }
 
-Result<Data> open_single(const Config& config, const NodeState& node, bool tolerant,
-                         spdlog::logger& log,
+Result<Data> open_single(const Config& config, const NodeState& node, bool tolerant, Logger& log,
                          const std::function<void(const std::string&)>& progress) {
   const bool is_incomplete = node.damage == NodeState::Damage::incomplete;
   if (is_incomplete && !tolerant)
@@ -342,7 +340,7 @@ Result<Data> open_single(const Config& config, const NodeState& node, bool toler
 }
 
 // Opens a store with the readable data, for 'promote --force'. If that fails, opens an empty one.
-Result<Data> replace_damaged(const Config& config, bool tolerant, spdlog::logger& log,
+Result<Data> replace_damaged(const Config& config, bool tolerant, Logger& log,
                              const std::function<void(const std::string&)>& progress) {
   const std::string store = config.data_dir + "/store";
   if (is_present(store)) {
@@ -372,7 +370,7 @@ Result<void> retire_damaged(const std::string& data_dir, const NodeState& node) 
                         is_refilled ? data_dir + kRefilled : new_quarantine(data_dir));
 }
 
-Result<Data> open_linked(const Config& config, NodeState& node, bool tolerant, spdlog::logger& log,
+Result<Data> open_linked(const Config& config, NodeState& node, bool tolerant, Logger& log,
                          const std::function<void(const std::string&)>& progress) {
   Result<Data> data = failure(config.data_dir + "/store is missing", Error::Cause::damage);
   if (!has_lost_store(config, node)) data = Opener(config, log, progress).open(false);
@@ -413,7 +411,7 @@ void set_default_node_id(Config& config) {
   if (config.node_id.empty()) config.node_id = node_id_of_host();
 }
 
-Result<Data> open_data(const Config& config, bool repair, spdlog::logger& log,
+Result<Data> open_data(const Config& config, bool repair, Logger& log,
                        const std::function<void(const std::string&)>& progress) {
   auto node = open_node_state(config, log, progress);
   if (!node) return tl::unexpected(node.error());

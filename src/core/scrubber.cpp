@@ -22,7 +22,7 @@ constexpr Seconds kScrubLagMax = 1s;
 
 }  // namespace
 
-Scrubber::Scrubber(const RocksStore& store, const Config& config, spdlog::logger& log, Instant now)
+Scrubber::Scrubber(const RocksStore& store, const Config& config, Logger& log, Instant now)
     : store_(store),
       log_(log),
       data_dir_(config.data_dir),

@@ -25,7 +25,7 @@ class Scrubber {
   // Passes begin no more often than if the store had this size.
   static constexpr std::uint64_t kPassBytesMin = 16U << 20U;
 
-  Scrubber(const RocksStore& store, const Config& config, spdlog::logger& log, Instant now);
+  Scrubber(const RocksStore& store, const Config& config, Logger& log, Instant now);
   ~Scrubber();  // Cancels the pass, and waits for at most one read.
   Scrubber(const Scrubber&) = delete;
   Scrubber& operator=(const Scrubber&) = delete;
@@ -47,7 +47,7 @@ class Scrubber {
   bool pace(std::uint64_t bytes);
 
   const RocksStore& store_;
-  spdlog::logger& log_;
+  Logger& log_;
   const std::string data_dir_;
   const std::uint64_t bytes_per_day_;
   // A single node withdraws its damage report after a clean pass. In a pair only a full sync does.

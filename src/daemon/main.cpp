@@ -14,7 +14,7 @@
 #include "net/relay/relay.hpp"
 #include "net/relay/relayed_listeners.hpp"
 #include "node/first_users.hpp"
-#include "node/log_format.hpp"
+#include "node/log_output.hpp"
 #include "node/node.hpp"
 #include "os/entropy.hpp"
 #include "os/path_owner.hpp"
@@ -37,7 +37,6 @@
 #include <asio/io_context.hpp>
 #include <asio/signal_set.hpp>
 #include <fcntl.h>
-#include <spdlog/sinks/stdout_color_sinks.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -72,7 +71,7 @@ void exit_on_signal_as_init() {
     std::signal(signal, [](int received) { std::_Exit(kSignalStatus + received); });
 }
 
-void raise_file_limit(std::uint32_t wanted, spdlog::logger& log) {
+void raise_file_limit(std::uint32_t wanted, Logger& log) {
   raise_open_files_max();
   const std::uint64_t files = open_files_max();
   const std::uint32_t most = clients_max(wanted, files, 0);
@@ -144,11 +143,8 @@ int serve(const Arguments& arguments) {
     return fail(with_variables(made.error().text, loaded.config));
   Configuration configuration(load);
   const Config& config = configuration.in_force.settings.config = loaded.config;
-  const auto log = std::make_shared<spdlog::logger>(
-      "tandemqd", std::make_shared<spdlog::sinks::stderr_color_sink_mt>());
-  log->set_formatter(make_log_format(writes_to_journal()));
-  log->flush_on(spdlog::level::trace);
-  log->set_level(spdlog::level::from_str(config.log_level));
+  const auto log = std::make_shared<Logger>(make_log_output(stderr, writes_to_journal()));
+  log->set_level(log_level_of(config.log_level));
   raise_file_limit(config.limits.max_connections, *log);
 
   failover::RoleCounts counts;

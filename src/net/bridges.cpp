@@ -61,7 +61,7 @@ std::vector<std::string> pause_bridges(Step& step, const std::string& cluster) {
   return names;
 }
 
-Bridges::Bridges(Runner& runner, const Clock& clock, std::shared_ptr<spdlog::logger> log,
+Bridges::Bridges(Runner& runner, const Clock& clock, std::shared_ptr<Logger> log,
                  std::uint32_t packet_size_max, std::function<Result<int>()> open_here)
     : runner_(runner) {
   callbacks_.packet_size_max = packet_size_max;

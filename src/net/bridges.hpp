@@ -30,7 +30,7 @@ class Bridges {
  public:
   // Creates the object without links. `open_here` returns a socket that connects a link to this
   // broker.
-  Bridges(Runner& runner, const Clock& clock, std::shared_ptr<spdlog::logger> log,
+  Bridges(Runner& runner, const Clock& clock, std::shared_ptr<Logger> log,
           std::uint32_t packet_size_max, std::function<Result<int>()> open_here);
   ~Bridges();
 

@@ -40,7 +40,7 @@ class MqttServer {
     Certificates& certificates;
     Runner& runner;
     ClientRegistry* clients = nullptr;  // Receives each connection, for the standby. May be null.
-    std::shared_ptr<spdlog::logger> log;
+    std::shared_ptr<Logger> log;
   };
 
   explicit MqttServer(Parts parts);

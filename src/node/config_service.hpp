@@ -44,7 +44,7 @@ class ConfigService {
     Runner& runner;
     const ConfigEntries& entries;  // The configuration in the State.
     Configuration& configuration;
-    std::shared_ptr<spdlog::logger> log;
+    std::shared_ptr<Logger> log;
   };
 
   explicit ConfigService(Parts parts);

@@ -16,7 +16,7 @@
 namespace tandemq {
 
 Result<void> Configuration::open(const Config& config, std::string_view users,
-                                 const ConfigEntries& entries, spdlog::logger& log) {
+                                 const ConfigEntries& entries, Logger& log) {
   node_ = {config.node_id, !has_remote_node(config)};
   path_ = config.data_dir + "/config.bases";
   if (std::error_code error; std::filesystem::exists(path_, error) || error) {
@@ -59,7 +59,7 @@ Result<void> Configuration::open(const Config& config, std::string_view users,
 }
 
 Result<void> Configuration::prepare_first_users(const Config& config, std::string_view users,
-                                                const ConfigHistory& history, spdlog::logger& log) {
+                                                const ConfigHistory& history, Logger& log) {
   const std::string sources = first_users_sources(config, users);
   if (sources.empty()) return {};
   if (history.newest() != nullptr) {

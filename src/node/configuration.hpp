@@ -28,7 +28,7 @@ class Configuration {
   // shared file cannot stop the node. Without a version, it uses the node's own files, and hashes
   // the first users; `users` is the value of TANDEMQ_USERS. Call it once, before any other method.
   Result<void> open(const Config& config, std::string_view users, const ConfigEntries& entries,
-                    spdlog::logger& log);
+                    Logger& log);
 
   // ---- Any thread.
   // Returns whether open() has found no version, and has hashed users for the first one.
@@ -65,7 +65,7 @@ class Configuration {
 
  private:
   Result<void> prepare_first_users(const Config& config, std::string_view users,
-                                   const ConfigHistory& history, spdlog::logger& log);
+                                   const ConfigHistory& history, Logger& log);
 
   ReviewingNode node_;
   ItemContent first_users_;  // A password file, or null.

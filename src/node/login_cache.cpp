@@ -87,8 +87,7 @@ class LoginCacheFile {
 
 }  // namespace
 
-void persist_logins(LoginMemory& logins, const Config& config,
-                    std::shared_ptr<spdlog::logger> log) {
+void persist_logins(LoginMemory& logins, const Config& config, std::shared_ptr<Logger> log) {
   const std::string& setting = config.memory.login_cache_dir;
   auto file = std::make_shared<LoginCacheFile>(
       setting.empty() || setting == "auto" ? automatic_cache_directory() : setting,
@@ -101,7 +100,7 @@ void persist_logins(LoginMemory& logins, const Config& config,
     if (written) return;
     // A container may lack /dev/shm, and a new container starts with an empty one anyway.
     log->log(
-        setting == "auto" && in_container() ? spdlog::level::info : spdlog::level::warn,
+        setting == "auto" && in_container() ? LogLevel::info : LogLevel::warn,
         "memory.login_cache_dir = {}: {}. After a restart each password is hashed again. Name a "
         "directory on a tmpfs, or set an empty value",
         setting, written.error().text);

@@ -14,6 +14,6 @@ namespace tandemq {
 // Restores `logins` from this data.dir's cache file, and saves each later login before its client
 // gets a response. The first login creates the file. A failure is logged once; passwords are then
 // hashed again after a restart.
-void persist_logins(LoginMemory& logins, const Config& config, std::shared_ptr<spdlog::logger> log);
+void persist_logins(LoginMemory& logins, const Config& config, std::shared_ptr<Logger> log);
 
 }  // namespace tandemq

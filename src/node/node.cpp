@@ -29,7 +29,7 @@ constexpr Milliseconds kFirstClientTimeout = 30s;  // Earlier clients have recon
 
 // Returns null if the log is not archived.
 std::unique_ptr<Archiver> make_archiver(const std::string& directory, const Data& data,
-                                        const std::shared_ptr<spdlog::logger>& log) {
+                                        const std::shared_ptr<Logger>& log) {
   if (directory.empty()) return nullptr;
   return std::make_unique<Archiver>(
       directory, *data.store, data.position,
@@ -52,7 +52,7 @@ LoginMemory make_login_memory(const std::string& secret_file) {
 }  // namespace
 
 Node::Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay, Data data,
-           failover::RoleCounts& counts, AlertService& alerts, std::shared_ptr<spdlog::logger> log)
+           failover::RoleCounts& counts, AlertService& alerts, std::shared_ptr<Logger> log)
     : settings_(configuration.in_force.settings),
       config_(settings_.config),
       log_(std::move(log)),
@@ -86,7 +86,7 @@ Node::Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay
       signals_(io_),
       stop_timer_(io_),
       config_service_({*this, io_, runner_, data_.state->config(), configuration, log_}) {
-  log_->set_level(spdlog::level::from_str(config_.log_level));
+  log_->set_level(log_level_of(config_.log_level));
   set_log_ahead(clock_.ahead());
   alerts_.configure(config_);
   persist_logins(known_logins_, config_, log_);
@@ -345,7 +345,7 @@ void Node::reload(bool force, Reloaded reloaded) {
   };
   config_service_.reload(force, [this, force, report](Lines lines) {
     if (!lines) return report(std::move(lines));
-    log_->set_level(spdlog::level::from_str(config_.log_level));
+    log_->set_level(log_level_of(config_.log_level));
     // A file that a bridge names may have been fixed. During a switchover the log must not grow.
     if (server_->serves() && !switches_over()) start_bridges();
     config_service_.reload_managed(force, std::move(*lines), report);

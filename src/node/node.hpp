@@ -55,7 +55,7 @@ class Node {
 
   // `relay` is null without failover.relay.
   Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay, Data data,
-       failover::RoleCounts& counts, AlertService& alerts, std::shared_ptr<spdlog::logger> log);
+       failover::RoleCounts& counts, AlertService& alerts, std::shared_ptr<Logger> log);
   ~Node();
 
   // Starts as the primary if there is no peer, and otherwise as a standby. The error is for the
@@ -133,7 +133,7 @@ class Node {
 
   NodeSettings& settings_;
   const Config& config_;  // Refers into settings_.
-  std::shared_ptr<spdlog::logger> log_;
+  std::shared_ptr<Logger> log_;
   asio::io_context io_{kOneThread};  // The core thread's event loop.
   Clock clock_;
   Data data_;

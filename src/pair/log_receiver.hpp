@@ -113,7 +113,7 @@ class LogReceiver {
   Data& data_;
   NodeFile& file_;
   failover::PairController& controller_;
-  std::shared_ptr<spdlog::logger> log_;
+  std::shared_ptr<Logger> log_;
   PairService& pair_;
   Standby standby_;
   PeerConnector::Link link_;

@@ -68,7 +68,7 @@ class LogSender {
   bool logins_unsent_ = false;  // Whether the first frame of logins has yet to be sent.
   ClientNotes& notes_;
   Instant notes_at_;  // The time when notes were last sent.
-  std::shared_ptr<spdlog::logger> log_;
+  std::shared_ptr<Logger> log_;
   PeerConnector::Link link_;        // The link to the standby.
   PeerConnector::Link query_link_;  // The link of query_peer(), until the response.
   std::string peer_;

@@ -38,7 +38,7 @@ struct NodeParts {
   DiskGuard& disk;
   LoginMemory& logins;  // The known logins, used until this node becomes the primary.
   std::uint64_t incarnation;
-  std::shared_ptr<spdlog::logger> log;
+  std::shared_ptr<Logger> log;
   Relay* relay = nullptr;  // Null without failover.relay.
 
   [[nodiscard]] const Config& config() const { return settings.config; }

@@ -318,9 +318,9 @@ void PairService::execute(const failover::NearMiss& action) {
 }
 
 void PairService::log(const failover::LogLine& line) {
-  const auto level = line.severity == failover::Severity::error     ? spdlog::level::err
-                     : line.severity == failover::Severity::warning ? spdlog::level::warn
-                                                                    : spdlog::level::info;
+  const auto level = line.severity == failover::Severity::error     ? LogLevel::error
+                     : line.severity == failover::Severity::warning ? LogLevel::warn
+                                                                    : LogLevel::info;
   node_.log->log(level, "{}", line.text);
 }
 

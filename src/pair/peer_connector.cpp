@@ -42,7 +42,7 @@ Channel::Identity make_identity(const Config& config, const std::vector<std::str
 }
 
 PeerConnector::PeerConnector(asio::io_context& io, const Clock& clock, const Config& config,
-                             std::shared_ptr<spdlog::logger> log, PairLinks& links)
+                             std::shared_ptr<Logger> log, PairLinks& links)
     : io_(io),
       clock_(clock),
       config_(config),

@@ -40,7 +40,7 @@ class PeerConnector {
   using Link = std::shared_ptr<PeerLink>;
 
   PeerConnector(asio::io_context& io, const Clock& clock, const Config& config,
-                std::shared_ptr<spdlog::logger> log, PairLinks& links);
+                std::shared_ptr<Logger> log, PairLinks& links);
   ~PeerConnector();
 
   // Starts to listen and to dial. Fails if the secrets or the TLS files cannot be read, or if
@@ -74,7 +74,7 @@ class PeerConnector {
   asio::io_context& io_;
   const Clock& clock_;
   const Config config_;
-  std::shared_ptr<spdlog::logger> log_;
+  std::shared_ptr<Logger> log_;
   PairLinks& links_;
   std::vector<std::string> secrets_;
   std::size_t secret_index_ = 0;  // The secret to dial with; the peer may not have the new one yet.

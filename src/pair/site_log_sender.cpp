@@ -24,7 +24,7 @@ constexpr Milliseconds kSiteReportInterval = 200ms;
 
 SiteLogSender::SiteLogSender(const Store& store, const Clock& clock, const Config& config,
                              std::vector<std::string> secrets, SiteFeed::Lead lead,
-                             std::shared_ptr<spdlog::logger> log, Callbacks callbacks)
+                             std::shared_ptr<Logger> log, Callbacks callbacks)
     : store_(store),
       clock_(clock),
       config_(config),

@@ -37,8 +37,8 @@ class SiteLogSender {
   // Starts the thread that listens on follower.listen and feeds the followers. `secrets` are
   // NodeSettings::follower_keys.
   SiteLogSender(const Store& store, const Clock& clock, const Config& config,
-                std::vector<std::string> secrets, SiteFeed::Lead lead,
-                std::shared_ptr<spdlog::logger> log, Callbacks callbacks);
+                std::vector<std::string> secrets, SiteFeed::Lead lead, std::shared_ptr<Logger> log,
+                Callbacks callbacks);
   ~SiteLogSender();
 
   // Allows the records up to `lsn` to be sent to the followers.
@@ -83,7 +83,7 @@ class SiteLogSender {
   const Config config_;
   std::vector<std::string> secrets_;
   const SiteFeed::Lead lead_;
-  std::shared_ptr<spdlog::logger> log_;
+  std::shared_ptr<Logger> log_;
   const Callbacks callbacks_;
   std::atomic<Lsn> committed_{0};
 

@@ -9,8 +9,6 @@
 #include <utility>
 
 #include <doctest/doctest.h>
-#include <spdlog/logger.h>
-#include <spdlog/sinks/null_sink.h>
 
 namespace tandemq {
 namespace {
@@ -28,7 +26,7 @@ Config config_of(const TempDirectory& directory) {
 }
 
 Result<Data> opened(const Config& config) {
-  spdlog::logger log("test", std::make_shared<spdlog::sinks::null_sink_mt>());
+  Logger log;
   return open_data(config, false, log, [](const std::string&) {});
 }
 

@@ -15,9 +15,6 @@
 #include <vector>
 
 #include <doctest/doctest.h>
-#include <spdlog/logger.h>
-#include <spdlog/sinks/null_sink.h>
-#include <spdlog/sinks/ostream_sink.h>
 
 namespace tandemq {
 namespace {
@@ -36,7 +33,7 @@ Config config_of(const TempDirectory& directory) {
 }
 
 Result<Data> opened(const Config& config, bool repair = false) {
-  spdlog::logger log("test", std::make_shared<spdlog::sinks::null_sink_mt>());
+  Logger log;
   return open_data(config, repair, log, [](const std::string&) {});
 }
 
@@ -359,7 +356,7 @@ TEST_CASE("a node of a pair repairs itself, so its log does not advise --repair"
     std::ofstream(config.data_dir + "/store/CURRENT") << "nonsense";
   }
   std::ostringstream text;
-  spdlog::logger log("test", std::make_shared<spdlog::sinks::ostream_sink_mt>(text));
+  Logger log([&text](LogLevel, std::string_view line) { text << line << '\n'; });
   REQUIRE(open_data(config, false, log, [](const std::string&) {}).has_value());
   CHECK(text.str().find("set aside") != std::string::npos);
   CHECK(text.str().find("--repair") == std::string::npos);

@@ -11,7 +11,6 @@
 #include <asio/executor_work_guard.hpp>
 #include <asio/post.hpp>
 #include <doctest/doctest.h>
-#include <spdlog/logger.h>
 
 using namespace tandemq;
 
@@ -61,7 +60,7 @@ struct BusyCore {
   const Config config = with_frequent_pings();
   asio::io_context io{1};
   Clock clock;
-  ConnectionLog log{std::make_shared<spdlog::logger>("test")};
+  ConnectionLog log{std::make_shared<Logger>()};
   State state;
   MemoryStore store;
   Primary primary{

@@ -21,6 +21,7 @@ constexpr std::array kLibraries = {
     Library{"librdkafka/", "src/sink/kafka/rdkafka_"},
     Library{"curl/", "src/alert/alert_delivery"},
     Library{"fmt/core.h", "src/base/fmt"},
+    Library{"spdlog/", "src/node/log_output"},
     Library{"doctest/", "tests/"},
 };
 

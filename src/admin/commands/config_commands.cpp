@@ -1,10 +1,9 @@
 // The commands about settings and certificates.
 #include "admin/commands/command_table.hpp"
+#include "base/log_level.hpp"
 
 namespace tandemq::command_table {
 namespace {
-
-constexpr std::string_view kLevels[] = {"trace", "debug", "info", "warn", "error"};
 
 constexpr CommandArgument kSettingKey = word("key", "A setting, such as limits.max_inflight.");
 constexpr CommandArgument kHistoryVersion =
@@ -240,7 +239,7 @@ constexpr Command kConfigCommands[] = {
      .effect = Effect::configures,
      .place = Place::node,
      .arguments = {one_of(
-         kLevels, optional(word("level", "The new level. Omit it to show the current one.")))},
+         kLogLevels, optional(word("level", "The new level. Omit it to show the current one.")))},
      .columns = {{"level", "level"}}},
 };
 

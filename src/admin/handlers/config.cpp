@@ -97,11 +97,8 @@ Result<Json> show_config_version(const AdminContext& admin, const Json&) {
 }
 
 Result<Json> log_level(const AdminContext& admin, const Json& arguments) {
-  if (arguments.contains("level"))
-    admin.log->set_level(spdlog::level::from_str(text_of(arguments, "level")));
-  if (admin.log->level() == spdlog::level::warn) return Json{{"level", "warn"}};  // Not "warning".
-  const auto level = spdlog::level::to_string_view(admin.log->level());
-  return Json{{"level", std::string(level.data(), level.size())}};
+  if (arguments.contains("level")) admin.log->set_level(log_level_of(text_of(arguments, "level")));
+  return Json{{"level", name_of(admin.log->level())}};
 }
 
 }  // namespace

@@ -57,7 +57,7 @@ struct AdminParts {
   Bridges& bridges;   // Any thread may call status() and on_pause_changed().
   PairService* pair;  // Null if there is no peer.
   AlertService& alerts;
-  std::shared_ptr<spdlog::logger> log;  // Any thread.
+  std::shared_ptr<Logger> log;  // Any thread.
   NodeMethods node;
 };
 

@@ -1,3 +1,4 @@
+#include "base/log_level.hpp"
 #include "config/options/options_rows.hpp"
 
 #include <array>
@@ -7,7 +8,6 @@ namespace {
 
 using namespace options_rows;
 
-constexpr std::array<std::string_view, 5> kLogLevels = {"trace", "debug", "info", "warn", "error"};
 constexpr std::array<std::string_view, 3> kAnonymous = {"loopback", "true", "false"};
 constexpr std::array<std::string_view, 2> kOnDamage = {"stop", "quarantine"};
 constexpr std::array<std::string_view, 2> kFormats = {"json", "text"};

@@ -62,7 +62,7 @@ std::size_t relay_clients_max(std::uint32_t max_connections) {
 
 // ---------------------------------------------------------------- core thread
 
-Relay::Relay(const Config& config, std::shared_ptr<spdlog::logger> log)
+Relay::Relay(const Config& config, std::shared_ptr<Logger> log)
     : replication_(config.replication),
       log_(std::move(log)),
       connections_(worker_.io()),

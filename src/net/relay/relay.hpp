@@ -48,7 +48,7 @@ class Relay {
   };
 
   // Starts the thread, but opens no listener.
-  Relay(const Config& config, std::shared_ptr<spdlog::logger> log);
+  Relay(const Config& config, std::shared_ptr<Logger> log);
   ~Relay();
 
   void configure(Settings settings);  // Call it before start().
@@ -89,7 +89,7 @@ class Relay {
   void publish();  // Updates the texts for the core thread, and logs a change.
 
   const ReplicationConfig replication_;
-  const std::shared_ptr<spdlog::logger> log_;
+  const std::shared_ptr<Logger> log_;
   WorkerThread worker_;
   std::vector<Entrance> entrances_;
   RelayConnections connections_;
