@@ -1,6 +1,6 @@
 // AlertService runs the AlertRules, passes their messages to the channels, and sends the
 // heartbeats. It outlives a Node, so that a change of role loses no message and repeats none. No
-// method waits for a server. Owned by main(); core thread.
+// method waits for a server. Owned by serve(); core thread.
 #pragma once
 
 #include "alert/alert.hpp"

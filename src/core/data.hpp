@@ -1,4 +1,4 @@
-// Data: the contents of data.dir: the store, the State recovered from it, and node.state. main()
+// Data: the contents of data.dir: the store, the State recovered from it, and node.state. serve()
 // opens it and moves it into Node; core thread.
 #pragma once
 

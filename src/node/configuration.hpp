@@ -1,6 +1,6 @@
 // Configuration: the active configuration, and the version on which each of this node's files is
 // based (saved in data.dir/config.bases). It outlives a Node, so a change of role applies no edit.
-// Owned by main(); the sections below name the threads.
+// Owned by serve(); the sections below name the threads.
 #pragma once
 
 #include "config/load.hpp"

@@ -4,7 +4,7 @@
 //
 // Node: owns all those parts, and constructs each before its users. The thread that calls run() is
 // the core thread. A promotion keeps the Node and its State. Any other change of role or data ends
-// run(), and main() builds a new Node, so no part has to undo its state. Owned by main(); core
+// run(), and serve() builds a new Node, so no part has to undo its state. Owned by serve(); core
 // thread.
 #pragma once
 
@@ -62,7 +62,7 @@ class Node {
   // operator. `exit_at` is exit_at() of the previous Node: if set, this one never leads, and stops
   // at that time.
   Result<void> start(ExitTime exit_at);
-  // Runs until stop(), SIGTERM or SIGINT; SIGHUP reloads. Returns true if main() must build a new
+  // Runs until stop(), SIGTERM or SIGINT; SIGHUP reloads. Returns true if serve() must build a new
   // Node.
   bool run();
   // Disconnects the clients, and ends run() when they are gone or after 5 s. After a completed
@@ -111,7 +111,7 @@ class Node {
   void end_process(int signal);
   void hand_over_and_exit();
   void schedule_exit(std::chrono::steady_clock::time_point at);
-  void exit_in_order();  // Calls stop(), after which main() builds no further Node.
+  void exit_in_order();  // Calls stop(), after which serve() builds no further Node.
 
   void watch_clock();
   Result<void> write_state(const NodeState& state);

@@ -20,7 +20,7 @@ class Supervisor {
   // Reports readiness with a status line, and starts feeding the watchdog.
   void ready(const std::string& status);
   void reloading();  // Reports a reload, which the next ready() ends.
-  // Extends the watchdog to 5 minutes while main() builds the next Node, whose ready() resets it.
+  // Extends the watchdog to 5 minutes while serve() builds the next Node, whose ready() resets it.
   void restarting();
   void stopping();  // Reports that the process is about to exit.
 

@@ -1,5 +1,5 @@
 // AdminSocket: the listening socket for tandemqctl. It stays open while the node restarts in
-// another role, so a command waits for the next AdminServer instead of failing. Owned by main();
+// another role, so a command waits for the next AdminServer instead of failing. Owned by serve();
 // core thread.
 #pragma once
 

@@ -6,7 +6,7 @@
 // When that is in doubt, new clients wait in the backlog for a second; then the listeners close, so
 // that clients try another address. The listening sockets pass to the broker at a promotion, and
 // back when the primary steps down, so no client is refused in between. All work runs on a thread
-// of its own. Owned by main(), so that it also runs while the next Node loads its data; call it on
+// of its own. Owned by serve(), so that it also runs while the next Node loads its data; call it on
 // the core thread.
 #pragma once
 

@@ -1,0 +1,171 @@
+#include "daemon/serve.hpp"
+
+#include "alert/alert_service.hpp"
+#include "base/checksum.hpp"
+#include "base/fmt.hpp"
+#include "base/platform.hpp"
+#include "base/utf8.hpp"
+#include "config/files.hpp"
+#include "config/options/environment.hpp"
+#include "daemon/daemon_config.hpp"
+#include "failover/vip/vip.hpp"
+#include "net/relay/relay.hpp"
+#include "net/relay/relayed_listeners.hpp"
+#include "node/log_output.hpp"
+#include "node/node.hpp"
+#include "os/entropy.hpp"
+#include "os/path_owner.hpp"
+#include "os/process_limits.hpp"
+
+#include <cerrno>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string>
+#include <system_error>
+#include <utility>
+
+#include <asio/io_context.hpp>
+#include <asio/signal_set.hpp>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+namespace tandemq {
+namespace {
+
+Result<void> make_data_dir(const std::string& path) {
+  std::error_code error;
+  std::filesystem::create_directories(path, error);
+  if (error)
+    return failure("data.dir = {} cannot be created: {}; {}, or choose another with --data.dir",
+                   path, error.message(),
+                   in_container() ? advice_for(Advice::give_data_dir) : "create it for this user");
+  if (::faccessat(AT_FDCWD, path.c_str(), W_OK | X_OK, AT_EACCESS) == 0) return {};
+  const char* const reason = std::strerror(errno);
+  return failure("data.dir = {} cannot be written by user {}: {}; {}", path, ::geteuid(), reason,
+                 advice_for(Advice::give_data_dir));
+}
+
+void raise_file_limit(std::uint32_t wanted, Logger& log) {
+  raise_open_files_max();
+  const std::uint64_t files = open_files_max();
+  const std::uint32_t most = clients_max(wanted, files, 0);
+  if (most < wanted)
+    log.warn(
+        "limits.max_connections is {}, but this process may open only {} files, which is enough "
+        "for {} clients; raise {}",
+        wanted, files, most, advice_for(Advice::file_limit));
+}
+
+// Counts the stop signals, including those that arrive while no Node exists.
+class Signals {
+ public:
+  Signals() { wait(); }
+
+  // The signal that has begun shutdown.delay_ms does not count.
+  bool stop_requested(const Node::ExitTime& exit_at) {
+    io_.poll();
+    return stops_ > (exit_at ? 1 : 0);
+  }
+
+ private:
+  void wait() {
+    set_.async_wait([this](const asio::error_code& error, int signal) {
+      if (error) return;
+      if (signal != SIGHUP) ++stops_;
+      wait();
+    });
+  }
+
+  asio::io_context io_;
+  asio::signal_set set_{io_, SIGTERM, SIGINT, SIGHUP};
+  int stops_ = 0;
+};
+
+// Returns whether the standard error goes to the journal, whose socket systemd names as
+// "device:inode".
+bool writes_to_journal() {
+  const char* stream = std::getenv("JOURNAL_STREAM");
+  struct stat error {};
+  return stream != nullptr && ::fstat(STDERR_FILENO, &error) == 0 &&
+         stream == fmt::format("{}:{}", error.st_dev, error.st_ino);
+}
+
+void print_warnings(const Configuration& configuration) {
+  const BuiltConfig& in_force = configuration.in_force;
+  const auto findings = config_warnings(in_force.settings.config, configuration.has_first_users());
+  std::fputs(sanitize_lines(report_of(findings)).c_str(), stderr);
+  for (const std::string& warning : in_force.certificates.warnings())
+    std::fprintf(stderr, "warning: %s\n", sanitize(warning).c_str());
+}
+
+}  // namespace
+
+int report_failure(const std::string& text) {
+  std::fprintf(stderr, "tandemqd: %s\n", sanitize_lines(text).c_str());
+  return 1;
+}
+
+int serve(const Arguments& arguments) {
+  set_table_secret(Entropy().take_number());
+  const auto load = [&arguments] {
+    LoadedConfig loaded = load_daemon_config(arguments, stored_node_id);
+    set_default_node_id(loaded.config);
+    return loaded;
+  };
+  const LoadedConfig loaded = load();
+  std::fputs(sanitize_lines(report_of(loaded.findings)).c_str(), stderr);
+  if (any_error(loaded.findings)) return 1;
+  if (const UnixUser owner = owner_of(loaded.config.data_dir); owner.uid != ::geteuid()) {
+    std::fprintf(stderr, "tandemqd: running as user %u, the owner of data.dir\n", owner.uid);
+    become(owner);
+  }
+
+  if (const auto made = make_data_dir(loaded.config.data_dir); !made)
+    return report_failure(with_variables(made.error().text, loaded.config));
+  Configuration configuration(load);
+  const Config& config = configuration.in_force.settings.config = loaded.config;
+  const auto log = std::make_shared<Logger>(make_log_output(stderr, writes_to_journal()));
+  log->set_level(log_level_of(config.log_level));
+  raise_file_limit(config.limits.max_connections, *log);
+
+  failover::RoleCounts counts;
+  AlertService alerts([log](const std::string& text) { log->warn("{}", text); },
+                      [log](const std::string& text) { log->info("{}", text); });
+  AdminSocket admin_socket(config.admin_socket);
+  const auto relay = uses_relay(config) ? std::make_unique<Relay>(config, log) : nullptr;
+  bool again = true;  // A new Node is built after a loss of the role or a change of data.
+  std::optional<Signals> signals;
+  Node::ExitTime exit_at;
+  bool repair = arguments.action == Arguments::Action::repair;  // Applies only to the first Node.
+  while (again) {
+    if (const auto room = check_disk_floor(config); !room) return report_failure(room.error().text);
+    auto data = open_data(config, std::exchange(repair, false), *log,
+                          [](const std::string& text) { Supervisor::report_progress(text); });
+    if (!data) return report_failure(data.error().text);
+    if (!signals) {
+      const auto opened =
+          configuration.open(loaded.config, arguments.users, data->state->config(), *log);
+      if (!opened) return report_failure(with_variables(opened.error().text, config));
+      print_warnings(configuration);
+      signals.emplace();  // Until now, a signal simply ends the process.
+    }
+    Node node(configuration, admin_socket, relay.get(), std::move(*data), counts, alerts, log);
+    if (const auto started = node.start(exit_at); !started)
+      return report_failure(with_variables(started.error().text, config));
+    if (signals->stop_requested(exit_at)) node.stop();  // It has arrived while the data were read.
+    again = node.run();
+    exit_at = node.exit_at();
+    again = again && !signals->stop_requested(exit_at);
+  }
+  leave_address(vip_config_of(config));
+  log->info("stopped");
+  return 0;
+}
+
+}  // namespace tandemq
