@@ -69,11 +69,7 @@ rocksdb::Status open_database(const RocksOptions& options, const rocksdb::DBOpti
                               std::unique_ptr<rocksdb::DB>& db, Families& families) {
   if (lacks_current_file(options.directory))
     return rocksdb::Status::Corruption("CURRENT is missing");
-  rocksdb::DB* opened = nullptr;
-  const rocksdb::Status status =
-      rocksdb::DB::Open(settings, options.directory, column_families(options), &families, &opened);
-  db.reset(opened);
-  return status;
+  return open_rocksdb(settings, options.directory, column_families(options), families, db);
 }
 
 // Opens the database. A damaged one is rebuilt if the options allow it, which is reported.

@@ -6,6 +6,7 @@
 #include <rocksdb/cache.h>
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/table_properties_collectors.h>
+#include <rocksdb/version.h>
 
 namespace tandemq {
 namespace {
@@ -87,6 +88,20 @@ std::vector<rocksdb::ColumnFamilyDescriptor> column_families(const RocksOptions&
     families.emplace_back(std::string(name(static_cast<Table>(i))), table_options(options, cache));
   }
   return families;
+}
+
+rocksdb::Status open_rocksdb(const rocksdb::DBOptions& options, const std::string& directory,
+                             const std::vector<rocksdb::ColumnFamilyDescriptor>& families,
+                             std::vector<rocksdb::ColumnFamilyHandle*>& handles,
+                             std::unique_ptr<rocksdb::DB>& db) {
+#if ROCKSDB_MAJOR >= 10
+  return rocksdb::DB::Open(options, directory, families, &handles, &db);
+#else
+  rocksdb::DB* opened = nullptr;
+  const rocksdb::Status status = rocksdb::DB::Open(options, directory, families, &handles, &opened);
+  db.reset(opened);
+  return status;
+#endif
 }
 
 }  // namespace tandemq

@@ -5,6 +5,7 @@
 #include "base/wire.hpp"
 #include "store/rocks_store.hpp"
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,12 @@ namespace tandemq {
 rocksdb::DBOptions database_options(const RocksOptions& options);
 // Returns the default column family, followed by one for each Table in order.
 std::vector<rocksdb::ColumnFamilyDescriptor> column_families(const RocksOptions& options);
+
+// Calls DB::Open(), which yields a raw pointer or a unique_ptr, depending on RocksDB's version.
+rocksdb::Status open_rocksdb(const rocksdb::DBOptions& options, const std::string& directory,
+                             const std::vector<rocksdb::ColumnFamilyDescriptor>& families,
+                             std::vector<rocksdb::ColumnFamilyHandle*>& handles,
+                             std::unique_ptr<rocksdb::DB>& db);
 
 inline rocksdb::Slice slice(ByteView bytes) {
   return {bytes.data(), bytes.size()};

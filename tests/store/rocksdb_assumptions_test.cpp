@@ -1,5 +1,6 @@
 // What RocksStore takes for granted of the RocksDB that it is built with. A test that fails here
 // after an update of RocksDB says which thought in src/store/rocks_store*.cpp no longer holds.
+#include "store/rocks_store_options.hpp"
 #include "tests/store/samples.hpp"
 
 #include <algorithm>
@@ -42,9 +43,7 @@ class Database {
                     const rocksdb::Options& options = plain_options()) {
     const std::vector<rocksdb::ColumnFamilyDescriptor> families{
         {rocksdb::kDefaultColumnFamilyName, options}, {"a", options}, {"b", options}};
-    rocksdb::DB* opened = nullptr;
-    status = rocksdb::DB::Open(options, directory, families, &handles_, &opened);
-    db.reset(opened);
+    status = open_rocksdb(options, directory, families, handles_, db);
   }
   ~Database() {
     for (rocksdb::ColumnFamilyHandle* handle : handles_) db->DestroyColumnFamilyHandle(handle);
