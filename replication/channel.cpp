@@ -11,7 +11,7 @@
 namespace tandemq {
 namespace {
 
-constexpr ByteView kMagic = "TMQR";
+constexpr ByteView kChannelMagic = "TMQR";
 constexpr std::size_t kGreetingHeadBytes = 6;  // Magic | u16 length.
 constexpr std::size_t kLengthBytes = 4;
 constexpr std::size_t kIdBytesMax = 255;
@@ -63,7 +63,7 @@ std::string greeting_of(Channel::Side side, const Channel::Identity& us) {
   }
   ENSURE(us.nonce.size() == kNonceBytes, "a nonce has 32 bytes");
   writer.bytes(us.nonce);
-  std::string greeting(kMagic);
+  std::string greeting(kChannelMagic);
   Writer(greeting).u16_bytes(fields);
   return greeting;
 }
@@ -173,7 +173,7 @@ Result<std::size_t> Channel::step_size(ByteView have) const {
   if (phase_ == Phase::proof) return kSha256Size;
   if (phase_ == Phase::greeting) {
     if (have.size() < kGreetingHeadBytes) return kGreetingHeadBytes;
-    if (reader.bytes(kMagic.size()) != kMagic)
+    if (reader.bytes(kChannelMagic.size()) != kChannelMagic)
       return failure("does not greet as a tandemq node: is this another protocol?");
     const std::size_t size = kGreetingHeadBytes + reader.u16();
     if (size > kHandshakeBytesMax)

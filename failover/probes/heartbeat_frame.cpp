@@ -5,7 +5,7 @@
 namespace tandemq {
 namespace {
 
-constexpr ByteView kMagic("TQBEAT\0", 7);
+constexpr ByteView kHeartbeatMagic("TQBEAT\0", 7);
 constexpr std::string_view kKeyOf = "tandemq heartbeat";
 constexpr std::uint8_t kLeads = 1;
 constexpr std::uint8_t kInSync = 2;
@@ -31,7 +31,7 @@ std::string HeartbeatCodec::encode(const HeartbeatFrame& frame) {
   std::string bytes;
   bytes.reserve(kHeartbeatSize);
   Writer writer(bytes);
-  writer.bytes(kMagic);
+  writer.bytes(kHeartbeatMagic);
   writer.u8(kHeartbeatVersion);
   writer.u64(frame.cluster);
   writer.u64(frame.node);
@@ -50,9 +50,9 @@ std::string HeartbeatCodec::encode(const HeartbeatFrame& frame) {
 }
 
 Result<HeartbeatFrame> HeartbeatCodec::decode(ByteView bytes) {
-  if (!bytes.starts_with(kMagic)) return failure("it is not a heartbeat");
-  if (bytes.size() <= kMagic.size()) return failure("it is cut short");
-  const auto version = static_cast<std::uint8_t>(bytes[kMagic.size()]);
+  if (!bytes.starts_with(kHeartbeatMagic)) return failure("it is not a heartbeat");
+  if (bytes.size() <= kHeartbeatMagic.size()) return failure("it is cut short");
+  const auto version = static_cast<std::uint8_t>(bytes[kHeartbeatMagic.size()]);
   if (version != kHeartbeatVersion)
     return failure("it has version {}, this node knows {}", version, kHeartbeatVersion);
   if (bytes.size() != kHeartbeatSize) return failure("its size is wrong");
@@ -61,7 +61,7 @@ Result<HeartbeatFrame> HeartbeatCodec::decode(ByteView bytes) {
   const auto tag = hmac_.finish();
   if (!equal_in_constant_time(ByteView(tag.data(), tag.size()), bytes.substr(signed_part.size())))
     return failure("its sender does not have the secret of this node (replication.secret_file)");
-  Reader reader(signed_part.substr(kMagic.size() + 1));
+  Reader reader(signed_part.substr(kHeartbeatMagic.size() + 1));
   HeartbeatFrame frame;
   frame.cluster = reader.u64();
   frame.node = reader.u64();

@@ -59,24 +59,24 @@ std::string heir_key(const std::string& key) {
   return key + "/heir";
 }
 
-struct Value {
+struct EtcdValue {
   std::uint64_t revision = 0;  // 0: the key does not exist.
   std::string text;
 };
 
-tl::expected<Value, EtcdRefusal> parse_range(const Json& response, const std::string& key) {
+tl::expected<EtcdValue, EtcdRefusal> parse_range(const Json& response, const std::string& key) {
   const Json* range = find_member(response, "response_range", Json::value_t::object);
   if (range == nullptr) return refusal(kNotUnderstood);
-  if (!range->contains("kvs")) return Value{};
+  if (!range->contains("kvs")) return EtcdValue{};
   const Json* kvs = find_member(*range, "kvs", Json::value_t::array);
   if (kvs == nullptr || kvs->size() > 1) return refusal(kNotUnderstood);
-  if (kvs->empty()) return Value{};
+  if (kvs->empty()) return EtcdValue{};
   const Json& kv = kvs->front();
   auto text = decode_base64(string_member(kv, "value"));
   const std::uint64_t revision = revision_in(kv, "mod_revision");
   if (revision == 0 || !text || decode_base64(string_member(kv, "key")) != key)
     return refusal(kNotUnderstood);
-  return Value{revision, std::move(*text)};
+  return EtcdValue{revision, std::move(*text)};
 }
 
 // Parses the last two responses of a transaction, which read both keys.
@@ -88,7 +88,7 @@ Outcome parse_entry(const Json& responses, const std::string& key, bool conflict
   if (!primary) return tl::unexpected(primary.error());
   if (!heir) return tl::unexpected(heir.error());
   WitnessEntry entry;
-  const Value& holds = primary->revision > 0 ? *primary : *heir;
+  const EtcdValue& holds = primary->revision > 0 ? *primary : *heir;
   if (holds.revision > 0) {
     const Keys keys = primary->revision == 0 ? Keys::heir
                       : heir->revision == 0  ? Keys::primary

@@ -9,7 +9,7 @@
 namespace tandemq {
 namespace {
 
-std::atomic<Milliseconds> log_ahead{0ms};
+std::atomic<Milliseconds> log_clock_ahead{0ms};
 
 Nanoseconds read_clock(clockid_t clock) {
   timespec time{};
@@ -37,15 +37,15 @@ Milliseconds Clock::ahead() const {
 }
 
 void set_log_ahead(Milliseconds ahead) {
-  log_ahead = ahead;
+  log_clock_ahead = ahead;
 }
 
 std::int64_t wall_ms(std::int64_t log_ms) {
-  return log_ms - log_ahead.load().count();
+  return log_ms - log_clock_ahead.load().count();
 }
 
 Instant log_time(Instant wall) {
-  return wall + log_ahead.load();
+  return wall + log_clock_ahead.load();
 }
 
 std::string show_log_time(std::int64_t log_ms) {

@@ -7,21 +7,21 @@
 namespace tandemq {
 
 void Node::check_alerts(Problems& problems, Instant now) {
-  using Standing = AlertFacts::Standing;
   const NodeStatus node = status();
-  AlertFacts facts{.node = config_.node_id,
-                   .standing = node.leads ? Standing::leads : Standing::aside,
-                   .serves = node.leads && server_->serves() && !disk_guard_.is_stalled() &&
-                             !disk_guard_.is_low(),
-                   .steady = to_instant(std::chrono::steady_clock::now()),
-                   .log_time = now,
-                   .wall = clock_.wall()};
+  AlertFacts facts{
+      .node = config_.node_id,
+      .standing = node.leads ? AlertFacts::Standing::leads : AlertFacts::Standing::aside,
+      .serves =
+          node.leads && server_->serves() && !disk_guard_.is_stalled() && !disk_guard_.is_low(),
+      .steady = to_instant(std::chrono::steady_clock::now()),
+      .log_time = now,
+      .wall = clock_.wall()};
   if (node.pair && stop_at_.is_never() && !is_leaving_) {
     const PairStatus& pair = *node.pair;
     if (!runner_.leads() && pair.peer.role == "primary") {
-      facts.standing = Standing::follows;
+      facts.standing = AlertFacts::Standing::follows;
     } else if (!runner_.leads() && !pair.is_follower) {
-      facts.standing = Standing::lost;
+      facts.standing = AlertFacts::Standing::lost;
     }
     facts.serves = facts.serves && pair.failover.verdict.unreachable.empty();
     facts.is_whole = pair.peer.in_sync && pair.failover.verdict.is_standby_fit();

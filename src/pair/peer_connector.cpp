@@ -17,13 +17,13 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kWaitingMax = 8;
+constexpr std::size_t kWaitingLinksMax = 8;
 constexpr Milliseconds kDialInterval = 250ms;
 constexpr Milliseconds kDialSoon = 5ms;
 constexpr Milliseconds kDialTimeout = 3s;      // The next address is tried after this.
 constexpr std::uint64_t kPeersPerSecond = 50;  // The peer dials four times a second.
 constexpr std::uint64_t kUnlistedPerSecond = 2;
-constexpr Milliseconds kWarningInterval = 60s;
+constexpr Milliseconds kPeerWarningInterval = 60s;
 constexpr std::size_t kWarningsMax = 100;
 
 }  // namespace
@@ -147,7 +147,7 @@ RelayAcceptor::Callbacks PeerConnector::relay_callbacks() {
 void PeerConnector::accept_link(asio::ip::tcp::socket socket) {
   if (!admit(socket)) return;
   // Silent connections must not keep the peer out.
-  if (waiting_.size() >= kWaitingMax) {
+  if (waiting_.size() >= kWaitingLinksMax) {
     waiting_.front()->close();
     waiting_.erase(waiting_.begin());
   }
@@ -267,7 +267,7 @@ void PeerConnector::warn_throttled(const std::string& message, const std::string
     key.erase(at + port, caller.size() - port);
   }
   std::erase_if(warned_at_,
-                [now](const auto& one) { return now - one.second >= kWarningInterval; });
+                [now](const auto& one) { return now - one.second >= kPeerWarningInterval; });
   if (warned_at_.size() >= kWarningsMax || !warned_at_.emplace(std::move(key), now).second) return;
   log_->warn("{}", message);
 }

@@ -22,7 +22,7 @@ constexpr std::string_view kManifestName = "backup.json";
 constexpr std::string_view kSumsName = "SHA256SUMS";
 constexpr std::string_view kStorePrefix = "store/";
 constexpr std::uint64_t kHeldBytesMax = 512U << 20U;  // The most that the reader keeps in memory.
-constexpr std::size_t kReadBytes = 1U << 20U;
+constexpr std::size_t kBackupReadBytes = 1U << 20U;
 
 Result<void> check_entry_name(const TarEntry& entry) {
   const bool is_allowed =
@@ -76,7 +76,7 @@ class BackupReader {
           fmt::format("{}/{}", store_directory_, entry.name.substr(kStorePrefix.size())), 0);
     std::string content;
     for (std::uint64_t left = entry.size; done && left > 0;) {
-      const auto bytes = read(std::min<std::uint64_t>(left, kReadBytes));
+      const auto bytes = read(std::min<std::uint64_t>(left, kBackupReadBytes));
       if (!bytes) return bytes;
       left -= bytes->size();
       digest_.add(*bytes);

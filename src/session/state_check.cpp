@@ -32,7 +32,7 @@ class DigestSum {
   std::uint64_t sum_ = 0;
 };
 
-enum Kind : std::uint64_t {
+enum DigestPart : std::uint64_t {
   kSession = 1,
   kFilter,
   kDelivery,

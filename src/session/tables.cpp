@@ -11,7 +11,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kChecksumSize = 4;
+constexpr std::size_t kRowChecksumSize = 4;
 constexpr std::string_view kStateKey = "state";
 
 constexpr std::uint8_t row_format(Table table) {
@@ -34,7 +34,7 @@ std::string_view name(Table table) {
 
 std::string seal_row(Table table, ByteView key, ByteView fields) {
   std::string value;
-  value.reserve(fields.size() + 1 + kChecksumSize);
+  value.reserve(fields.size() + 1 + kRowChecksumSize);
   Writer writer(value);
   writer.u8(row_format(table));
   writer.bytes(fields);
@@ -43,8 +43,8 @@ std::string seal_row(Table table, ByteView key, ByteView fields) {
 }
 
 Result<ByteView> open_row(Table table, ByteView key, ByteView value) {
-  if (value.size() < 1 + kChecksumSize) return failure("cut short");
-  const ByteView sealed = value.substr(0, value.size() - kChecksumSize);
+  if (value.size() < 1 + kRowChecksumSize) return failure("cut short");
+  const ByteView sealed = value.substr(0, value.size() - kRowChecksumSize);
   Reader tail(value.substr(sealed.size()));
   if (tail.u32() != row_checksum(table, key, sealed)) return failure("checksum does not match");
   const auto format = static_cast<std::uint8_t>(sealed.front());

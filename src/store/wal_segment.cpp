@@ -16,7 +16,7 @@ constexpr std::string_view kWalMagic = "TQWAL";
 constexpr std::string_view kGroupMark = "\xff\xff\xff\xff";
 constexpr std::uint64_t kGroupHeaderBytes = 24;
 constexpr std::uint64_t kRecordHeaderBytes = 8;
-constexpr std::uint64_t kReadBytes = 256U << 10U;
+constexpr std::uint64_t kSegmentReadBytes = 256U << 10U;
 constexpr std::uint64_t kBlockBytes = 4'096;  // The unit in which reads fail.
 constexpr std::uint64_t kSectorBytes = 512;   // The smallest unit that a disk writes atomically.
 constexpr char kUnreadableByte = '\x55';      // Not zero: an unreadable block must not look torn.
@@ -206,7 +206,7 @@ ByteView WalSegmentReader::peek(std::uint64_t offset, std::uint64_t size) {
   size = std::min(size, end_ - offset);
   if (offset < buffer_at_ || offset + size > buffer_at_ + buffer_.size()) {
     buffer_at_ = offset;
-    buffer_.resize(std::min(std::max(size, kReadBytes), end_ - offset));
+    buffer_.resize(std::min(std::max(size, kSegmentReadBytes), end_ - offset));
     // After a failure, each block is read separately, so that only the bad ones are lost.
     for (std::size_t at = fill(0, buffer_.size()); at < buffer_.size();) {
       const std::size_t block_end =

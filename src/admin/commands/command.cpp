@@ -8,8 +8,8 @@
 namespace tandemq {
 namespace {
 
-using Kind = CommandArgument::Kind;
-using Type = CommandArgument::Type;
+using ArgumentKind = CommandArgument::Kind;
+using ArgumentType = CommandArgument::Type;
 
 Result<void> check_text(const CommandArgument& argument, const Json& value) {
   if (!value.is_string()) return failure(quote(argument.name) + " must be a text.");
@@ -22,7 +22,7 @@ Result<void> check_text(const CommandArgument& argument, const Json& value) {
 }
 
 Result<void> check_value(const CommandArgument& argument, const Json& value) {
-  if (argument.kind == Kind::words) {
+  if (argument.kind == ArgumentKind::words) {
     if (!value.is_array() || value.empty())
       return failure(quote(argument.name) + " must be a list that is not empty.");
     for (const Json& item : value)
@@ -30,13 +30,13 @@ Result<void> check_value(const CommandArgument& argument, const Json& value) {
     return {};
   }
   switch (argument.type) {
-    case Type::text:
-    case Type::path:
+    case ArgumentType::text:
+    case ArgumentType::path:
       return check_text(argument, value);
-    case Type::boolean:
+    case ArgumentType::boolean:
       if (!value.is_boolean()) return failure(quote(argument.name) + " must be true or false.");
       return {};
-    case Type::number:
+    case ArgumentType::number:
       break;
   }
   const bool fits = value.is_number_unsigned() && value.get<std::uint64_t>() <= argument.max;
@@ -47,9 +47,9 @@ Result<void> check_value(const CommandArgument& argument, const Json& value) {
 
 std::string usage_of(const CommandArgument& argument) {
   std::string text = name_of(argument);
-  if (argument.kind == Kind::words) text += "...";
-  if (argument.kind == Kind::option)
-    text += argument.type == Type::number ? "=NUMBER" : "=" + to_upper(argument.name);
+  if (argument.kind == ArgumentKind::words) text += "...";
+  if (argument.kind == ArgumentKind::option)
+    text += argument.type == ArgumentType::number ? "=NUMBER" : "=" + to_upper(argument.name);
   return argument.required ? text : fmt::format("[{}]", text);
 }
 

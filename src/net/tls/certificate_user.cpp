@@ -16,7 +16,7 @@ namespace tandemq {
 namespace {
 
 // A NUL could hide the rest of a name. It is not valid in an MQTT string either.
-std::string text_of(const ASN1_STRING* string) {
+std::string utf8_of(const ASN1_STRING* string) {
   unsigned char* bytes = nullptr;
   const int size = ASN1_STRING_to_UTF8(&bytes, string);
   if (size <= 0) return {};
@@ -29,7 +29,7 @@ std::string common_name(const X509* certificate) {
   const X509_NAME* subject = X509_get_subject_name(certificate);
   const int first = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
   if (first < 0 || X509_NAME_get_index_by_NID(subject, NID_commonName, first) >= 0) return {};
-  return text_of(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, first)));
+  return utf8_of(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, first)));
 }
 
 std::string alternative_name(const X509* certificate) {
@@ -39,7 +39,7 @@ std::string alternative_name(const X509* certificate) {
     int type = 0;
     const void* value = GENERAL_NAME_get0_value(sk_GENERAL_NAME_value(names.get(), i), &type);
     if (type == GEN_DNS || type == GEN_EMAIL || type == GEN_URI)
-      return text_of(static_cast<const ASN1_STRING*>(value));
+      return utf8_of(static_cast<const ASN1_STRING*>(value));
   }
   return {};
 }

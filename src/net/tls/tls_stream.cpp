@@ -44,12 +44,12 @@ std::span<const char> next_payload(Outbox& outbox, WebSocketOutput* frames, Pend
 }
 
 HandshakeFailed::Kind reason_of_error() {
-  using Kind = HandshakeFailed::Kind;
+  using Reason = HandshakeFailed::Kind;
   switch (ERR_GET_REASON(ERR_peek_error())) {
     case SSL_R_WRONG_VERSION_NUMBER:  // The record header is invalid: this is not TLS.
     case SSL_R_HTTP_REQUEST:
     case SSL_R_BAD_RECORD_TYPE:
-      return Kind::no_tls;
+      return Reason::no_tls;
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
     case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
@@ -57,18 +57,18 @@ HandshakeFailed::Kind reason_of_error() {
     case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
     // Mosquitto's clients send this if the name does not match.
     case SSL_R_TLSV1_ALERT_INTERNAL_ERROR:
-      return Kind::server_certificate;
+      return Reason::server_certificate;
     case SSL_R_CERTIFICATE_VERIFY_FAILED:
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
-      return Kind::client_certificate;
+      return Reason::client_certificate;
     case SSL_R_UNSUPPORTED_PROTOCOL:
     case SSL_R_VERSION_TOO_LOW:
     case SSL_R_NO_SHARED_CIPHER:
     case SSL_R_TLSV1_ALERT_PROTOCOL_VERSION:
     case SSL_R_NO_SUITABLE_SIGNATURE_ALGORITHM:
-      return Kind::tls_mismatch;
+      return Reason::tls_mismatch;
     default:
-      return Kind::other;
+      return Reason::other;
   }
 }
 
