@@ -49,6 +49,18 @@ tcp_info tcp_info_of(asio::ip::tcp::socket& socket) {
   return info;
 }
 
+void read_below_websocket(ClientStream& stream, asio::mutable_buffer buffer,
+                          ClientStream::Done done) {
+  if (stream.tls) return stream.tls->async_read_some(buffer, std::move(done));
+  stream.socket.async_read_some(buffer, std::move(done));
+}
+
+void write_below_websocket(ClientStream& stream, asio::const_buffer buffer,
+                           ClientStream::Done done) {
+  if (stream.tls) return asio::async_write(*stream.tls, buffer, std::move(done));
+  asio::async_write(stream.socket, buffer, std::move(done));
+}
+
 }  // namespace
 
 std::string new_websocket_key() {
@@ -61,8 +73,8 @@ ClientWebSocket::executor_type ClientWebSocket::get_executor() {
 
 void ClientWebSocket::async_read_some(asio::mutable_buffer buffer, Done done) {
   if (end_) return asio::post(get_executor(), [done, error = end_] { done(error, 0); });
-  const Done unpack = [this, keep = owner_.shared_from_this(), buffer, done = std::move(done)](
-                          const asio::error_code& error, std::size_t size) {
+  Done unpack = [this, keep = owner_.shared_from_this(), buffer, done = std::move(done)](
+                    const asio::error_code& error, std::size_t size) {
     WebSocketInput::Parsed parsed = input_.parse({static_cast<char*>(buffer.data()), size});
     if (parsed.close != 0) {
       close_code_ = parsed.close;
@@ -74,7 +86,7 @@ void ClientWebSocket::async_read_some(asio::mutable_buffer buffer, Done done) {
     if (error || parsed.size > 0) return done(error, parsed.size);
     async_read_some(buffer, done);
   };
-  owner_.below_websocket([&](auto& stream) { stream.async_read_some(buffer, unpack); });
+  read_below_websocket(owner_, buffer, std::move(unpack));
 }
 
 void ClientWebSocket::async_write_some(asio::const_buffer buffer, Done done) {
@@ -106,14 +118,26 @@ void ClientWebSocket::flush() {
 }
 
 void ClientWebSocket::send(Done done, std::size_t payload_size) {
-  const Done sent = [this, keep = owner_.shared_from_this(), done = std::move(done), payload_size](
-                        const asio::error_code& error, std::size_t) {
+  Done sent = [this, keep = owner_.shared_from_this(), done = std::move(done), payload_size](
+                  const asio::error_code& error, std::size_t) {
     sending_.clear();
     if (done) done(error, error ? 0 : payload_size);
     flush();
   };
-  owner_.below_websocket(
-      [&](auto& stream) { asio::async_write(stream, asio::buffer(sending_), sent); });
+  write_below_websocket(owner_, asio::buffer(sending_), std::move(sent));
+}
+
+ClientStream::ClientStream(asio::io_context& io) : socket(io) {}
+ClientStream::~ClientStream() = default;
+
+void ClientStream::read_some(asio::mutable_buffer buffer, Done done) {
+  if (websocket) return websocket->async_read_some(buffer, std::move(done));
+  read_below_websocket(*this, buffer, std::move(done));
+}
+
+void ClientStream::write(asio::const_buffer buffer, Done done) {
+  if (websocket) return asio::async_write(*websocket, buffer, std::move(done));
+  write_below_websocket(*this, buffer, std::move(done));
 }
 
 bool ClientStream::is_sending() {

@@ -64,19 +64,15 @@ class ClientWebSocket {
 
 // Pending operations keep the stream alive, so its owner may drop it at any time.
 struct ClientStream : std::enable_shared_from_this<ClientStream> {
-  explicit ClientStream(asio::io_context& io) : socket(io) {}
+  using Done = ClientWebSocket::Done;
 
-  // Calls `use` with the top layer of the stream: the WebSocket, else TLS, else the socket.
-  template <class Use>
-  void with(Use use) {
-    if (websocket) return use(*websocket);
-    below_websocket(std::move(use));
-  }
-  template <class Use>
-  void below_websocket(Use use) {
-    if (tls) return use(*tls);
-    use(socket);
-  }
+  explicit ClientStream(asio::io_context& io);
+  ~ClientStream();
+
+  // These use the top layer of the stream: the WebSocket, else TLS, else the socket. The buffer
+  // must stay valid until `done` is called with the number of bytes or an error.
+  void read_some(asio::mutable_buffer buffer, Done done);
+  void write(asio::const_buffer buffer, Done done);  // Writes the whole buffer.
   void close();  // Closes the socket. Pending operations end with an error.
   // Returns whether the peer has acknowledged data in the last two seconds while more is in flight.
   // On a slow link that is the only sign of progress during a large write.

@@ -12,7 +12,6 @@
 #include <asio/connect.hpp>
 #include <asio/ip/address.hpp>
 #include <asio/ssl/error.hpp>
-#include <asio/write.hpp>
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -153,12 +152,9 @@ void Dialer::request(std::string text, std::function<void(Dialer&)> then) {
   request_ = std::move(text);
   response_.clear();
   on_response_ = std::move(then);
-  stream_->below_websocket([this](auto& stream) {
-    // A write error is ignored, because the read then fails too.
-    asio::async_write(
-        stream, asio::buffer(request_),
-        step([](Dialer& self, const asio::error_code&, std::size_t) { self.read_response(); }));
-  });
+  // A write error is ignored, because the read then fails too.
+  stream_->write(asio::buffer(request_), step([](Dialer& self, const asio::error_code&,
+                                                 std::size_t) { self.read_response(); }));
 }
 
 // Reads single bytes, because the bytes after the head belong to the next layer.
@@ -174,8 +170,7 @@ void Dialer::read_response() {
     std::exchange(self.on_response_, nullptr)(self);
   });
   response_ += '\0';
-  stream_->below_websocket(
-      [&](auto& stream) { stream.async_read_some(asio::buffer(&response_.back(), 1), on_byte); });
+  stream_->read_some(asio::buffer(&response_.back(), 1), on_byte);
 }
 
 void Dialer::report_step(const std::string& found) {

@@ -10,7 +10,6 @@
 #include <asio/buffer.hpp>
 #include <asio/error.hpp>
 #include <asio/steady_timer.hpp>
-#include <asio/write.hpp>
 
 namespace tandemq {
 namespace {
@@ -89,26 +88,22 @@ void HttpClient::Impl::dial() {
 }
 
 void HttpClient::Impl::send() {
-  connection->with([&](auto& stream) {
-    asio::async_write(stream, asio::buffer(outgoing),
-                      step([](Impl& self, const asio::error_code& error, std::size_t) {
-                        if (error)
-                          return self.fail("it has closed the connection: " + error.message());
-                        self.read();
-                      }));
-  });
+  connection->write(asio::buffer(outgoing),
+                    step([](Impl& self, const asio::error_code& error, std::size_t) {
+                      if (error)
+                        return self.fail("it has closed the connection: " + error.message());
+                      self.read();
+                    }));
 }
 
 void HttpClient::Impl::read() {
-  connection->with([&](auto& stream) {
-    stream.async_read_some(asio::buffer(buffer),
-                           step([](Impl& self, const asio::error_code& error, std::size_t size) {
-                             const bool ended = error == asio::error::eof;
-                             if (error && !ended)
-                               return self.fail("it has closed the connection: " + error.message());
-                             self.on_data(size, ended);
-                           }));
-  });
+  connection->read_some(asio::buffer(buffer),
+                        step([](Impl& self, const asio::error_code& error, std::size_t size) {
+                          const bool ended = error == asio::error::eof;
+                          if (error && !ended)
+                            return self.fail("it has closed the connection: " + error.message());
+                          self.on_data(size, ended);
+                        }));
 }
 
 void HttpClient::Impl::on_data(std::size_t size, bool ended) {

@@ -6,7 +6,6 @@
 #include <variant>
 
 #include <asio/buffer.hpp>
-#include <asio/write.hpp>
 
 namespace tandemq {
 namespace {
@@ -84,8 +83,7 @@ void MqttConnection::flush() {
     if (error) self->queued_.clear();
     self->finish_io(Failure::write, error);
   };
-  stream_->with(
-      [&](auto& top) { asio::async_write(top, asio::buffer(sending_), std::move(on_written)); });
+  stream_->write(asio::buffer(sending_), std::move(on_written));
 }
 
 void MqttConnection::read() {
@@ -97,8 +95,7 @@ void MqttConnection::read() {
     self->handlers_.received();
     self->finish_io(Failure::read, error);
   };
-  stream_->with(
-      [&](auto& top) { top.async_read_some(asio::buffer(read_buffer_), std::move(on_read)); });
+  stream_->read_some(asio::buffer(read_buffer_), std::move(on_read));
 }
 
 std::optional<mqtt::Packet> MqttConnection::next_packet() {
