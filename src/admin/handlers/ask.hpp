@@ -9,6 +9,7 @@
 #include "broker/step.hpp"
 #include "core/runner.hpp"
 
+#include <functional>
 #include <future>
 #include <memory>
 #include <type_traits>
@@ -25,27 +26,42 @@ inline constexpr const char* kNotPrimary =
 inline constexpr Milliseconds kCoreTimeout = 5s;
 inline constexpr Milliseconds kCorePollInterval = 100ms;  // To notice that the core has stopped.
 
+// The part of a Reply that does not depend on the type of the value. A std::promise for each of the
+// sixty types would be slow to compile.
+class UntypedReply {
+ public:
+  // Returns a function that replies with the error kNotPrimary.
+  [[nodiscard]] std::function<void()> refusal() const;
+
+ protected:
+  using Box = std::unique_ptr<void, void (*)(void*)>;
+
+  UntypedReply();
+  void put(Box result) const;
+  [[nodiscard]] Result<Box> take(const asio::io_context& core, Milliseconds timeout) const;
+
+ private:
+  std::shared_ptr<std::promise<Result<Box>>> promise_;
+};
+
 // Carries one result from the core thread to the thread that waits. Copies share that result.
 template <class Value>
-class Reply {
+class Reply : public UntypedReply {
  public:
-  void operator()(Result<Value> result) const { promise_->set_value(std::move(result)); }
+  void operator()(Result<Value> result) const {
+    put(Box(new Result<Value>(std::move(result)), &destroy));
+  }
 
-  // Returns the future of the result. Call either this or wait(), and only once.
-  [[nodiscard]] std::future<Result<Value>> future() const { return promise_->get_future(); }
   // Blocks until the result arrives, and returns it. Fails after `timeout`, or if `core` stops.
+  // Call it only once.
   Result<Value> wait(const asio::io_context& core, Milliseconds timeout = kCoreTimeout) const {
-    std::future<Result<Value>> result = future();
-    for (Milliseconds waited{}; waited < timeout; waited += kCorePollInterval) {
-      if (result.wait_for(kCorePollInterval) == std::future_status::ready) return result.get();
-      if (core.stopped()) return failure("The broker is stopping, or restarting with a new role.");
-    }
-    return failure("The broker does not respond in time; a change may still happen.");
+    const Result<Box> box = take(core, timeout);
+    if (!box) return tl::unexpected(box.error());
+    return std::move(*static_cast<Result<Value>*>(box->get()));
   }
 
  private:
-  std::shared_ptr<std::promise<Result<Value>>> promise_ =
-      std::make_shared<std::promise<Result<Value>>>();
+  static void destroy(void* result) { delete static_cast<Result<Value>*>(result); }
 };
 
 // The Reply for a question that returns T or Result<T>.
@@ -81,7 +97,7 @@ auto ask(Runner& runner, Question question) {
   const ReplyTo<Question, Primary&, Instant> reply;
   runner.post([reply, question = std::move(question)](
                   Primary& primary, Instant now) { reply(question(primary, now)); },
-              [reply] { reply(failure(kNotPrimary)); });
+              reply.refusal());
   return reply.wait(runner.io());
 }
 
@@ -112,7 +128,7 @@ auto change(const AdminContext& admin, Edit edit) {
         const auto done = std::make_shared<std::invoke_result_t<Edit, Step&>>(edit(step));
         admin.streams.when_committed(primary, [reply, done] { reply(std::move(*done)); });
       },
-      [reply] { reply(failure(kNotPrimary)); });
+      reply.refusal());
   return reply.wait(admin.io);
 }
 

@@ -113,13 +113,14 @@ Result<BridgeSettings> find_bridge(const AdminContext& admin, const std::string&
 // Starts the standby's test, and returns its future steps. Without a peer there are none. Nor are
 // there for a draft, which the standby does not know.
 std::future<Result<Json>> test_from_standby(const AdminContext& admin, bool is_draft) {
-  const Reply<Json> reply;
+  const auto promise = std::make_shared<std::promise<Result<Json>>>();
+  const auto reply = [promise](Result<Json> steps) { promise->set_value(std::move(steps)); };
   if (admin.pair == nullptr || is_draft) {
     reply(Json::array());
   } else {
     asio::post(admin.io, [&admin, reply] { admin.pair->requests().probe_bridges(reply); });
   }
-  return reply.future();
+  return promise->get_future();
 }
 
 // Streams this node's test, then the standby's.
