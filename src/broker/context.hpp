@@ -155,8 +155,8 @@ struct Telemetry {
 };
 
 struct BrokerContext {
-  BrokerContext(State& state_, const Config& config, std::shared_ptr<const Access> access)
-      : state(state_), policy(config, std::move(access)), clients(policy.limits) {}
+  BrokerContext(State& state_, const Config& config, std::shared_ptr<const Access> access);
+  ~BrokerContext();
 
   State& state;
   BrokerPolicy policy;

@@ -32,6 +32,14 @@ inline constexpr std::size_t kNodeIdSizeMax = 32;
 inline constexpr std::string_view kDefaultClusterId = "tandemq";
 
 struct Config {
+  // Defined in config.cpp, so that they are compiled only once.
+  Config();
+  Config(const Config& other);
+  Config(Config&& other) noexcept;
+  Config& operator=(const Config& other);
+  Config& operator=(Config&& other) noexcept;
+  ~Config();
+
   std::vector<ListenerConfig> listeners;  // make_config() adds mqtt://127.0.0.1:1883 if empty.
   std::string data_dir = "/var/lib/tandemq";
   std::string node_id;                        // If not set, set_default_node_id() chooses it.

@@ -23,6 +23,11 @@ auto incoming_position(auto& incoming, std::uint16_t packet_id) {
 
 }  // namespace
 
+State::State() = default;
+State::State(State&& other) = default;
+State& State::operator=(State&& other) = default;
+State::~State() = default;
+
 const IncomingPublish* Session::find_incoming(std::uint16_t packet_id) const {
   const auto found = incoming_position(incoming, packet_id);
   return found != incoming.end() && found->packet_id == packet_id ? &*found : nullptr;

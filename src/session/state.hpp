@@ -53,6 +53,11 @@ using RetainedWalks = std::map<std::string, std::string, std::less<>>;
 
 class State {
  public:
+  State();
+  State(State&& other);
+  State& operator=(State&& other);
+  ~State();
+
   // Applies a mutation, and aborts if it is invalid. See validation_error() for untrusted ones.
   void apply(const Mutation& mutation);
 
