@@ -248,7 +248,7 @@ class Checker {
       error(fmt::format(
           "heartbeat.timeout_ms = '{}': expected less than replication.timeout_ms, which is {}",
           failover.heartbeat_timeout.count(), replication.timeout.count()));
-    if (failover.relay && replication.peer.empty())
+    if (failover.relay && !is_in_pair(config_))
       warning("failover.relay is not used without replication.peer: there is no standby");
     if (!failover.vip_claim_file.empty() && failover.vip_role_file.empty())
       error("vip.claim_file is set and vip.role_file is not: keepalived reads both");

@@ -91,7 +91,8 @@ TEST_CASE("each mistake in replication.nodes gives one error that names the key"
 TEST_CASE("replication.nodes takes one line or two, and counts as a pair in the other checks") {
   for (const std::string lines :
        {"replication.nodes = a:1  b:1\n", "replication.nodes = a:1\nreplication.nodes = b:1\n"}) {
-    LoadedConfig loaded = loaded_from(lines + "node.id = b\nvip.address = 192.0.2.10/24\n");
+    LoadedConfig loaded =
+        loaded_from(lines + "node.id = b\nvip.address = 192.0.2.10/24\nfailover.relay = true\n");
     apply_own_node(loaded);
     CHECK(report_of(loaded.findings) == "");
     const ReplicationConfig& replication = loaded.config.replication;
