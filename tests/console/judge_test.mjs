@@ -40,3 +40,8 @@ test('a silence is none before a failover has had its time', () => {
   assert.match(judge(primary, NOW, NOW + 3100).command, /^systemctl /);
   assert.equal(judge({ ...primary, process: { platform: 'container' } }, NOW, NOW + 3100).command, undefined);
 });
+
+test('a silence names the other node, which may be serving at another address', () => {
+  assert.match(judge({ ...primary, peer: standby }, NOW, NOW + 3100).text, /only to node a, open the console of node b/);
+  assert.doesNotMatch(judge(primary, NOW, NOW + 3100).text, /open the console/);
+});

@@ -8,9 +8,12 @@ export function judge(status, answeredAt, now) {
   const silentMs = now - answeredAt;
   if (silentMs > TIMEOUT_MS) {
     const onHost = (status.process?.platform ?? 'host') === 'host';
+    const hint = status.peer?.node
+      ? `If its address leads only to node ${status.node}, open the console of node ${status.peer.node}. Otherwise`
+      : 'If this continues';
     return {
       level: 'bad', isSilent: true, title: `No node has responded since ${moment(answeredAt)}`,
-      text: `No response for ${duration(silentMs)}. This page keeps trying. If this continues, check on both `
+      text: `No response for ${duration(silentMs)}. This page keeps trying. ${hint}, check on both `
         + (onHost ? 'machines whether tandemqd runs, and start it:' : 'machines whether the container of tandemqd runs.'),
       command: onHost ? 'systemctl start tandemq' : undefined,
     };
