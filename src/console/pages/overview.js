@@ -3,7 +3,7 @@ import './overview.css';
 import {
   Card, Empty, Loaded, Loading, Page, Time, capital, html, link, sentence, status, useCommand, useEffect,
 } from '../kit.js';
-import { needsFullStatus, problems } from '../shell/pair_state.js';
+import { needsFullStatus, pollInterval, problems } from '../shell/pair_state.js';
 import { Load } from './overview_load.js';
 import { PairPicture } from './overview_pair.js';
 import { ProblemList } from './problems.js';
@@ -20,7 +20,7 @@ const WorstProblems = () => html`<${Card} title="Problems" flush
     <${ProblemList} brief rows=${rows.filter((one) => !one.resolved).slice(0, PROBLEMS_SHOWN)} />`}<//><//>`;
 
 function RecentEvents() {
-  const events = useCommand('events', { limit: EVENTS_SHOWN }, { every: STATUS_MS });
+  const events = useCommand('events', { limit: EVENTS_SHOWN }, { every: pollInterval(STATUS_MS) });
   return html`<${Card} title="Recent events" flush
       actions=${html`<${ViewAll} label="View all events" href=${link('problems', 'events')} />`}>
     <${Loaded} of=${events}>${({ rows }) => (rows.length === 0
@@ -34,7 +34,7 @@ const Pair = ({ details }) => (status.value?.lsn !== undefined
   ? html`<${PairPicture} status=${status.value} details=${details} />` : html`<${Card}><${Loading} /><//>`);
 
 export function Overview() {
-  const { record: details } = useCommand('status', {}, { every: STATUS_MS });
+  const { record: details } = useCommand('status', {}, { every: pollInterval(STATUS_MS) });
   useEffect(() => {
     needsFullStatus.value = true;
     return () => { needsFullStatus.value = false; };

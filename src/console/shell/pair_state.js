@@ -9,6 +9,8 @@ const TICK_MS = 1000;  // The node sends its status this often.
 const TIMEOUT_MS = 2000;  // A dead machine does not close its connections.
 const RETRY_MS = 200;
 const PROBLEMS_MS = 10_000;
+const RECOVERY_MS = 15_000;
+const RECOVERY_POLL_MS = 2000;
 
 const respondedAt = signal(Date.now());
 const now = signal(Date.now());
@@ -19,6 +21,9 @@ export const needsFullStatus = signal(false);
 // The result of `problems`, as useCommand returns it.
 export const problems = signal({ rows: null });
 export const openProblems = computed(() => problems.value.rows?.filter((one) => !one.resolved));
+// Whether the pair's state has just changed, so clients may be reconnecting. Needs the full status.
+const isRecovering = computed(() => Math.abs(now.value - status.value?.failover?.since) < RECOVERY_MS);
+export const pollInterval = (usualMs) => (isRecovering.value ? RECOVERY_POLL_MS : usualMs);
 
 // Null until the first response, or until that is overdue.
 export const verdict = computed(() => {
@@ -64,6 +69,6 @@ export function useWatch() {
   useEffect(() => (isVisible.value ? repeat(watch) : undefined), [isVisible.value, needsFullStatus.value]);
   const { record } = useCommand('status', {}, { every: 0 });
   useEffect(() => { if (record) process.value = record.process; }, [record]);
-  const listed = useCommand('problems', {}, { every: PROBLEMS_MS });
+  const listed = useCommand('problems', {}, { every: pollInterval(PROBLEMS_MS) });
   useEffect(() => { problems.value = listed; }, [listed.rows, listed.error]);
 }
