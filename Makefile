@@ -60,7 +60,8 @@ define HELP
 
   Try it
     make run               start a pair on ports 1883 and 1884, with its data in ./run
-                           (NODES=1: a single broker; RUN_PORT=n: other ports)
+                           (NODES=1: a single broker; RUN_PORT=n: other ports;
+                           DEVICES=0: no simulated devices)
     make demo              kill the primary of a pair under load, and report what happened
 
   Test tiers

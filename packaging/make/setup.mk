@@ -30,10 +30,11 @@ $(NODE_MODULES): src/console/package-lock.json
 # Starts a primary on RUN_PORT and a standby on the next port, or a single broker with NODES=1.
 NODES ?= 2
 RUN_PORT ?= 1883
+DEVICES ?= 1
 run:
 	@$(MAKE) deps
 	@$(MAKE) all
-	@NODES=$(NODES) RUN_PORT=$(RUN_PORT) exec packaging/run
+	@NODES=$(NODES) RUN_PORT=$(RUN_PORT) DEVICES=$(DEVICES) exec packaging/run
 
 # Kills the primary under load and prints a one-page report. When run as root, it uses keepalived
 # in network namespaces.

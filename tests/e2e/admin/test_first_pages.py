@@ -19,7 +19,7 @@ RUN_ELSEWHERE = {
         (".ci/run", "apt-get install -q -y --no-install-recommends make"),
     "make test": (".ci/run", "step make test"),
     "make ci-deps": (".ci/run", "step make ci-deps"),
-    "make run": ("tests/e2e/admin/test_run.py", '"packaging/run"'),
+    "make run": ("tests/e2e/support/make_run.py", '"packaging/run"'),
     "make deb": ("tests/e2e/support/packages.py", '_make(["deb"]'),
     "make rpm": ("tests/e2e/packages/test_packages.py", 'make_and_copy(["rpm"'),
     "tandemqctl switchover":
