@@ -9,6 +9,8 @@ import subprocess
 import pytest
 
 from support import openapi
+from support.first_pages import readme_failover
+from support.make_run import run  # noqa: F401
 from support.pair import long_timeouts
 from support.paths import ROOT
 from support.ports import free_port
@@ -38,3 +40,12 @@ def test_console(file, tmp_path):
         process.wait()
     for *head, body in map(json.loads, responses.read_bytes().splitlines()):
         openapi.check(*head, body.encode())
+
+
+def test_readme_from_make_run_to_the_return_of_the_killed_node(run, tmp_path):
+    script = run()
+    done = subprocess.run([*script.inside(), "node", ROOT / "tests/console/first_try.mjs",
+                           script.link(), readme_failover(), str(script.process.pid)],
+                          cwd=tmp_path, capture_output=True, text=True)
+    assert done.returncode == 0, f"{done.stderr}\n{script.text()}"
+    script.stop()
