@@ -57,7 +57,8 @@ class HttpEngine : public httplib::Server {
 
 }  // namespace
 
-// Gives the library a fixed request in place of the client's, and takes its response.
+// Gives the library a fixed request in place of the client's, and takes its response. No method
+// is marked `override`, because the virtual ones differ between the versions of the library.
 class HttpConnection::ResponseStream : public httplib::Stream {
  public:
   // Brotli is not offered: it takes 20 times as long as gzip, 29 ms for 17 KB of metrics.
@@ -67,27 +68,30 @@ class HttpConnection::ResponseStream : public httplib::Stream {
             "{} / HTTP/1.1\r\n{}", connection.request_.method == "HEAD" ? "HEAD" : "GET",
             connection.request_.accepts_gzip ? "Accept-Encoding: gzip\r\n\r\n" : "\r\n")) {}
 
-  ssize_t read(char* to, std::size_t size) override {
+  ssize_t read(char* to, std::size_t size) {
     const std::size_t count = unread_.copy(to, size);
     unread_.erase(0, count);
     return static_cast<ssize_t>(count);
   }
-  ssize_t write(const char* from, std::size_t size) override {
+  ssize_t write(const char* from, std::size_t size) {
     connection_.output_.append(from, size);
     failed_ =
         failed_ || (connection_.is_trusted() && !connection_.complete(&HttpConnection::flush));
     return failed_ ? -1 : static_cast<ssize_t>(size);
   }
-  bool is_readable() const override { return !unread_.empty(); }
+  bool is_readable() const { return !unread_.empty(); }
   // socat and `nc -N` shut down their output after the request, and then read the response. A unix
   // socket reports a full close as POLLHUP. With TCP both look the same, and count as a disconnect.
-  bool is_writable() const override {
+  bool is_writable() const {
     pollfd closed{socket(), static_cast<short>(connection_.address_.empty() ? 0 : POLLRDHUP), 0};
     return !failed_ && poll(&closed, 1, 0) <= 0;
   }
-  void get_remote_ip_and_port(std::string&, int&) const override {}
-  void get_local_ip_and_port(std::string&, int&) const override {}
-  socket_t socket() const override { return connection_.socket(); }
+  bool wait_readable() const { return is_readable(); }
+  bool wait_writable() const { return is_writable(); }
+  time_t duration() const { return 0; }
+  void get_remote_ip_and_port(std::string&, int&) const {}
+  void get_local_ip_and_port(std::string&, int&) const {}
+  socket_t socket() const { return connection_.socket(); }
 
  private:
   HttpConnection& connection_;
