@@ -6,6 +6,7 @@ DEBUG ?= -g1
 LINK ?= shared
 UNITY ?= 1
 V ?= 0
+WERROR ?= 0
 T ?= 30
 PREFIX ?= /usr/local
 SYSCONFDIR ?= /etc
@@ -20,10 +21,12 @@ SHELL := /bin/bash
 .SUFFIXES:
 .SECONDARY:
 ifeq ($(MAKELEVEL),0)
-# Group the output by target, except for the targets that people watch as they run.
-WATCHED := deps dev-deps ci-deps run demo test e2e packages-test helm-test soak long bench release
-MAKEFLAGS += --no-print-directory -j$(shell nproc) \
-             $(if $(filter $(WATCHED),$(MAKECMDGOALS)),,--output-sync=target)
+# One job for each processor, as far as the memory allows: a large unit takes up to 3 GB.
+JOBS ?= $(shell awk -v most=$$(nproc) '/^MemTotal/ { fit = int($$2 / 3e6); \
+          print (fit < 1 ? 1 : fit < most ? fit : most) }' /proc/meminfo)
+# These goals run several tests at once, so their output is grouped by target.
+MAKEFLAGS += --no-print-directory -j$(JOBS) \
+             $(if $(filter analysis fuzz fuzz-corpora,$(MAKECMDGOALS)),--output-sync=target)
 endif
 # Recipes start with $(Q), and print a short line with $(call say,TAG,TEXT). V=1 shows the commands.
 Q := $(if $(filter 1,$(V)),,@)

@@ -1,36 +1,28 @@
-# Assigns sources to compile units. Reads one path per line, and prints UNIT:PATH for each, such as
-# src/net.2:src/net/hub.cpp. sources.mk explains and sets test_groups, own_units and sanitized.
+# Assigns sources to compile units. Reads units.txt, and then one path per line. Prints UNIT:PATH
+# for each, such as hot/net:src/net/hub.cpp, in the order of units.txt.
 #
-# In the release build, a unit holds about 20 sources of one directory. A hash of its path picks the
-# unit of a source, so adding a file rebuilds only one unit. Every 26th file adds a unit, which
-# redistributes the directory. The sanitizer builds are rarely incremental, so they have one unit
-# per directory.
+# The sources in the variable `edited` move to UNIT.edited, so that the next edit compiles only
+# these. If `unity` is 0, each source is a unit of its own.
 
-BEGIN {
-  for (i = 32; i < 127; ++i) char_code[sprintf("%c", i)] = i
-  # A group of test directories is named after its first member.
-  for (i = split(test_groups, groups); i > 0; --i)
-    for (j = split(groups[i], members, "+"); j > 0; --j) group_of[members[j]] = members[1]
+NR == FNR {
+  if (/^#/ || NF == 0) next
+  if (!($1 in members)) order[++count] = $1
+  members[$1] = ""
+  for (i = 2; i <= NF; ++i) unit_of[$i] = $1
+  next
 }
 
 {
-  depth = split($0, parts, "/")
-  directory = depth > 2 && /^(src|tests)/ ? parts[1] "/" parts[2] : parts[1]
-  if (index(" " own_units " ", " " directory "/" parts[3] " ")) directory = directory "/" parts[3]
-  if (/_test.cpp$/ || (/^tests/ && !/^tests.(sim|bench)/)) {
-    sub(".*/", "", directory)
-    directory = "tests/" (directory in group_of ? group_of[directory] : directory) "_test"
-  } else if (sanitized == "") {
-    ++source_count[directory]
-  }
-  directories[NR] = directory
-  paths[NR] = $0
-  for (i = 1; i <= length($0); ++i) hash[NR] = (hash[NR] * 31 + char_code[substr($0, i, 1)]) % 65521
+  prefix = $0
+  while (prefix != "" && !(prefix in unit_of)) prefix = substr(prefix, 1, length(prefix) - 1)
+  if (prefix == "") next  # sources.mk reports the source.
+  unit = name = unit_of[prefix]
+  if (/_test.cpp$/) sub(".*/", "test/", name)
+  if (unity == 0) sub("/.*", "/" substr($0, 1, length($0) - length(".cpp")), name)
+  else if (index(" " edited " ", " " $0 " ")) name = name ".edited"
+  members[unit] = members[unit] name ":" $0 "\n"
 }
 
 END {
-  for (i = 1; i <= NR; ++i) {
-    unit_count = int(1 + source_count[directories[i]] / 26)
-    print directories[i] "." (1 + hash[i] % unit_count) ":" paths[i]
-  }
+  for (i = 1; i <= count; ++i) printf "%s", members[order[i]]
 }

@@ -1,56 +1,63 @@
 # Links the objects into libraries and programs.
 
-.PHONY: all
+.PHONY: all broker
 
-all: $(DAEMON) $(CTL) $(SINK) $(KAFKA_SINK)
+all: broker $(SINK) $(KAFKA_SINK)
+broker: $(LIB) $(DAEMON) $(CTL)
+
+# The linker keeps the first copy of each inline function and template, so the best optimised
+# objects must come first.
+optimised_in = $(filter $(B)/unity/hot/%,$(1)) $(filter $(B)/unity/warm/%,$(1))
+optimised_first = $(call optimised_in,$(1)) $(filter-out $(call optimised_in,$(1)),$(1))
 
 # Thin archives refer to the objects instead of copying them. Only the objects in use are linked.
 $(LIB): $(LIB_OBJECTS) $(B)/lib.sources
+$(SINK_LIB): $(SINK_OBJECTS) $(B)/lib.sources
 $(B)/libshared.a: $(call objects_of,$(SHARED_SOURCES)) $(B)/shared.sources
-$(LIB) $(B)/libshared.a:
+$(LIB) $(SINK_LIB) $(B)/libshared.a:
 	$(call say,AR,$@)
-	$(Q)rm -f $@ && $(AR) rcT $@ $(filter %.o,$^)
+	$(Q)rm -f $@ && $(AR) rcT $@ $(call optimised_first,$(filter %.o,$^))
 $(P)/libdebian.a: packaging/static_libs $(P)/debian.sources | $(SYSROOT)
 	$(call say,CXX,$@: $(COMPILED))
-	$(Q)CXX='$(CXX)' AR='$(AR)' FLAGS='$(CPPFLAGS) -std=c++20 $(FLAVOUR_FLAGS) -pthread' \
-	  $< $@ $(COMPILED)
+	$(Q)CXX='$(CCACHE) $(COMPILER)' AR='$(AR)' FLAGS='$(call compile_flags)' $< $@ $(COMPILED)
 
-link = $(Q)$(COMPILER) $(LDFLAGS) $(filter %.o,$^) $(filter %.a,$^) $(LDLIBS)
+link = $(Q)$(COMPILER) $(LINK_FLAGS) $(call optimised_first,$(filter %.o,$^)) $(filter %.a,$^) \
+         $(LIBS)
 
 # Each program embeds a list of its third-party libraries. Upgrading a system package may change
 # their versions.
-COMPONENTS_ENVIRONMENT = LINK=$(LINK) COMPILER=$(COMPILER) SYSROOT=$(SYSROOT) VERSION=$(VERSION)
+COMPONENTS_ENVIRONMENT = LINK=$(LINK) COMPILER='$(COMPILER)' SYSROOT=$(SYSROOT) VERSION=$(VERSION)
 COMPONENTS = $(COMPONENTS_ENVIRONMENT) packaging/components
 $(P)/%.components.o: packaging/components packaging/components.tsv src/console/package-lock.json \
-                     $(wildcard /var/lib/dpkg/status) | $(SYSROOT)
+                     $(wildcard /var/lib/dpkg/status) | $(B)/compile.flags
 	@mkdir -p $(@D)
-	$(Q)$(COMPONENTS) cpp $* | $(COMPILER) -Isrc -x c++ -c - -o $@
+	$(Q)$(COMPONENTS) cpp $* | $(COMPILER) $(call compile_flags) -x c++ -c - -o $@
 
-$(P)/tandemqd: $(call objects_of,$(DAEMON_SOURCES)) $(P)/daemon.components.o $(LIB) $(STATIC) \
-               $(P)/daemon.sources
+$(P)/tandemqd: $(call objects_of,$(DAEMON_SOURCES)) $(P)/daemon.components.o \
+               $(call optimised_in,$(LIB_OBJECTS)) $(LIB) $(STATIC) $(P)/daemon.sources
 	$(call say,LINK,$@)
 	$(link) $(ALLOCATOR) -o $@
 $(P)/tandemqctl: $(call objects_of,$(CTL_SOURCES)) $(P)/ctl.components.o $(LIB) $(STATIC) \
                  $(P)/ctl.sources
 	$(call say,LINK,$@)
 	$(link) -o $@
-$(P)/tandemq-sink-postgresql: $(call objects_of,$(SINK_SOURCES)) $(P)/sink.components.o $(LIB) \
-                              $(STATIC) $(P)/sink.sources
+$(P)/tandemq-sink-postgresql: $(call objects_of,$(SINK_SOURCES)) $(P)/sink.components.o \
+                              $(SINK_LIB) $(LIB) $(STATIC) $(P)/sink.sources
 	$(call say,LINK,$@)
-	$(link) -lpq -o $@
-$(P)/tandemq-kafka: $(call objects_of,$(KAFKA_SOURCES)) $(P)/kafka.components.o $(LIB) $(STATIC) \
-                    $(P)/kafka.sources
+	$(link) $(call link_flags,libpq) -o $@
+$(P)/tandemq-kafka: $(call objects_of,$(KAFKA_SOURCES)) $(P)/kafka.components.o \
+                    $(SINK_LIB) $(LIB) $(STATIC) $(P)/kafka.sources
 	$(call say,LINK,$@)
-	$(link) -lrdkafka $(ALLOCATOR) -o $@
-$(P)/unit_tests: $(TEST_OBJECTS) $(LIB) $(STATIC) $(P)/unit.sources
+	$(link) $(call link_flags,rdkafka) $(ALLOCATOR) -o $@
+$(P)/unit_tests: $(LIB_OBJECTS) $(TEST_OBJECTS) $(SINK_OBJECTS) $(STATIC) $(P)/unit.sources
 	$(call say,LINK,$@)
-	$(link) -lpq -lrdkafka -o $@
+	$(link) $(call link_flags,libpq rdkafka) -o $@
 $(P)/tandemq_bench: $(call objects_of,$(BENCH_SOURCES)) $(LIB) $(STATIC) $(P)/bench.sources
 	$(call say,LINK,$@)
 	$(link) $(ALLOCATOR) -o $@
 # kafka_fuzz calls only pure code, but that shares a compile unit with the calls of librdkafka.
 ifneq ($(filter asan fuzz,$(FLAVOUR)),)
-$(FUZZERS:%=$(B)/%): $(B)/%: $(B)/obj/tests/fuzz/%.o $(B)/libshared.a $(LIB)
+$(FUZZERS:%=$(B)/%): $(B)/%: $(B)/obj/tests/fuzz/%.o $(B)/libshared.a $(SINK_LIB) $(LIB)
 	$(call say,LINK,$@)
-	$(link) $(if $(filter kafka_fuzz,$*),-lrdkafka) -fsanitize=fuzzer -o $@
+	$(link) $(if $(filter kafka_fuzz,$*),$(call link_flags,rdkafka)) -fsanitize=fuzzer -o $@
 endif

@@ -26,7 +26,7 @@ lint:
 FILES = $(LIB_SOURCES) $(MAIN_SOURCES)
 clang-tidy:
 	$(Q)printf '%s\n' $(FILES) | xargs -P$$(nproc) -I{} \
-	  clang-tidy --quiet {} -- -std=c++20 $(CPPFLAGS)
+	  clang-tidy --quiet {} -- -std=c++20 $(OWN_CPPFLAGS) $(SINK_CPPFLAGS) $(CPPFLAGS)
 
 # Regenerates the files that are derived from the code. Tests check that they are up to date.
 docs: $(P)/tandemqd $(UNIT_TESTS)

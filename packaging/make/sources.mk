@@ -3,7 +3,7 @@
 sources_in = $(if $(wildcard $(1)),$(shell find $(wildcard $(1)) -name '*.cpp' | LC_ALL=C sort))
 objects_of = $(patsubst %.cpp,$(B)/obj/%.o,$(1))
 
-# Everything but main() goes into the library, so that tests can reach it.
+# Everything but main() goes into the libraries, so that tests can reach it.
 LIB_SOURCES := $(filter-out %/main.cpp,$(call sources_in,src replication failover))
 DAEMON_SOURCES := $(wildcard src/daemon/main.cpp)
 CTL_SOURCES := $(wildcard src/cli/main.cpp)
@@ -22,39 +22,27 @@ FUZZERS := $(patsubst tests/fuzz/%.cpp,%,$(filter %_fuzz.cpp,$(FUZZ_SOURCES)))
 SHARED_SOURCES := $(sort $(wildcard $(shell sed -n 's|^.include "\(tests/.*\)\.hpp"|\1.cpp|p' \
                     tests/fuzz/*.?pp)))
 
-# Parsing headers takes most of the compile time, so many sources are compiled as one unit (a unity
-# build). File-local names must therefore be unique in their directory. assign_units.awk decides
-# which unit a source belongs to.
-#
-# Tests compile quickly once their headers are parsed. So test directories that need the same
-# headers share one unit with their support code, whose local names must be unique in the group.
-# A directory that is not listed here gets a unit of its own.
-TEST_GROUPS := broker+alert+diagnostics+journal+mqtt+session+topic access+base+bridge+config+console+settings+sink+tests+tidy \
-               admin+cli+daemon+node+pair+recovery+migrate net+os+outbound \
-               core+replication+store
-# A subdirectory shares the units of its parent, except for these. tandemqctl links the command
-# table and must not pull in the daemon with it, only the servers need cpp-httplib, and each sink
-# needs only its own client library.
-OWN_UNITS := src/admin/commands src/admin/http src/sink/kafka src/sink/postgresql
-UNITED := $(if $(filter 0,$(UNITY)),,$(LIB_SOURCES) $(filter-out tests/main.cpp,$(UNIT_SOURCES)))
-# A list of UNIT:SOURCE words, such as src/net.2:src/net/hub.cpp.
-UNIT_MEMBERS := $(if $(UNITED),$(shell printf '%s\n' $(UNITED) | \
-                  awk -f packaging/make/assign_units.awk -v test_groups='$(TEST_GROUPS)' \
-                      -v own_units='$(OWN_UNITS)' -v sanitized='$(SANITIZED)'))
+# A list of UNIT:SOURCE words; see units.txt and assign_units.awk.
+EDITED := $(if $(wildcard .git),$(shell git --no-optional-locks status --porcelain -uall -- '*.cpp' \
+            2> /dev/null))
+UNITED := $(LIB_SOURCES) $(filter-out tests/main.cpp,$(UNIT_SOURCES))
+UNIT_MEMBERS := $(shell printf '%s\n' $(UNITED) | awk -f packaging/make/assign_units.awk \
+                  -v unity=$(UNITY) -v edited='$(filter $(UNITED),$(EDITED))' packaging/make/units.txt -)
+LEFT_OUT := $(filter-out $(subst :, ,$(UNIT_MEMBERS)),$(UNITED))
+$(if $(LEFT_OUT),$(error Add the directory of $(LEFT_OUT) to packaging/make/units.txt))
 unit_sources = $(patsubst $(1):%,%,$(filter $(1):%,$(UNIT_MEMBERS)))
-UNITS := $(sort $(foreach member,$(UNIT_MEMBERS),$(firstword $(subst :, ,$(member)))))
-# Without this check, a source that is in no unit could be left out silently.
-LEFT_OUT := $(filter-out $(foreach unit,$(UNITS),$(call unit_sources,$(unit))),$(UNITED))
-$(if $(LEFT_OUT),$(error No compile unit has $(LEFT_OUT)))
+# Returns the objects of the units whose sources match the regular expression $(1), slowest first.
+unit_objects = $(shell printf '%s\n' $(UNIT_MEMBERS) | \
+                 awk -F: '$$2 ~ "^($(1))/" && !seen[$$1]++ { print "$(B)/unity/" $$1 ".o" }')
 
-LIB_OBJECTS := $(patsubst %,$(B)/unity/%.o,$(filter-out tests%,$(UNITS))) \
-               $(call objects_of,$(filter-out $(UNITED),$(LIB_SOURCES)))
+SINK_OBJECTS := $(call unit_objects,src/sink)
 # The files of the web console are embedded in the daemon.
 CONSOLE_FILES := $(B)/obj/src/admin/http/console_files.o
-LIB_OBJECTS += $(CONSOLE_FILES)
-TEST_OBJECTS := $(patsubst %,$(B)/unity/%.o,$(filter tests%,$(UNITS))) \
-                $(call objects_of,$(filter-out $(UNITED),$(UNIT_SOURCES)))
+LIB_OBJECTS := $(filter-out $(SINK_OBJECTS),$(call unit_objects,src|replication|failover)) \
+               $(CONSOLE_FILES)
+TEST_OBJECTS := $(call unit_objects,tests) $(call objects_of,tests/main.cpp)
 
+SINK_LIB := $(B)/libsink.a
 LIB := $(B)/libtandemq.a
 DAEMON := $(if $(DAEMON_SOURCES),$(P)/tandemqd)
 CTL := $(if $(CTL_SOURCES),$(P)/tandemqctl)

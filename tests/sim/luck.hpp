@@ -9,8 +9,8 @@
 
 namespace tandemq::sim {
 
-// Each seed takes ten times as long then. Only those flavours are compiled by clang.
-#ifdef __clang__
+// Each seed takes ten times as long under a sanitizer.
+#ifdef TANDEMQ_SANITIZED
 inline constexpr bool kIsSanitized = true;
 #else
 inline constexpr bool kIsSanitized = false;

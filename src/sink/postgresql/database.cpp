@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include <postgresql/libpq-fe.h>
+#include <libpq-fe.h>
 
 namespace tandemq {
 namespace {
