@@ -1,13 +1,17 @@
 # Installs the dependencies, and starts a pair to try out.
 
-.PHONY: deps dev-deps ci-deps run demo
+.PHONY: deps dev-deps test-all-deps ci-deps run demo
 
+INSTALL_DEPS = @CXX='$(COMPILER)' FLAGS='$(call compile_flags,$(SINK_CPPFLAGS))' packaging/install_deps
 deps:
-	@packaging/install_deps packaging/deps.txt
+	$(INSTALL_DEPS) packaging/{,sink_}deps.txt
 dev-deps:
-	@packaging/install_deps packaging/deps.txt packaging/dev_deps.txt <($(NPM_IF_MISSING))
-	@$(MAKE) --silent $(TOOLS) $(NODE_MODULES)
-ci-deps: dev-deps
+	$(INSTALL_DEPS) packaging/{,sink_,dev_}deps.txt
+	@$(MAKE) --silent $(TOOLS)
+test-all-deps: dev-deps
+	@packaging/install_deps packaging/test_all_deps.txt <($(NPM_IF_MISSING))
+	@$(MAKE) --silent $(TOOLS)-all $(NODE_MODULES)
+ci-deps: test-all-deps
 	@packaging/install_deps packaging/ci_deps.txt
 	@$(MAKE) --silent $(TOOLS)-ci
 
@@ -16,7 +20,9 @@ TOOLS := build/tools/unpacked
 WITH_TOOLS := PATH="$(CURDIR)/build/tools/bin:$$PATH"
 $(TOOLS): packaging/dev_tools.txt packaging/unpack
 	$(Q)rm -rf $(@D) && packaging/unpack $< $(@D) && touch $@
-$(TOOLS)-ci: packaging/ci_tools.txt $(TOOLS)
+$(TOOLS)-all: packaging/test_all_tools.txt $(TOOLS)
+	$(Q)packaging/unpack $< $(@D) && touch $@
+$(TOOLS)-ci: packaging/ci_tools.txt $(TOOLS)-all
 	$(Q)packaging/unpack $< $(@D) && touch $@
 
 # The web console and its tests need npm. A Node.js that is not Debian's brings its own.
@@ -32,8 +38,8 @@ NODES ?= 2
 RUN_PORT ?= 1883
 DEVICES ?= 1
 run:
-	@$(MAKE) deps
-	@$(MAKE) all
+	$(INSTALL_DEPS) packaging/deps.txt
+	@$(MAKE) broker
 	@NODES=$(NODES) RUN_PORT=$(RUN_PORT) DEVICES=$(DEVICES) exec packaging/run
 
 # Kills the primary under load and prints a one-page report. When run as root, it uses keepalived

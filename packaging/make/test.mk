@@ -1,19 +1,28 @@
 # Runs the tests. CONTRIBUTING.md says when to use which.
 
-.PHONY: test test-programs check unit-tests monitoring-test model asan tsan sim fuzz fuzzers \
-        fuzz-corpora e2e packages-test helm-test soak bench
+.PHONY: test test-all test-programs check unit-tests monitoring-test model asan tsan sim fuzz \
+        fuzzers fuzz-corpora e2e packages-test helm-test soak bench
 
-# There are three tiers: `make test`, .ci/run and `make long`. The steps of a tier run one after
-# another, each on all processors.
+# TIER selects the unit tests and the end-to-end tests: `short` is those of `make test`, `rest` is
+# all others, and `all` is both. The steps run one after another, each on all processors.
+TIER := all
+$(if $(filter-out short rest all,$(TIER)),$(error TIER is short, rest or all, not '$(TIER)'))
+SUITES_short := --test-suite-exclude=slow
+SUITES_rest := --test-suite=slow
 STEP := @.ci/step
 PYTEST := /usr/bin/python3 -m pytest
 test:
 	$(STEP) $(MAKE) dev-deps
 	$(STEP) $(MAKE) test-programs
+	$(STEP) $(MAKE) check TIER=short ARGS=
+	$(STEP) $(MAKE) e2e TIER=short
+test-all:
+	$(STEP) $(MAKE) test-all-deps
+	$(STEP) $(MAKE) test-programs $(BENCH)
 	$(STEP) $(MAKE) check ARGS=
 	$(STEP) $(MAKE) monitoring-test
 	$(STEP) $(MAKE) e2e
-test-programs: all $(UNIT_TESTS) $(BENCH)
+test-programs: $(UNIT_TESTS) all
 
 # These steps run in parallel, because ThreadSanitizer and spin use only one processor each.
 ANALYSES := $(addprefix step-,asan tsan model lint site fuzz-corpora)
@@ -40,14 +49,15 @@ unit-tests: $(UNIT_TESTS) $(TOOLS)
 	$(call say,RUN,$<)
 	$(Q)$(WITH_TOOLS) ASAN_OPTIONS=detect_stack_use_after_return=1 UBSAN_OPTIONS=print_stacktrace=1 \
 	  TSAN_OPTIONS=halt_on_error=1:suppressions=tests/tsan.txt \
-	  $(if $(ARGS)$(filter tsan,$(FLAVOUR)),,tests/run_shards $(P)/shards) $(RUN_BY) $< $(ARGS)
+	  $(if $(ARGS)$(filter tsan,$(FLAVOUR)),,tests/run_shards $(P)/shards) $(RUN_BY) $< \
+	  $(SUITES_$(TIER)) $(ARGS)
 
 asan tsan:
 	@$(MAKE) FLAVOUR=$@ unit-tests
 
 # Checks the Prometheus scrape job and the alert rules, and runs the test case of each alert.
 PROMTOOL := build/tools/bin/promtool
-monitoring-test: $(TOOLS)
+monitoring-test: $(TOOLS)-all
 	$(call say,RUN,promtool)
 	$(Q){ $(PROMTOOL) check config --syntax-only etc/prometheus/tandemq.scrape.yml && \
 	  $(PROMTOOL) check rules --lint=all --lint-fatal etc/prometheus/tandemq.rules.yml && \
@@ -95,9 +105,9 @@ $(FUZZERS:%=replay-%): replay-%: $(B)/%
 	@printf '%-5s %s: %s seeds, none failed\n' FUZZ $* "$$(grep -c '^Executed ' $<.log)"
 
 # The end-to-end tests start the daemons of build/release themselves, on free ports.
-e2e: all $(BENCH) $(TOOLS) $(NODE_MODULES)
+e2e: all $(TOOLS) $(if $(filter short,$(TIER)),,$(TOOLS)-all $(NODE_MODULES))
 	$(call say,RUN,tests/e2e)
-	$(Q)$(PYTEST) tests/e2e $(ARGS)
+	$(Q)$(PYTEST) tests/e2e --tier=$(TIER) $(ARGS)
 
 # Tests the packages on booted machines. The tests build the packages; the slow compile and the
 # download for the images are here.
@@ -107,7 +117,7 @@ packages-test: all $(TOOLS)-ci
 	$(Q)$(PYTEST) tests/e2e/packages $(ARGS)
 
 # The short form of `make long PART=kubernetes`: types the guide in a real cluster, as root.
-helm-test: all $(TOOLS)
+helm-test: all $(TOOLS)-all
 	$(Q)$(PYTEST) -n0 -s tests/e2e/long/test_kubernetes.py $(or $(ARGS),-k guide)
 
 # Runs a plant on booted machines with a fault each minute, as root; see docs/internals/soak.md.
@@ -116,5 +126,5 @@ soak: $(TOOLS) $(TOOLS)-ci
 	$(Q)PYTHONPATH=tests/e2e /usr/bin/python3 -m soak --minutes=$(MINUTES) $(ARGS)
 
 # Runs the benchmarks; see ARGS=--help. ARGS='--all --write' writes docs/reference/benchmarks.md.
-bench: all $(BENCH) $(TOOLS)
+bench: all $(BENCH) $(TOOLS)-all
 	$(Q)$(WITH_TOOLS) tests/bench/run $(ARGS)

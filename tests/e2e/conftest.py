@@ -8,7 +8,7 @@ import tempfile
 
 import pytest
 
-from support import netns, openapi, profile, scale
+from support import environment, netns, openapi, profile, scale, tiers
 from support.daemon import Daemon, stop_and_remove
 from support.machine import Machine
 from support.pair import Node, Pair, long_timeouts, meeting, write_secret
@@ -19,16 +19,20 @@ from support.symptoms import Symptoms
 
 # Modules with further fixtures.
 pytest_plugins = ["support.mosquitto", "support.bridges", "support.net_failover",
-                  "support.witnessed_pair", "support.frozen_disk", "support.kafka_operator"]
+                  "support.witnessed_pair", "support.frozen_disk", "support.kafka_operator",
+                  "support.make_run"]
 
 WORKERS_PER_CORE = 4  # The tests mostly wait.
 WORKERS_MAX = 16
 TMPFS = "/dev/shm"
 TMPFS_MIN_BYTES = 4 << 30
 DISK = os.environ.get("TMPDIR", "/var/tmp")  # /tmp may be a small tmpfs.
+OTHER_TIERS = {"long", "packages"}  # Directories that pytest enters only on request.
 
 
 def pytest_addoption(parser):
+    parser.addoption("--tier", choices=("short", "rest", "all"), default="all",
+                     help="the tests in short.txt, all others, or both")
     parser.addoption("--full", action="store_true",
                      help="full durations and new seeds for the tests marked as scaled")
     parser.addoption("--symptoms", metavar="FILE",
@@ -36,6 +40,9 @@ def pytest_addoption(parser):
 
 
 def pytest_configure(config):
+    # The other tiers build and download, for which they need the caller's compiler and proxy.
+    environment.clear(only_settings=any(OTHER_TIERS.intersection(path.split("/"))
+                                        for path in config.args))
     openapi.watch_http_client()
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))  # A login shell allows only 1,024.
@@ -48,17 +55,38 @@ def pytest_xdist_auto_num_workers():
 
 
 def pytest_generate_tests(metafunc):
-    if metafunc.definition.get_closest_marker("also_without_net_threads"):
-        metafunc.parametrize("net_threads", [2, 0], ids="threads.net={}".format, indirect=True)
+    """Runs each test with the variants of profile.THREADS."""
+    test = metafunc.definition
+    variants = ["shipped", "always"]
+    if test.get_closest_marker("also_without_net_threads"):
+        if len(os.sched_getaffinity(0)) > 2:  # With fewer processors, the default is 0 anyway.
+            variants.append("none")
+    elif test.get_closest_marker("once") or test.path.parent.name in OTHER_TIERS:
+        return
+    metafunc.parametrize("net_threads", variants, ids="threads-{}".format, indirect=True)
+
+
+def variant_of(item):
+    parameters = item.callspec.params if hasattr(item, "callspec") else {}
+    return parameters.get("net_threads", "shipped")
+
+
+def is_short(item):
+    """The symptoms are counted together, and some are slow, so none of them is in `make test`."""
+    return (variant_of(item) == "shipped" and "symptoms" not in item.fixturenames and
+            tiers.is_listed(item.nodeid.partition("[")[0]))
 
 
 @pytest.hookimpl(tryfirst=True)  # Before -m chooses, and before pytest-xdist reads the groups.
-def pytest_collection_modifyitems(items):
+def pytest_collection_modifyitems(config, items):
+    if (tier := config.getoption("--tier")) != "all":
+        items[:] = [item for item in items if is_short(item) == (tier == "short")]
     for item in items:
         if "symptoms" in item.fixturenames:
             item.add_marker("symptoms")
-            item.add_marker(pytest.mark.xdist_group("symptoms"))  # They fill one table.
-        if item.path.parent.name in ("long", "packages") or scale.scaled(False, True):
+            # They fill one table, so they share a worker.
+            item.add_marker(pytest.mark.xdist_group(f"symptoms-{variant_of(item)}"))
+        if item.path.parent.name in OTHER_TIERS or scale.scaled(False, True):
             item.add_marker(pytest.mark.timeout(3600))
     # Long tests begin first, so that the workers end together. test_symptoms counts the others.
     items.sort(key=lambda item: (item.path.stem == "test_symptoms",
@@ -112,9 +140,8 @@ def tmp_path(temporary_directory):
 
 @pytest.fixture(autouse=True)
 def net_threads(request, monkeypatch):
-    """The value of threads.net for the daemons of this test."""
-    monkeypatch.setattr(profile, "net_threads", getattr(request, "param", profile.net_threads))
-    return profile.net_threads
+    """Sets the variant of the thread settings for the daemons of this test."""
+    monkeypatch.setattr(profile, "threads", getattr(request, "param", "shipped"))
 
 
 @pytest.fixture(scope="session")
@@ -162,13 +189,13 @@ def lend(daemons, *options):
 @pytest.fixture
 def broker(shared_daemons, net_threads):
     """A daemon with the strict profile that the tests of a worker share."""
-    yield from lend(shared_daemons, f"--threads.net={net_threads}")
+    yield from lend(shared_daemons, *profile.thread_options())
 
 
 @pytest.fixture
 def open_broker(shared_daemons, net_threads):
     """As `broker`, without logins and access rules, which could hide why a packet is refused."""
-    yield from lend(shared_daemons, f"--threads.net={net_threads}", profile.OPEN)
+    yield from lend(shared_daemons, *profile.thread_options(), profile.OPEN)
 
 
 @pytest.fixture

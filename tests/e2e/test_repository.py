@@ -1,7 +1,9 @@
-"""The lists that are kept by hand are complete: the findings, and the parts of `make long`."""
+"""The lists that are kept by hand are complete: the findings, the selection of `make test`, and the
+parts of `make long`."""
 
 import re
 
+from support import tiers
 from support.paths import ROOT
 
 LONG = (ROOT / "packaging/make/long.mk").read_text().replace("\\\n", "")
@@ -16,6 +18,13 @@ def test_each_finding_has_one_row_in_the_index():
 def test_the_index_of_the_findings_refers_to_existing_files():
     links = re.findall(r"\]\((.*?)\)", (ROOT / "findings/README.md").read_text())
     assert [link for link in links if not (ROOT / "findings" / link).exists()] == []
+
+
+def test_each_pattern_of_the_short_tests_matches_a_test():
+    functions = [f"{path.relative_to(tiers.TESTS)}::{name}" for path in tiers.TESTS.rglob("test_*.py")
+                 for name in re.findall(r"(?m)^def (test_\w+)", path.read_text())]
+    assert [pattern for pattern in tiers.PATTERNS
+            if not any(tiers.matches(pattern, function) for function in functions)] == []
 
 
 def test_each_file_of_the_long_tests_belongs_to_exactly_one_part():

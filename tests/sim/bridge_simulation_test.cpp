@@ -1,9 +1,9 @@
 // Two sites with a bridge each way, over many seeds. TANDEMQ_SIM_SEEDS=n runs so many,
 // TANDEMQ_SIM_SEED=n that one, and tells its story.
 #include "tests/sim/bridge_simulation.hpp"
+#include "tests/sim/seeds.hpp"
 
 #include <cstdint>
-#include <cstdlib>
 #include <iostream>
 #include <string>
 
@@ -16,11 +16,6 @@ namespace {
 // A few seconds.
 constexpr std::uint64_t kSeeds = kIsSanitized ? 20 : 200;
 constexpr std::uint64_t kFaultSeeds = 300;
-
-std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
-  const char* text = std::getenv(variable);
-  return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
-}
 
 void check(std::uint64_t seed, const BridgeOutcome& outcome) {
   for (const std::string& finding : outcome.findings)

@@ -3,6 +3,7 @@
 // that one, TANDEMQ_SIM_SEEDS=n over so many seeds, TANDEMQ_SIM_SEED=n that one, and tells its
 // story; TANDEMQ_SIM_FAULT=n with the deliberate fault of that number.
 #include "tests/sim/pair_scenarios.hpp"
+#include "tests/sim/seeds.hpp"
 #include "tests/tidy/source.hpp"
 
 #include <algorithm>
@@ -27,11 +28,6 @@ constexpr std::uint64_t kSeedsOfMany = kIsSanitized ? 1 : 10;
 std::string text_from(const char* variable) {
   const char* text = std::getenv(variable);
   return text == nullptr ? "" : text;
-}
-
-std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
-  const std::string text = text_from(variable);
-  return text.empty() ? otherwise : std::strtoull(text.c_str(), nullptr, 10);
 }
 
 std::vector<std::uint64_t> seeds_of(const PairScenario& scenario) {

@@ -2,11 +2,11 @@
 // tells its story; TANDEMQ_SIM_FAULT=n with it, with the deliberate fault of that number.
 // TANDEMQ_SIM_FIRST=n begins with that seed, so that several processes can share a long run.
 #include "tests/sim/pair_simulation.hpp"
+#include "tests/sim/seeds.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cstdint>
-#include <cstdlib>
 #include <iostream>
 #include <string>
 #include <string_view>
@@ -36,11 +36,6 @@ constexpr std::array kRegressions = {
     Regression{57203, "a full sync replaced records that the primary's frozen disk did not have"},
 };
 
-std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
-  const char* text = std::getenv(variable);
-  return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
-}
-
 void check(std::uint64_t seed, const PairOutcome& outcome) {
   for (const std::string& finding : outcome.findings)
     FAIL_CHECK("TANDEMQ_SIM_SEED=", seed, ", step ", outcome.step, ": ", finding);
@@ -57,22 +52,11 @@ std::uint64_t seeds_until_found(PairFault fault, std::string& finding) {
   return 0;
 }
 
-}  // namespace
-
-TEST_CASE("a pair keeps what it acknowledged, whatever fails, and comes together again") {
-  const std::uint64_t wanted = number_from("TANDEMQ_SIM_SEED", 0);
-  if (wanted != 0) {
-    const auto fault = static_cast<PairFault>(number_from("TANDEMQ_SIM_FAULT", 0));
-    return check(wanted, PairSimulation(wanted, fault, &std::cout).run());
-  }
-  for (const Regression& regression : kRegressions) {
-    INFO(regression.what);
-    check(regression.seed, PairSimulation(regression.seed).run());
-  }
+void check_seeds(SeedRange range) {
+  const std::uint64_t seeds = range.count;
+  if (seeds == 0) return;
   PairOutcome sum;
-  const std::uint64_t seeds = number_from("TANDEMQ_SIM_SEEDS", kSeeds);
-  const std::uint64_t first = number_from("TANDEMQ_SIM_FIRST", 1);
-  for (std::uint64_t seed = first; seed < first + seeds; ++seed) {
+  for (std::uint64_t seed = range.first; seed < range.first + seeds; ++seed) {
     const PairOutcome outcome = PairSimulation(seed).run();
     check(seed, outcome);
     sum.messages += outcome.messages;
@@ -102,6 +86,25 @@ TEST_CASE("a pair keeps what it acknowledged, whatever fails, and comes together
           " permitted losses, ", sum.stalemates, " times nobody could lead without force");
 }
 
+}  // namespace
+
+TEST_CASE("a pair keeps what it acknowledged, whatever fails, and comes together again") {
+  const std::uint64_t wanted = number_from("TANDEMQ_SIM_SEED", 0);
+  if (wanted != 0) {
+    const auto fault = static_cast<PairFault>(number_from("TANDEMQ_SIM_FAULT", 0));
+    return check(wanted, PairSimulation(wanted, fault, &std::cout).run());
+  }
+  for (const Regression& regression : kRegressions) {
+    INFO(regression.what);
+    check(regression.seed, PairSimulation(regression.seed).run());
+  }
+  check_seeds(first_seeds(kSeeds));
+}
+
+TEST_CASE("a pair keeps what it acknowledged, with further seeds" * doctest::test_suite("slow")) {
+  if (number_from("TANDEMQ_SIM_SEED", 0) == 0) check_seeds(further_seeds(kSeeds));
+}
+
 TEST_CASE("a pair with replication.nodes keeps what it acknowledged, whatever fails") {
   const auto draw = [](Luck& luck, Luck& more) {
     PairPlan pair = pair_plan_for(luck, more);
@@ -123,7 +126,8 @@ TEST_CASE("a pair with replication.nodes keeps what it acknowledged, whatever fa
 }
 
 // That is about the judge, so no matter for a sanitizer.
-TEST_CASE("each deliberate fault of a pair is noticed" * doctest::skip(kIsSanitized)) {
+TEST_CASE("each deliberate fault of a pair is noticed" * doctest::test_suite("slow") *
+          doctest::skip(kIsSanitized)) {
   if (number_from("TANDEMQ_SIM_SEED", 0) != 0) return;
   // What follows is about failures of scenarios: see pair_scenario_test.cpp.
   for (std::size_t i = 1; i < static_cast<std::size_t>(PairFault::claims_deaf); ++i) {

@@ -1,11 +1,11 @@
 // Power loss, over many seeds. TANDEMQ_SIM_SEEDS=n runs so many; TANDEMQ_SIM_SEED=n runs that one
 // and tells its story.
+#include "tests/sim/seeds.hpp"
 #include "tests/sim/simulation.hpp"
 
 #include <algorithm>
 #include <array>
 #include <cstdint>
-#include <cstdlib>
 #include <iostream>
 #include <string>
 #include <string_view>
@@ -31,11 +31,6 @@ constexpr std::array kRegressions = {
     Regression{41, "a QoS 2 message reached a subscriber before its commit, and came again"},
 };
 
-std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
-  const char* text = std::getenv(variable);
-  return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
-}
-
 void check(std::uint64_t seed, const Outcome& outcome) {
   for (const std::string& finding : outcome.findings)
     FAIL_CHECK("TANDEMQ_SIM_SEED=", seed, ", step ", outcome.step, ": ", finding);
@@ -53,18 +48,11 @@ std::uint64_t seeds_until_found(Fault fault, std::string_view head) {
   return 0;
 }
 
-}  // namespace
-
-TEST_CASE("what was acknowledged survives the loss of power, whenever it comes") {
-  const std::uint64_t wanted = number_from("TANDEMQ_SIM_SEED", 0);
-  if (wanted != 0) return check(wanted, Simulation(wanted, Fault::none, &std::cout).run());
-  for (const Regression& regression : kRegressions) {
-    INFO(regression.what);
-    check(regression.seed, Simulation(regression.seed).run());
-  }
+void check_seeds(SeedRange range) {
+  const std::uint64_t seeds = range.count;
+  if (seeds == 0) return;
   Outcome sum;
-  const std::uint64_t seeds = number_from("TANDEMQ_SIM_SEEDS", kSeeds);
-  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+  for (std::uint64_t seed = range.first; seed < range.first + seeds; ++seed) {
     const Outcome outcome = Simulation(seed).run();
     check(seed, outcome);
     sum.power_losses += outcome.power_losses;
@@ -84,6 +72,23 @@ TEST_CASE("what was acknowledged survives the loss of power, whenever it comes")
   MESSAGE(seeds, " seeds: ", sum.power_losses, " power losses, ", sum.messages, " messages, ",
           sum.records, " records, ", sum.trimmed, " trimmed, ", sum.rows, " rows recovered, ",
           sum.bodies_read, " bodies read back, ", sum.packed, " messages packed");
+}
+
+}  // namespace
+
+TEST_CASE("what was acknowledged survives the loss of power, whenever it comes") {
+  const std::uint64_t wanted = number_from("TANDEMQ_SIM_SEED", 0);
+  if (wanted != 0) return check(wanted, Simulation(wanted, Fault::none, &std::cout).run());
+  for (const Regression& regression : kRegressions) {
+    INFO(regression.what);
+    check(regression.seed, Simulation(regression.seed).run());
+  }
+  check_seeds(first_seeds(kSeeds));
+}
+
+TEST_CASE("what was acknowledged survives the loss of power, with further seeds" *
+          doctest::test_suite("slow")) {
+  if (number_from("TANDEMQ_SIM_SEED", 0) == 0) check_seeds(further_seeds(kSeeds));
 }
 
 TEST_CASE("a writer that says committed before it has synced is caught") {

@@ -10,7 +10,6 @@ import pytest
 
 from support import openapi
 from support.first_pages import readme_failover
-from support.make_run import run  # noqa: F401
 from support.pair import long_timeouts
 from support.paths import ROOT
 from support.ports import free_port

@@ -29,7 +29,7 @@ class Moved(Daemon):
             self.process = subprocess.Popen(
                 [DAEMON, f"--config={self.conf}", f"--data.dir={self.directory / 'data'}",
                  f"--admin.socket={self.directory / 'admin.sock'}", "--admin.http=", "--node.id=a",
-                 f"--threads.net={profile.net_threads}"],
+                 *profile.thread_options()],
                 stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 
     def await_port(self):

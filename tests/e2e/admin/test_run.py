@@ -5,11 +5,9 @@ import json
 import os
 import shutil
 import signal
-import subprocess
 
 from support.first_pages import readme_failover
-from support.make_run import run  # noqa: F401
-from support.paths import CTL, ROOT
+from support.paths import CTL
 from support.wait import wait_until
 
 MESSAGE = "hall/3/temperature 21.5\n"
@@ -102,15 +100,3 @@ def test_a_node_that_hangs_at_its_start_ends_the_pair(run, tmp_path):
     (programs / "tandemqd").write_text("#!/bin/sh\ntrap '' TERM\nexec sleep infinity\n")
     (programs / "tandemqd").chmod(0o755)
     assert run(RUN_TIMEOUT="1").error().startswith("Node a has not started within 1 s.")
-
-
-def test_missing_packages_are_named_if_nobody_can_install_them(tmp_path):
-    for tool in ("bash", "comm", "dpkg-query", "env", "sed", "sort", "tr"):
-        (tmp_path / tool).symlink_to(shutil.which(tool))
-    (tmp_path / "id").write_text("#!/bin/sh\necho 1000\n")  # Not root.
-    (tmp_path / "id").chmod(0o755)
-    wanted = tmp_path / "deps.txt"
-    wanted.write_text("no-such-package  # But a reason.\n")
-    done = subprocess.run([ROOT / "packaging/install_deps", wanted],
-                          env={"PATH": str(tmp_path)}, capture_output=True, text=True)
-    assert done.returncode == 1 and done.stderr.endswith(" no-such-package\n"), done.stderr

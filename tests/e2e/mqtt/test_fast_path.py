@@ -23,7 +23,8 @@ VERSIONS = pytest.mark.parametrize("version", [wire.V311, wire.V5], ids=["3.1.1"
 
 @pytest.fixture(params=[0, 3], ids=["core", "threads"])
 def start(daemon, request):
-    return lambda *options: daemon(ANY_PORT, f"--threads.net={request.param}", *options)
+    return lambda *options: daemon(ANY_PORT, f"--threads.net={request.param}",
+                                   "--threads.net_always=true", *options)
 
 
 def fast_count(one):

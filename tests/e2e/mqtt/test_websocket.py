@@ -42,7 +42,8 @@ class Served:
         server = self.authority.issue("server")
         self.ws, self.wss, self.strict = free_port(), free_port(), free_port()
         self.daemon = Daemon([
-            f"--threads.net={threads}", ANY_PORT, f"--listener=ws://127.0.0.1:{self.ws}",
+            f"--threads.net={threads}", "--threads.net_always=true", ANY_PORT,
+            f"--listener=ws://127.0.0.1:{self.ws}",
             f"--listener=wss://127.0.0.1:{self.wss}/mqtt?cert={server.cert}&key={server.key}",
             f"--listener=ws://127.0.0.1:{self.strict}/deep/path?origin={PAGES},http://b.example"])
 

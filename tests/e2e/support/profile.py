@@ -1,4 +1,4 @@
-"""The strict profile: daemons run as in a plant, with logins, access rules and network threads.
+"""The strict profile: daemons run as in a plant, with logins and access rules.
 
 Only the user `plant` may log in, and the clients of the tests do so by default. All other
 identities have no rights. This user is also trusted as a bridge and as a sink, unless the test sets
@@ -26,7 +26,17 @@ SMALL_RESERVE = "--store.min_free_bytes=2M"
 ACCESS_SETTINGS = ("auth.anonymous", "auth.password_file", "auth.acl_file", "auth.jwt_keys",
                    "auth.http_url")
 
-net_threads = 2  # The marker `also_without_net_threads` sets this to 0 for a second run of a test.
+# The variants of a test. With the shipped settings, a quiet broker never moves its connections to a
+# network thread, so the second variant forces that.
+THREADS = {"shipped": {},
+           "always": {"threads.net": 2, "threads.net_always": "true"},
+           "none": {"threads.net": 0}}
+threads = "shipped"  # The variant of the current test.
+
+
+def thread_options(own=()):
+    """Returns the options of the current variant, except for the settings in `own`."""
+    return [f"--{key}={value}" for key, value in THREADS[threads].items() if key not in own]
 
 
 def switch_off():
@@ -41,9 +51,7 @@ def strict_options(directory, options):
     own = _settings_in(options)
     if not wire.logs_in:
         return [] if own.intersection(ACCESS_SETTINGS) else [OPEN], None
-    added = [] if "threads.net" in own else [f"--threads.net={net_threads}"]
-    if "threads.net_always" not in own:
-        added.append("--threads.net_always=true")
+    added = thread_options(own)
     if "store.min_free_bytes" not in own:
         added.append(SMALL_RESERVE)
     if own.intersection(ACCESS_SETTINGS):
