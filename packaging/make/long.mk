@@ -3,7 +3,7 @@
 # that list, and that each file in tests/e2e/long belongs to exactly one part.
 
 LONG_PARTS := sim scaled pair failovers budgets bench bridges kafka sparkplug machines containers \
-              kubernetes arm64 fuzz soak
+              kubernetes arm64 newest fuzz soak
 .PHONY: long long-setup $(LONG_PARTS:%=long-%)
 
 # Runs PART, or else all parts in turn. A failed part does not stop the others. With CI set, a
@@ -24,7 +24,7 @@ long:
 long-setup:
 	$(STEP) $(MAKE) ci-deps
 	$(STEP) $(MAKE) all $(BENCH)
-$(filter-out long-fuzz,$(LONG_PARTS:%=long-%)): long-setup
+$(filter-out long-fuzz long-newest,$(LONG_PARTS:%=long-%)): long-setup
 
 # Runs tests/e2e/long/test_NAME.py for each NAME in $(1), one test at a time.
 long_tests = $(STEP) $(PYTEST) -n0 -s --full $(1:%=tests/e2e/long/test_%.py) $(ARGS)
@@ -66,6 +66,9 @@ long-arm64:
 	$(STEP) packaging/install_deps <(echo g++-aarch64-linux-gnu)
 	$(STEP) packaging/unpack <(echo qemu-user-static qemu-aarch64-static) $(dir $(TOOLS))
 	$(call long_tests,arm64)
+long-newest:
+	$(STEP) $(MAKE) dev-deps
+	$(call each_step,packaging/newest % all check,g++ clang++)
 long-fuzz:
 	$(STEP) $(MAKE) ci-deps
 	$(STEP) $(MAKE) fuzz T=120
