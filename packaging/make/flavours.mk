@@ -6,7 +6,7 @@
 
 B := build/$(FLAVOUR)
 # Sets _FORTIFY_SOURCE, unless the caller does. The macro must be defined in all objects or in none,
-# because it changes the size of Asio's endpoints (findings/asio-endpoint-size-fortify.sh).
+# because it changes the size of Asio's endpoints (findings/asio_endpoint_size.sh).
 fortify = $(if $(findstring _FORTIFY_SOURCE,$(CPPFLAGS) $(CXXFLAGS)),,\
             -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=$(1))
 HARDENED := -fstack-protector-strong $(call fortify,2)
