@@ -55,10 +55,11 @@ help:
 define HELP
   Build
     make                   build the broker, tandemqctl and the sinks in build/release
+    make broker            build only tandemqd and tandemqctl
     make LINK=static       build portable programs in build/static (ARCH=arm64: in build/arm64)
     make deps              install the packages needed to build and run
     make dev-deps          also install what `make test` needs, and unpack its servers
-    make ci-deps           also install what lint, sanitizers, fuzzers and packaging need
+    make ci-deps           also install what test-all, lint, sanitizers and packaging need
     make clean             remove build/
 
   Try it
@@ -68,11 +69,13 @@ define HELP
     make demo              kill the primary of a pair under load, and report what happened
 
   Test tiers
-    make test              before you push: dev-deps, build, check, monitoring-test, e2e
-    .ci/run                in CI: test, packages-test, analysis
+    make test              before you push: the unit and end-to-end tests that fit in 5 minutes
+    make test-all          all of them, with a browser and the large servers (TIER=rest: only
+                           those that `make test` omits)
+    .ci/run                in CI: test, test-all, packages-test, analysis
     make long              before a release, as root: all parts below in turn, for some hours
     make long PART=name    one part: sim, scaled, pair, failovers, budgets, bench, bridges, kafka,
-                           sparkplug, machines, containers, kubernetes, arm64, fuzz or soak
+                           sparkplug, machines, containers, kubernetes, arm64, newest, fuzz or soak
 
   Single tests
     make check             run the style rules and the unit tests (ARGS=-tc='pattern*')
@@ -116,6 +119,9 @@ define HELP
   Options
     V=1                    print the full commands
     FLAVOUR=name           build in build/name: release, asan, tsan, fuzz or arm64
+    CXX, CPPFLAGS, CXXFLAGS, LDFLAGS, PKG_CONFIG    choose the compiler, and add flags
+    WERROR=1               treat compiler warnings as errors
+    JOBS=n                 run n compilers at once
     UNITY=0                compile each source separately, without a precompiled header
 endef
 export HELP

@@ -1,6 +1,6 @@
 """Brokers of other makers for the far end of a bridge, on 127.0.0.1 and with their default limits.
 
-`make dev-deps` provides Mosquitto, NATS and aedes. The others are large, so their first use puts
+`make test-all` provides Mosquitto, NATS and aedes. The others are large, so their first use puts
 them into build/brokers, without installing a package or enabling a service."""
 
 import contextlib

@@ -1,5 +1,5 @@
-"""Short and repeatable runs for `make test`, full ones with new seeds for `make long`, which passes
---full to pytest. A test that uses this module has the marker `scaled`."""
+"""Short and repeatable runs for `make test-all`, full ones with new seeds for `make long`, which
+passes --full to pytest. A test that uses this module has the marker `scaled`."""
 
 import os
 import random
