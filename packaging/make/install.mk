@@ -41,7 +41,9 @@ install: all
 	  sed '$(PLACES)' $$page > $(DESTDIR)$(PREFIX)/share/man/man$${page##*.}/$${page##*/}; done
 
 # install-NAME installs the content of the package tandemq-NAME.
-$(SINKS:%=install-%): install-%: all
+install-sink-postgresql: $(SINK)
+install-kafka: $(KAFKA_SINK)
+$(SINKS:%=install-%): install-%:
 	$(if $(STATIC),$(call install_components,$(*:sink-postgresql=sink),tandemq-$*))
 	$(INSTALL_PROGRAM) -Dm755 $(P)/tandemq-$* -t $(DESTDIR)$(PREFIX)/sbin
 	test -e $(DESTDIR)$(SYSCONFDIR)/tandemq/$*.conf || \
@@ -52,8 +54,7 @@ $(SINKS:%=install-%): install-%: all
 	sed '$(PLACES)' docs/man/tandemq-$*.8 > $(DESTDIR)$(PREFIX)/share/man/man8/tandemq-$*.8
 
 # The packages are linked with LINK=static, and are reproducible: one commit gives the same bytes.
-# MAKEFLAGS is unset, so that the packaging tools run their own `make install`. They pass
-# --assume-old=all, because the compiler flags in their environment would rebuild the programs.
+# MAKEFLAGS is unset, so that the packaging tools run their own `make install` on all processors.
 VERSION ?= $(shell sed -n 's/.*kVersion = "\(.*\)".*/\1/p' src/base/version.hpp)
 SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct 2> /dev/null || stat -c %Y CHANGELOG.md)
 packaged = $(Q)export SOURCE_DATE_EPOCH=$(SOURCE_DATE_EPOCH); unset MAKEFLAGS MAKELEVEL; \

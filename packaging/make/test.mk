@@ -25,7 +25,8 @@ test-all:
 test-programs: $(UNIT_TESTS) all
 
 # These steps run in parallel, because ThreadSanitizer and spin use only one processor each.
-ANALYSES := $(addprefix step-,asan tsan model lint site fuzz-corpora)
+CHECKS := asan tsan model lint site fuzz-corpora
+ANALYSES := $(CHECKS:%=step-%)
 analysis: $(ANALYSES)
 $(ANALYSES): step-%: analysis-programs $(TOOLS)
 	$(STEP) $(MAKE) $*

@@ -55,7 +55,7 @@ Nothing runs after the installation: set the servers and topics in
 /etc/tandemq/kafka.conf, then enable the service.
 
 %install
-make -C ../../.. --assume-old=all install install-sink-postgresql install-kafka LINK=static \
+make -C ../../.. install install-sink-postgresql install-kafka LINK=static \
   DESTDIR=%{buildroot} PREFIX=/usr
 install -Dm644 ../../../packaging/rpm/tandemq.preset \
   %{buildroot}/usr/lib/systemd/system-preset/50-tandemq.preset
