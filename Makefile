@@ -34,6 +34,8 @@ say = $(if $(filter 1,$(V)),,@printf '%-5s %s\n' '$(1)' "$(2)")
 
 # $(,) is a literal comma in the arguments of a function.
 , := ,
+# Returns $(1) as one word for the shell.
+quote = '$(subst ','\'',$(1))'
 
 # The order matters: each part uses variables of the parts above it.
 include packaging/make/flavours.mk  # the compiler, flags and libraries of each FLAVOUR and LINK

@@ -13,22 +13,22 @@ build/arm64/root: packaging/deps.txt packaging/sink_deps.txt
 
 # $(call update,COMMAND) writes the output of COMMAND to the target, but only if it has changed.
 # That way, new flags or a new list of sources rebuild exactly what depends on them.
-update = @mkdir -p $(@D); text=$$($(1)); cmp -s $@ <<< "$$text" || cat > $@ <<< "$$text"
+update = @mkdir -p $(@D); text=$$($(1)); [[ -e $@ && $$(< $@) = "$$text" ]] || cat > $@ <<< "$$text"
+# `make install` accepts the flags of the last build, because sudo and packaging tools change them.
+CHECK_FLAGS := $(if $(filter install%,$(MAKECMDGOALS)),,FORCE)
 # The flags leave out ccache and -Werror, which do not affect the objects. Because this target
 # waits for the text of every unit, the compilers start in the order of units.txt.
 UNIT_OBJECTS := $(filter $(B)/unity/%,$(LIB_OBJECTS) $(SINK_OBJECTS) $(TEST_OBJECTS))
-$(B)/compile.flags: FORCE | $(SYSROOT) $(UNIT_OBJECTS:.o=.cpp)
+$(B)/compile.flags: $(CHECK_FLAGS) | $(SYSROOT) $(UNIT_OBJECTS:.o=.cpp)
 	$(call update,echo $(COMPILER) $(call compile_flags,$(FLAGS_hot) $(FLAGS_cold) $(FLAGS_test)))
+$(P)/link.flags: $(CHECK_FLAGS) | $(B)/compile.flags
+	$(call update,echo $(LINK_FLAGS) $(LIBS))
 build/%.sources: FORCE | $(B)/compile.flags
 	$(call update,echo $(SOURCES))
 $(B)/lib.sources: SOURCES = $(LIB_OBJECTS) $(SINK_OBJECTS)
 $(B)/shared.sources: SOURCES = $(SHARED_SOURCES)
-$(P)/daemon.sources: SOURCES = $(DAEMON_SOURCES) $(LINK_FLAGS) $(LIBS)
-$(P)/ctl.sources: SOURCES = $(CTL_SOURCES) $(LINK_FLAGS) $(LIBS)
-$(P)/sink.sources: SOURCES = $(SINK_SOURCES) $(LINK_FLAGS) $(LIBS)
-$(P)/kafka.sources: SOURCES = $(KAFKA_SOURCES) $(LINK_FLAGS) $(LIBS)
-$(P)/unit.sources: SOURCES = $(TEST_OBJECTS) $(LINK_FLAGS) $(LIBS)
-$(P)/bench.sources: SOURCES = $(BENCH_SOURCES) $(LINK_FLAGS) $(LIBS)
+$(P)/unit.sources: SOURCES = $(TEST_OBJECTS)
+$(P)/bench.sources: SOURCES = $(BENCH_SOURCES)
 $(P)/debian.sources: SOURCES = $(COMPILED)
 
 # Returns the place of the target among the objects $(1), such as "[3/11]", if it is one of them.
@@ -96,7 +96,7 @@ $(B)/unity/%.o: $(B)/unity/%.cpp $(B)/compile.flags
 
 # The compilation database for editors and clangd, with one entry for each source.
 COMMAND_ENTRY = {"directory": "$(CURDIR)", "file": "&", \
-                  "command": "$(COMPILER) $(call compile_flags,$(SINK_CPPFLAGS)) -c &"}
+                  "command": "$(COMPILER) $(subst ",\\",$(call compile_flags,$(SINK_CPPFLAGS))) -c &"}
 compile_commands.json: FORCE
 	$(Q)find src replication failover tests packaging -name '*.cpp' | LC_ALL=C sort | \
-	  sed 's|.*|$(COMMAND_ENTRY)|; 1s/^/[/; $$!s/$$/,/; $$s/$$/]/' > $@
+	  sed 's|.*|'$(call quote,$(COMMAND_ENTRY))'|; 1s/^/[/; $$!s/$$/,/; $$s/$$/]/' > $@

@@ -17,7 +17,7 @@ install -d $(DESTDIR)$(PREFIX)/share/$(2)
 umask 022; $(COMPONENTS) sbom $(1) > $(DESTDIR)$(PREFIX)/share/$(2)/sbom.cdx.json
 umask 022; $(COMPONENTS) notices $(1) > $(DESTDIR)$(PREFIX)/share/$(2)/third-party-notices.txt
 endef
-install: all
+install: broker
 	$(if $(STATIC),$(call install_components,daemon,tandemq))
 	$(INSTALL_PROGRAM) -Dm755 $(P)/tandemqd $(DESTDIR)$(PREFIX)/sbin/tandemqd
 	$(INSTALL_PROGRAM) -Dm755 $(P)/tandemqctl $(DESTDIR)$(PREFIX)/bin/tandemqctl

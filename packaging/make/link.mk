@@ -19,7 +19,8 @@ $(LIB) $(SINK_LIB) $(B)/libshared.a:
 	$(Q)rm -f $@ && $(AR) rcT $@ $(call optimised_first,$(filter %.o,$^))
 $(P)/libdebian.a: packaging/static_libs $(P)/debian.sources | $(SYSROOT)
 	$(call say,CXX,$@: $(COMPILED))
-	$(Q)CXX='$(CCACHE) $(COMPILER)' AR='$(AR)' FLAGS='$(call compile_flags)' $< $@ $(COMPILED)
+	$(Q)CXX='$(CCACHE) $(COMPILER)' AR='$(AR)' FLAGS=$(call quote,$(call compile_flags)) \
+	  $< $@ $(COMPILED)
 
 link = $(Q)$(COMPILER) $(LINK_FLAGS) $(call optimised_first,$(filter %.o,$^)) $(filter %.a,$^) \
          $(LIBS)
@@ -34,25 +35,27 @@ $(P)/%.components.o: packaging/components packaging/components.tsv src/console/p
 	$(Q)$(COMPONENTS) cpp $* | $(COMPILER) $(call compile_flags) -x c++ -c - -o $@
 
 $(P)/tandemqd: $(call objects_of,$(DAEMON_SOURCES)) $(P)/daemon.components.o \
-               $(call optimised_in,$(LIB_OBJECTS)) $(LIB) $(STATIC) $(P)/daemon.sources
+               $(call optimised_in,$(LIB_OBJECTS)) $(LIB) $(STATIC) $(P)/link.flags
 	$(call say,LINK,$@)
 	$(link) $(ALLOCATOR) -o $@
 $(P)/tandemqctl: $(call objects_of,$(CTL_SOURCES)) $(P)/ctl.components.o $(LIB) $(STATIC) \
-                 $(P)/ctl.sources
+                 $(P)/link.flags
 	$(call say,LINK,$@)
 	$(link) -o $@
 $(P)/tandemq-sink-postgresql: $(call objects_of,$(SINK_SOURCES)) $(P)/sink.components.o \
-                              $(SINK_LIB) $(LIB) $(STATIC) $(P)/sink.sources
+                              $(SINK_LIB) $(LIB) $(STATIC) $(P)/link.flags
 	$(call say,LINK,$@)
 	$(link) $(call link_flags,libpq) -o $@
 $(P)/tandemq-kafka: $(call objects_of,$(KAFKA_SOURCES)) $(P)/kafka.components.o \
-                    $(SINK_LIB) $(LIB) $(STATIC) $(P)/kafka.sources
+                    $(SINK_LIB) $(LIB) $(STATIC) $(P)/link.flags
 	$(call say,LINK,$@)
 	$(link) $(call link_flags,rdkafka) $(ALLOCATOR) -o $@
-$(P)/unit_tests: $(LIB_OBJECTS) $(TEST_OBJECTS) $(SINK_OBJECTS) $(STATIC) $(P)/unit.sources
+$(P)/unit_tests: $(LIB_OBJECTS) $(TEST_OBJECTS) $(SINK_OBJECTS) $(STATIC) $(P)/unit.sources \
+                 $(P)/link.flags
 	$(call say,LINK,$@)
 	$(link) $(call link_flags,libpq rdkafka) -o $@
-$(P)/tandemq_bench: $(call objects_of,$(BENCH_SOURCES)) $(LIB) $(STATIC) $(P)/bench.sources
+$(P)/tandemq_bench: $(call objects_of,$(BENCH_SOURCES)) $(LIB) $(STATIC) $(P)/bench.sources \
+                 $(P)/link.flags
 	$(call say,LINK,$@)
 	$(link) $(ALLOCATOR) -o $@
 # kafka_fuzz calls only pure code, but that shares a compile unit with the calls of librdkafka.

@@ -2,7 +2,8 @@
 
 .PHONY: deps dev-deps test-all-deps ci-deps run demo
 
-INSTALL_DEPS = @CXX='$(COMPILER)' FLAGS='$(call compile_flags,$(SINK_CPPFLAGS))' packaging/install_deps
+INSTALL_DEPS = @CXX='$(COMPILER)' FLAGS=$(call quote,$(call compile_flags,$(SINK_CPPFLAGS))) \
+               packaging/install_deps
 deps:
 	$(INSTALL_DEPS) packaging/{,sink_}deps.txt
 dev-deps:
@@ -44,5 +45,5 @@ run:
 
 # Kills the primary under load and prints a one-page report. When run as root, it uses keepalived
 # in network namespaces.
-demo: all
+demo: broker
 	$(Q)$(WITH_TOOLS) /usr/bin/python3 tests/e2e/demo.py $(ARGS)

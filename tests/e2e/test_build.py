@@ -24,17 +24,17 @@ touch "$output"
 
 @pytest.fixture
 def make(tmp_path):
-    """A function that runs `make broker` with some variables, and returns the compiler's calls."""
-    for name in ("failover", "packaging", "replication", "src", "tests/fuzz"):
+    """A function that runs make with some variables, and returns the compiler's calls."""
+    for name in ("docs", "etc", "failover", "packaging", "replication", "src", "systemd", "tests/fuzz"):
         shutil.copytree(ROOT / name, tmp_path / name,
                         ignore=shutil.ignore_patterns("node_modules", "corpus"))
     shutil.copy(ROOT / "Makefile", tmp_path)
     (tmp_path / "recorder").write_text(RECORDER)
     (tmp_path / "recorder").chmod(0o755)
 
-    def run(**variables):
+    def run(goal="broker", **variables):
         (tmp_path / "commands").write_text("")
-        subprocess.run(["make", "broker"], cwd=tmp_path, check=True,
+        subprocess.run(["make", goal], cwd=tmp_path, check=True,
                        env={**os.environ, "CXX": "./recorder", "CCACHE_DISABLE": "1", **variables})
         return (tmp_path / "commands").read_text().splitlines()
 
@@ -59,6 +59,13 @@ def test_the_flags_of_the_caller_come_last_and_warnings_are_errors_only_on_reque
     strict = [command for command in make(WERROR="1") if "-Werror" in command]
     assert units_in(strict) == units_in(commands)
     assert make() == []
+
+
+def test_install_does_not_rebuild_if_sudo_has_dropped_the_flags(make, tmp_path):
+    flags = {"CPPFLAGS": "-DNAME='a b'", "LDFLAGS": "-Wl,-z,relro"}
+    assert make("deps", **flags) == [] and make(**flags) != []
+    assert make("install", DESTDIR=str(tmp_path / "root"), INSTALL_PROGRAM="install") == []
+    assert (tmp_path / "root/usr/local/sbin/tandemqd").exists()
 
 
 def test_the_second_edit_of_a_source_compiles_only_that_source(make, tmp_path):

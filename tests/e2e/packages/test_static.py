@@ -74,7 +74,7 @@ def bill_of_materials(program):
 def test_the_bill_of_materials_has_each_archive_and_each_import_of_the_console():
     make("LINK=static")
     listed = bill_of_materials("daemon")
-    archives = re.findall(r"-l:(\S+)", (ROOT / "build/static/daemon.sources").read_text())
+    archives = re.findall(r"-l:(\S+)", (ROOT / "build/static/link.flags").read_text())
     assert "librocksdb.a" in archives
     for archive in archives:
         path = os.path.normpath(output("g++", f"-print-file-name={archive}").strip())
