@@ -68,12 +68,13 @@ def pytest_generate_tests(metafunc):
 
 def variant_of(item):
     parameters = item.callspec.params if hasattr(item, "callspec") else {}
-    return parameters.get("net_threads", "shipped")
+    return parameters.get("net_threads")
 
 
 def is_short(item):
     """The symptoms are counted together, and some are slow, so none of them is in `make test`."""
-    return (variant_of(item) == "shipped" and "symptoms" not in item.fixturenames and
+    variant = "always" if item.path.stem == "test_threads" else "shipped"
+    return (variant_of(item) in (variant, None) and "symptoms" not in item.fixturenames and
             tiers.is_listed(item.nodeid.partition("[")[0]))
 
 
@@ -141,7 +142,7 @@ def tmp_path(temporary_directory):
 @pytest.fixture(autouse=True)
 def net_threads(request, monkeypatch):
     """Sets the variant of the thread settings for the daemons of this test."""
-    monkeypatch.setattr(profile, "threads", getattr(request, "param", "shipped"))
+    monkeypatch.setattr(profile, "threads", getattr(request, "param", profile.threads))
 
 
 @pytest.fixture(scope="session")

@@ -3,8 +3,12 @@ parts of `make long`."""
 
 import re
 
+import pytest
+
 from support import tiers
 from support.paths import ROOT
+
+pytestmark = pytest.mark.once
 
 LONG = (ROOT / "packaging/make/long.mk").read_text().replace("\\\n", "")
 
@@ -22,7 +26,7 @@ def test_the_index_of_the_findings_refers_to_existing_files():
 
 def test_each_pattern_of_the_short_tests_matches_a_test():
     functions = [f"{path.relative_to(tiers.TESTS)}::{name}" for path in tiers.TESTS.rglob("test_*.py")
-                 for name in re.findall(r"(?m)^def (test_\w+)", path.read_text())]
+                 for name in re.findall(r"(?m)^def (test_\w+)\((?![^)]*symptoms)", path.read_text())]
     assert [pattern for pattern in tiers.PATTERNS
             if not any(tiers.matches(pattern, function) for function in functions)] == []
 

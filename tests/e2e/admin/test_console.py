@@ -41,6 +41,7 @@ def test_console(file, tmp_path):
         openapi.check(*head, body.encode())
 
 
+@pytest.mark.once
 def test_readme_from_make_run_to_the_return_of_the_killed_node(run, tmp_path):
     script = run()
     done = subprocess.run([*script.inside(), "node", ROOT / "tests/console/first_try.mjs",

@@ -91,6 +91,7 @@ def test_the_environment_names_the_socket(started):
     assert done.returncode == 0 and json.loads(done.stdout)["role"] == "primary"
 
 
+@pytest.mark.once
 def test_help_needs_no_broker():
     done = subprocess.run([CTL, "--help"], capture_output=True, timeout=TIMEOUT_S)
     assert done.returncode == 0 and b"  connections " in done.stdout

@@ -146,6 +146,7 @@ def offline(tmp_path, *words):
             for row in map(json.loads, done.stdout.splitlines())]
 
 
+@pytest.mark.once
 def test_a_directory_of_the_role_file_that_is_missing_is_told_without_a_broker(tmp_path):
     secret = write_secret(tmp_path / "secret")
     address = f"127.0.0.1:{free_port()}"
@@ -167,6 +168,7 @@ def test_a_directory_of_the_role_file_that_is_missing_is_told_without_a_broker(t
     assert "there is no directory" in done.stderr and "make it" in done.stderr
 
 
+@pytest.mark.once
 def test_a_configuration_that_is_wrong_is_told_without_a_broker(tmp_path):
     findings = offline(tmp_path, f"--config={written(tmp_path, 'no.such = key')}")
     assert any(check == "configuration" and state == ERROR and "no.such" in text

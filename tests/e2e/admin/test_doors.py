@@ -58,6 +58,7 @@ HELD_BY = {
 NOBODY = 65534
 
 
+@pytest.mark.once
 def test_each_cell_of_the_table_is_held_by_a_test():
     page = (ROOT / "docs/reference/ports.md").read_text()
     table = page.split("\n## Access by caller\n")[1].split("\n## ")[0]

@@ -5,6 +5,8 @@ import shutil
 import ssl
 import tempfile
 
+import pytest
+
 from support import wire
 from support.bridges import write_bridge
 from support.certificates import Authority
@@ -46,6 +48,7 @@ def mount(directory, **files):
     (directory / "..next").replace(directory / "..data")
 
 
+@pytest.mark.once
 def test_wrong_variables_are_named_and_their_passwords_are_not(monkeypatch):
     monkeypatch.setenv("TANDEMQ_USERS", "anna:top secret")
     monkeypatch.setenv("TANDEMQ_USER", "bob:secret")

@@ -13,6 +13,8 @@ from support.first_pages import (BLOCK, README, TUTORIAL, blocks_of, machine_com
 from support.guides import commands_under
 from support.paths import ROOT
 
+pytestmark = pytest.mark.once
+
 # The file that runs each command, and the text with which it does so.
 RUN_ELSEWHERE = {
     "sudo apt-get update && sudo apt-get install -y make":

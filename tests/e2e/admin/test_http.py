@@ -200,6 +200,7 @@ def test_a_certificate_that_is_slow_to_read_does_not_hold_up_the_core(daemon, tm
     history.communicate(timeout=TIMEOUT_S)
 
 
+@pytest.mark.once
 def test_a_port_that_is_taken_is_one_line_that_names_the_key(tmp_path):
     with socket.socket() as holder:
         holder.bind(("127.0.0.1", 0))

@@ -78,6 +78,7 @@ def test_nobody_gets_further_than_in_mosquitto(tmp_path, pki, name):
             f"{probe}: {there} in Mosquitto, {here} here, and the report does not say so:\n{report}")
 
 
+@pytest.mark.once
 def test_a_certificate_without_its_chain_is_warned_of(tmp_path, pki):
     def findings(name):
         url = f"mqtts://127.0.0.1:0?cert={pki.directory / name}&key={pki.directory / 'server.key'}"

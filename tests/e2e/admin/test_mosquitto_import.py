@@ -24,6 +24,7 @@ def test_a_store_without_a_broker_takes_every_session(daemon, mosquitto):
 
 @pytest.mark.parametrize("heading, state", [
     (None, "offline"), ("Moving without wills", "online")])
+@pytest.mark.once
 def test_the_move_loses_nothing_while_devices_reconnect(heading, state):
     """Each command of docs/guides/mosquitto.md, with 20 devices that try every 0.2 s."""
     require(NETWORK_NAMESPACES)
@@ -145,6 +146,7 @@ def test_the_translated_configuration_serves_its_users_and_their_rights(daemon, 
         assert "published to 'other'" in one.text()
 
 
+@pytest.mark.once
 def test_a_directory_of_included_files_is_read_by_name(mosquitto, tmp_path):
     directory = tmp_path / "conf.d"
     directory.mkdir()

@@ -26,6 +26,7 @@ def values_of(key, node):
         yield from values_of(key, item)
 
 
+@pytest.mark.once
 def test_the_file_is_valid_openapi():
     done = subprocess.run([VALIDATOR, openapi.FILE], capture_output=True, text=True)
     assert done.returncode == 0, done.stdout + done.stderr
@@ -57,6 +58,7 @@ def test_the_daemon_serves_the_file_without_a_login(daemon):
     ("vip/list", {"error": "The broker is stopping."}, []),
     ("vip/list", {"address": "a", "connections": 1}, [".: 'from' is a required property"]),
 ])
+@pytest.mark.once
 def test_the_check_names_the_field_that_differs(command, row, expected):
     content_type = openapi.RECORD if command == "health" else openapi.ROWS
     for _ in range(2):  # The second time uses the cache.

@@ -75,6 +75,7 @@ def test_a_reload_can_stop_and_start_the_topics_of_sys(daemon, tmp_path):
                 client.expect_silence()
 
 
+@pytest.mark.once
 def test_check_config_accepts_the_sample_and_says_so(tmp_path):
     sample = run_daemon("--print-config-sample")
     assert sample.returncode == 0
@@ -84,6 +85,7 @@ def test_check_config_accepts_the_sample_and_says_so(tmp_path):
     assert (done.returncode, done.stdout) == (0, "The configuration is valid.\n"), done
 
 
+@pytest.mark.once
 def test_check_config_names_all_that_is_wrong(tmp_path):
     path = tmp_path / "tandemq.conf"
     path.write_text("limits.max_inflight = 0\nno.such.key = 1\nlimits.queue_full = explode\n"
@@ -94,6 +96,7 @@ def test_check_config_names_all_that_is_wrong(tmp_path):
         assert words in done.stderr, done.stderr
 
 
+@pytest.mark.once
 def test_a_wrong_configuration_does_not_start(tmp_path):
     done = run_daemon(f"--data.dir={tmp_path}", "--limits.max_inflight=0")
     assert done.returncode == 1 and "limits.max_inflight" in done.stderr
@@ -146,6 +149,7 @@ def test_status_shows_a_port_on_two_addresses_once(daemon):
 
 
 @pytest.mark.parametrize("host", ["127.0.0.1", "[::1]", "localhost"])
+@pytest.mark.once
 def test_a_port_in_use_is_one_clear_line(tmp_path, host):
     if host == "[::1]":
         require(IPV6)
@@ -162,6 +166,7 @@ def test_a_port_in_use_is_one_clear_line(tmp_path, host):
     assert len(said) == 1 and f":{port} is in use by another process" in said[0], done.stderr
 
 
+@pytest.mark.once
 def test_an_address_of_another_machine_is_one_clear_line(tmp_path):
     done = run_daemon(f"--data.dir={tmp_path}", "--admin.http=", f"--admin.socket={tmp_path}/a",
                       "--listener=mqtt://192.0.2.1:1883")

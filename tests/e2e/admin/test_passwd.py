@@ -47,6 +47,7 @@ def test_a_user_comes_changes_and_goes(daemon, users):
     assert "is not in" in passwd("delete", "anna", status=1)
 
 
+@pytest.mark.once
 def test_lines_of_others_stay(users, tmp_path):
     passwd, path = users
     before = "# ours\n\n" + mosquitto_lines(tmp_path, [("old", "x", "sha512")])
@@ -57,6 +58,7 @@ def test_lines_of_others_stay(users, tmp_path):
         ("old", "sha512"), ("scram", "scram-sha-256"), ("new user", "scram-sha-256")]
 
 
+@pytest.mark.once
 def test_what_is_wrong_is_said_and_nothing_changes(users):
     passwd, path = users
     assert "empty" in passwd("set", "anna", password="", status=1)
@@ -94,6 +96,7 @@ def test_generated_passwords_are_random_and_replace_others_only_on_request(daemo
     assert not lets_in(one, "pump", first["pump"])
 
 
+@pytest.mark.once
 def test_generated_passwords_that_cannot_be_printed_are_an_error(tmp_path):
     with open("/dev/full", "w") as full:
         done = subprocess.run([CTL, "passwd", "generate", "pump", f"--password-file={tmp_path}/users"],

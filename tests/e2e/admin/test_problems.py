@@ -483,6 +483,7 @@ def test_doctor_reports_a_full_queue_once(plant):
 
 
 @pytest.mark.parametrize("key", ["auth.password_file", "auth.acl_file", "bridge.file"])
+@pytest.mark.once
 def test_a_file_that_the_daemon_may_not_read_gets_the_advice_of_chown(tmp_path, key):
     path = tmp_path / "closed"
     path.touch(0)

@@ -80,6 +80,7 @@ def test_the_export_is_imported_with_the_password_file_and_the_rules(release, on
     one.stop()
 
 
+@pytest.mark.once
 def test_the_configuration_file_is_accepted(release):
     done = run_daemon(f"--config={release / 'tandemq.conf'}", "--check-config")
     assert done.returncode == 0, done.stdout + done.stderr

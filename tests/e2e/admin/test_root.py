@@ -258,6 +258,7 @@ def offering(site, name, path, deletes_socket=False):
             site.socket.unlink(missing_ok=True)
 
 
+@pytest.mark.once
 def test_a_broker_that_deletes_its_socket_does_not_count_as_root(site):
     site.socket, target = site.top / "admin.sock", site.private / "acl"
     with offering(site, "acl", target, deletes_socket=True):
@@ -268,6 +269,7 @@ def test_a_broker_that_deletes_its_socket_does_not_count_as_root(site):
     assert target.read_text() == "offered"
 
 
+@pytest.mark.once
 def test_root_writes_a_certificate_only_below_etc_tandemq(site):
     site.data = site.own_directory("data")
     site.socket = site.data / "admin.sock"
@@ -285,6 +287,7 @@ def test_root_writes_a_certificate_only_below_etc_tandemq(site):
     assert (site.etc / "tls.crt").read_text() == "offered"
 
 
+@pytest.mark.once
 def test_the_broker_of_the_package_gets_no_file_written_that_etc_does_not_name(site):
     site.data = site.own_directory("data")
     site.socket, target = site.data / "admin.sock", site.own_directory("outside") / "acl"

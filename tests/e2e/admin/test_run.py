@@ -6,9 +6,13 @@ import os
 import shutil
 import signal
 
+import pytest
+
 from support.first_pages import readme_failover
 from support.paths import CTL
 from support.wait import wait_until
+
+pytestmark = pytest.mark.once
 
 MESSAGE = "hall/3/temperature 21.5\n"
 CURL = "curl -fsS --noproxy '*' -b cookies -c cookies -H 'X-Tandemq: 1'"

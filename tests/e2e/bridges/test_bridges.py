@@ -170,6 +170,7 @@ def test_tls_and_passwords(daemon, tmp_path):
 @pytest.mark.parametrize("line, complaint", [
     ("topic = a up 1", "b.conf:3: topic: 'up': expected"),
     ("colour = red", "b.conf:3: colour: the key is not known")])
+@pytest.mark.once
 def test_a_wrong_file_is_named(tmp_path, line, complaint):
     file = tmp_path / "b.conf"
     file.write_text(f"[west]\naddress = mqtt://localhost\n{line}\n")

@@ -147,6 +147,7 @@ def test_replay_publishes_the_records_of_a_period(kafka, kafka_site):
         reader.take(b"recent", topic="$replay/hall/0")
 
 
+@pytest.mark.once
 def test_wrong_arguments_are_named(tmp_path):
     conf = tmp_path / "kafka.conf"
     conf.write_text(VALID)
@@ -165,6 +166,7 @@ def test_wrong_arguments_are_named(tmp_path):
         assert done.returncode == 0 and done.stdout.startswith(start), done
 
 
+@pytest.mark.once
 def test_mistakes_in_the_files_are_named(tmp_path):
     conf, settings = tmp_path / "kafka.conf", tmp_path / "kafka.properties"
     for text, errors in (

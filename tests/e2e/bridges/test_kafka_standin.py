@@ -85,6 +85,7 @@ def fetch(address, topic, offset, wait_ms=0, max_bytes=MEGABYTE):
 # Transactions
 
 
+@pytest.mark.once
 def test_a_reader_sees_only_committed_records(kafka, topic):
     producer = kafka.producer(kafka.unique("id"))
     for value, commit in ((b"first", True), (b"aborted", False), (b"second", True)):
@@ -97,6 +98,7 @@ def test_a_reader_sees_only_committed_records(kafka, topic):
     assert (kafka.offset(topic), kafka.offset(topic, committed=False)) == (6, 7)
 
 
+@pytest.mark.once
 def test_a_second_producer_with_the_same_id_fences_the_first(kafka, topic):
     name = kafka.unique("id")
     first = leave_open(kafka, topic, kafka.producer(name), b"fenced")
@@ -107,11 +109,13 @@ def test_a_second_producer_with_the_same_id_fences_the_first(kafka, topic):
     assert [(one.offset, one.value) for one in kafka.await_records(topic, 1)] == [(2, b"new")]
 
 
+@pytest.mark.once
 def test_a_commit_marker_takes_an_offset(kafka, topic):
     kafka.transact(topic, [b"one"])
     assert kafka.offset(topic, committed=False) == 2
 
 
+@pytest.mark.once
 def test_an_open_transaction_hides_later_commits_of_others(kafka, topic):
     other = leave_open(kafka, topic, kafka.producer(kafka.unique("id")), b"theirs")
     kafka.transact(topic, [b"ours"])
@@ -120,6 +124,7 @@ def test_an_open_transaction_hides_later_commits_of_others(kafka, topic):
     assert [one.value for one in kafka.await_records(topic, 2)] == [b"theirs", b"ours"]
 
 
+@pytest.mark.once
 def test_a_transaction_that_times_out_is_aborted_and_its_producer_fenced(kafka, topic):
     name = kafka.unique("id")
     coordinator = kafka.coordinator(name, is_transactional_id=True)
@@ -131,6 +136,7 @@ def test_a_transaction_that_times_out_is_aborted_and_its_producer_fenced(kafka, 
     assert call(coordinator, "end_txn", name, *owner, True)[1] == Error.INVALID_PRODUCER_EPOCH
 
 
+@pytest.mark.once
 def test_sequence_numbers_reveal_repeats_gaps_and_old_epochs(kafka, topic):
     leader = kafka.leader(topic)
     _, _, producer_id, _ = call(leader, "init_producer_id", None, TIMEOUT_MS)
@@ -147,6 +153,7 @@ def test_sequence_numbers_reveal_repeats_gaps_and_old_epochs(kafka, topic):
 # Records and offsets
 
 
+@pytest.mark.once
 def test_records_keep_their_fields_and_partitions(kafka):
     topic, now = kafka.topic(partitions=2), int(time.time() * 1000)
     kafka.add_partitions(topic, 3)
@@ -156,6 +163,7 @@ def test_records_keep_their_fields_and_partitions(kafka):
     assert kafka.records(topic) == written
 
 
+@pytest.mark.once
 def test_fetch_waits_for_data_and_only_its_first_batch_exceeds_a_limit(kafka, topic, background):
     leader, size = kafka.leader(topic), len(plain_batch())
     fetches = kafka.stats()["fetch"]
@@ -167,6 +175,7 @@ def test_fetch_waits_for_data_and_only_its_first_batch_exceeds_a_limit(kafka, to
     assert len(fetch(leader, topic, 0, max_bytes=2 * size)[1]) == 2 * size
 
 
+@pytest.mark.once
 def test_offsets_are_found_by_time(kafka, topic):
     past = int(time.time() * 1000) - 100_000
     producer = kafka.producer(kafka.unique("id"))
@@ -182,6 +191,7 @@ def test_offsets_are_found_by_time(kafka, topic):
     assert found.offset == 1
 
 
+@pytest.mark.once
 def test_deleted_records_and_a_new_topic_put_an_offset_out_of_range(kafka, topic):
     kafka.produce(topic, [b"0", b"1", b"2"])
     kafka.delete_records(topic, before=2)
@@ -195,6 +205,7 @@ def test_deleted_records_and_a_new_topic_put_an_offset_out_of_range(kafka, topic
     assert fetch(kafka.leader(topic), topic, 3)[0] == Error.OFFSET_OUT_OF_RANGE
 
 
+@pytest.mark.once
 def test_a_group_without_members_keeps_offsets(kafka):
     topic, group = kafka.topic(partitions=2), kafka.unique("group")
     assert kafka.group_offsets(group, topic) == {}
@@ -204,6 +215,7 @@ def test_a_group_without_members_keeps_offsets(kafka):
     assert kafka.group_offsets(group, topic) == {1: 7}
 
 
+@pytest.mark.once
 def test_a_topic_is_created_only_on_request_and_obeys_its_configs(kafka):
     admin, name = AdminClient(kafka.client_settings()), kafka.unique("made")
     assert admin.list_topics(name, TIMEOUT_S).topics[name].error.code() == (
@@ -231,6 +243,7 @@ def test_a_topic_is_created_only_on_request_and_obeys_its_configs(kafka):
 # Faults
 
 
+@pytest.mark.once
 def test_lost_responses_and_a_restart_double_nothing(kafka, topic):
     producer, lost = kafka.producer(kafka.unique("id"), direct=False), kafka.stats()["lost"]
     kafka.lose_response("produce")
@@ -245,6 +258,7 @@ def test_lost_responses_and_a_restart_double_nothing(kafka, topic):
     assert [one.value for one in kafka.await_records(topic, 1)] == [b"once"]
 
 
+@pytest.mark.once
 def test_a_held_commit_is_visible_before_its_producer_knows(kafka, topic, background):
     producer = leave_open(kafka, topic, kafka.producer(kafka.unique("id"), direct=False), b"held")
     kafka.delay_commits(1)
@@ -256,6 +270,7 @@ def test_a_held_commit_is_visible_before_its_producer_knows(kafka, topic, backgr
     commit.result()
 
 
+@pytest.mark.once
 def test_a_frozen_server_executes_requests_after_the_thaw(kafka, topic, background):
     kafka.freeze()
     late = background(write, front(kafka), topic, plain_batch())
@@ -264,6 +279,7 @@ def test_a_frozen_server_executes_requests_after_the_thaw(kafka, topic, backgrou
     assert late.result() == (Error.NONE, 1)
 
 
+@pytest.mark.once
 def test_a_producer_outlasts_a_busy_coordinator(kafka, topic):
     producer, before = kafka.producer(kafka.unique("id"), direct=False), kafka.stats()
     kafka.be_busy(every=2)
@@ -273,6 +289,7 @@ def test_a_producer_outlasts_a_busy_coordinator(kafka, topic):
     assert values(kafka, topic) == [b"1", b"2"]
 
 
+@pytest.mark.once
 def test_denied_rights_give_the_error_codes_of_kafka(kafka, topic):
     address, name, other, place = front(kafka), kafka.unique("id"), kafka.topic(), (topic, 0)
     owner = call(address, "init_producer_id", name, TIMEOUT_MS)[2:]
@@ -310,6 +327,7 @@ def test_denied_rights_give_the_error_codes_of_kafka(kafka, topic):
     assert error == TOPIC_DENIED
 
 
+@pytest.mark.once
 def test_a_client_logs_in_over_tls_with_the_current_password():
     with Kafka(tls=True, password="right") as kafka:
         topic = kafka.topic()

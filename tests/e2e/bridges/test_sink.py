@@ -345,8 +345,9 @@ def test_a_bridged_message_has_its_time_of_publication_and_one_row(pair, postgre
 
 
 @pytest.mark.parametrize("encoding, stored", [("SQL_ASCII", "2"), ("LATIN1", "1")])
+@pytest.mark.once
 def test_a_database_without_unicode_stops_at_no_character(daemon, postgres, sink, encoding, stored):
-    name = encoding.lower()
+    name = f"{encoding.lower()}_{profile.threads}"  # The variants share the server.
     postgres.sql(f"CREATE DATABASE {name} OWNER sink ENCODING {encoding} TEMPLATE template0")
     one = daemon()
     sink(one, f"database = host=127.0.0.1 port={postgres.port} dbname={name} user=sink")
@@ -483,6 +484,7 @@ def test_the_sink_connects_with_tls_and_verifies_the_broker(daemon, postgres, si
     assert "normal on a standby" not in distrustful.text()
 
 
+@pytest.mark.once
 def test_a_wrong_file_is_named(tmp_path):
     conf = tmp_path / "s.conf"
     conf.write_text("colour = red\n")
@@ -491,6 +493,7 @@ def test_a_wrong_file_is_named(tmp_path):
     assert done.returncode == 1 and "s.conf:1: colour: the key is not known" in done.stderr
 
 
+@pytest.mark.once
 def test_check_config_reads_the_tls_files(tmp_path):
     conf = tmp_path / "s.conf"
     conf.write_text(f"topic = hall/#\nbroker = mqtts://localhost\nbroker.ca = {tmp_path}/missing\n")

@@ -17,6 +17,8 @@ from support.profile import add_rules
 from support.scale import scaled, seed
 from support.wait import wait_until
 
+pytestmark = pytest.mark.once
+
 BURST = 200  # Messages; more than make a publisher busy.
 VERSIONS = pytest.mark.parametrize("version", [wire.V311, wire.V5], ids=["3.1.1", "5.0"])
 

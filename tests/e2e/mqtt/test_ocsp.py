@@ -48,6 +48,7 @@ def test_a_new_answer_is_read_again(daemon, door):
     assert "Cert Status: good" in s_client(door.port, "-status")
 
 
+@pytest.mark.once
 def test_an_answer_about_another_certificate_stops_the_start(door, tmp_path):
     other = door.authority.issue("other")
     door.parameters["ocsp"] = door.authority.ocsp(other, "other.der")
@@ -55,6 +56,7 @@ def test_an_answer_about_another_certificate_stops_the_start(door, tmp_path):
     assert "is not a response for the certificate of the listener" in said
 
 
+@pytest.mark.once
 def test_an_answer_that_is_not_good_stops_the_start(door, tmp_path):
     door.authority.revoke(door.server)
     door.authority.ocsp(door.server)

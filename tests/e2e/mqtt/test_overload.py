@@ -252,6 +252,7 @@ def test_listener_limits(daemon, version):
     ("max_connections=x", "limits.max_connections = 'x': expected"),
     ("message_rate=x", "limits.message_rate = 'x': expected"),
 ])
+@pytest.mark.once
 def test_listener_limits_are_checked(query, complaint):
     done = run_daemon("--check-config", f"--listener=mqtt://127.0.0.1:1883?{query}")
     assert done.returncode != 0 and complaint in done.stderr

@@ -134,6 +134,7 @@ def test_keys_are_read_again(door):
     ("", "it holds no line IDENTITY:KEY"),
     (None, "cannot be read"),
 ])
+@pytest.mark.once
 def test_a_bad_file_of_keys_stops_the_start(tmp_path, text, why):
     keys = tmp_path / "keys"
     if text is not None:
@@ -149,6 +150,7 @@ def test_a_bad_file_of_keys_stops_the_start(tmp_path, text, why):
     ("psk=p&user_from=cn", "with psk the identity is the user"),
     ("psk=p&ocsp=o", "'ocsp' needs cert=FILE"),
 ])
+@pytest.mark.once
 def test_parameters_that_do_not_fit_are_told(tmp_path, query, why):
     assert why in refusal(tmp_path, f"--listener=mqtts://127.0.0.1:1?{query}")
 

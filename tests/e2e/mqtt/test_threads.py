@@ -187,6 +187,7 @@ def test_a_stop_in_full_traffic_is_clean(daemon):
     one.start()  # The fixture stops a running daemon.
 
 
+@pytest.mark.once
 def test_connections_move_to_the_network_threads_and_back(daemon, tmp_path):
     """A TLS handshake moves a hub. Its other clients go on, and their messages stay in order."""
     door = Door(tmp_path)

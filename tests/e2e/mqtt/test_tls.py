@@ -366,6 +366,7 @@ def test_when_certificates_expire(daemon, door):
     ({"cert": "old", "key": "old"}, "has expired"),
     ({"cyphers": "x"}, "'cyphers' is not a parameter"),
 ], ids=["missing", "key", "expired", "unknown"])
+@pytest.mark.once
 def test_what_is_wrong_with_a_listener(tmp_path, door, change, words):
     other, old = door.authority.issue("other"), door.authority.issue("old", dates=PAST)
     names = {"cert": {"old": old.cert}, "key": {"other": other.key, "old": old.key}}

@@ -95,6 +95,7 @@ def test_a_socket_in_use_and_another_file_stay_as_they_are(daemon, path, tmp_pat
     ("unix:///s?cert=c", "'cert' is a parameter of mqtts://"),
     ("mqtt://127.0.0.1?mode=0600", "'mode' is a parameter of unix://"),
 ])
+@pytest.mark.once
 def test_a_bad_url_is_told(tmp_path, url, why):
     assert why in refusal(tmp_path, f"--listener={url}")
 

@@ -80,6 +80,7 @@ SCHEMES = pytest.mark.parametrize("scheme", ["ws", "wss"])
 
 @SCHEMES
 @rule("MQTT.js sends and receives small and large messages of each QoS", ALL)
+@pytest.mark.once
 def test_mqttjs(served, version, scheme):
     topic, number = unique("mqttjs"), {V31: "3", V311: "4", V5: "5"}[version]
     words = ["node", str(MQTTJS), url(served, scheme), number, topic]
@@ -100,6 +101,7 @@ def test_mqttjs(served, version, scheme):
 @SCHEMES
 @QOS
 @rule("paho sends and receives over WebSocket", ALL)
+@pytest.mark.once
 def test_paho(served, version, qos, scheme):
     topic, payload, got = unique("paho"), bytes(range(256)) * 1000, []
     client = paho.Client(client_id=unique("paho"), transport="websockets",
@@ -121,6 +123,7 @@ def test_paho(served, version, qos, scheme):
 
 
 @rule("clients of WebSocket, TLS and TCP meet, and where each comes from is shown")
+@pytest.mark.once
 def test_all_meet(served, version):
     topic = unique("meet")
     with served.client(version) as one, served.tls_client(version) as two, \
@@ -141,6 +144,7 @@ def test_all_meet(served, version):
 
 
 @rule("many messages reach a client that reads late, over both")
+@pytest.mark.once
 def test_late_reader(served, version):
     topic, payload = unique("late"), bytes(60_000)
     with served.tls_client(version) as reader, served.client(version) as writer:
@@ -159,6 +163,7 @@ def test_late_reader(served, version):
 
 @rule("[MQTT-6.0.0-3, -4, MQTT311-6.0.0-3, -4] a client must offer the subprotocol mqtt, and "
       "the response names it")
+@pytest.mark.once
 def test_subprotocol(served, version):
     with served.client(version, protocol="chat, mqtt") as client:
         assert b"Sec-WebSocket-Protocol: mqtt\r\n" in client.answer + b"\r\n"
@@ -167,6 +172,7 @@ def test_subprotocol(served, version):
     assert answer_to(served.ws, request(protocol=None)) == 400
 
 
+@pytest.mark.once
 def test_path_and_origin(served):
     assert answer_to(served.ws, request("/elsewhere")) == 404
     assert answer_to(served.strict, request("/mqtt")) == 404
@@ -177,6 +183,7 @@ def test_path_and_origin(served):
             client.connect()
 
 
+@pytest.mark.once
 def test_requests_that_are_none(served):
     with served.daemon.client() as plain:
         plain.connect()
@@ -189,6 +196,7 @@ def test_requests_that_are_none(served):
     assert answer_to(served.ws, request().replace(b"Host: broker\r\n", b"")) == 400
 
 
+@pytest.mark.once
 def test_header_flood(served):
     """What it takes of a request is little, and it ends there."""
     def refused():
@@ -220,6 +228,7 @@ def test_slow_upgrades_end(daemon):
 
 @rule("[MQTT-6.0.0-2, MQTT311-6.0.0-2] a CONNECT may come byte by byte, each a fragment with pings "
       "between them")
+@pytest.mark.once
 def test_fragments(served, version):
     with served.client(version) as client:
         packet = wire.connect(unique("fragments"), version=version)
@@ -239,6 +248,7 @@ def test_fragments(served, version):
 
 @rule("[MQTT-6.0.0-1, MQTT311-6.0.0-1] a text frame ends the connection, and its will is published",
       BOTH)
+@pytest.mark.once
 def test_text(served, version):
     topic = unique("will")
     with served.connected(version) as watcher, served.client(version) as client:
@@ -264,6 +274,7 @@ def test_text(served, version):
     (frame(b"\x03", FIN | CLOSE), 1002),
 ], ids=["unmasked", "RSV1", "RSV3", "continuation of nothing", "cut ping", "long ping", "kind",
         "2^63 bytes", "2^63-1 bytes", "over a gigabyte", "close of one byte"])
+@pytest.mark.once
 def test_bad_frames(served, bad, code):
     with served.connected() as client:
         client.ping()
@@ -273,6 +284,7 @@ def test_bad_frames(served, bad, code):
 
 @pytest.mark.scaled
 @rule("a frame of a gigabyte is served as it arrives, and its packets are bounded as others")
+@pytest.mark.once
 def test_large_frame(served, version):
     with served.client(version) as client:
         client.send_raw(header(FIN | BINARY, 1 << 30, bytes(4)))
@@ -287,12 +299,14 @@ def test_large_frame(served, version):
             client.expect_refusal(0x95)
 
 
+@pytest.mark.once
 def test_alpn(served):
     """Browsers offer HTTP over TLS, and MQTT is what comes of it."""
     assert "ALPN protocol: http/1.1" in s_client(served.wss, "-alpn", "h2,http/1.1")
     assert "no application protocol" in s_client(served.wss, "-alpn", "h2")
 
 
+@pytest.mark.once
 def test_close_is_answered(served):
     with served.connected() as client:
         client.send_raw(frame((1001).to_bytes(2, "big") + b"leaving", FIN | CLOSE))
@@ -302,6 +316,7 @@ def test_close_is_answered(served):
         client.expect_end(1000)
 
 
+@pytest.mark.once
 def test_pings_of_who_never_reads(served):
     """One pong is owed, not as many as there were pings."""
     sent = 0  # In the end, more than the kernel's buffers hold of pongs.
@@ -315,6 +330,7 @@ def test_pings_of_who_never_reads(served):
         assert 0 < pongs < sent
 
 
+@pytest.mark.once
 def test_check_config():
     def complaint(listener):
         done = subprocess.run([DAEMON, "--check-config", f"--listener={listener}"],

@@ -105,6 +105,7 @@ DATA = {"data": base64.b64encode(b"four").decode()}
     ([{"name": "store/CURRENT", "size": 3}, DATA, {"done": True}], "longer than announced"),
     ([{"name": "store/CURRENT", "size": 5}, DATA, {"done": True}], "shorter than announced"),
     ([{"name": "store/CURRENT", "size": 4}, DATA], "not sent the whole store")])
+@pytest.mark.once
 def test_a_hostile_broker_gets_nothing_into_a_backup(tmp_path, rows, error):
     class Broker(http.server.BaseHTTPRequestHandler):
         def do_POST(self):

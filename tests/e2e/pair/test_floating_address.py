@@ -44,6 +44,7 @@ def command_lines_below(pid):
 
 @pytest.mark.parametrize("make, address", [(Hetzner, ON_THIS_MACHINE), (Aws, ON_NO_MACHINE),
                                            (private_aws, ON_THIS_MACHINE)])
+@pytest.mark.once
 def test_a_script_moves_the_address_once_and_says_where_it_is(make, address, tmp_path):
     with make(address) as cloud:
         cloud.holder = "b"
@@ -60,6 +61,7 @@ def test_a_script_moves_the_address_once_and_says_where_it_is(make, address, tmp
 
 @pytest.mark.parametrize("make, address, code", [(Hetzner, ON_THIS_MACHINE, "token_readonly"),
                                                  (Aws, ON_NO_MACHINE, "UnauthorizedOperation")])
+@pytest.mark.once
 def test_a_check_fails_with_a_key_that_could_not_move_the_address(make, address, code, tmp_path):
     with make(address) as cloud:
         cloud.read_only.add("a")
@@ -67,6 +69,7 @@ def test_a_check_fails_with_a_key_that_could_not_move_the_address(make, address,
         assert status == 1 and error.endswith(f"HTTP 403 {code}")
 
 
+@pytest.mark.once
 def test_a_script_names_what_is_missing(tmp_path):
     def error(cloud, **variables):
         status, text = run(cloud, "a", "take", tmp_path, **variables)

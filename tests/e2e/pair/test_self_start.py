@@ -2,6 +2,8 @@
 
 import shutil
 
+import pytest
+
 from support.daemon import refusal, stop_and_remove
 from support.pair import Node, long_timeouts, rows, write_secret
 from support.ports import free_port
@@ -47,6 +49,7 @@ def test_the_standby_leads_when_the_primary_comes_back_without_data(pair):
     assert len(rows(b, "retained", "list")) == 1
 
 
+@pytest.mark.once
 def test_a_node_that_is_not_in_the_list_says_so_in_one_line(tmp_path):
     secret = write_secret(tmp_path / "secret")
     text = refusal(tmp_path, "--replication.nodes=203.0.113.1:7400 203.0.113.2:7400",

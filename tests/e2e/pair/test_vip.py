@@ -59,12 +59,14 @@ def holders(network):
     return Holders(network).begin()
 
 
+@pytest.mark.once
 def test_keepalived_accepts_what_is_shipped(network):
     for host in "ab":
         one = Keepalived(network, host, network.directory / f"run-{host}")
         network.run(host, ["keepalived", "-t", "-f", str(one.config)])
 
 
+@pytest.mark.once
 def test_the_address_is_where_the_role_file_says_1_and_only_there(holders):
     holders.stay_on()
     holders.role("a", "1\n")
@@ -77,6 +79,7 @@ def test_the_address_is_where_the_role_file_says_1_and_only_there(holders):
     holders.stay_on("b")
 
 
+@pytest.mark.once
 def test_the_address_moves_when_the_roles_do(holders, network):
     holders.role("a", "1\n")
     holders.await_on("a")
@@ -93,6 +96,7 @@ def test_the_address_moves_when_the_roles_do(holders, network):
 
 
 @pytest.mark.parametrize("text", [None, "", "garbage\n", "0\n", "\n"])
+@pytest.mark.once
 def test_a_role_file_that_says_no_1_takes_the_address_away(holders, text):
     holders.role("a", "1\n")
     holders.await_on("a")
@@ -106,6 +110,7 @@ def test_a_role_file_that_says_no_1_takes_the_address_away(holders, text):
     holders.await_on("a")
 
 
+@pytest.mark.once
 def test_a_node_without_a_runtime_directory_does_not_get_the_address(network):
     holders = Holders(network)
     for host in "ab":
@@ -115,6 +120,7 @@ def test_a_node_without_a_runtime_directory_does_not_get_the_address(network):
     holders.await_on("b")
 
 
+@pytest.mark.once
 def test_a_runtime_directory_that_is_removed_means_no_until_keepalived_restarts(holders):
     holders.role("a", "1\n")
     holders.await_on("a")
@@ -127,6 +133,7 @@ def test_a_runtime_directory_that_is_removed_means_no_until_keepalived_restarts(
     holders.await_on("a")
 
 
+@pytest.mark.once
 def test_a_claim_outbids_a_primary_that_does_not_let_go(holders):
     holders.role("b", "1\n")
     holders.await_on("b")
@@ -146,11 +153,13 @@ def test_a_claim_outbids_a_primary_that_does_not_let_go(holders):
     holders.stay_on("a")
 
 
+@pytest.mark.once
 def test_a_claim_alone_gets_nothing(holders):
     holders.claim("a", "50\n")
     holders.stay_on()
 
 
+@pytest.mark.once
 def test_keepalived_that_is_killed_leaves_the_address_behind(holders):
     holders.role("a", "1\n")
     holders.await_on("a")
@@ -164,6 +173,7 @@ def test_keepalived_that_is_killed_leaves_the_address_behind(holders):
     holders.stay_on("b")
 
 
+@pytest.mark.once
 def test_keepalived_whose_one_process_is_killed_serves_again(holders, network):
     holders.role("a", "1\n")
     holders.await_on("a")
@@ -175,6 +185,7 @@ def test_keepalived_whose_one_process_is_killed_serves_again(holders, network):
     holders.stay_on("a")
 
 
+@pytest.mark.once
 def test_a_cable_that_is_pulled_takes_the_address_away(holders, network):
     holders.role("a", "1\n")
     holders.await_on("a")
@@ -184,6 +195,7 @@ def test_a_cable_that_is_pulled_takes_the_address_away(holders, network):
     holders.await_on("a")
 
 
+@pytest.mark.once
 def test_a_network_can_be_cut_one_way_and_both_ways_and_healed(network):
     def await_reach(host, wanted):
         wait_until(lambda: network.reaches(host, wanted), f"{host} to reach {wanted}")
@@ -224,6 +236,7 @@ def test_a_network_can_be_cut_one_way_and_both_ways_and_healed(network):
     wait_until(lambda: not receives("b", "a"), "a lost datagram")
 
 
+@pytest.mark.once
 def test_a_network_leaves_nothing_behind(network):
     other = Network()
     process = other.popen("a", ["sleep", "1000"])

@@ -5,6 +5,8 @@ import pytest
 from soak.ledger import Ledger
 from soak.resources import Resources, Usage
 
+pytestmark = pytest.mark.once
+
 
 def ledger_after(qos, *arrivals):
     """Three messages are acknowledged, and `arrivals` reach the subscriber."""

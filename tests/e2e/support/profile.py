@@ -31,7 +31,7 @@ ACCESS_SETTINGS = ("auth.anonymous", "auth.password_file", "auth.acl_file", "aut
 THREADS = {"shipped": {},
            "always": {"threads.net": 2, "threads.net_always": "true"},
            "none": {"threads.net": 0}}
-threads = "shipped"  # The variant of the current test.
+threads = "always"  # The current variant. Benchmarks and long tests have only this one.
 
 
 def thread_options(own=()):
