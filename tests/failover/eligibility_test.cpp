@@ -1,6 +1,7 @@
 #include "failover/eligibility.hpp"
 
 #include <functional>
+#include <vector>
 
 #include <doctest/doctest.h>
 
@@ -24,6 +25,15 @@ Eligibility in_sync() {
 }
 
 }  // namespace
+
+TEST_CASE("logs are ordered by their term, and only then by their length") {
+  std::vector<Position> ascending;
+  for (std::uint64_t term = 1; term <= 3; ++term)
+    for (Lsn lsn = 1; lsn <= 3; ++lsn) ascending.push_back(at(term, lsn));
+  for (std::size_t i = 0; i < ascending.size(); ++i)
+    for (std::size_t j = 0; j < ascending.size(); ++j)
+      CHECK(is_ahead(ascending[i], ascending[j]) == (i > j));
+}
 
 TEST_CASE("a standby in sync may lead; what speaks against it is named") {
   CHECK(promotion_blocker(in_sync()) == PromotionBlocker::none);

@@ -240,6 +240,18 @@ TEST_CASE("of two standbys the later one is served, and what was under way to th
   CHECK(lab.feed.status(lab.now).lag_records == 2);
 }
 
+TEST_CASE("records that were in flight on a lost link do not count against the next link") {
+  FeedLab lab;
+  for (int link = 0; link < 5; ++link) {
+    lab.connect();
+    lab.acknowledge();
+    CHECK(lab.feed.status(lab.now).lag_bytes == 0);
+    lab.append(1'000);
+    CHECK(lab.feed.status(lab.now).lag_bytes >= 1'000);
+    lab.feed.disconnected(lab.now);
+  }
+}
+
 TEST_CASE("the lag in time is the age of the oldest record that is not acknowledged") {
   FeedLab lab;  // Of mode written.
   const auto lag = [&] { return lab.feed.status(lab.now).lag_time; };

@@ -462,4 +462,13 @@ TEST_CASE("damage in what was on the disk is an error, and in repair skipped and
   for (const auto& [lsn, bytes] : rest) CHECK(bytes == bytes_of(lsn));
 }
 
+TEST_CASE("a segment is synced before the next one begins") {
+  const TempDirectory directory;
+  const auto log = opened(directory.path());
+  for (Lsn lsn = 1; lsn <= 4; ++lsn) {
+    log->append(std::vector{record_of(lsn, noise(lsn, kSegmentBytes))});  // Fills a segment.
+    CHECK(log->synced_lsn() == lsn - 1);
+  }
+}
+
 }  // namespace tandemq

@@ -146,6 +146,19 @@ def test_retained_messages_are_listed_read_and_deleted(started):
     assert "not a topic filter" in ctl.refused("retained", "delete", "a#")
 
 
+def test_retained_messages_are_listed_and_deleted_beyond_the_first_page(started):
+    one, ctl = started
+    count = 2500
+    with one.connected() as client:
+        for number in range(count):
+            client.publish(f"a/{number}", "x", 0, retain=True)
+        client.publish("b", "x", 1, retain=True)
+    assert len(ctl.rows("retained", "list", "a/#", f"--limit={count}")) == count
+    assert ctl.record("retained", "delete", "a/#") == {"deleted": count}
+    assert [row["topic"] for row in ctl.rows("retained", "list", "+")] == ["b"]
+    assert ctl.rows("retained", "list", "a/#") == []
+
+
 def test_a_queue_is_shown_peeked_at_and_purged(started):
     one, ctl = started
     queue_for(one, "away", ["1", "2", "3"])
