@@ -1,5 +1,5 @@
 # Assigns sources to compile units. Reads units.txt, and then one path per line. Prints UNIT:PATH
-# for each, such as hot/net:src/net/hub.cpp, in the order of units.txt.
+# for each, such as hot/broker:src/net/hub.cpp, in the order of units.txt.
 #
 # The sources in the variable `edited` move to UNIT.edited, so that the next edit compiles only
 # these. If `unity` is 0, each source is a unit of its own.

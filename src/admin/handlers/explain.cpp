@@ -1,5 +1,6 @@
 // The handler of `explain`. The core thread supplies the client's state and, page by page, its
 // events. The log is read and decoded on the request's thread.
+#include "diagnostics/explain.hpp"
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/client_search.hpp"
 #include "admin/handlers/handlers.hpp"
@@ -10,7 +11,6 @@
 #include "base/text.hpp"
 #include "broker/telemetry/problem_notes.hpp"
 #include "core/clock.hpp"
-#include "diagnostics/explain.hpp"
 #include "diagnostics/problem_watch.hpp"
 #include "topic/name.hpp"
 
