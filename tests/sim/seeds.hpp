@@ -2,6 +2,8 @@
 // test case, in the suite "slow", runs the others.
 #pragma once
 
+#include "tests/sim/luck.hpp"
+
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>
@@ -20,10 +22,11 @@ struct SeedRange {
 };
 
 // These split the seeds. TANDEMQ_SIM_SEEDS overrides their number, and TANDEMQ_SIM_FIRST the first
-// one. The first part never has more than `usual_count` / 10, and the second part may be empty.
+// one. The second part may be empty. A sanitizer build has too few seeds to split.
 inline SeedRange first_seeds(std::uint64_t usual_count) {
+  const std::uint64_t most = kIsSanitized ? usual_count : usual_count / 10;
   return {number_from("TANDEMQ_SIM_FIRST", 1),
-          std::min(number_from("TANDEMQ_SIM_SEEDS", usual_count), usual_count / 10)};
+          std::min(number_from("TANDEMQ_SIM_SEEDS", usual_count), most)};
 }
 inline SeedRange further_seeds(std::uint64_t usual_count) {
   const SeedRange done = first_seeds(usual_count);
