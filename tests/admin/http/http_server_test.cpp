@@ -400,10 +400,11 @@ TEST_CASE("with a token only health is told to those who do not have it") {
   REQUIRE(server.open().has_value());
   server.start(callbacks_saying({true, true, true, "primary", "It is."}));
   httplib::Client client("127.0.0.1", server.port());
-  const auto status = [&client](const char* path, const char* authorization) {
-    const auto answer = client.Get(path, httplib::Headers{{"Authorization", authorization}});
-    REQUIRE(answer);
-    return answer->status;
+  // A raw client sends each value unchanged, whatever the version of cpp-httplib.
+  const auto status = [&server](const std::string& path, const char* authorization) {
+    const RawClient raw(server);
+    REQUIRE(raw.say("GET " + path + " HTTP/1.0\r\nAuthorization: " + authorization + "\r\n\r\n"));
+    return status_of(raw.answer());
   };
   for (const char* path : {"/", "/metrics", "/status", "/nothing"}) {
     const auto answer = client.Get(path);
