@@ -7,6 +7,7 @@ and tests use copies that were taken before the next one could begin.
 import contextlib
 import fcntl
 import os
+import pathlib
 import shutil
 import subprocess
 import tempfile
@@ -48,7 +49,10 @@ def make_and_copy(words, pattern, directory):
 
 
 def built_package(name="tandemq"):
-    """Returns a Debian package of this tree. The first call of a run of pytest builds them."""
+    """Returns a Debian package of this tree. The first call of a run of pytest builds them.
+    PACKAGE_UNDER_TEST names another package of the broker, such as that of an earlier release."""
+    if name == "tandemq" and (other := os.environ.get("PACKAGE_UNDER_TEST")):
+        return pathlib.Path(other)
     copies = COPIES / RUN_ID
     if not copies.exists():
         with _build_lock():
