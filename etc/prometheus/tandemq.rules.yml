@@ -108,7 +108,7 @@ groups:
         annotations:
           summary: "{{ $labels.pair }}: {{ $labels.instance }} receives nothing on the second path"
           description: >-
-            The nodes are connected, but only by replication.listen. Check the second network, its
+            The nodes are connected, but only by replication.listen. Check the network, the
             firewall, and heartbeat.listen and heartbeat.peer on both nodes: tandemqctl config show
 
       - alert: TandemqSettingsDiffer

@@ -128,6 +128,8 @@ void note_certificates(Problems& problems, const std::vector<CertificateStats>& 
 void note_nodes(Problems& problems, const std::string& node, const PairStatus& pair, Instant now) {
   const failover::Verdict& verdict = pair.failover.verdict;
   note_condition(problems, ProblemKind::unreachable, node, verdict.unreachable, now);
+  note_condition(problems, ProblemKind::no_heartbeats, node,
+                 pair.peer.in_sync ? pair.failover.silent_path : "", now);
   const bool is_unchecked = pair.vip_report.fault == failover::VipReport::Fault::check_fails;
   note_condition(problems, ProblemKind::vip_unchecked, node,
                  is_unchecked ? pair.vip_report.problem : "", now);

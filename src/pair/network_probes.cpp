@@ -12,6 +12,7 @@ namespace {
 // the longest gap between two responses.
 constexpr std::uint32_t kPingIntervalDivisor = 8;
 constexpr std::uint32_t kPingGapDivisor = 2;
+constexpr Milliseconds kSecondPathSilence = 3s;
 
 }  // namespace
 
@@ -80,6 +81,10 @@ void NetworkProbes::add_to(FailoverStatus& status) const {
   status.has_second_path = second_path_ != nullptr;
   if (second_path_ && second_path_->heartbeat().peer() != nullptr)
     status.second_path_age = now - second_path_->heartbeat().received_at();
+  const FailoverConfig& config = node_.config().failover;
+  if (second_path_ && now - second_path_->heartbeat().round_trip_at() >=
+                          kSecondPathSilence + config.heartbeat_timeout)
+    status.silent_path = config.heartbeat_listen + " to " + config.heartbeat_peer;
   if (!gateways_) return;
   status.gateway_reachable = gateways_->responds();
   const GatewayRecord& record = gateways_->record();

@@ -109,6 +109,7 @@ struct FailoverStatus {
   bool has_second_path = false;
   // The age of the last heartbeat, if any has arrived.
   std::optional<Milliseconds> second_path_age{};
+  std::string silent_path{};  // "FROM to TO" if UDP heartbeats get no replies; otherwise empty.
   std::optional<bool> gateway_reachable{};  // Empty without failover.gateway.
   std::optional<Milliseconds> gateway_age{};
   std::string_view client_network;

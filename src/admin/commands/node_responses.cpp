@@ -40,7 +40,7 @@ Failover:
   waiting_for?: text What this node needs before it can continue.
   verdict: Verdict Whether the standby would serve.
   unreachable?: text Why clients cannot reach this primary.
-  second_path?: object The heartbeats on the second network.
+  second_path?: object The UDP heartbeats.
     reachable: boolean Whether any heartbeat has arrived.
     seen_ms_ago?
   gateway?: object The pings to failover.gateway.

@@ -293,6 +293,10 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Cannot tell where the virtual IP leads, and probably could not move it: {detail}.",
      "Check the credentials that vip.command uses, and whether the cloud's API responds. The log "
      "of this node has the output of the command."},
+    {Kind::no_heartbeats, "no_heartbeats", 5, 10s, 10s,
+     "Gets no replies to its UDP heartbeats ({detail}), so packet loss or a single broken cable "
+     "can cause a failover.",
+     "Open that UDP port in the firewalls of both nodes, and check the cable and the addresses."},
     {Kind::config_refused, "config_refused", 1, 10s, 10s,
      "Its configuration was refused ({detail}).",
      "Run 'tandemqctl config reload' on that node to see the full error.", false, false, true},

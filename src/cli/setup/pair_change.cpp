@@ -132,9 +132,10 @@ Result<AddressChange> plan_address(const Config& config, const std::string& keep
     }
   }
   if (!is_used && is_routed) {
-    for (std::string& value :
-         change.settings.at(is_own ? "replication.listen" : "replication.peer"))
-      value = with_host(value, address);
+    const std::string old = host_in(is_own ? config.replication.listen : config.replication.peer);
+    for (auto& [key, values] : change.settings)
+      for (std::string& value : values)
+        if (host_in(value) == old) value = with_host(value, address);
   } else if (!is_used) {
     return failure(
         "The pair does not use the network of {}. 'tandemqctl pair set network' moves replication "

@@ -50,8 +50,8 @@ std::string addresses_of(const MachineFacts& machine) {
   return text.empty() ? "none" : text;
 }
 
-// Returns the machines' addresses in a common network other than the clients', for a second
-// heartbeat path. Both are empty if there is none.
+// Returns the machines' addresses in a common network other than the clients', for heartbeats
+// and as a fallback for replication. Both are empty if there is none.
 std::pair<std::string, std::string> second_path(const NetworkAddress& first_own,
                                                 const MachineFacts& first,
                                                 const MachineFacts& second) {
@@ -113,8 +113,9 @@ std::string shared_lines(const Config& config) {
          });
 }
 
-constexpr std::array<std::string_view, 3> kAddressKeys = {"replication.", "heartbeat.",
-                                                          "failover.gateway"};
+constexpr std::array<std::string_view, 7> kAddressKeys = {
+    "replication.listen", "replication.peer", "replication.secret_file", "replication.fallback_",
+    "heartbeat.listen",   "heartbeat.peer",   "failover.gateway"};
 constexpr std::array<std::string_view, 6> kPairKeys = {"replication.", "heartbeat.", "failover.",
                                                        "vip.",         "follower.",  "witness."};
 
@@ -153,16 +154,22 @@ std::string vip_file_lines() {
          line_of("vip.claim_file", "/run/tandemq/claim");
 }
 
+std::string address_lines(const std::string& prefix, const std::string& own,
+                          const std::string& other) {
+  return line_of(prefix + "listen", format_host_port(own, kPairPort)) +
+         line_of(prefix + "peer", format_host_port(other, kPairPort));
+}
+
+// UDP heartbeats help even on the same cable: in TCP, one lost packet delays all that follow it.
 std::string settings_of(const Side& own, const Side& other, const std::string& lines) {
-  std::string text = kHeader + line_of("node.id", own.machine.node) + lines + metrics_lines();
-  text += line_of("replication.listen", format_host_port(own.address, kPairPort));
-  text += line_of("replication.peer", format_host_port(other.address, kPairPort));
-  text += line_of("replication.secret_file", kPairSecret);
-  if (!own.second_path.empty()) {
-    text += line_of("heartbeat.listen", format_host_port(own.second_path, kPairPort));
-    text += line_of("heartbeat.peer", format_host_port(other.second_path, kPairPort));
-  }
-  return text;
+  const std::string text = kHeader + line_of("node.id", own.machine.node) + lines +
+                           metrics_lines() +
+                           address_lines("replication.", own.address, other.address) +
+                           line_of("replication.secret_file", kPairSecret);
+  if (own.second_path.empty())
+    return text + address_lines("heartbeat.", own.address, other.address);
+  return text + address_lines("heartbeat.", own.second_path, other.second_path) +
+         address_lines("replication.fallback_", own.second_path, other.second_path);
 }
 
 Result<std::string> keepalived_of(const std::string& vip, const MachineFacts& machine,
@@ -226,11 +233,13 @@ Result<void> check_shared_paths(const Config& config) {
 // Settings that run a program or name another path stay with the administrator of each machine.
 // parse_offer() limits vip.command to the programs that this administrator allows.
 bool may_be_offered(const Setting& setting) {
-  constexpr std::array<std::string_view, 11> kKeys = {"node.id",
+  constexpr std::array<std::string_view, 13> kKeys = {"node.id",
                                                       "cluster.id",
                                                       "listener",
                                                       "replication.listen",
                                                       "replication.peer",
+                                                      "replication.fallback_listen",
+                                                      "replication.fallback_peer",
                                                       "replication.encrypt",
                                                       "heartbeat.listen",
                                                       "heartbeat.peer",

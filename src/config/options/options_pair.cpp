@@ -151,7 +151,8 @@ constexpr ConfigOption kPairOptions[] = {
      any(), kAfterRestart,
      "This node's UDP address for a second heartbeat path, as HOST:PORT, preferably on a different "
      "network from replication.listen. A node then counts as lost only if both paths are silent. "
-     "If empty, there is no second path."},
+     "On the same network, it still prevents failovers that packet loss would cause. If empty, "
+     "there is no second path."},
     {"heartbeat.peer", [](Config& c) -> ConfigField { return &c.failover.heartbeat_peer; }, any(),
      kAfterRestart,
      "The other node's UDP address for the second path: the value of its heartbeat.listen."},

@@ -63,6 +63,14 @@ TEST_CASE("without keepalived a node may get an address in another network") {
   CHECK_FALSE(is_third_machine("192.0.2.10", config, "", here));
 }
 
+TEST_CASE("heartbeats on the replication network follow a node to its new address") {
+  Config config = node_a();
+  config.failover.heartbeat_peer = config.replication.peer;
+  for (const std::string address : {"192.0.2.9", "198.51.100.9"})
+    CHECK(plan_address(config, "", false, address, kAddresses)->settings.at("heartbeat.peer") ==
+          Values{address + ":7400"});
+}
+
 TEST_CASE("a node with a new address listens on the old one for as long as it has it") {
   const auto plan = plan_address(node_a(), kKeepalived, true, "192.0.2.7", kAddresses).value();
   CHECK(plan.settings.at("replication.listen") == Values{"192.0.2.7:7400"});

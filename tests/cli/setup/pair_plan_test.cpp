@@ -75,7 +75,16 @@ TEST_CASE("a network that both machines have besides that of the clients is the 
   const PairPlan plan = plan_of(a, b);
   CHECK(config_of(plan.first.settings).failover.heartbeat_listen == "10.0.0.1:7400");
   CHECK(config_of(plan.first.settings).failover.heartbeat_peer == "10.0.0.2:7400");
-  CHECK(config_of(plan_of(machine("a", "1"), b).first.settings).failover.heartbeat_listen.empty());
+  const Config second = parse_offered_settings(plan.second.settings).value().config;
+  CHECK(second.replication.fallback_listen == std::vector<std::string>{"10.0.0.2:7400"});
+  CHECK(second.replication.fallback_peer == std::vector<std::string>{"10.0.0.1:7400"});
+
+  // The machine that replaces b has only one card.
+  const PairPlan fresh = plan_of(a, machine("c", "3"), config_of(plan.first.settings));
+  const Config first = config_of(with_addresses_of(fresh.first.settings, plan.first.settings));
+  CHECK(first.failover.heartbeat_listen == "192.0.2.1:7400");
+  CHECK(first.failover.heartbeat_peer == "192.0.2.3:7400");
+  CHECK(first.replication.fallback_peer.empty());
 }
 
 TEST_CASE("the second node gets the settings of the first that clients notice, and no others") {
