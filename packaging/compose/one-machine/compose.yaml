@@ -13,6 +13,7 @@ x-node: &node
   environment:
     TANDEMQ_REPLICATION_NODES: a:7400 b:7400
     TANDEMQ_REPLICATION_SECRET_FILE: /run/secrets/pair
+    TANDEMQ_REPLICATION_MODE: flushed
     TANDEMQ_FAILOVER_RELAY: "true"
     TANDEMQ_USERS: line4:secret
   secrets: [pair]

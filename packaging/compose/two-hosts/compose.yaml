@@ -11,6 +11,7 @@ x-common: &common
   env_file: .env
   environment:
     TANDEMQ_REPLICATION_SECRET_FILE: /run/secrets/pair
+    TANDEMQ_REPLICATION_MODE: ${TANDEMQ_REPLICATION_MODE:-flushed}
     TANDEMQ_VIP_ROLE_FILE: /run/tandemq/role
     TANDEMQ_VIP_CLAIM_FILE: /run/tandemq/claim
 

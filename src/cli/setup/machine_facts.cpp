@@ -8,8 +8,10 @@
 #include "config/admin_address.hpp"
 #include "config/files.hpp"
 #include "config/host_port.hpp"
+#include "config/settings_file.hpp"
 #include "failover/probes/gateway_probe.hpp"
 #include "os/descriptor.hpp"
+#include "os/path_owner.hpp"
 #include "os/socket_address.hpp"
 
 #include <algorithm>
@@ -21,10 +23,12 @@
 
 #include <arpa/inet.h>
 #include <asio/io_context.hpp>
+#include <fcntl.h>
 #include <net/if_arp.h>
 #include <netinet/in.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 namespace tandemq {
 namespace {
@@ -34,6 +38,8 @@ using Clock = std::chrono::steady_clock;
 
 constexpr std::uint16_t kDiscardPort = 9;  // RFC 863, discard: a datagram without an effect.
 constexpr Milliseconds kNeighbourTimeout = 500ms;
+constexpr Seconds kSyncTrialTime = 5s;
+constexpr int kSyncTrialsMin = 3;
 
 // Returns the default gateways from /proc/net/route, which has addresses in hexadecimal and in
 // network byte order.
@@ -93,6 +99,25 @@ void add_broker_facts(const AdminClient& client, const std::vector<std::uint16_t
           "another program is using port {}; 'ss -ltnp' names it. Stop it first.", port));
 }
 
+// Returns the duration of the fastest sync, or nothing if the directory cannot be written. Keeps
+// trying while the syncs are slow, because the disk may only be busy.
+std::optional<Milliseconds> fastest_sync(const std::string& directory) {
+  const ActingAs acting(owner_of(directory));
+  const std::string path = directory + "/sync-trial.new";
+  const Descriptor file = Descriptor::open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK);
+  const Clock::time_point end = Clock::now() + kSyncTrialTime;
+  std::optional<Milliseconds> fastest;
+  for (int trials = 0; trials < kSyncTrialsMin || (fastest >= kSlowDiskSync && Clock::now() < end);
+       ++trials) {
+    const Clock::time_point began = Clock::now();
+    if (!file.write_all("trial\n") || ::fdatasync(file.number()) != 0) break;
+    const auto took = std::chrono::floor<Milliseconds>(Clock::now() - began);
+    fastest = std::min(fastest.value_or(took), took);
+  }
+  ::unlink(path.c_str());
+  return fastest;
+}
+
 }  // namespace
 
 Json to_json(const MachineFacts& facts) {
@@ -103,7 +128,8 @@ Json to_json(const MachineFacts& facts) {
           {"clock_ms", facts.clock_ms}, {"addresses", addresses},
           {"gateways", facts.gateways}, {"sessions", facts.sessions},
           {"messages", facts.messages}, {"peer", facts.peer},
-          {"blockers", facts.blockers}, {"keepalived", facts.has_keepalived}};
+          {"blockers", facts.blockers}, {"keepalived", facts.has_keepalived},
+          {"mode", facts.mode},         {"sync_ms", facts.sync_ms}};
 }
 
 Result<MachineFacts> parse_machine_facts(const Json& object) {
@@ -120,6 +146,11 @@ Result<MachineFacts> parse_machine_facts(const Json& object) {
     object.at("peer").get_to(facts.peer);
     object.at("blockers").get_to(facts.blockers);
     object.at("keepalived").get_to(facts.has_keepalived);
+    facts.mode = text_of(object, "mode");
+    // The mode becomes part of a line in this machine's settings.
+    if (!is_alphanumeric_or("", facts.mode))
+      return failure("The other machine has sent an invalid replication.mode.");
+    facts.sync_ms = object.value("sync_ms", facts.sync_ms);
     return facts;
   } catch (const Json::exception& error) {
     return failure("The other machine has another version of tandemqctl: {}", error.what());
@@ -137,6 +168,11 @@ MachineFacts collect_machine_facts(const AdminClient& client, const std::string&
   std::error_code error;
   facts.has_keepalived = fs::exists("/usr/sbin/keepalived", error);
   add_broker_facts(client, ports, facts);
+  for (const Setting& setting : read_settings_file(kConfigFile).settings)
+    if (setting.key == "replication.mode") facts.mode = setting.value;
+  if (facts.peer.empty() && facts.mode.empty())
+    facts.sync_ms =
+        fastest_sync(load_config(kConfigFile, {}).config.data_dir).value_or(0ms).count();
   // Last, because the checks above may take seconds, and the other machine compares this reading.
   facts.clock_ms = to_instant(std::chrono::system_clock::now()).ms;
   return facts;

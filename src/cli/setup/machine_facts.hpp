@@ -4,6 +4,7 @@
 
 #include "base/json.hpp"
 #include "base/result.hpp"
+#include "base/time.hpp"
 #include "cli/client.hpp"
 #include "cli/setup/network.hpp"
 
@@ -12,6 +13,10 @@
 #include <vector>
 
 namespace tandemq {
+
+// A disk is too slow for replication.mode = flushed if even its fastest sync takes this long. A
+// commit may wait for two syncs, so the problem slow_commit would never end.
+inline constexpr Milliseconds kSlowDiskSync = 50ms;
 
 struct MachineFacts {
   std::string node;     // The machine's node.id in the pair.
@@ -23,6 +28,8 @@ struct MachineFacts {
   std::uint64_t messages = 0;         // The number of retained messages in its broker.
   // The broker's replication.peer or follower.of; empty if the machine is in no pair.
   std::string peer;
+  std::string mode;          // The replication.mode that its files set; empty if they set none.
+  std::int64_t sync_ms = 0;  // The fastest sync in its data.dir; 0 if none was measured.
   bool has_keepalived = true;
   std::vector<std::string> blockers;  // A message for each problem to fix on this machine.
 };
@@ -32,7 +39,7 @@ Json to_json(const MachineFacts& facts);
 Result<MachineFacts> parse_machine_facts(const Json& object);
 
 // Returns the facts of this machine. An empty `node` stands for the host's name. Each of `ports`
-// that another program uses becomes a blocker.
+// that another program uses becomes a blocker. Takes five seconds if the disk is slow.
 MachineFacts collect_machine_facts(const AdminClient& client, const std::string& node,
                                    const std::vector<std::uint16_t>& ports);
 // Returns whether the address responds to a ping, which takes half a second. As failover.gateway, a

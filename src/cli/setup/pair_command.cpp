@@ -76,10 +76,11 @@ std::string created_message(const PairPlan& plan, const std::string& primary,
           : fmt::format("The pair serves on {}:1883.", plan.vip);
   return fmt::format(
       "{} {} is the primary, {} takes over: at once if only {}'s process dies, within 1.3 s if its "
-      "machine does{}.",
+      "machine does{}.{}",
       place, primary, standby, primary,
       plan.first.keepalived.empty() ? ", plus the time that the cloud needs to reroute clients"
-                                    : "");
+                                    : "",
+      plan.notice.empty() ? "" : " " + plan.notice);
 }
 
 // This is only a note, because all clients may connect by a DNS name.

@@ -198,6 +198,29 @@ Result<PairPlan::Node> node_of(const std::string& vip, const Side& own, const Si
   return PairPlan::Node{own.address, std::move(text), std::move(*keepalived)};
 }
 
+// Adds replication.mode to the plan of a new pair, unless the first node has one already.
+PairPlan with_mode(PairPlan plan, const MachineFacts& first, const MachineFacts& second,
+                   const Config& config) {
+  if (!config.replication.peer.empty() || !first.mode.empty() ||
+      config.replication.mode != ReplicationConfig().mode)
+    return plan;
+  const MachineFacts& slower = first.sync_ms < second.sync_ms ? second : first;
+  const bool is_slow = Milliseconds(slower.sync_ms) >= kSlowDiskSync;
+  const std::string line = line_of("replication.mode", !second.mode.empty() ? second.mode
+                                                       : is_slow            ? "written"
+                                                                            : "flushed");
+  plan.first.settings += line;
+  plan.second.settings += line;
+  if (is_slow && second.mode.empty())
+    plan.notice = fmt::format(
+        "The disk of {} is slow: each sync takes at least {} ms. The pair therefore uses "
+        "replication.mode = written, which can lose acknowledged messages if both machines lose "
+        "power at once. To wait for the disks instead, set replication.mode = flushed on both "
+        "nodes.",
+        slower.node, slower.sync_ms);
+  return plan;
+}
+
 // Returns whether the path may be written on another machine. ConfigFiles reserves the suffixes
 // .new and .before-pair.
 bool is_copyable_path(const std::string& path) {
@@ -397,7 +420,8 @@ Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
   if (!of_first) return tl::unexpected(of_first.error());
   auto of_second = node_of(whole, b, a, gateway, shared_lines(first_config) + added, router_id);
   if (!of_second) return tl::unexpected(of_second.error());
-  return PairPlan{address, std::move(*of_first), std::move(*of_second)};
+  return with_mode({address, std::move(*of_first), std::move(*of_second)}, first, second,
+                   first_config);
 }
 
 Result<PairPlan> plan_without_keepalived(const MachineFacts& first, const NetworkAddress& own,
@@ -408,9 +432,10 @@ Result<PairPlan> plan_without_keepalived(const MachineFacts& first, const Networ
   const Side a{first, own.address, paths.first};
   const Side b{second, other.address, paths.second};
   const std::string added = missing_settings(first_config);
-  return PairPlan{{},
-                  {a.address, settings_of(a, b, added), {}},
-                  {b.address, settings_of(b, a, shared_lines(first_config) + added), {}}};
+  return with_mode({{},
+                    {a.address, settings_of(a, b, added), {}},
+                    {b.address, settings_of(b, a, shared_lines(first_config) + added), {}}},
+                   first, second, first_config);
 }
 
 std::vector<std::string> followed_addresses(const std::string& host, std::uint16_t port,

@@ -45,6 +45,7 @@ struct PairPlan {
   std::string vip;  // The virtual IP without its prefix length; empty if there is none.
   Node first;       // The node that has the data and becomes the primary.
   Node second;
+  std::string notice{};  // Why a new pair does not get replication.mode = flushed; usually empty.
 };
 
 // Returns the machine's own address in the virtual IP's network, or an empty string.

@@ -232,4 +232,50 @@ TEST_CASE("a virtual address is one that no machine has, and not that of a netwo
   CHECK(machine_blockers("192.0.2.10/24", leading).empty());
 }
 
+TEST_CASE("a new pair gets flushed unless a disk is slow or an operator has set the mode") {
+  for (const bool on_first : {true, false})
+    for (const std::int64_t sync_ms : {0, 49, 50, 2'000})
+      for (const std::string set : {"", "async", "written", "flushed"}) {
+        INFO(on_first, " ", sync_ms, " ", set);
+        MachineFacts a = machine("a", "1");
+        MachineFacts b = machine("b", "2");
+        (on_first ? a : b).mode = set;
+        (on_first ? b : a).sync_ms = sync_ms;
+        const std::string own = a.mode.empty() ? "" : "replication.mode = " + set + "\n";
+        const PairPlan plan = plan_of(a, b, config_of(own));
+        const std::string wanted = !set.empty() ? set : sync_ms < 50 ? "flushed" : "written";
+        const ReplicationMode mode = config_of("replication.mode = " + wanted).replication.mode;
+        CHECK(config_of(own + plan.first.settings).replication.mode == mode);
+        CHECK(config_of(plan.second.settings).replication.mode == mode);
+        CHECK(plan.notice.starts_with(on_first ? "The disk of b" : "The disk of a") ==
+              (set.empty() && sync_ms >= 50));
+      }
+}
+
+TEST_CASE("a pair keeps its mode and timeouts when a machine is replaced") {
+  MachineFacts a = machine("a", "1");
+  a.mode = "written";  // The plan then has no line for the mode.
+  const std::string common =
+      plan_of(a, machine("b", "2")).first.settings + "replication.timeout_ms = 9000\n";
+  for (const char* line : {"", "replication.mode = written\n", "replication.mode = flushed\n"})
+    for (const std::int64_t sync_ms : {0, 500}) {
+      MachineFacts c = machine("c", "3");
+      c.sync_ms = sync_ms;
+      const Config before = config_of(common + line);
+      const PairPlan plan = plan_of(machine("a", "1"), c, before);
+      for (const std::string& text :
+           {with_addresses_of(plan.first.settings, common + line), plan.second.settings}) {
+        CHECK(config_of(text).replication.mode == before.replication.mode);
+        CHECK(config_of(text).replication.timeout == 9s);
+      }
+    }
+}
+
+TEST_CASE("a joining machine cannot add settings through its mode") {
+  MachineFacts b = machine("b", "2");
+  CHECK(parse_machine_facts(to_json(b)).has_value());
+  b.mode = "flushed\nvip.command = /bin/true";
+  CHECK_FALSE(parse_machine_facts(to_json(b)).has_value());
+}
+
 }  // namespace tandemq

@@ -71,12 +71,27 @@ mqtts: 8883
 {{- end }}
 {{- end }}
 
+{{/* The default of replication.mode: flushed, unless the release already runs with written. */}}
+{{- define "tandemq.mode" -}}
+{{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "tandemq.name" .) }}
+{{- $mode := empty $running | ternary "flushed" "written" }}
+{{- range dig "spec" "template" "spec" "containers" list $running }}
+  {{- range .env }}
+    {{- if and (eq .name "TANDEMQ_REPLICATION_MODE") (ne .value "written") }}
+      {{- $mode = "flushed" }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- $mode }}
+{{- end }}
+
 {{/* The broker's settings, as JSON from each key to its text. */}}
 {{- define "tandemq.settings" -}}
 {{- $name := include "tandemq.name" . }}
 {{- $all := dict
   "cluster.id" $name
   "replication.nodes" (printf "%s-0:7400 %s-1:7400" $name $name)
+  "replication.mode" (include "tandemq.mode" .)
   "replication.secret_file" "/secrets/pair/replication-secret"
   "admin.http_token_file" "/secrets/pair/metrics-token"
   "witness.kubernetes_lease" $name
