@@ -119,7 +119,7 @@ bool is_v6(const std::string& address) {
 std::string vips_of(const KeepalivedConfig& config, bool v6) {
   std::string text;
   for (const std::string& address : vip_addresses(config.vip))
-    if (is_v6(address) == v6) append_item(text, address, kNextAddress);
+    if (is_v6(address) == v6) append_item(text, keepalived_address(address), kNextAddress);
   return text;
 }
 
@@ -187,6 +187,10 @@ std::string value_of(std::string_view name, const KeepalivedConfig& config) {
 }
 
 }  // namespace
+
+std::string keepalived_address(const std::string& address) {
+  return is_v6(address) ? address + " preferred_lft 0" : address;
+}
 
 Result<std::string> keepalived_config(const KeepalivedConfig& config) {
   if (const auto sound = check(config); !sound) return tl::unexpected(sound.error());

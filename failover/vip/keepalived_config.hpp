@@ -22,6 +22,10 @@ struct KeepalivedConfig {
   bool creates_directories = true;
 };
 
+// Returns the line for a virtual address in keepalived.conf. An IPv6 address is marked deprecated,
+// or the node's own connections would use it as their source, and hang when it moves.
+std::string keepalived_address(const std::string& address);
+
 // Returns the contents of keepalived.conf for `config`. The error names the invalid field and the
 // allowed values.
 Result<std::string> keepalived_config(const KeepalivedConfig& config);

@@ -2,6 +2,7 @@
 
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
+#include "config/listeners/listener_url.hpp"
 
 #include <algorithm>
 
@@ -20,6 +21,20 @@ bool lists_vip(const std::string& vip_address, const std::string& address) {
   return wanted && std::ranges::any_of(vip_addresses(vip_address), [&](const std::string& one) {
            return parse_ip_address(without_prefix(one)) == wanted;
          });
+}
+
+std::string wildcard_for(const std::string& address) {
+  return address.find(':') == std::string::npos ? "0.0.0.0" : "::";
+}
+
+bool has_listener_for(const std::vector<ListenerConfig>& listeners, const std::string& address,
+                      bool is_translated) {
+  return std::ranges::any_of(listeners, [&](const ListenerConfig& listener) {
+    if (is_loopback(listener.host) && !listener.proxies.empty()) return true;
+    if (!parse_ip_address(listener.host)) return !is_local(listener);
+    if (is_translated) return wildcard_for(listener.host) == wildcard_for(address);
+    return lists_vip(address + " " + wildcard_for(address), listener.host);
+  });
 }
 
 }  // namespace tandemq

@@ -2,6 +2,7 @@
 
 #include "base/fmt.hpp"
 #include "config/command_words.hpp"
+#include "config/vip_addresses.hpp"
 #include "failover/forecast.hpp"
 #include "failover/witness/make_witness.hpp"
 #include "pair/pair_status.hpp"
@@ -26,6 +27,17 @@ failover::PairController::Config controller_config_of(const NodeParts& node) {
           {config.node_id, node.incarnation, boot_id().value_or("")},
           config.replication.mode,
           term_number_of(config.node_id)};
+}
+
+// Returns a blocker if clients would be refused at a virtual IP; otherwise an empty text.
+std::string unserved_vip_blocker(const Config& config) {
+  for (const std::string& vip : vip_addresses(config.failover.vip_address))
+    if (!has_listener_for(config.listeners, vip, !config.failover.vip_command.empty()))
+      return fmt::format(
+          "no listener accepts clients on vip.address {}. Add 'listener = mqtt://{}' on both "
+          "nodes, and restart them",
+          without_prefix(vip), format_host_port(wildcard_for(vip), 1883));
+  return {};
 }
 
 }  // namespace
@@ -226,6 +238,7 @@ void PairService::watch_blocker() {
       virtual_ip_->tracker().blocker(),
       !node_.is_follower() && peer_status_.has_other_vip(node_.config().failover.vip_address)};
   service_.add_to(faults);
+  if (faults.route.empty()) faults.route = unserved_vip_blocker(node_.config());
   const failover::Role role = controller_.machine().role();
   std::string found = blocker_of(role, facts, faults, controller_.settings(), now);
   const bool leaves = !leads && callbacks_.is_leaving();

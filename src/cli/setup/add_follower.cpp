@@ -39,10 +39,11 @@ class FollowerPort {
   FollowerPort(const FollowerPort&) = delete;
   FollowerPort& operator=(const FollowerPort&) = delete;
 
-  Result<void> open() {
+  // Listens in the address family of `host`.
+  Result<void> open(const std::string& host) {
     const std::string before = read_text_file(kPairConf).value_or("");
     const std::string line =
-        fmt::format("follower.listen = {}\n", format_host_port("0.0.0.0", kFollowerPort));
+        fmt::format("follower.listen = {}\n", format_host_port(wildcard_for(host), kFollowerPort));
     if (auto put = files_.put({{kPairConf, before + line}}); !put) return put;
     const LoadedConfig read = read_settings(kConfigFile);
     if (any_error(read.findings)) return failure(report_of(read.findings));
@@ -137,7 +138,7 @@ Result<std::string> AddFollower::add(PairWire& wire, const JoiningMachine& follo
   FollowerWait wait(node, client_.ask("status").value_or(Json::object()));
   FollowerPort port(client_);
   Result<void> done;
-  if (!listen_at) done = port.open();
+  if (!listen_at) done = port.open(format_ip_address(follower.link.ours.address.unmapped()));
   if (done) done = send_files(wire, follower, first, followed);
   if (done) done = await_sync(wire, node, wait);
   const std::string text = fmt::format(

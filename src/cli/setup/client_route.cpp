@@ -224,7 +224,7 @@ Result<PairPlan> route_plan(const ClientRoute& route, const MachineFacts& first,
     return failure(unfit_link_message(first, link));
   auto plan = route.uses_keepalived()
                   ? pair_plan(route.vip, first, second, first_config, router_id)
-                  : plan_without_keepalived(first, *own, second, *other, first_config);
+                  : plan_without_keepalived(route.vip, first, *own, second, *other, first_config);
   if (!plan) return plan;
   if (!route.command.empty()) plan->vip = without_prefix(vip_addresses(route.vip).front());
   for (PairPlan::Node* node : {&plan->first, &plan->second})

@@ -41,12 +41,19 @@ constexpr Milliseconds kNeighbourTimeout = 500ms;
 constexpr Seconds kSyncTrialTime = 5s;
 constexpr int kSyncTrialsMin = 3;
 
-// Returns the default gateways from /proc/net/route, which has addresses in hexadecimal and in
-// network byte order.
+// Returns the default gateways from /proc/net, which has addresses in hexadecimal and in network
+// byte order. A link-local one is left out, because its zone differs between machines.
 std::vector<std::string> default_gateways() {
   std::vector<std::string> all;
-  std::ifstream table("/proc/net/route");
   std::string line;
+  for (std::ifstream routes("/proc/net/ipv6_route"); std::getline(routes, line);) {
+    const auto fields = split_words(line);  // Destination, its prefix, source, its prefix, router.
+    if (fields.size() <= 4 || fields[1] != "00" || fields[4].starts_with("fe80")) continue;
+    const std::string bytes = decode_hex(fields[4]).value_or("");
+    const auto router = ip_address_from(bytes.data(), bytes.size());
+    if (router && *router != router->masked(0)) all.push_back(format_ip_address(*router));
+  }
+  std::ifstream table("/proc/net/route");
   std::getline(table, line);  // Skip the headings.
   while (std::getline(table, line)) {
     std::istringstream fields(line);
@@ -193,7 +200,7 @@ bool responds_to_ping(const std::string& address) {
 // Sends a datagram, which makes the kernel send an ARP request, and then watches the ARP table.
 bool is_address_taken(const std::string& address) {
   const auto ip = parse_ip_address(address);
-  if (!ip || ip->is_v6) return false;
+  if (!ip || ip->is_v6) return responds_to_ping(address);
   const SocketAddress to({*ip, kDiscardPort});
   const Descriptor socket(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   if (!socket) return false;

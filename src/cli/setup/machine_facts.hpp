@@ -45,8 +45,8 @@ MachineFacts collect_machine_facts(const AdminClient& client, const std::string&
 // Returns whether the address responds to a ping, which takes half a second. As failover.gateway, a
 // router that does not respond would block a takeover.
 bool responds_to_ping(const std::string& address);
-// Returns whether another machine in the network has this address. Takes up to half a second, and
-// returns false for IPv6.
+// Returns whether another machine in the network has this address. Takes up to half a second. With
+// IPv6, it finds only a machine that responds to pings.
 bool is_address_taken(const std::string& address);
 
 }  // namespace tandemq

@@ -73,7 +73,7 @@ std::string created_message(const PairPlan& plan, const std::string& primary,
                 "The pair serves on port 1883 of {} and {}. A load balancer should use both, and "
                 "check /health/ready on port 9883.",
                 plan.first.address, plan.second.address)
-          : fmt::format("The pair serves on {}:1883.", plan.vip);
+          : fmt::format("The pair serves on {}.", format_host_port(plan.vip, 1883));
   return fmt::format(
       "{} {} is the primary, {} takes over: at once if only {}'s process dies, within 1.3 s if its "
       "machine does{}.{}",
@@ -165,6 +165,11 @@ std::vector<std::string> PairCreator::blockers_of(const MachineFacts& first) con
   const std::string address = without_prefix(route_.vip);
   if (!replaces_ && route_.uses_keepalived() && is_address_taken(address))
     all.push_back(fmt::format("Another machine already has the address {}.", address));
+  for (const ListenerConfig& listener : config_.listeners)
+    if (!replaces_ && !is_loopback(listener.host) && is_among(first.addresses, listener.host))
+      all.push_back(fmt::format(
+          "The listener {} works only at this machine's own address: change its address to {}.",
+          listener.url, format_host_port(wildcard_for(listener.host), listener.port)));
   add_error(parse_command("vip.command", route_.command));
   if (needs_record()) add_error(ask_witness());
   if (route_.names.empty()) return all;

@@ -76,15 +76,32 @@ std::string line_of(std::string_view key, const std::string& value) {
   return fmt::format("{} = {}\n", key, value);
 }
 
-// Returns the lines that a pair needs and the first node's settings lack.
-std::string missing_settings(const Config& config) {
+std::string url_with_host(const ListenerConfig& listener, const std::string& host) {
+  const std::size_t rest = listener.url.find_first_of("/?", listener.url.find("//") + 2);
+  return fmt::format("{}://{}{}", listener.scheme, format_host_port(host, listener.port),
+                     rest == std::string::npos ? "" : listener.url.substr(rest));
+}
+
+// Returns the lines that a new pair, whose clients connect to `address`, needs and the first node's
+// settings lack. A listener of the other address family gets a twin with the same parameters.
+std::string missing_settings(const Config& config, const std::string& address) {
   std::string text;
-  if (!has_public_listener(config, false))
-    text += line_of("listener", "mqtt://" + format_host_port("0.0.0.0", kMqttPort));
+  std::vector<ListenerConfig> listeners = config.listeners;
+  const auto add = [&](const std::string& url) {
+    text += line_of("listener", url);
+    listeners.push_back(parse_listener_url(url).value_or(ListenerConfig()));
+  };
+  if (!has_public_listener(config, false)) add(fmt::format("mqtt://0.0.0.0:{}", kMqttPort));
   if (!has_public_listener(config, true))
-    text += line_of("listener",
-                    fmt::format("mqtts://{}?cert={}&key={}",
-                                format_host_port("0.0.0.0", kMqttTlsPort), kPairCert, kPairKey));
+    add(fmt::format("mqtts://0.0.0.0:{}?cert={}&key={}", kMqttTlsPort, kPairCert, kPairKey));
+  const std::string wildcard = wildcard_for(address);
+  for (const ListenerConfig& listener : listeners) {
+    const bool has_twin = std::ranges::any_of(listeners, [&](const ListenerConfig& other) {
+      return other.port == listener.port && wildcard_for(other.host) == wildcard;
+    });
+    if (config.replication.peer.empty() && is_shared(listener, Config{}) && !has_twin)
+      text += line_of("listener", url_with_host(listener, wildcard));
+  }
   const AuthConfig& auth = config.auth;
   if (auth.password_file.empty() && auth.jwt_keys.empty() && auth.http_url.empty())
     text += line_of("auth.password_file", kPairUsers);
@@ -141,11 +158,12 @@ struct Side {
 constexpr const char* kHeader =
     "# Written by 'tandemqctl pair'. Put settings of your own into 90-local.conf, which wins.\n";
 
-// Returns the settings for metrics and the web console.
-std::string metrics_lines() {
-  return line_of("admin.http",
-                 fmt::format("https://{}?cert={}&key={}",
-                             format_host_port("0.0.0.0", kAdminHttpPort), kPairCert, kPairKey)) +
+// Returns the settings for metrics and the web console on a machine with this address. On [::],
+// they accept IPv4 too.
+std::string metrics_lines(const std::string& address) {
+  return line_of("admin.http", fmt::format("https://{}?cert={}&key={}",
+                                           format_host_port(wildcard_for(address), kAdminHttpPort),
+                                           kPairCert, kPairKey)) +
          line_of("admin.http_token_file", kPairToken);
 }
 
@@ -163,7 +181,7 @@ std::string address_lines(const std::string& prefix, const std::string& own,
 // UDP heartbeats help even on the same cable: in TCP, one lost packet delays all that follow it.
 std::string settings_of(const Side& own, const Side& other, const std::string& lines) {
   const std::string text = kHeader + line_of("node.id", own.machine.node) + lines +
-                           metrics_lines() +
+                           metrics_lines(own.address) +
                            address_lines("replication.", own.address, other.address) +
                            line_of("replication.secret_file", kPairSecret);
   if (own.second_path.empty())
@@ -269,9 +287,9 @@ bool may_be_offered(const Setting& setting) {
                                                       "follower.of",
                                                       "vip.command",
                                                       "vip.check_interval_s"};
-  const std::string fixed = fmt::format("\n{}{}{}{}", metrics_lines(), vip_file_lines(),
-                                        line_of("replication.secret_file", kPairSecret),
-                                        line_of("follower.key_file", kFollowerKey));
+  const std::string fixed = fmt::format(
+      "\n{}{}{}{}{}", metrics_lines("0.0.0.0"), metrics_lines("::"), vip_file_lines(),
+      line_of("replication.secret_file", kPairSecret), line_of("follower.key_file", kFollowerKey));
   if (setting.key == "listener" &&
       !parse_listener_url(setting.value).value_or(ListenerConfig()).unix_path.empty())
     return false;
@@ -291,10 +309,7 @@ std::string follower_listeners(const Config& config) {
     if (is_shared(listener, Config{})) {
       everywhere += line_of("listener", listener.url);
     } else if (std::find(ports.begin(), ports.end(), listener.port) == ports.end()) {
-      std::string url = listener.url;
-      const bool is_v6 = listener.host.find(':') != std::string::npos;
-      url.replace(url.find(listener.host), listener.host.size(), is_v6 ? "::" : "0.0.0.0");
-      moved += line_of("listener", url);
+      moved += line_of("listener", url_with_host(listener, wildcard_for(listener.host)));
       ports.push_back(listener.port);
     }
   }
@@ -415,7 +430,7 @@ Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
   for (const std::string& one : first.gateways)
     if (std::find(second.gateways.begin(), second.gateways.end(), one) != second.gateways.end())
       gateway = one;
-  const std::string added = missing_settings(first_config);
+  const std::string added = missing_settings(first_config, address);
   auto of_first = node_of(whole, a, b, gateway, added, router_id);
   if (!of_first) return tl::unexpected(of_first.error());
   auto of_second = node_of(whole, b, a, gateway, shared_lines(first_config) + added, router_id);
@@ -424,14 +439,14 @@ Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
                    first_config);
 }
 
-Result<PairPlan> plan_without_keepalived(const MachineFacts& first, const NetworkAddress& own,
-                                         const MachineFacts& second, const NetworkAddress& other,
-                                         const Config& first_config) {
+Result<PairPlan> plan_without_keepalived(const std::string& vip, const MachineFacts& first,
+                                         const NetworkAddress& own, const MachineFacts& second,
+                                         const NetworkAddress& other, const Config& first_config) {
   if (auto fit = check_shared_paths(first_config); !fit) return tl::unexpected(fit.error());
   const auto paths = second_path(own, first, second);
   const Side a{first, own.address, paths.first};
   const Side b{second, other.address, paths.second};
-  const std::string added = missing_settings(first_config);
+  const std::string added = missing_settings(first_config, vip.empty() ? own.address : vip);
   return with_mode({{},
                     {a.address, settings_of(a, b, added), {}},
                     {b.address, settings_of(b, a, shared_lines(first_config) + added), {}}},
@@ -454,6 +469,7 @@ Result<std::string> follower_settings(const std::string& node,
                                       const std::vector<std::string>& followed,
                                       const Config& config) {
   if (auto fit = check_shared_paths(config); !fit) return tl::unexpected(fit.error());
+  const std::string host = followed.empty() ? "" : host_in(followed.front());
   std::string text = kHeader + line_of("node.id", node) + follower_listeners(config) +
                      option_lines(config,
                                   [](const ConfigOption& option) {
@@ -461,9 +477,9 @@ Result<std::string> follower_settings(const std::string& node,
                                            option.key == "replication.encrypt" ||
                                            (is_shared(option) && !is_pair_setting(option.key));
                                   }) +
-                     metrics_lines() + line_of("follower.key_file", kFollowerKey);
+                     metrics_lines(host) + line_of("follower.key_file", kFollowerKey);
   for (const std::string& address : followed) text += line_of("follower.of", address);
-  return text + line_of("follower.listen", format_host_port("0.0.0.0", kFollowerPort));
+  return text + line_of("follower.listen", format_host_port(wildcard_for(host), kFollowerPort));
 }
 
 Result<OfferedSettings> parse_offered_settings(const std::string& text) {

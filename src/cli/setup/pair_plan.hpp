@@ -68,10 +68,10 @@ Result<PairPlan> pair_plan(const std::string& vip, const MachineFacts& first,
                            const MachineFacts& second, const Config& first_config,
                            std::uint32_t router_id = 0);
 // Returns the settings, without any vip.* or gateway, of two nodes that replicate between the
-// addresses `own` and `other`. Fails like pair_plan().
-Result<PairPlan> plan_without_keepalived(const MachineFacts& first, const NetworkAddress& own,
-                                         const MachineFacts& second, const NetworkAddress& other,
-                                         const Config& first_config);
+// addresses `own` and `other`. `vip` is their floating address, if any. Fails like pair_plan().
+Result<PairPlan> plan_without_keepalived(const std::string& vip, const MachineFacts& first,
+                                         const NetworkAddress& own, const MachineFacts& second,
+                                         const NetworkAddress& other, const Config& first_config);
 
 // Returns a message for each reason why the machine cannot follow the pair of `first` and
 // `other_node`.

@@ -4,6 +4,7 @@
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "config/vip_addresses.hpp"
+#include "failover/vip/keepalived_config.hpp"
 #include "failover/vip/keepalived_file.hpp"
 
 #include <algorithm>
@@ -90,9 +91,9 @@ Result<NodeFiles> with_vip(const NodeFiles& files, const std::string& address,
   if (!beside)
     return failure("keepalived.conf has no virtual address of this family. {}", kEditByHand);
   const std::string line = files.keepalived_conf.substr(beside->begin, beside->size);
-  next.keepalived_conf.insert(
-      beside->begin + beside->size,
-      fmt::format("{}{}\n", line.substr(0, line.find_first_not_of(" \t")), *whole));
+  next.keepalived_conf.insert(beside->begin + beside->size,
+                              fmt::format("{}{}\n", line.substr(0, line.find_first_not_of(" \t")),
+                                          keepalived_address(*whole)));
   return next;
 }
 

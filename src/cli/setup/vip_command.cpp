@@ -53,6 +53,9 @@ Result<NodeChange> plan_vip(const AdminClient& client, const Request& request,
   const auto next =
       adds ? with_vip(before.files, wanted, before.addresses) : without_vip(before.files, wanted);
   if (!next) return tl::unexpected(next.error());
+  if (adds && !has_listener_for(before.config.listeners, address))
+    return failure("No listener would accept clients on {}: add one on {} first.", address,
+                   wildcard_for(address));
   NodeChange change{
       fmt::format("{}{} a virtual address of this node", address, adds ? " is" : " is not"),
       {},

@@ -2,6 +2,7 @@
 
 #include "config/listeners/listener_url.hpp"
 #include "config/load.hpp"
+#include "config/vip_addresses.hpp"
 
 #include <algorithm>
 #include <string>
@@ -276,6 +277,43 @@ TEST_CASE("a joining machine cannot add settings through its mode") {
   CHECK(parse_machine_facts(to_json(b)).has_value());
   b.mode = "flushed\nvip.command = /bin/true";
   CHECK_FALSE(parse_machine_facts(to_json(b)).has_value());
+}
+
+TEST_CASE("both nodes accept clients on each port of the virtual IP, whatever its family") {
+  MachineFacts a = machine("a", "1");
+  MachineFacts b = machine("b", "2");
+  a.addresses.push_back({"eth0", "2001:db8::1", 64});
+  b.addresses.push_back({"eth0", "2001:db8::2", 64});
+  for (const char* vip : {kVip, "2001:db8::10/64"})
+    for (const std::string own :
+         {"", "listener = mqtt://0.0.0.0\n", "listener = ws://[::]:80/mqtt?ack=local\n",
+          "listener = mqtt://0.0.0.0:1884\nlistener = mqtt://[::]:1884\n"}) {
+      INFO(std::string(vip), " ", own);
+      const PairPlan plan = pair_plan(vip, a, b, config_of(own)).value();
+      CHECK(parse_offered_settings(plan.second.settings).has_value());
+      for (const std::string& text : {own + plan.first.settings, plan.second.settings}) {
+        const Config config = config_of(text);
+        for (const ListenerConfig& listener : config.listeners)
+          CHECK(std::ranges::any_of(config.listeners, [&](const ListenerConfig& twin) {
+            return twin.port == listener.port && has_listener_for({twin}, vip) &&
+                   twin.url.ends_with("/mqtt?ack=local") == listener.websocket.has_value();
+          }));
+      }
+    }
+}
+
+TEST_CASE("a listener serves a virtual IP only on that address or the wildcard of its family") {
+  const auto serves = [](const std::string& address, const char* vip, bool is_translated = false) {
+    return has_listener_for({parse_listener_url(address).value()}, vip, is_translated);
+  };
+  for (const char* url :
+       {"mqtt://0.0.0.0", "mqtt://192.0.2.10", "mqtt://127.0.0.1?proxy=127.0.0.1"})
+    CHECK_MESSAGE(serves(url, kVip), url);
+  for (const char* url : {"mqtt://[::]", "mqtt://192.0.2.1", "mqtt://localhost", "unix:///run/mq"})
+    CHECK_MESSAGE(!serves(url, kVip), url);
+  CHECK(serves("mqtt://[2001:db8:0::10]", "2001:db8::10/64"));
+  CHECK(serves("mqtt://10.0.0.1", kVip, true));
+  CHECK_FALSE(serves("mqtt://0.0.0.0", "2001:db8::10", true));
 }
 
 }  // namespace tandemq

@@ -82,7 +82,7 @@ TEST_CASE("the configuration of keepalived holds every value, and no placeholder
   CHECK(has_line(text, "    virtual_router_id 7"));
   CHECK(has_line(text, "    unicast_src_ip 2001:db8::1"));
   CHECK(has_line(text, "        2001:db8::2"));
-  CHECK(has_line(text, "        2001:db8::10/64"));
+  CHECK(has_line(text, "        2001:db8::10/64 preferred_lft 0"));
   CHECK(has_line(text, "    file \"/run/mq/may_hold\""));
   CHECK(has_line(text, "    file \"/run/mq/outbids\""));
   CHECK(has_line(text, "    startup_script \"/usr/bin/mkdir -p -m 0755 /run/mq\""));
@@ -96,7 +96,8 @@ TEST_CASE("virtual addresses of the other family stand in a block of their own")
   CHECK(
       text.find("    virtual_ipaddress {\n        192.0.2.10/24\n        192.0.2.11/24\n    }\n") !=
       std::string::npos);
-  CHECK(text.ends_with("    virtual_ipaddress_excluded {\n        2001:db8::10/64\n    }\n}\n"));
+  CHECK(text.ends_with(
+      "    virtual_ipaddress_excluded {\n        2001:db8::10/64 preferred_lft 0\n    }\n}\n"));
   CHECK(keepalived_config(node_a()).value().find("excluded") == std::string::npos);
 }
 
