@@ -78,8 +78,9 @@ class PeerListener {
   PeerListener(const PeerListener&) = delete;
   PeerListener& operator=(const PeerListener&) = delete;
   // Listens on "host:port"; port 0 picks a free one. The error begins with the quoted address, so
-  // that the caller can put the name of its setting in front.
-  Result<void> open(const std::string& address);
+  // that the caller can put the name of its setting in front. With `may_be_absent`, the machine may
+  // get the address later.
+  Result<void> open(const std::string& address, bool may_be_absent = false);
   void close();
   [[nodiscard]] std::uint16_t port() const;
 

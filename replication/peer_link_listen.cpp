@@ -1,5 +1,6 @@
 #include "base/fmt.hpp"
 #include "config/host_port.hpp"
+#include "os/socket_address.hpp"
 #include "replication/peer_address.hpp"
 #include "replication/peer_link.hpp"
 
@@ -46,7 +47,8 @@ Error explain(const std::string& address, const tcp::endpoint& endpoint,
   return {fmt::format("{}cannot listen on {}: {}", start, at, error.message())};
 }
 
-asio::error_code listen(tcp::acceptor& acceptor, const tcp::endpoint& endpoint) {
+asio::error_code listen(tcp::acceptor& acceptor, const tcp::endpoint& endpoint,
+                        bool may_be_absent) {
   asio::error_code error;
   acceptor.open(endpoint.protocol(), error);
   if (!error) ::fcntl(acceptor.native_handle(), F_SETFD, FD_CLOEXEC);
@@ -54,6 +56,7 @@ asio::error_code listen(tcp::acceptor& acceptor, const tcp::endpoint& endpoint) 
   // Otherwise [::] would take 0.0.0.0 too.
   if (!error && endpoint.address().is_v6()) acceptor.set_option(asio::ip::v6_only(true), error);
   if (!error) acceptor.non_blocking(true, error);
+  if (!error && may_be_absent) allow_absent_address(acceptor.native_handle());
   if (!error) acceptor.bind(endpoint, error);
   if (!error) acceptor.listen(kBacklog, error);
   return error;
@@ -72,7 +75,7 @@ struct PeerListener::ListenSockets : std::enable_shared_from_this<ListenSockets>
   ListenSockets(asio::io_context& context, std::function<void(tcp::socket)> to)
       : io(context), accepted(std::move(to)) {}
 
-  Result<void> open(const std::string& address);
+  Result<void> open(const std::string& address, bool may_be_absent);
   void close();
   void wait(ListenSocket& one);
   void wait_for_files(ListenSocket& one);
@@ -83,7 +86,7 @@ struct PeerListener::ListenSockets : std::enable_shared_from_this<ListenSockets>
   std::list<ListenSocket> all;  // A list, because pending waits refer to the elements.
 };
 
-Result<void> PeerListener::ListenSockets::open(const std::string& address) {
+Result<void> PeerListener::ListenSockets::open(const std::string& address, bool may_be_absent) {
   const Result<HostPort> parsed = parse_host_port(address);
   if (!parsed) return tl::unexpected(parsed.error());
   asio::error_code error;
@@ -93,7 +96,7 @@ Result<void> PeerListener::ListenSockets::open(const std::string& address) {
   if (error) return failure("'{}': the name has no address: {}", address, error.message());
   for (const auto& entry : found) {
     ListenSocket& one = all.emplace_back(io);
-    error = listen(one.acceptor, entry.endpoint());
+    error = listen(one.acceptor, entry.endpoint(), may_be_absent);
     if (!error) continue;
     // A machine without IPv6 still has names with IPv6 addresses.
     if (!(found.size() > 1 && is_missing_family(error)))
@@ -150,8 +153,8 @@ PeerListener::~PeerListener() {
   sockets_->close();
 }
 
-Result<void> PeerListener::open(const std::string& address) {
-  return sockets_->open(address);
+Result<void> PeerListener::open(const std::string& address, bool may_be_absent) {
+  return sockets_->open(address, may_be_absent);
 }
 
 void PeerListener::close() {

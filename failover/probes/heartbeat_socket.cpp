@@ -2,6 +2,7 @@
 
 #include "base/fmt.hpp"
 #include "config/host_port.hpp"
+#include "os/socket_address.hpp"
 
 #include <utility>
 
@@ -33,6 +34,7 @@ Result<void> HeartbeatSocket::start() {
   const auto found = resolver_.resolve(address->host, std::to_string(address->port),
                                        udp::resolver::passive, error);
   if (!error) socket_.open(found.begin()->endpoint().protocol(), error);
+  if (!error) allow_absent_address(socket_.native_handle());
   if (!error) socket_.bind(found.begin()->endpoint(), error);
   if (!error) socket_.non_blocking(true, error);
   if (error) return failure("heartbeat.listen = '{}': {}", config_.listen, error.message());

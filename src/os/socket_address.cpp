@@ -1,6 +1,7 @@
 #include "os/socket_address.hpp"
 
 #include "base/c_ptr.hpp"
+#include "os/descriptor.hpp"
 
 #include <bit>
 #include <cerrno>
@@ -56,6 +57,20 @@ std::optional<IpEndpoint> local_endpoint(int socket) {
 
 std::optional<IpEndpoint> peer_endpoint(int socket) {
   return query_endpoint(::getpeername, socket);
+}
+
+void allow_absent_address(int socket) {
+  const int yes = 1;
+  ::setsockopt(socket, IPPROTO_IP, IP_FREEBIND, &yes, sizeof yes);  // It applies to IPv6 too.
+}
+
+// Connecting a UDP socket sends nothing. IPv6 has no source address until the link is up.
+bool lacks_route_to(const std::string& host) {
+  const auto address = parse_ip_address(host);
+  if (!address) return false;
+  const SocketAddress to({*address, 1});
+  const Descriptor probe(::socket(to.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  return probe && ::connect(probe.number(), to.get(), to.size()) != 0;
 }
 
 Result<std::vector<InterfaceAddress>> interface_addresses() {

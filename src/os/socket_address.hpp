@@ -33,6 +33,12 @@ std::optional<IpEndpoint> endpoint_of(const sockaddr* address);
 std::optional<IpEndpoint> local_endpoint(int socket);
 // Returns the address and port of the other end, or nothing on an error and for a unix socket.
 std::optional<IpEndpoint> peer_endpoint(int socket);
+// Lets the socket bind an address that the machine does not have yet. If this fails, so does
+// bind().
+void allow_absent_address(int socket);
+// Returns whether `host` is an IP address to which this machine has no route, as before its network
+// is up.
+bool lacks_route_to(const std::string& host);
 
 struct InterfaceAddress {
   std::string label;                 // The interface's name, perhaps with an alias: "eth0:1".

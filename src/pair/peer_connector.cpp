@@ -6,6 +6,7 @@
 #include "config/files.hpp"
 #include "config/nodes/pair_nodes.hpp"
 #include "net/relay/relayed_listeners.hpp"
+#include "os/socket_address.hpp"
 #include "pair/pair_links.hpp"
 #include "replication/follower_key.hpp"
 #include "replication/peer_address.hpp"
@@ -25,6 +26,13 @@ constexpr std::uint64_t kPeersPerSecond = 50;  // The peer dials four times a se
 constexpr std::uint64_t kUnlistedPerSecond = 2;
 constexpr Milliseconds kPeerWarningInterval = 60s;
 constexpr std::size_t kWarningsMax = 100;
+
+// Returns whether the node may start without the address of replication.listen. While the network
+// is up, a missing address is a mistake, unless the node has another card to fall back on.
+bool may_appear_later(const ReplicationConfig& replication) {
+  return !replication.fallback_peer.empty() ||
+         lacks_route_to(std::string(host_of(replication.listen)));
+}
 
 }  // namespace
 
@@ -72,7 +80,8 @@ Result<void> PeerConnector::start() {
   tls_ = std::move(*tls);
   if (!config_.follower.of.empty()) {
     addresses_ = config_.follower.of;
-  } else if (auto opened = listener_.open(replication.listen); !opened) {
+  } else if (auto opened = listener_.open(replication.listen, may_appear_later(replication));
+             !opened) {
     return failure("replication.listen = {}", opened.error().text);
   } else {
     open_fallbacks();
@@ -88,7 +97,7 @@ void PeerConnector::open_fallbacks() {
   const auto open = [this](const std::string& address, std::string_view what) {
     PeerListener& listener = fallbacks_.emplace_back(
         io_, [this](asio::ip::tcp::socket socket) { accept(std::move(socket)); });
-    if (const auto opened = listener.open(address); !opened)
+    if (const auto opened = listener.open(address, true); !opened)
       log_->info("{} is not in use: {}", what, opened.error().text);
   };
   for (const std::string& address : replication.fallback_listen)
