@@ -40,6 +40,8 @@ std::string address_blocker(bool leads, const Facts& facts, const LocalFaults& f
   if (!facts.carrier_gone_at.is_never())
     return "its interface in the network of vip.address has no carrier. Check interface, cable and "
            "switch";
+  // A primary that still has the address serves clients, even if its keepalived hangs.
+  if (leads && facts.address_gone_at.is_never()) return {};
   if (!faults.keepalived.empty())
     return with_remedy(
         faults.keepalived,

@@ -58,6 +58,8 @@ class VirtualIp {
 
   // Returns whether vip.address is on this machine, or nothing if that is unknown.
   [[nodiscard]] std::optional<bool> is_here() const { return here_; }
+  // Returns whether this machine has the virtual IP although it may not, or lacks it while serving.
+  [[nodiscard]] bool is_misplaced() const { return unexpected_ + missing_ > 0; }
   // Returns true if the virtual IP has arrived on this machine since this node began to serve,
   // false if it has not within 5 s, and otherwise nothing.
   [[nodiscard]] std::optional<bool> came() const {

@@ -130,6 +130,8 @@ void note_nodes(Problems& problems, const std::string& node, const PairStatus& p
   note_condition(problems, ProblemKind::unreachable, node, verdict.unreachable, now);
   note_condition(problems, ProblemKind::no_heartbeats, node,
                  pair.peer.in_sync ? pair.failover.silent_path : "", now);
+  note_condition(problems, ProblemKind::keepalived_stuck, node,
+                 pair.vip_assigned == true ? pair.keepalived_fault : "", now);
   const bool is_unchecked = pair.vip_report.fault == failover::VipReport::Fault::check_fails;
   note_condition(problems, ProblemKind::vip_unchecked, node,
                  is_unchecked ? pair.vip_report.problem : "", now);

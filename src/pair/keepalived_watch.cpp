@@ -24,6 +24,12 @@ constexpr Milliseconds kKeepalivedPoll = 100ms;
 constexpr std::uint32_t kPollsPerProbe = 5;
 // Counted in polls, so that a pause of the whole machine does not count.
 constexpr std::uint32_t kUnreadPollsMax = 10;
+constexpr std::uint32_t kStrayPollsMax = 10;
+constexpr std::uint64_t kStuckStandbyPolls = 20;
+// With its default timers, keepalived needs 3.6 s to add an address.
+constexpr std::uint64_t kStuckPrimaryPolls = 40;
+constexpr std::uint64_t kRestartPauseMin = 100;
+constexpr std::uint64_t kRestartPauseMax = 1'600;
 
 // Returns the canonical form of an address, without its prefix length and zone.
 std::string canonical_address(const std::string& text) {
@@ -80,7 +86,7 @@ std::optional<VrrpInstance> instance_for(const doctor::KeepalivedFile& file,
 }
 
 std::string fault_of(const VrrpInstance& instance, const std::string& vip,
-                     const std::vector<InterfaceFacts>& interfaces) {
+                     const std::vector<InterfaceFacts>& interfaces, bool has_sockets) {
   if (const std::string missing = missing_address(instance, vip); !missing.empty())
     return "its keepalived is not configured for vip.address " + missing;
   if (instance.interface.empty()) return {};
@@ -91,16 +97,28 @@ std::string fault_of(const VrrpInstance& instance, const std::string& vip,
   if (used == interfaces.end()) return uses + "does not exist";
   if (!used->running) return uses + "is down";
   if (instance.source.empty()) return used->addresses.empty() ? uses + "has no address" : "";
-  // keepalived adds the virtual IP even if unicast_src_ip is on no interface.
   if (lists_address(used->addresses, instance.source)) return {};
   for (const InterfaceFacts& other : interfaces)
     if (lists_address(other.addresses, instance.source))
       return fmt::format("{}is the wrong one: unicast_src_ip is on {}", uses, other.name);
-  return {};
+  // Once it has its sockets, keepalived works even if unicast_src_ip is on no interface.
+  return has_sockets ? "" : uses + "lacks the address " + instance.source;
 }
 
-KeepalivedWatch::KeepalivedWatch(VipConfig config, std::function<Result<void>()> write_role)
-    : config_(std::move(config)), write_role_file_(std::move(write_role)) {}
+bool KeepalivedRestarts::poll(bool is_stuck, bool leads) {
+  (is_stuck ? stuck_at_ : sound_at_) = ++polls_;
+  if (polls_ - stuck_at_ >= kRestartPauseMin) pause_ = 0;
+  if (polls_ - sound_at_ < (leads ? kStuckPrimaryPolls : kStuckStandbyPolls) ||
+      polls_ - restarted_at_ < pause_)
+    return false;
+  restarted_at_ = polls_;
+  pause_ = std::clamp(2 * pause_, kRestartPauseMin, kRestartPauseMax);
+  return true;
+}
+
+KeepalivedWatch::KeepalivedWatch(VipConfig config, std::function<Result<void>()> write_role,
+                                 std::function<void(const std::string&)> warn)
+    : config_(std::move(config)), write_role_file_(std::move(write_role)), warn_(std::move(warn)) {}
 
 Result<void> KeepalivedWatch::start() {
   inotify_.reset(::inotify_init1(IN_NONBLOCK | IN_CLOEXEC));
@@ -111,29 +129,44 @@ Result<void> KeepalivedWatch::start() {
       std::strerror(errno));
 }
 
-bool KeepalivedWatch::poll(bool leads, Instant now) {
-  if (leads) {
-    fault_.clear();
-    fault_since_ = Instant::never();
-  }
-  if (now - polled_at_ < kKeepalivedPoll * (leads ? kPollsPerProbe : 1)) return false;
+bool KeepalivedWatch::poll(bool leads, bool is_misplaced, Instant now) {
+  if (now - polled_at_ < kKeepalivedPoll) return false;
   polled_at_ = now;
   const std::string id_before = router_id();
   if (std::string sockets = vrrp_sockets(); sockets != sockets_) {
     sockets_ = std::move(sockets);
     unread_polls_ = 0;
+    reads_ = false;
     read_config();
   }
-  if (!leads) check(now);
+  check(leads, is_misplaced);
+  fault_since_ = fault_.empty() ? Instant::never() : std::min(fault_since_, now);
   return router_id() != id_before;
 }
 
-void KeepalivedWatch::check(Instant now) {
-  if (was_read()) unread_polls_ = 0;
+void KeepalivedWatch::check(bool leads, bool is_misplaced) {
+  if (was_read()) {
+    reads_ = true;
+    unread_polls_ = 0;
+  }
   if (unread_polls_ > 0) unread_polls_ = std::min(unread_polls_ + 1, kUnreadPollsMax);
   if (polls_++ % kPollsPerProbe == 0) probe();
-  fault_ = find_fault();
-  fault_since_ = fault_.empty() ? Instant::never() : std::min(fault_since_, now);
+  stray_polls_ = is_misplaced && !leads ? stray_polls_ + 1 : 0;
+  // A keepalived with an unknown configuration may learn the role in another way.
+  const bool hangs = unread_polls_ >= kUnreadPollsMax && (instance_ || !leads);
+  const bool has_symptom = hangs || is_misplaced || sockets_->empty();
+  fault_ = has_symptom || !leads ? find_setup_fault() : "";
+  const bool is_stuck = has_symptom && fault_.empty();
+  if (is_stuck) fault_ = describe_symptom(hangs);
+  if (restarts_.poll(is_stuck, leads)) request_restart();
+}
+
+void KeepalivedWatch::request_restart() const {
+  const auto asked = replace_file_unsynced(
+      parent_directory(config_.role_file) + "/restart-keepalived", "", S_IRUSR | S_IWUSR);
+  warn_(asked ? "this node asks for a restart of keepalived: " +
+                    (fault_.empty() ? "it does not manage vip.address" : fault_)
+              : asked.error().text);
 }
 
 // A file that cannot be read leaves the configuration unknown; `tandemqctl doctor` reads it as
@@ -166,14 +199,22 @@ bool KeepalivedWatch::was_read() const {
   return is_read;
 }
 
-std::string KeepalivedWatch::find_fault() const {
+// Returns a fault that a restart of keepalived would not cure.
+std::string KeepalivedWatch::find_setup_fault() const {
   if (!write_error_.empty()) return write_error_;
-  if (const auto interfaces = instance_ ? read_interfaces() : std::nullopt)
-    if (std::string fault = fault_of(*instance_, config_.address, *interfaces); !fault.empty())
-      return fault;
-  // VirtualIp reports a keepalived that does not run.
-  if (unread_polls_ < kUnreadPollsMax || sockets_.value_or("").empty()) return {};
-  return "its keepalived does not read vip.role_file: it hangs, or it watches another file";
+  const auto interfaces = instance_ ? read_interfaces() : std::nullopt;
+  return interfaces ? fault_of(*instance_, config_.address, *interfaces, !sockets_->empty()) : "";
+}
+
+// VirtualIp reports a keepalived that does not run, and a primary that lacks the address.
+std::string KeepalivedWatch::describe_symptom(bool hangs) const {
+  if (sockets_->empty())
+    return reads_ && unread_polls_ < kUnreadPollsMax
+               ? "its keepalived runs, but is stuck in the state FAULT without a VRRP socket"
+               : "";
+  if (hangs)
+    return "its keepalived does not read vip.role_file: it hangs, or it watches another file";
+  return stray_polls_ < kStrayPollsMax ? "" : "its keepalived does not remove vip.address";
 }
 
 }  // namespace tandemq

@@ -137,6 +137,7 @@ struct PairStatus {
   std::string vip_address;                 // The value of vip.address; empty if it is not set.
   std::optional<bool> vip_assigned{};      // Whether this node has the virtual IP, if known.
   failover::VipReport vip_report{};        // The results of vip.command.
+  std::string keepalived_fault{};          // See KeepalivedWatch::fault().
   std::optional<WitnessStatus> witness{};  // Empty without a witness.
   std::optional<ServiceStatus> service{};  // Empty without vip.kubernetes_service.
   std::string kubernetes_error{};          // The failure of a request for the Lease or the Service.

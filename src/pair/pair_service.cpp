@@ -108,7 +108,9 @@ Result<void> PairService::prepare() {
                                      [this](const failover::LogLine& line) { log(line); }});
   const VipConfig address = vip_config_of(config);
   if (address.role_file.empty() || address.address.empty() || !vip->empty()) return {};
-  keepalived_.emplace(address, [this] { return virtual_ip_->write_role(); });
+  keepalived_.emplace(
+      address, [this] { return virtual_ip_->write_role(); },
+      [this](const std::string& text) { node_.log->warn("failover: {}", text); });
   if (auto started = keepalived_->start(); !started)
     node_.log->warn("failover: {}", started.error().text);
   return {};
@@ -155,7 +157,7 @@ failover::PairView PairService::current_view() const {
   probes_.add_to(view);
   view.carrier_gone_at = virtual_ip_->carrier_gone_at();
   view.address_gone_at = virtual_ip_->address_gone_at();
-  if (keepalived_)
+  if (keepalived_ && !links_.leads())
     view.address_gone_at = std::min(view.address_gone_at, keepalived_->fault_since());
   view.peer_has_address = peer_status_.peer_has_vip();
   view.peer_lacks_gateway = failover::is_gateway_blocker(peer_status_.blocker());
@@ -182,7 +184,9 @@ void PairService::poll() {
   if (node_.data.store->damage().found()) static_cast<void>(failover::record_damage(node_.file));
   links_.set_disk_late(node_.disk.is_late());
   virtual_ip_->watch();
-  if (keepalived_ && keepalived_->poll(links_.leads(), node_.clock.now())) peer_status_.resend();
+  if (keepalived_ &&
+      keepalived_->poll(links_.leads(), virtual_ip_->is_misplaced(), node_.clock.now()))
+    peer_status_.resend();
   if (const auto came = virtual_ip_->came()) node_.counts.lacked_address = !*came;
   if (const std::string why = sites_.poll_handover(callbacks_.is_stopping()); !why.empty())
     controller_.on_superseded(why);
@@ -429,6 +433,7 @@ PairStatus PairService::status() const {
   status.unreachable_sites = bridge_probe_.errors();
   status.vip_address = config.failover.vip_address;
   status.vip_assigned = virtual_ip_->is_here();
+  if (keepalived_) status.keepalived_fault = keepalived_->fault();
   status.vip_report = virtual_ip_->tracker().report();
   if (const auto* witness = controller_.witness()) status.witness = witness_status(*witness, now);
   service_.add_to(status);

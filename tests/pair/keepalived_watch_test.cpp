@@ -39,6 +39,28 @@ TEST_CASE("keepalived needs the virtual IP, and the right interface, which runs"
   CHECK(fault({"eth0", true, {"192.0.2.7"}}).empty());
   CHECK(fault_of(instance, "192.0.2.10", {{"eth0", true, {}}, {"eth1", true, {"192.0.2.2"}}})
             .ends_with("unicast_src_ip is on eth1"));
+  CHECK(fault_of(instance, "192.0.2.10", {{"eth0", true, {}}}, false)
+            .ends_with("lacks the address 192.0.2.2"));
   instance.addresses.emplace_back("2001:DB8:0::10/64");
   CHECK(fault(sound, "192.0.2.10 2001:db8::10").empty());
+}
+
+TEST_CASE("keepalived is restarted only if it stays stuck, and ever more rarely") {
+  KeepalivedRestarts restarts;
+  using Times = std::vector<int>;
+  const auto restart_seconds = [&](int seconds, bool is_stuck, bool leads = false) {
+    Times times;
+    for (int poll = 1; poll <= seconds * 10; ++poll)
+      if (restarts.poll(is_stuck, leads)) times.push_back(poll / 10);
+    return times;
+  };
+  for (int round = 0; round < 10; ++round) {
+    CHECK(restart_seconds(3, true, true).empty());
+    CHECK(restart_seconds(1, false).empty());
+  }
+  CHECK(restart_seconds(472, true) == Times{2, 12, 32, 72, 152, 312, 472});
+  CHECK(restart_seconds(2, false).empty());  // A new keepalived looks sound at first.
+  CHECK(restart_seconds(100, true).empty());
+  CHECK(restart_seconds(10, false).empty());
+  CHECK(restart_seconds(15, true, true) == Times{4, 14});
 }

@@ -293,6 +293,9 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "Cannot tell where the virtual IP leads, and probably could not move it: {detail}.",
      "Check the credentials that vip.command uses, and whether the cloud's API responds. The log "
      "of this node has the output of the command."},
+    {Kind::keepalived_stuck, "keepalived_stuck", 2, 10s, 10s,
+     "Could not hand over the virtual IP: {detail}.",
+     "If this persists, restart keepalived and run 'tandemqctl doctor' on that node."},
     {Kind::no_heartbeats, "no_heartbeats", 5, 10s, 10s,
      "Gets no replies to its UDP heartbeats ({detail}), so packet loss or a single broken cable "
      "can cause a failover.",

@@ -95,6 +95,7 @@ enum class ProblemKind : std::uint8_t {
   standby_not_ready,       // A standby that is connected, and would serve no clients.
   unreachable,             // A primary to which the address of the clients does not lead.
   vip_unchecked,           // A primary whose `vip.command check` fails.
+  keepalived_stuck,        // A primary that still has the virtual IP.
   no_heartbeats,           // A primary whose standby is connected, but not by UDP.
   config_refused,          // A node with a file that is unreadable, or edited but not applied.
   alert_failed,            // A node that cannot deliver its alerts or heartbeats.

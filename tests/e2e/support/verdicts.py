@@ -126,7 +126,7 @@ FAULTS = {
                                              "is the wrong one"),
     "the interface loses its address": Case(on_b(f"addr del {OWN}"), "no failover.gateway",
                                             policy="gateway"),
-    "keepalived restarts after a renumbering": Case(_renumber_and_restart, "does not run"),
+    "keepalived restarts after a renumbering": Case(_renumber_and_restart, "lacks the address"),
     "the switch port forwards nothing": Case(_isolate_port, "no failover.gateway",
                                              options=WITH_GATEWAY),
     "the gateway ignores pings": Case(drop_pings, "no failover.gateway", policy="gateway"),
