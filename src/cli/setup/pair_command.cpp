@@ -12,6 +12,7 @@
 #include "cli/setup/pair_certificate.hpp"
 #include "cli/setup/pair_code.hpp"
 #include "cli/setup/pair_files.hpp"
+#include "cli/setup/pair_listeners.hpp"
 #include "cli/setup/pair_node.hpp"
 #include "cli/setup/pair_plan.hpp"
 #include "cli/setup/pair_wire.hpp"
@@ -73,7 +74,7 @@ std::string created_message(const PairPlan& plan, const std::string& primary,
                 "The pair serves on port 1883 of {} and {}. A load balancer should use both, and "
                 "check /health/ready on port 9883.",
                 plan.first.address, plan.second.address)
-          : fmt::format("The pair serves on {}.", format_host_port(plan.vip, 1883));
+          : fmt::format("The pair serves on {}.", format_host_port(plan.vip, kMqttPort));
   return fmt::format(
       "{} {} is the primary, {} takes over: at once if only {}'s process dies, within 1.3 s if its "
       "machine does{}.{}",

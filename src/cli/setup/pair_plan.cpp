@@ -4,6 +4,7 @@
 #include "base/ip_address.hpp"
 #include "base/text.hpp"
 #include "cli/setup/keepalived_choice.hpp"
+#include "cli/setup/pair_listeners.hpp"
 #include "config/listeners/listener_url.hpp"
 #include "config/options/options.hpp"
 #include "config/settings.hpp"
@@ -20,8 +21,6 @@
 namespace tandemq {
 namespace {
 
-constexpr std::uint16_t kMqttPort = 1883;
-constexpr std::uint16_t kMqttTlsPort = 8883;
 constexpr std::uint16_t kAdminHttpPort = 9883;  // For metrics and the web console.
 constexpr Milliseconds kClocksApartMax = 1s;
 constexpr const char* kDirectory = "/etc/tandemq/";
@@ -66,42 +65,14 @@ std::pair<std::string, std::string> second_path(const NetworkAddress& first_own,
   return {};
 }
 
-bool has_public_listener(const Config& config, bool secure) {
-  return std::ranges::any_of(config.listeners, [&](const ListenerConfig& one) {
-    return !is_local(one) && !one.websocket && one.tls.has_value() == secure;
-  });
-}
-
 std::string line_of(std::string_view key, const std::string& value) {
   return fmt::format("{} = {}\n", key, value);
 }
 
-std::string url_with_host(const ListenerConfig& listener, const std::string& host) {
-  const std::size_t rest = listener.url.find_first_of("/?", listener.url.find("//") + 2);
-  return fmt::format("{}://{}{}", listener.scheme, format_host_port(host, listener.port),
-                     rest == std::string::npos ? "" : listener.url.substr(rest));
-}
-
 // Returns the lines that a new pair, whose clients connect to `address`, needs and the first node's
-// settings lack. A listener of the other address family gets a twin with the same parameters.
+// settings lack.
 std::string missing_settings(const Config& config, const std::string& address) {
-  std::string text;
-  std::vector<ListenerConfig> listeners = config.listeners;
-  const auto add = [&](const std::string& url) {
-    text += line_of("listener", url);
-    listeners.push_back(parse_listener_url(url).value_or(ListenerConfig()));
-  };
-  if (!has_public_listener(config, false)) add(fmt::format("mqtt://0.0.0.0:{}", kMqttPort));
-  if (!has_public_listener(config, true))
-    add(fmt::format("mqtts://0.0.0.0:{}?cert={}&key={}", kMqttTlsPort, kPairCert, kPairKey));
-  const std::string wildcard = wildcard_for(address);
-  for (const ListenerConfig& listener : listeners) {
-    const bool has_twin = std::ranges::any_of(listeners, [&](const ListenerConfig& other) {
-      return other.port == listener.port && wildcard_for(other.host) == wildcard;
-    });
-    if (config.replication.peer.empty() && is_shared(listener, Config{}) && !has_twin)
-      text += line_of("listener", url_with_host(listener, wildcard));
-  }
+  std::string text = missing_listeners(config, address);
   const AuthConfig& auth = config.auth;
   if (auth.password_file.empty() && auth.jwt_keys.empty() && auth.http_url.empty())
     text += line_of("auth.password_file", kPairUsers);
@@ -296,24 +267,6 @@ bool may_be_offered(const Setting& setting) {
   return is_shared(*find_option(setting.key)) ||
          std::find(kKeys.begin(), kKeys.end(), setting.key) != kKeys.end() ||
          fixed.find("\n" + line_of(setting.key, setting.value)) != std::string::npos;
-}
-
-// Returns the first node's listeners on wildcard addresses. Its other addresses do not exist at
-// another site, so if it has only such listeners, they are moved to a wildcard address.
-std::string follower_listeners(const Config& config) {
-  std::string everywhere;
-  std::string moved;
-  std::vector<std::uint16_t> ports;
-  for (const ListenerConfig& listener : config.listeners) {
-    if (is_local(listener)) continue;
-    if (is_shared(listener, Config{})) {
-      everywhere += line_of("listener", listener.url);
-    } else if (std::find(ports.begin(), ports.end(), listener.port) == ports.end()) {
-      moved += line_of("listener", url_with_host(listener, wildcard_for(listener.host)));
-      ports.push_back(listener.port);
-    }
-  }
-  return everywhere.empty() ? moved : everywhere;
 }
 
 }  // namespace
