@@ -8,6 +8,7 @@
 #include "config/options/environment.hpp"
 #include "config/settings_file.hpp"
 #include "config/tls/listener_tls.hpp"
+#include "os/files.hpp"
 #include "os/path_owner.hpp"
 #include "os/socket_address.hpp"
 
@@ -53,7 +54,8 @@ void apply_own_node(LoadedConfig& loaded, const StoredNodeId& stored_id) {
 
 LoadedConfig load_config(const std::string& path, const SettingList& command_line,
                          const StoredNodeId& stored_id) {
-  LoadedConfig loaded = make_config(read_settings_file(path), command_line, read_environment());
+  LoadedConfig loaded =
+      make_config(read_settings_file(path), command_line, read_environment(), disk_size_of);
   apply_own_node(loaded, stored_id);
   name_variables(loaded.findings, loaded.config);
   return loaded;

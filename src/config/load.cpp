@@ -8,6 +8,7 @@
 #include "config/options/options.hpp"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <string>
 #include <string_view>
@@ -82,10 +83,26 @@ void adjust_for_follower(Config& config) {
   config.witness = {};
 }
 
+void fit_to_disk(Config& config, std::uint64_t disk_bytes,
+                 const std::function<bool(std::string_view key)>& is_set) {
+  const auto share = [disk_bytes](std::uint64_t divisor) {
+    constexpr std::uint64_t kStep = 1U << 20U;
+    return std::max(kStep, disk_bytes / divisor / kStep * kStep);
+  };
+  const auto limit = [&](std::string_view key, std::uint64_t& bytes, std::uint64_t most) {
+    if (!is_set(key)) bytes = std::min(bytes, most);
+  };
+  StoreConfig& store = config.store;
+  limit("store.min_free_bytes", store.min_free_bytes, std::min(share(16), store.low_bytes));
+  limit("store.low_bytes", store.low_bytes, std::max(share(4), store.min_free_bytes));
+  limit("store.log_keep_bytes", store.log_keep_bytes, share(64));
+  limit("replication.log_keep_bytes", config.replication.log_keep_bytes, share(8));
+}
+
 }  // namespace
 
 LoadedConfig make_config(const SettingList& file, const SettingList& command_line,
-                         const SettingList& environment) {
+                         const SettingList& environment, const DiskSize& disk_size) {
   LoadedConfig loaded;
   apply(file, loaded);
   apply(environment, loaded);
@@ -101,6 +118,12 @@ LoadedConfig make_config(const SettingList& file, const SettingList& command_lin
   std::vector<std::string>& nodes = loaded.config.replication.nodes;
   nodes = split_words(join(nodes, " "));
   adjust_for_follower(loaded.config);
+  const auto is_set = [&](std::string_view key) {
+    return std::ranges::any_of(std::array{&file, &environment, &command_line}, [key](auto* list) {
+      return std::ranges::count(list->settings, key, &Setting::key) > 0;
+    });
+  };
+  fit_to_disk(loaded.config, disk_size ? disk_size(loaded.config.data_dir) : UINT64_MAX, is_set);
   const std::vector<Finding> found = check_config(loaded.config);
   loaded.findings.insert(loaded.findings.end(), found.begin(), found.end());
   return loaded;

@@ -7,6 +7,9 @@
 #include "config/finding.hpp"
 #include "config/settings.hpp"
 
+#include <cstdint>
+#include <functional>
+#include <string>
 #include <vector>
 
 namespace tandemq {
@@ -16,9 +19,13 @@ struct LoadedConfig {
   std::vector<Finding> findings;  // The findings from parsing and from check_config().
 };
 
+// Returns the size in bytes of the disk that holds a data.dir, or UINT64_MAX if it is not known.
+using DiskSize = std::function<std::uint64_t(const std::string& data_dir)>;
+
 // Builds a Config from the defaults, the file's settings, the environment and the command line, in
-// that order, and validates it. Collects errors instead of stopping at the first.
+// that order, and validates it. Collects errors instead of stopping at the first. With `disk_size`,
+// the disk limits that are not set are reduced to fit a small disk.
 LoadedConfig make_config(const SettingList& file, const SettingList& command_line,
-                         const SettingList& environment = {});
+                         const SettingList& environment = {}, const DiskSize& disk_size = {});
 
 }  // namespace tandemq

@@ -117,6 +117,13 @@ std::uint64_t directory_bytes(const std::string& path, std::string_view suffix) 
   return total;
 }
 
+std::uint64_t disk_size_of(const std::string& path) {
+  std::error_code error;
+  const std::uint64_t bytes = fs::space(path, error).capacity;
+  if (error && parent_directory(path) != path) return disk_size_of(parent_directory(path));
+  return error || bytes == 0 ? UINT64_MAX : bytes;
+}
+
 Result<void> sync_directory(const std::string& path) {
   const auto directory = Descriptor::open(path, O_RDONLY | O_DIRECTORY);
   if (!directory) return file_failure(path, "opened");

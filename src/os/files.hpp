@@ -53,6 +53,9 @@ Result<FileNames> list_directory(const std::string& path);
 // Returns the total size in bytes of the files whose name ends with `suffix`. Files that cannot be
 // examined, and subdirectories, count as 0.
 std::uint64_t directory_bytes(const std::string& path, std::string_view suffix = "");
+// Returns the size in bytes of the file system on which the directory is, or would be created.
+// Returns UINT64_MAX if the size is not known.
+std::uint64_t disk_size_of(const std::string& path);
 // Syncs the entries of the directory, not their content.
 Result<void> sync_directory(const std::string& path);
 // Copies the regular files of a directory into another one, and creates them as `writer`. Does not

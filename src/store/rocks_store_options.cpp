@@ -66,7 +66,8 @@ rocksdb::DBOptions database_options(const RocksOptions& options) {
   db.max_open_files = static_cast<int>(split_file_limit(open_files_max()).tables);
   db.table_cache_numshardbits = 2;  // The limit is divided among the shards.
   db.max_background_jobs = 2;
-  db.bytes_per_sync = kMiB;  // Write a large file back gradually, not all at its fsync.
+  db.allow_fallocate = false;  // Each new file would briefly take 70 MB, and fill a small disk.
+  db.bytes_per_sync = kMiB;    // Write a large file back gradually, not all at its fsync.
   db.compaction_readahead_size = kMiB;
   db.avoid_unnecessary_blocking_io = true;  // A reader does not delete files.
 

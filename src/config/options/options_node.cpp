@@ -195,15 +195,16 @@ constexpr ConfigOption kNodeOptions[] = {
      size(kMega, kKilo* kGiga), kAfterRestart,
      "The amount of old WAL that is kept for 'tandemqctl explain' after nothing else needs it. "
      "This is also the size of a WAL segment, up to 64M. The WAL can exceed this amount by two "
-     "segments."},
+     "segments. Unless you set it, it is at most 1/64 of the disk."},
     {"store.low_bytes", [](Config& c) -> ConfigField { return &c.store.low_bytes; },
      size(0, kKilo* kGiga), kAfterRestart,
      "The free disk space below which the broker refuses messages that it would have to store "
      "(0x97; MQTT 3 clients wait), new persistent sessions, and their subscriptions. It accepts "
-     "them again as soon as there is space."},
+     "them again as soon as there is space. Unless you set it, it is at most 1/4 of the disk."},
     {"store.min_free_bytes", [](Config& c) -> ConfigField { return &c.store.min_free_bytes; },
      size(0, kKilo* kGiga), kAfterRestart,
-     "The free disk space that a node needs in order to start."},
+     "The free disk space that a node needs in order to start. Unless you set it, it is at most "
+     "1/16 of the disk, and at most store.low_bytes."},
     {"store.scrub_bytes_per_day",
      [](Config& c) -> ConfigField { return &c.store.scrub_bytes_per_day; }, size(0, kMega* kGiga),
      kAfterRestart,

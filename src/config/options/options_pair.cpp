@@ -90,7 +90,7 @@ constexpr ConfigOption kPairOptions[] = {
      [](Config& c) -> ConfigField { return &c.replication.log_keep_bytes; },
      size(kMega, kKilo* kGiga), kAfterRestart,
      "The amount of WAL that is kept for a disconnected standby. A standby that falls further "
-     "behind gets a full sync."},
+     "behind gets a full sync. Unless you set it, it is at most 1/8 of the disk."},
     {"replication.full_sync_bytes_per_s",
      [](Config& c) -> ConfigField { return &c.replication.full_sync_bytes_per_s; },
      size(0, kKilo* kGiga), kAfterRestart,
