@@ -6,7 +6,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <filesystem>
 #include <system_error>
 
 #include <sys/types.h>
@@ -103,9 +102,7 @@ Result<NodeState> decode_node_state(ByteView bytes) {
 
 Result<std::optional<NodeState>> read_node_state(const std::string& directory) {
   const std::string path = path_in(directory);
-  std::error_code error;
-  const auto status = std::filesystem::status(path, error);
-  if (status.type() == std::filesystem::file_type::not_found) return std::nullopt;
+  if (is_missing(path)) return std::nullopt;
   const Result<std::string> bytes = read_text_file(path);
   if (!bytes)
     return failure(bytes.error().text + "; give data.dir and its files to the user of tandemqd");

@@ -29,7 +29,9 @@ constexpr HostCommand kHostCommands[] = {
     {"pair join", kPairInstead, nullptr, kChartInstead},
     {"pair replace", "Start a container with the lost node's settings and an empty volume", nullptr,
      "Delete the lost pod and its PersistentVolumeClaim"},
-    {"pair leave", "Stop the other node, and recreate this container without replication.nodes"},
+    {"pair leave",
+     "Stop both nodes. Run this container once with --make-single and without replication.nodes, "
+     "then recreate it without either"},
     {"pair add-follower", kFollowerInstead},
     {"pair set address", "Change replication.nodes, and recreate both containers"},
     {"pair set network", "Change replication.nodes, and recreate both containers"},

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "base/result.hpp"
+#include "config/files.hpp"
 
 #include <string>
 #include <vector>
@@ -11,7 +12,6 @@ namespace tandemq {
 
 inline constexpr const char* kBrokerUnit = "tandemq.service";
 inline constexpr const char* kVipUnit = "tandemq-vip.service";
-inline constexpr const char* kBrokerUser = "tandemq";
 
 // Runs systemctl with these arguments, the last of which is a unit. Fails unless it exits with 0.
 Result<void> systemctl(std::vector<std::string> words);

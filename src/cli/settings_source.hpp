@@ -10,8 +10,6 @@
 
 namespace tandemq {
 
-inline constexpr const char* kConfigFile = "/etc/tandemq/tandemq.conf";
-
 // Returns the settings that the running broker uses. Keys that this tandemqctl does not know are
 // skipped.
 Result<LoadedConfig> ask_settings(const AdminClient& client);

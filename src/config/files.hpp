@@ -14,6 +14,10 @@
 
 namespace tandemq {
 
+// The configuration file and the user of the installed service.
+inline constexpr const char* kConfigFile = "/etc/tandemq/tandemq.conf";
+inline constexpr const char* kBrokerUser = "tandemq";
+
 // Returns the host name of this machine or container, with its domain if it has one.
 std::string own_host_name();
 // Converts the host name up to its first dot to a valid node.id. A name that is too long loses its

@@ -45,11 +45,6 @@ std::string without_advice(std::string text) {
   return text;
 }
 
-bool is_present(const std::string& path) {
-  std::error_code error;
-  return fs::status(path, error).type() != fs::file_type::not_found;
-}
-
 std::string new_quarantine(const std::string& data_dir) {
   return fmt::format("{}/quarantine/{}", data_dir, to_instant(std::chrono::system_clock::now()).ms);
 }
@@ -66,7 +61,7 @@ Result<void> move_directory(const std::string& from, const std::string& to) {
 // If the repaired store is damaged in turn, the original one stays where it is.
 std::string aside_for(const Config& config) {
   if (!has_remote_node(config)) return new_quarantine(config.data_dir);
-  const bool is_taken = is_present(fmt::format("{}{}/store", config.data_dir, kDamaged));
+  const bool is_taken = !is_missing(fmt::format("{}{}/store", config.data_dir, kDamaged));
   return config.data_dir + (is_taken ? kRefilled : kDamaged);
 }
 
@@ -317,7 +312,7 @@ Result<NodeState> open_node_state(const Config& config, Logger& log,
 bool has_lost_store(const Config& config, const NodeState& node) {
   const std::string store = config.data_dir + "/store";
   std::error_code error;
-  return node.term_seen != Term{} && (!is_present(store) || fs::is_empty(store, error));
+  return node.term_seen != Term{} && (is_missing(store) || fs::is_empty(store, error));
 }
 
 Result<Data> open_single(const Config& config, const NodeState& node, bool tolerant, Logger& log,
@@ -343,13 +338,13 @@ Result<Data> open_single(const Config& config, const NodeState& node, bool toler
 Result<Data> replace_damaged(const Config& config, bool tolerant, Logger& log,
                              const std::function<void(const std::string&)>& progress) {
   const std::string store = config.data_dir + "/store";
-  if (is_present(store)) {
+  if (!is_missing(store)) {
     if (tolerant || directory_bytes(store, ".sst") <= kAutoRepairBytesMax) {
       auto repaired = Opener(config, log, progress).open(true);
       if (repaired) return repaired;
       log.warn("the store cannot be repaired: {}", without_advice(repaired.error().text));
       std::error_code ignored;
-      if (is_present(store)) fs::remove_all(store + ".new", ignored);
+      if (!is_missing(store)) fs::remove_all(store + ".new", ignored);
     }
     const std::string aside = aside_for(config);
     if (auto moved = move_directory(store, aside + "/store"); !moved)
@@ -364,7 +359,7 @@ Result<Data> replace_damaged(const Config& config, bool tolerant, Logger& log,
 // Moves a damaged store to quarantine once it is no longer needed. After a full sync it holds
 // nothing that the other node lacks.
 Result<void> retire_damaged(const std::string& data_dir, const NodeState& node) {
-  if (node.damage == NodeState::Damage::incomplete || !is_present(data_dir + kDamaged)) return {};
+  if (node.damage == NodeState::Damage::incomplete || is_missing(data_dir + kDamaged)) return {};
   const bool is_refilled = node.damage == NodeState::Damage::refilled;
   return move_directory(data_dir + kDamaged,
                         is_refilled ? data_dir + kRefilled : new_quarantine(data_dir));
@@ -393,7 +388,7 @@ Result<Data> open_linked(const Config& config, NodeState& node, bool tolerant, L
     data->store->damage().report("damage was found before the last start; see the log");
   if (node.damage != NodeState::Damage::incomplete) return data;
   const std::string damaged = fmt::format("{}{}/store", config.data_dir, kDamaged);
-  const bool is_aside = is_present(damaged);
+  const bool is_aside = !is_missing(damaged);
   if (is_aside && data->missing.empty()) data->missing = "see data.dir/store.damaged";
   data->rescue = std::make_unique<LogRescue>(is_aside ? log_in(damaged) : log_of(*data->store));
   return data;
@@ -429,7 +424,7 @@ Result<Data> open_data(const Config& config, bool repair, Logger& log,
 
 Result<std::string> quarantine_damaged_store(const Data& data, const std::string& data_dir) {
   const std::string aside = new_quarantine(data_dir);
-  const bool is_aside = is_present(data_dir + kDamaged);
+  const bool is_aside = !is_missing(data_dir + kDamaged);
   Result<void> kept =
       is_aside ? move_directory(data_dir + kDamaged, aside) : make_private_directory(aside);
   if (kept && !is_aside) kept = data.on_disk->checkpoint(aside + "/store");

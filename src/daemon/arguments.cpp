@@ -13,8 +13,10 @@
 #include "core/data.hpp"
 #include "daemon/daemon_config.hpp"
 #include "failover/external_command.hpp"
+#include "failover/membership.hpp"
 #include "net/http_logins.hpp"
 #include "node/first_users.hpp"
+#include "os/files.hpp"
 #include "os/path_owner.hpp"
 
 #include <algorithm>
@@ -36,6 +38,8 @@ constexpr std::array kSwitches = {
     Switch{"help", DaemonAction::help, "print this help"},
     Switch{"repair", DaemonAction::repair,
            "start even if stored data are damaged, and move them to data.dir/quarantine"},
+    Switch{"make-single", DaemonAction::make_single,
+           "let a single broker use the data of a former node of a pair or follower, and exit"},
     Switch{"version", DaemonAction::version,
            "print the version; with --verbose, also the libraries and their licences"},
     Switch{"check-config", DaemonAction::check_config,
@@ -68,7 +72,11 @@ std::string help_line(std::string name, std::string_view description) {
 std::string help_text() {
   std::string text =
       "Usage: tandemqd [--config=FILE] [--KEY=VALUE ...]\nRuns the tandemq MQTT broker.\n\n" +
-      help_line("--config=FILE", "read the configuration from FILE; by default no file is read");
+      help_line(
+          "--config=FILE",
+          fmt::format(
+              "read the configuration from FILE; the default is {}, unless --data.dir is given",
+              kConfigFile));
   for (const Switch& row : kSwitches)
     text += help_line("--" + std::string(row.name), row.description);
   return text + kEnvironmentHelp + "\nSettings, with their defaults:\n" + key_list();
@@ -113,6 +121,8 @@ ActionOutput check_everything(const Arguments& arguments) {
   LoadedConfig loaded = load_daemon_config(arguments, stored_id);
   const ActingAs daemon_user(owner_of(loaded.config.data_dir));
   const bool has_users = !first_users_sources(loaded.config, arguments.users).empty();
+  if (const auto fits = check_membership(loaded.config); !fits && !any_error(loaded.findings))
+    loaded.findings.push_back({Finding::Severity::error, fits.error().text});
   if (!any_error(loaded.findings))
     for (const Finding& one : config_warnings(loaded.config, has_users))
       loaded.findings.push_back(one);
@@ -125,6 +135,16 @@ ActionOutput check_everything(const Arguments& arguments) {
   const std::string report = report_of(loaded.findings);
   if (any_error(loaded.findings)) return {1, {}, report};
   return {0, "The configuration is valid.\n", report};
+}
+
+ActionOutput make_single(const Arguments& arguments) {
+  const LoadedConfig loaded = load_daemon_config(arguments, {});
+  if (has_remote_node(loaded.config))
+    return {1, {}, "error: first remove replication.peer, replication.nodes and follower.of\n"};
+  if (any_error(loaded.findings)) return {1, {}, report_of(loaded.findings)};
+  if (const auto done = record_membership(loaded.config); !done)
+    return {1, {}, fmt::format("error: {}\n", done.error().text)};
+  return {0, "A single broker can now use these data. Never return them to their old pair.\n", {}};
 }
 
 void apply_switch(const Setting& used, Arguments& arguments) {
@@ -165,11 +185,20 @@ Result<Arguments> parse_arguments(int argc, const char* const* argv) {
   return failure(report_of(findings) + "Try: tandemqd --help\n");
 }
 
+void use_installed_config(Arguments& arguments, const std::string& installed) {
+  const bool has_own_data = std::ranges::count(arguments.command_line.settings,
+                                               std::string_view("data.dir"), &Setting::key) > 0;
+  if (arguments.config_path.empty() && !has_own_data && !is_missing(installed))
+    arguments.config_path = installed;
+}
+
 std::optional<ActionOutput> run_action(const Arguments& arguments) {
   switch (arguments.action) {
     case DaemonAction::run:
     case DaemonAction::repair:
       return std::nullopt;
+    case DaemonAction::make_single:
+      return make_single(arguments);
     case DaemonAction::help:
       return ActionOutput{0, help_text(), {}};
     case DaemonAction::version:

@@ -18,6 +18,7 @@ struct Arguments {
   enum class Action : std::uint8_t {
     run,                  // Run the broker.
     repair,               // --repair: move damaged data aside, then run the broker.
+    make_single,          // --make-single
     help,                 // --help
     version,              // --version
     check_config,         // --check-config
@@ -27,7 +28,7 @@ struct Arguments {
 
   Action action = Action::run;
   bool verbose = false;      // --verbose, only with --version: list the libraries too.
-  std::string config_path;   // The value of --config; empty if no file is read.
+  std::string config_path;   // The configuration file; empty if none is read.
   SettingList command_line;  // The settings to pass to load_config(), also on SIGHUP.
   std::string users;         // The value of TANDEMQ_USERS; main() sets it.
 };
@@ -41,8 +42,12 @@ struct ActionOutput {
 // Parses the command line. The error has one line for each mistake.
 Result<Arguments> parse_arguments(int argc, const char* const* argv);
 
+// Selects the file `installed` if it exists, unless the command line has --config or --data.dir. A
+// broker with other data must not take the identity and the addresses of the installed one.
+void use_installed_config(Arguments& arguments, const std::string& installed);
+
 // Executes an action that does not start a broker, and returns its output. Returns nullopt for
-// Action::run and Action::repair. Only Action::check_config reads files.
+// Action::run and Action::repair. Only Action::check_config and Action::make_single use files.
 std::optional<ActionOutput> run_action(const Arguments& arguments);
 
 }  // namespace tandemq

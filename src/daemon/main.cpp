@@ -2,6 +2,7 @@
 // stop, and with 1 if it cannot start or an action such as --check-config finds an error.
 #include "base/components.hpp"
 #include "base/platform.hpp"
+#include "config/files.hpp"
 #include "daemon/arguments.hpp"
 #include "daemon/serve.hpp"
 #include "node/first_users.hpp"
@@ -33,6 +34,7 @@ int run(int argc, char** argv) {
   set_platform(detect_platform());
   auto arguments = parse_arguments(argc, argv);
   if (!arguments) return report_failure(arguments.error().text);
+  use_installed_config(*arguments, kConfigFile);
   arguments->users = take_users_variable();
   if (const auto reply = run_action(*arguments)) {
     std::fputs(reply->output.c_str(), stdout);

@@ -8,12 +8,14 @@
 #include "config/files.hpp"
 #include "config/options/environment.hpp"
 #include "daemon/daemon_config.hpp"
+#include "failover/membership.hpp"
 #include "failover/vip/vip.hpp"
 #include "net/relay/relay.hpp"
 #include "net/relay/relayed_listeners.hpp"
 #include "node/log_output.hpp"
 #include "node/node.hpp"
 #include "os/entropy.hpp"
+#include "os/files.hpp"
 #include "os/path_owner.hpp"
 #include "os/process_limits.hpp"
 
@@ -32,6 +34,8 @@
 #include <asio/io_context.hpp>
 #include <asio/signal_set.hpp>
 #include <fcntl.h>
+#include <pwd.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -49,6 +53,27 @@ Result<void> make_data_dir(const std::string& path) {
   const char* const reason = std::strerror(errno);
   return failure("data.dir = {} cannot be written by user {}: {}; {}", path, ::geteuid(), reason,
                  advice_for(Advice::give_data_dir));
+}
+
+// Makes this process the owner and the only user of data.dir, and returns the lock. If root starts
+// the installed broker by hand, a new data.dir belongs to the user of the service.
+Result<Descriptor> take_data_dir(const Config& config, bool is_installed) {
+  const std::string& path = config.data_dir;
+  const passwd* const user =
+      is_installed && owner_of(path).uid == 0 ? ::getpwnam(kBrokerUser) : nullptr;
+  if (user != nullptr && ::mkdir(path.c_str(), 0750) == 0 &&
+      ::lchown(path.c_str(), user->pw_uid, user->pw_gid) != 0)
+    return file_failure(path, "given to the user of the service");
+  if (const UnixUser owner = owner_of(path); owner.uid != ::geteuid()) {
+    std::fprintf(stderr, "tandemqd: running as user %u, the owner of data.dir\n", owner.uid);
+    become(owner);
+  }
+  if (const auto made = make_data_dir(path); !made) return tl::unexpected(made.error());
+  auto lock = Descriptor::open(path, O_RDONLY);
+  if (::flock(lock.number(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+    return failure("data.dir = {} is in use by another process; stop that one first", path);
+  if (const auto fits = check_membership(config); !fits) return tl::unexpected(fits.error());
+  return lock;
 }
 
 void raise_file_limit(std::uint32_t wanted, Logger& log) {
@@ -121,13 +146,8 @@ int serve(const Arguments& arguments) {
   const LoadedConfig loaded = load();
   std::fputs(sanitize_lines(report_of(loaded.findings)).c_str(), stderr);
   if (any_error(loaded.findings)) return 1;
-  if (const UnixUser owner = owner_of(loaded.config.data_dir); owner.uid != ::geteuid()) {
-    std::fprintf(stderr, "tandemqd: running as user %u, the owner of data.dir\n", owner.uid);
-    become(owner);
-  }
-
-  if (const auto made = make_data_dir(loaded.config.data_dir); !made)
-    return report_failure(with_variables(made.error().text, loaded.config));
+  const auto lock = take_data_dir(loaded.config, arguments.config_path == kConfigFile);
+  if (!lock) return report_failure(with_variables(lock.error().text, loaded.config));
   Configuration configuration(load);
   const Config& config = configuration.in_force.settings.config = loaded.config;
   const auto log = std::make_shared<Logger>(make_log_output(stderr, writes_to_journal()));
@@ -155,6 +175,9 @@ int serve(const Arguments& arguments) {
       print_warnings(configuration);
       signals.emplace();  // Until now, a signal simply ends the process.
     }
+    if (const auto noted = has_remote_node(config) ? record_membership(config) : Result<void>();
+        !noted)
+      return report_failure(noted.error().text);
     Node node(configuration, admin_socket, relay.get(), std::move(*data), counts, alerts, log);
     if (const auto started = node.start(exit_at); !started)
       return report_failure(with_variables(started.error().text, config));

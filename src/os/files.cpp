@@ -61,6 +61,11 @@ tl::unexpected<Error> file_failure(const std::string& path, const char* action) 
   return failure("{} cannot be {}: {}", path, action, reason);
 }
 
+bool is_missing(const std::string& path) {
+  std::error_code error;
+  return fs::status(path, error).type() == fs::file_type::not_found;
+}
+
 Result<std::string> read_file(const std::string& path, std::size_t size_max) {
   const auto file = Descriptor::open(path, O_RDONLY);
   Result<std::string> bytes = file ? file.read_all(size_max) : failure(std::strerror(errno));

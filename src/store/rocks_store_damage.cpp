@@ -174,10 +174,8 @@ bool RocksStore::scrub_tables(const ScrubPace& pace) const {
     bool cancelled = false;
     // An open file keeps its disk space, so the scrub stops reading a file that has been deleted.
     const rocksdb::Status status = verify_table_file(path, [&](std::uint64_t bytes) {
-      std::error_code ignored;
       cancelled = cancelled || !pace(bytes);
-      return !cancelled &&
-             std::filesystem::status(path, ignored).type() != std::filesystem::file_type::not_found;
+      return !cancelled && !is_missing(path);
     });
     if (cancelled) return false;
     if (status.ok()) continue;

@@ -10,6 +10,7 @@
 #include "cli/setup/network.hpp"
 #include "cli/setup/pair_wire.hpp"
 #include "config/host_port.hpp"
+#include "failover/membership.hpp"
 #include "recovery/backup_file.hpp"
 #include "recovery/reports.hpp"
 #include "recovery/restore.hpp"
@@ -162,6 +163,7 @@ class MachineRestore {
     const auto restored = systemctl({"stop", kBrokerUnit}).and_then([&] { return replace(); });
     if (!restored) return failure(restored.error().text + undo(restored.error(), was_running));
     Result<void> done = forget_other_node(config_, was_unused);
+    if (done) done = record_membership(config_);
     if (done) done = systemctl({"start", kBrokerUnit});
     if (done) done = systemctl({"restart", kVipUnit});
     if (done && !saved_.empty()) done = apply_backup_schedule(config_.data_dir, order_.now);

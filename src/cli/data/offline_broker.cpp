@@ -2,6 +2,7 @@
 
 #include "config/files.hpp"
 #include "failover/eligibility.hpp"
+#include "failover/membership.hpp"
 #include "os/files.hpp"
 #include "recovery/recover.hpp"
 #include "recovery/restore.hpp"
@@ -27,7 +28,7 @@ Result<NodeState> lone_node_state(const std::string& data_dir) {
   const bool is_new = node.node.empty();
   const bool is_lone = node.role == NodeState::Role::solo && node.sync == NodeState::Sync::none &&
                        node.damage != NodeState::Damage::incomplete;
-  if ((!is_new && !is_lone) || is_restored(data_dir))
+  if ((!is_new && !is_lone) || is_member(data_dir) || is_restored(data_dir))
     return failure(
         "The data in {} belong to a pair, or come from a backup. Start the broker and run this "
         "command again: then both nodes get the data.",

@@ -7,6 +7,7 @@
 #include "cli/wanted_state.hpp"
 #include "config/command_words.hpp"
 #include "config/finding.hpp"
+#include "failover/membership.hpp"
 #include "os/path_owner.hpp"
 
 #include <algorithm>
@@ -43,6 +44,8 @@ PairNode::~PairNode() {
   if (!restarted_ && data_dir_.empty()) return;
   static_cast<void>(systemctl({"stop", kBrokerUnit}));
   put_data_back();
+  // A single broker that has failed to become a member gets its data back.
+  static_cast<void>(valid_config(load_config(kConfigFile, {})).and_then(record_membership));
   static_cast<void>(systemctl({"start", kBrokerUnit}));
   static_cast<void>(systemctl({"restart", kVipUnit}));
 }
@@ -63,6 +66,10 @@ Result<void> PairNode::restart(bool empty) {
     if (auto done = set_data_aside(); !done) return done;
   }
   restarted_ = true;
+  if (!has_remote_node(read.config)) {
+    if (auto stopped = systemctl({"stop", kBrokerUnit}); !stopped) return stopped;
+    if (auto left = record_membership(read.config); !left) return left;
+  }
   // keepalived goes first, because a primary without it hands over to its standby.
   if (auto done = systemctl({"restart", kVipUnit}); !done) return done;
   return systemctl({"restart", kBrokerUnit});
