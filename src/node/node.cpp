@@ -195,6 +195,7 @@ void Node::run_periodic_checks() {
   const std::uint64_t resident_bytes = memory_guard_.measure();
   watch_clock();
   scrubber_.poll(clock_.now());
+  if (!disk_guard_.is_late()) disk_guard_.run([store = data_.on_disk] { store->check_files(); });
   problem_log_.backups().poll(disk_guard_, config_.data_dir, clock_.wall());
   if (pair_) pair_->set_backups(problem_log_.backups().report());
   const auto as_primary = [this, resident_bytes](Primary& primary, Instant now) {

@@ -66,6 +66,17 @@ bool is_missing(const std::string& path) {
   return fs::status(path, error).type() == fs::file_type::not_found;
 }
 
+// Unlike stat(), this asks for no times, which would make the next write update the inode.
+bool is_displaced(const Descriptor& file, const std::string& path, std::uint64_t size) {
+  struct statx named = {};
+  struct statx held = {};
+  if (::statx(AT_FDCWD, path.c_str(), 0, STATX_INO | STATX_SIZE, &named) != 0)
+    return errno == ENOENT || errno == ENOTDIR;
+  return ::statx(file.number(), "", AT_EMPTY_PATH, STATX_INO, &held) == 0 &&
+         (named.stx_ino != held.stx_ino || named.stx_dev_major != held.stx_dev_major ||
+          named.stx_dev_minor != held.stx_dev_minor || named.stx_size < size);
+}
+
 Result<std::string> read_file(const std::string& path, std::size_t size_max) {
   const auto file = Descriptor::open(path, O_RDONLY);
   Result<std::string> bytes = file ? file.read_all(size_max) : failure(std::strerror(errno));

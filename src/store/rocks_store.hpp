@@ -101,6 +101,8 @@ class RocksStore final : public Store {
   // verifies their checksums. Files that are deleted meanwhile are skipped. Returns false if the
   // scrub was cancelled or a read failed; damage is reported to damage().
   bool scrub(const ScrubPace& pace) const;
+  // Ends the process if files of the log or the tables have been deleted or moved. Reads no data.
+  void check_files() const;
 
  private:
   using Family = rocksdb::ColumnFamilyHandle*;

@@ -133,6 +133,21 @@ void RocksStore::pause_compactions_while_damaged() {
   }
 }
 
+void RocksStore::check_files() const {
+  wal_->check_files();
+  const auto live_files = [this] {
+    std::vector<std::string> names;  // Each begins with a slash.
+    std::uint64_t manifest_bytes = 0;
+    db_->GetLiveFiles(names, &manifest_bytes, false).PermitUncheckedError();  // Only a flush fails.
+    return names;
+  };
+  // A compaction may delete a file meanwhile. No start needs the OPTIONS file.
+  for (const std::string& name : live_files())
+    if (!name.starts_with("/OPTIONS") && is_missing(options_.directory + name) &&
+        std::ranges::count(live_files(), name) > 0)
+      exit_on_lost_file(options_.directory + name);
+}
+
 bool RocksStore::scrub(const ScrubPace& pace) const {
   return scrub_manifest() && scrub_wal(pace) && scrub_tables(pace);
 }

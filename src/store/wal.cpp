@@ -84,14 +84,19 @@ Result<void> Wal::damage_found(const std::string& message) const {
 void Wal::append(std::span<const Record> records) {
   if (records.empty()) return;
   const Lsn first = records.front().position.lsn;
+  check_newest();
   if (last_lsn() == 0) {
+    const std::scoped_lock names(names_mutex_);
     ENSURE(first > 0, "the first lsn is 1");
     while (!segments_.empty()) drop_newest();
     sizes_.start(first);
     first_lsn_ = first;
   }
   ENSURE(last_lsn() == 0 || first == last_lsn() + 1, "the log has no gap");
-  if (!newest_ || segments_.back().size >= options_.segment_bytes) begin_segment(first);
+  if (!newest_ || segments_.back().size >= options_.segment_bytes) {
+    const std::scoped_lock names(names_mutex_);
+    begin_segment(first);
+  }
   const std::uint64_t salt = segments_.back().salt;
   const std::uint64_t offset = segments_.back().size;
 
@@ -191,6 +196,7 @@ bool Wal::write_end(Lsn limit) {
 void Wal::trim(Lsn before) {
   before = std::min(before, last_lsn() + 1);
   if (before <= first_lsn()) return;
+  const std::scoped_lock names(names_mutex_);
   first_lsn_ = before;  // Set first, so that readers do not report a deleted file as damage.
   std::vector<std::string> ended;
   {
@@ -220,6 +226,7 @@ void Wal::delete_segments(const std::vector<std::string>& paths) {
 Result<void> Wal::cut(Lsn from) {
   ENSURE(from > 0, "the first lsn is 1");
   if (from > last_lsn()) return {};
+  const std::scoped_lock names(names_mutex_);
   sizes_.forget_from(from);
   first_lsn_ = std::min(first_lsn(), from);
   synced_lsn_ = std::min(synced_lsn(), from - 1);
@@ -267,6 +274,23 @@ void Wal::open_newest() {
   const std::scoped_lock lock(mutex_, end_mutex_);
   newest_ = file;
   newest_salt_ = segments_.back().salt;
+}
+
+void Wal::check_newest() const {
+  if (!newest_) return;
+  std::unique_lock lock(mutex_);
+  const std::string path = path_of(segments_.back().first);
+  const std::uint64_t size = segments_.back().size;
+  lock.unlock();
+  if (is_displaced(*newest_, path, size)) exit_on_lost_file(path);
+}
+
+void Wal::check_files() {
+  const std::scoped_lock names(names_mutex_);
+  check_newest();
+  if (end_file_ && is_displaced(end_file_, end_path())) exit_on_lost_file(end_path());
+  for (const SegmentFile& file : segments_)
+    if (is_missing(path_of(file.first))) exit_on_lost_file(path_of(file.first));
 }
 
 void Wal::open_end() {

@@ -10,7 +10,7 @@
 // measurements.
 //
 // Owned by RocksStore. One thread calls append(), trim() and cut(). Any thread may call sync(),
-// read() and copy_to(). A failed write ends the process.
+// read(), copy_to() and check_files(). A failed write ends the process.
 #pragma once
 
 #include "base/result.hpp"
@@ -77,6 +77,9 @@ class Wal {
   // Copies the log to another directory, with hard links for complete segments where possible. The
   // caller must keep a token from hold() meanwhile.
   Result<void> copy_to(const std::string& directory) const;
+  // Ends the process if a file of the log has been deleted, or if one that is open has been
+  // replaced. append() checks the newest segment itself.
+  void check_files();
 
   [[nodiscard]] Lsn first_lsn() const { return first_lsn_.load(); }
   [[nodiscard]] Lsn last_lsn() const { return last_lsn_.load(); }
@@ -125,6 +128,7 @@ class Wal {
   Result<bool> read_segment_from(Lsn& next, Lsn end, const Visit& visit) const;
   void begin_segment(Lsn first);
   void open_newest();
+  void check_newest() const;
   void open_end();
   bool write_end(Lsn limit = UINT64_MAX);
   void drop_newest();
@@ -146,6 +150,8 @@ class Wal {
   mutable std::mutex mutex_;                  // Guards the next two.
   std::vector<SegmentFile> segments_;         // Oldest first.
   std::shared_ptr<const Descriptor> newest_;  // If null, append() starts a new segment.
+
+  std::mutex names_mutex_;  // Keeps check_files() out while files come and go. Locked first.
 
   std::mutex end_mutex_;  // Guards the next two, and orders the writes of log-end.
   Descriptor end_file_;   // The file log-end.
