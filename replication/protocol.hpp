@@ -76,7 +76,7 @@ struct Refused {
     not_primary,    // The sender does not lead. `term` and `end` describe its state.
     superseded,     // `term` is newer than the dialler's.
     feature_level,  // The dialler's feature level is too low.
-    busy,           // Another standby is connected.
+    busy,           // The dialler is a duplicate; see duplicate_watch.hpp.
   };
   Why why{};
   Term term;

@@ -40,18 +40,24 @@ Result<Heartbeat::Receipt> Heartbeat::on_datagram(ByteView bytes, Instant now) {
   if (frame->node == us_.node)
     return failure("it has the node.id of this node: does heartbeat.peer name this node itself?");
   const bool known = peer_ && peer_->number.incarnation == frame->number.incarnation;
-  if (known && frame->number.sequence <= peer_->number.sequence) return Receipt{};
+  if (peer_ && !known && sequence_ - sequence_at_receipt_ < kBeatsToReplace) return Receipt{};
   const Number& replies_to = frame->replies_to;
   // A datagram from a new incarnation may be a recording. It counts only if it replies to a
   // datagram at least as recent as the last one that got a reply.
   const bool is_ours =
       replies_to.incarnation == us_.incarnation && replies_to.sequence <= sequence_;
+  // A clone of a running peer has its incarnation and may count faster, but it gets no datagrams.
+  const std::uint64_t reply = is_ours ? replies_to.sequence : replied_to_;
+  if (known &&
+      std::pair(reply, frame->number.sequence) <= std::pair(replied_to_, peer_->number.sequence))
+    return Receipt{};
   if (!is_ours || (!known && replies_to.sequence < std::max<std::uint64_t>(1, replied_to_))) {
     unconfirmed_ = frame->number;
     return Receipt{false, true};
   }
   peer_ = *frame;
   received_at_ = now;
+  sequence_at_receipt_ = sequence_;
   record_round_trip(replies_to.sequence);
   return Receipt{true, false};
 }

@@ -5,7 +5,8 @@
 // Heartbeat is one node's side of the protocol on the second path. It numbers its datagrams,
 // replies to the peer's, and detects replays. Sequence numbers rise within one incarnation of the
 // peer. A datagram counts only if it replies to this node's current incarnation, so a restarted
-// process is accepted after its first reply.
+// process is accepted after its first reply. It is ignored until the previous one has fallen
+// silent, because it may be a clone.
 //
 // A primary that has lost its standby asks it, once for each loss, to record that it is outdated.
 // The standby returns the number of the loss when that is durable
@@ -50,6 +51,8 @@ class Heartbeat {
     bool needs_reply = false;  // The sender needs a reply before its datagrams can count.
   };
   static constexpr std::size_t kSentKept = 256;
+  // The number of datagrams that the peer must leave unanswered before another process counts.
+  static constexpr std::uint64_t kBeatsToReplace = 4;
 
   Heartbeat(std::string_view secret, Identity us) : us_(us) { set_secrets({std::string(secret)}); }
 
@@ -93,8 +96,9 @@ class Heartbeat {
   std::size_t signs_with_ = 0;
   const Identity us_;
   std::uint64_t sequence_ = 0;
-  std::deque<Sent> sent_;         // The most recent datagrams.
-  std::uint64_t replied_to_ = 0;  // Our highest sequence number that got a reply.
+  std::uint64_t sequence_at_receipt_ = 0;  // The value of sequence_ at received_at_.
+  std::deque<Sent> sent_;                  // The most recent datagrams.
+  std::uint64_t replied_to_ = 0;           // Our highest sequence number that got a reply.
   std::optional<HeartbeatFrame> peer_;
   std::optional<Number> unconfirmed_;  // A datagram of the peer that needs a reply.
   Number confirmed_;  // The last confirmed request. Its `sequence` is the number of the loss.

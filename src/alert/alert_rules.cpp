@@ -13,11 +13,11 @@ namespace {
 using Standing = AlertFacts::Standing;
 
 // The problems that a node observes on its own machine, in either role.
-constexpr std::array kMachineProblems = {ProblemKind::disk_full,       ProblemKind::store_damaged,
-                                         ProblemKind::disk_stalled,    ProblemKind::kubernetes_api,
-                                         ProblemKind::relay_failed,    ProblemKind::resyncing,
-                                         ProblemKind::archive_stalled, ProblemKind::no_backup,
-                                         ProblemKind::config_refused,  ProblemKind::alert_failed};
+constexpr std::array kMachineProblems = {
+    ProblemKind::disk_full,       ProblemKind::store_damaged, ProblemKind::disk_stalled,
+    ProblemKind::kubernetes_api,  ProblemKind::relay_failed,  ProblemKind::resyncing,
+    ProblemKind::archive_stalled, ProblemKind::no_backup,     ProblemKind::config_refused,
+    ProblemKind::alert_failed,    ProblemKind::duplicate_node};
 // The problems that stop the service or endanger the data.
 constexpr std::array kUrgentProblems = {
     ProblemKind::disk_full,           ProblemKind::store_damaged,     ProblemKind::disk_stalled,

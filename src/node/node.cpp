@@ -280,6 +280,7 @@ void Node::note_storage(Problems& problems, Instant now) const {
   note_damage(problems, config_, data_.store->damage().message(), now);
   note(ProblemKind::disk_stalled, disk_guard_.is_stalled() ? config_.data_dir : "");
   const PairStatus pair = pair_ ? pair_->status() : PairStatus();
+  note_duplicates(problems, config_.node_id, pair, now);
   note(ProblemKind::resyncing, pair.replication.resync);
   note(ProblemKind::kubernetes_api, pair.kubernetes_error);
   note(ProblemKind::config_refused, config_service_.problem());

@@ -105,6 +105,18 @@ void note_relay(Problems& problems, const std::string& node, const PairStatus& p
                  now);
 }
 
+void note_duplicates(Problems& problems, const std::string& node, const PairStatus& pair,
+                     Instant now) {
+  std::string claims;
+  const auto add = [&claims](const auto& other) {
+    if (!other.duplicate.empty())
+      append_item(claims, fmt::format("node '{}', from {}", other.node, other.duplicate), "; ");
+  };
+  add(pair.peer);
+  std::ranges::for_each(pair.followers, add);
+  note_condition(problems, ProblemKind::duplicate_node, node, claims, now);
+}
+
 void note_standby_sinks(Problems& problems, const std::string& node, const SinkProblems& sinks,
                         Instant now) {
   for (const Problem& one : problems.open(ProblemKind::standby_sink))

@@ -68,6 +68,9 @@ void note_condition(Problems& problems, ProblemKind kind, const std::string& nod
                     const std::string& detail, Instant now);
 // Records the problem that a standby cannot pass clients on to its primary, or ends it.
 void note_relay(Problems& problems, const std::string& node, const PairStatus& pair, Instant now);
+// Records the problem that `node` refuses a clone of its peer or of a follower, or ends it.
+void note_duplicates(Problems& problems, const std::string& node, const PairStatus& pair,
+                     Instant now);
 // Records the problems of the sinks beside the standby `node`, and ends all other such problems.
 void note_standby_sinks(Problems& problems, const std::string& node, const SinkProblems& sinks,
                         Instant now);

@@ -42,6 +42,7 @@ class LogSender {
   void query_peer(const PeerConnector::Link& link, Hello&& hello);
 
   [[nodiscard]] bool has_link() const { return link_ != nullptr; }
+  [[nodiscard]] const PeerLink& link() const { return *link_; }  // Requires has_link().
   // Returns the peer's node.id; empty if it has never been seen.
   [[nodiscard]] const std::string& peer() const { return peer_; }
   // Returns the end of the peer's log, as reported in its last handshake.

@@ -45,6 +45,7 @@ struct PeerStatus {
   std::vector<std::string> different_settings;
   std::string problem;           // The reason why there is no connection, or no full sync.
   SinkProblems sink_problems{};  // Empty without a connection.
+  std::string duplicate{};  // The host of a second machine that claims to be the peer, or empty.
 };
 
 struct ReplicationStatus {
@@ -80,6 +81,7 @@ struct FollowerStatus {  // A follower at another site, as the primary sees it.
   Milliseconds seen_ago{};
   // The term in which it is a second primary; 0: it is not one.
   std::uint64_t promoted_in_term = 0;
+  std::string duplicate{};  // The host of a second machine with its node.id, or empty.
 };
 
 struct TickleStatus {  // The tickle ACKs that make the previous primary's clients reconnect.

@@ -61,7 +61,31 @@ bool PairLinks::wants_link() const {
   return !node_.data.restored && receiver_->wants_link();
 }
 
+// Returns the time of the last input on the link that `caller` competes with, if there is one. A
+// standby may replace its own silent link. After a restart without a reboot it has none, because
+// its kernel has closed it.
+std::optional<Instant> PairLinks::rival_heard_at(const PeerLink& caller, const Hello& hello) const {
+  if (hello.is_primary || !has_link()) return std::nullopt;
+  const Milliseconds silence = leads() ? sender_->link().silence() : receiver_->silence();
+  const bool is_silent = silence >= node_.config().failover.heartbeat_timeout / 2;
+  if (leads()) {
+    const Hello& known = feed_->standby_hello();
+    const bool has_rebooted = hello.boot_id != known.boot_id &&
+                              host_of(caller.address()) == host_of(sender_->link().address());
+    if (is_silent && (hello.incarnation == known.incarnation || has_rebooted)) return std::nullopt;
+  } else if (is_silent || receiver_->standby().status().greeting) {
+    return std::nullopt;
+  }
+  return node_.clock.now() - silence;
+}
+
 void PairLinks::on_accepted(PeerConnector::Link link, Hello&& hello) {
+  is_duplicate_ = false;  // The peer lacks a link, and its replication.peer leads to this machine.
+  if (const auto refusal = duplicates_.on_hello(
+          hello, link->address(), rival_heard_at(*link, hello), leads(), node_.clock.now())) {
+    for (const Frame& frame : *refusal) link->send(frame);
+    return link->close();
+  }
   const auto refused = controller_.on_hello(link->peer(), hello);
   pair_.schedule_actions();
   if (!refused) return sender_->attach_link(std::move(link), std::move(hello));
@@ -87,12 +111,16 @@ void PairLinks::on_dialled(const PeerConnector::Link& link) {
   sites_.on_dialled();
   Hello hello = controller_.make_hello(link->peer());
   if (leads()) return sender_->query_peer(link, std::move(hello));
+  // Nobody dials a follower, so it could never learn that it is needed again.
+  if (is_duplicate_ && !node_.is_follower()) hello.incarnation = kDuplicateIncarnation;
   receiver_->attach_link(link, std::move(hello));
 }
 
 void PairLinks::on_hello_response(const Frame& response) {
   if (const auto* welcome = std::get_if<Welcome>(&response)) controller_.on_response(*welcome);
-  if (const auto* refused = std::get_if<Refused>(&response)) controller_.on_response(*refused);
+  const auto* refused = std::get_if<Refused>(&response);
+  is_duplicate_ = refused != nullptr && refused->why == Refused::Why::busy;
+  if (refused != nullptr && !is_duplicate_) controller_.on_response(*refused);
   pair_.poll();
 }
 
@@ -121,6 +149,7 @@ void PairLinks::add_to(failover::PairView& view) const {
   view.has_link = has_link() || sites_.is_handing_over();  // SiteHandover watches its own link.
   view.end = end();
   if (leads()) return;
+  if (is_duplicate_ && !node_.is_follower()) view.blocker = "another machine has its place";
   view.standby = receiver_->standby().status();
   // Asks the kernel only if the primary seems to be late.
   const bool is_late =
@@ -134,6 +163,7 @@ void PairLinks::add_to(PairStatus& status) const {
   add_role_to(status);
   PeerStatus& peer = status.peer;
   peer.node = controller_.peer().node;
+  peer.duplicate = duplicates_.duplicate(node_.clock.now());
   if (const auto& about = pair_.peer_status().last()) {
     peer.version = about->version;
     peer.clock_offset = pair_.peer_status().clock_offset();

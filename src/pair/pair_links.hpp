@@ -14,9 +14,11 @@
 #include "pair/node_status.hpp"
 #include "pair/other_sites.hpp"
 #include "pair/peer_connector.hpp"
+#include "replication/duplicate_watch.hpp"
 #include "replication/feed.hpp"
 
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace tandemq {
@@ -49,6 +51,8 @@ class PairLinks {
   [[nodiscard]] bool has_link() const;    // Returns whether a link to the peer exists.
   [[nodiscard]] bool is_in_sync() const;  // Returns whether the standby is connected and in sync.
   [[nodiscard]] Position end() const;     // Returns the end of this node's log.
+  // Returns whether the peer has refused this node, because another machine has its place.
+  [[nodiscard]] bool is_duplicate() const { return is_duplicate_; }
   [[nodiscard]] ClientRegistry& clients() { return clients_; }
   // Returns the receiver, which still exists, stopped, after a promotion.
   [[nodiscard]] LogReceiver& receiver() const { return *receiver_; }
@@ -78,6 +82,8 @@ class PairLinks {
   void on_unreachable(bool refused);
 
  private:
+  [[nodiscard]] std::optional<Instant> rival_heard_at(const PeerLink& caller,
+                                                      const Hello& hello) const;
   void add_role_to(PairStatus& status) const;
 
   const NodeParts& node_;
@@ -85,6 +91,8 @@ class PairLinks {
   OtherSites& sites_;
   PairService& pair_;
   ClientRegistry clients_;
+  DuplicateWatch duplicates_;
+  bool is_duplicate_ = false;
   const Primary* primary_ = nullptr;  // Null unless this node is the primary.
   Feed* feed_ = nullptr;              // Null unless this node is the primary.
   std::unique_ptr<LogReceiver> receiver_;

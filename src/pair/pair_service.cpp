@@ -205,6 +205,9 @@ void PairService::poll() {
 
 std::string PairService::waits_for() const {
   if (callbacks_.is_leaving()) return {};
+  if (links_.is_duplicate())
+    return "This node is refused, because another machine has its place. If this machine is a "
+           "clone, switch it off; otherwise switch off the clone.";
   // The primary is alive, so the advice to promote this node would be wrong.
   if (!links_.leads() && links_.receiver().is_paused())
     return fmt::format("This node cannot replicate from its primary: {}.",

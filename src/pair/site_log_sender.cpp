@@ -12,6 +12,7 @@ namespace {
 
 constexpr Milliseconds kSiteTick = 20ms;
 constexpr Milliseconds kSiteHandshakeTimeout = 10s;  // Allows for a slow WAN link.
+constexpr Milliseconds kSiteSilence = 3s;            // After this, a new link replaces the old one.
 constexpr std::size_t kSiteWaitingMax = 8;
 constexpr std::uint64_t kSiteAcceptsPerSecond = 5;  // Each costs a TLS handshake.
 constexpr std::size_t kRemotesMax = 4;
@@ -139,6 +140,14 @@ void SiteLogSender::on_hello(const Link& link, const Hello& hello) {
     found = std::prev(remotes_.end());
   }
   Remote& remote = **found;
+  std::optional<Instant> heard_at;
+  if (remote.link && remote.link->silence() < kSiteSilence)
+    heard_at = clock_.now() - remote.link->silence();
+  if (const auto refusal =
+          remote.duplicates.on_hello(hello, link->address(), heard_at, true, clock_.now())) {
+    for (const Frame& frame : *refusal) link->send(frame);
+    return link->close();
+  }
   if (remote.link) disconnect(remote, "it has connected again");
   const bool known = remote.feed.status().newer_term != 0;
   remote.link = link;
@@ -270,6 +279,7 @@ FollowerStatus SiteLogSender::status_of(const Remote& remote) const {
   status.lag_time = lag.age;
   status.seen_ago = clock_.now() - feed.last_frame_at;
   status.promoted_in_term = feed.newer_term;
+  status.duplicate = remote.duplicates.duplicate(clock_.now());
   return status;
 }
 

@@ -11,6 +11,7 @@
 #include "os/entropy.hpp"
 #include "os/worker_thread.hpp"
 #include "pair/node_status.hpp"
+#include "replication/duplicate_watch.hpp"
 #include "replication/peer_link.hpp"
 #include "replication/site_feed.hpp"
 
@@ -56,6 +57,7 @@ class SiteLogSender {
 
     std::string node;
     SiteFeed feed;
+    DuplicateWatch duplicates;
     Link link;  // Null while the follower is disconnected.
     std::string address;
     std::string version;

@@ -46,6 +46,9 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::resyncing, "resyncing", 1, 10s, 10s,
      "Has damaged data, and cannot take over. The full sync that replaces them is {detail}.",
      "Keep the other node running, and check the disk of this one."},
+    {Kind::duplicate_node, "duplicate_node", 1, 10s, 10s,
+     "Refuses a second machine that claims to be {detail}. One of the two is probably a clone.",
+     "Switch off the clone, or disconnect it from the network."},
     {Kind::archive_stalled, "archive_stalled", 1, 10s, 10s, "Its log cannot be archived: {detail}.",
      "Repair store.archive_dir; the node then continues by itself. Until then the log grows, and a "
      "restore cannot reach the present."},

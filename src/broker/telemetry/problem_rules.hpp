@@ -25,6 +25,7 @@ enum class ProblemKind : std::uint8_t {
   relay_failed,           // A standby that cannot pass its clients on.
   repaired,               // A primary whose data lack a damaged part.
   resyncing,              // A damaged node that is not primary.
+  duplicate_node,         // A node that refuses a clone of its peer or of a follower.
   archive_stalled,        // A node.
   no_backup,              // A node whose scheduled backup has failed or is overdue.
   two_primary_sites,      // A node that is primary at another site.
