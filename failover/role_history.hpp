@@ -19,6 +19,7 @@ namespace tandemq::failover {
 
 // Counters since the start of the process. Owned by main.
 struct RoleCounts {
+  std::uint64_t runs = 0;  // The number of times that the node has started, or restarted itself.
   std::uint64_t changes = 0;
   std::uint64_t leads = 0;  // The number of times that this node has begun to lead.
   // The number of times that the primary was silent for at least half of heartbeat.timeout_ms, but

@@ -161,6 +161,7 @@ int serve(const Arguments& arguments) {
   const auto relay = uses_relay(config) ? std::make_unique<Relay>(config, log) : nullptr;
   bool again = true;  // A new Node is built after a loss of the role or a change of data.
   std::optional<Signals> signals;
+  std::optional<CrashRecord> crash;
   Node::ExitTime exit_at;
   bool repair = arguments.action == Arguments::Action::repair;  // Applies only to the first Node.
   while (again) {
@@ -174,19 +175,26 @@ int serve(const Arguments& arguments) {
       if (!opened) return report_failure(with_variables(opened.error().text, config));
       print_warnings(configuration);
       signals.emplace();  // Until now, a signal simply ends the process.
+      crash.emplace(config, data->node.role, boot_id().value_or("unknown"),
+                    Supervisor::last_exit());
+      if (const auto saved = crash->save(); !saved) return report_failure(saved.error().text);
     }
     if (const auto noted = has_remote_node(config) ? record_membership(config) : Result<void>();
         !noted)
       return report_failure(noted.error().text);
-    Node node(configuration, admin_socket, relay.get(), std::move(*data), counts, alerts, log);
-    if (const auto started = node.start(exit_at); !started)
+    Node node(configuration, admin_socket, relay.get(), std::move(*data), counts, alerts, *crash,
+              log);
+    if (const auto started = node.start(exit_at); !started) {
+      static_cast<void>(crash->close(false));  // The error below matters more.
       return report_failure(with_variables(started.error().text, config));
+    }
     if (signals->stop_requested(exit_at)) node.stop();  // It has arrived while the data were read.
     again = node.run();
     exit_at = node.exit_at();
     again = again && !signals->stop_requested(exit_at);
   }
   leave_address(vip_config_of(config));
+  if (const auto closed = crash->close(true); !closed) log->warn("{}", closed.error().text);
   log->info("stopped");
   return 0;
 }

@@ -52,7 +52,8 @@ LoginMemory make_login_memory(const std::string& secret_file) {
 }  // namespace
 
 Node::Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay, Data data,
-           failover::RoleCounts& counts, AlertService& alerts, std::shared_ptr<Logger> log)
+           failover::RoleCounts& counts, AlertService& alerts, CrashRecord& crash,
+           std::shared_ptr<Logger> log)
     : settings_(configuration.in_force.settings),
       config_(settings_.config),
       log_(std::move(log)),
@@ -64,6 +65,7 @@ Node::Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay
           [this](DiskGuard::Job job) { disk_guard_.run(std::move(job)); }),
       role_counts_(counts),
       alerts_(alerts),
+      crash_(crash),
       certificates_(configuration.in_force.certificates),
       relay_(relay),
       incarnation_(Entropy().take_number()),
@@ -198,6 +200,7 @@ void Node::run_periodic_checks() {
   if (!disk_guard_.is_late()) disk_guard_.run([store = data_.on_disk] { store->check_files(); });
   problem_log_.backups().poll(disk_guard_, config_.data_dir, clock_.wall());
   if (pair_) pair_->set_backups(problem_log_.backups().report());
+  if (pair_) pair_->peer_status().set_report(kCrashEntry, crash_.report());
   const auto as_primary = [this, resident_bytes](Primary& primary, Instant now) {
     check_as_primary(primary, resident_bytes, now);
   };
@@ -220,6 +223,7 @@ void Node::check_as_primary(Primary& primary, std::uint64_t resident_bytes, Inst
     problems.record({ProblemKind::repaired, config_.node_id, {}, missing, {}, 0}, now);
   if (disk_guard_.is_low()) note_disk(problems, config_, now);
   note_storage(problems, now);
+  note_crashes(problems, now);
   note_certificates(problems, certificates_.stats(clock_.wall()), now);
   standby_sinks_.close();  // A primary's sinks report over MQTT.
   if (pair_) pair_->set_sink_problems({});
@@ -250,6 +254,7 @@ void Node::check_as_standby() {
     pair_->set_sink_problems(sinks);
   }
   note_storage(problems, now);
+  note_crashes(problems, now);
   expire_http_problems(problems, now);
   check_alerts(problems, now);
   // No primary is left to which the delay could lead the clients.

@@ -27,6 +27,7 @@
 #include "net/relay/relay.hpp"
 #include "net/tls/certificates.hpp"
 #include "node/config_service.hpp"
+#include "node/crash_record.hpp"
 #include "node/problem_log.hpp"
 #include "node/standby_sinks.hpp"
 #include "node/supervisor.hpp"
@@ -55,7 +56,8 @@ class Node {
 
   // `relay` is null without failover.relay.
   Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay, Data data,
-       failover::RoleCounts& counts, AlertService& alerts, std::shared_ptr<Logger> log);
+       failover::RoleCounts& counts, AlertService& alerts, CrashRecord& crash,
+       std::shared_ptr<Logger> log);
   ~Node();
 
   // Starts as the primary if there is no peer, and otherwise as a standby. The error is for the
@@ -105,6 +107,7 @@ class Node {
   void start_bridges();  // Starts the active bridges, and stops all others.
 
   // node_alerts.cpp
+  void note_crashes(Problems& problems, Instant now);
   void check_alerts(Problems& problems, Instant now);
 
   // node_shutdown.cpp
@@ -141,6 +144,7 @@ class Node {
   failover::RoleHistory history_;
   failover::RoleCounts& role_counts_;
   AlertService& alerts_;
+  CrashRecord& crash_;
   bool has_reported_lead_ = false;  // Whether alerts_ has learnt why this node leads.
   Certificates& certificates_;
   Relay* const relay_;

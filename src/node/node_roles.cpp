@@ -90,7 +90,8 @@ Result<void> Node::begin_role() {
 // If this run follows another one in the same process, the last event already says why.
 void Node::note_begin() {
   const auto& events = history_.events();
-  if (!events.empty() && events.back().event == failover::kRestarts) return;
+  const bool is_first_run = role_counts_.runs++ == 0;
+  if (!is_first_run && !events.empty() && events.back().event == failover::kRestarts) return;
   const failover::Role role = pair_ ? failover::Role::reconciling : failover::Role::solo;
   failover::RoleEvent begun{clock_.now(),
                             file_.state().term_seen.counter,
@@ -98,6 +99,7 @@ void Node::note_begin() {
                             std::string(kStarted),
                             std::string(name_of(role)),
                             pair_ ? "it has no primary yet" : "it has no peer"};
+  if (is_first_run && !crash_.cause().empty()) begun.why = "after a crash: " + crash_.cause();
   role_counts_.add(begun);
   history_.add(std::move(begun));
 }

@@ -1,9 +1,12 @@
 #include "node/supervisor.hpp"
 
 #include "base/fmt.hpp"
+#include "base/text.hpp"
 #include "base/time.hpp"
+#include "os/files.hpp"
 
 #include <cstdint>
+#include <cstdlib>
 
 #include <systemd/sd-daemon.h>
 
@@ -27,6 +30,14 @@ Supervisor::Supervisor(asio::io_context& io) : timer_(io) {
 
 void Supervisor::report_progress(const std::string& status) {
   notify("EXTEND_TIMEOUT_USEC=60000000\nSTATUS=" + status);
+}
+
+// See ExecStopPost in tandemq.service.
+std::string Supervisor::last_exit() {
+  const char* const directories = std::getenv("RUNTIME_DIRECTORY");
+  for (const std::string& directory : split_words(directories != nullptr ? directories : "", ":"))
+    if (const auto text = read_file(directory + "/last-exit")) return std::string(trim(*text));
+  return {};
 }
 
 void Supervisor::ready(const std::string& status) {

@@ -17,6 +17,8 @@ class Supervisor {
 
   // Reports progress during startup, and extends systemd's start timeout to 60 s from now.
   static void report_progress(const std::string& status);
+  // Returns how the service's last process in this boot ended, such as "oom-kill KILL", or "".
+  static std::string last_exit();
   // Reports readiness with a status line, and starts feeding the watchdog.
   void ready(const std::string& status);
   void reloading();  // Reports a reload, which the next ready() ends.

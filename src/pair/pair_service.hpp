@@ -86,8 +86,8 @@ class PairService {
   void resend_status() { peer_status_.resend(); }
   void set_sink_problems(const SinkProblems& ours) { peer_status_.set_sink_problems(ours); }
   // The next two exchange the reports of scheduled backups; see PeerStatusExchange.
-  void set_backups(const std::string& ours) { peer_status_.set_backups(ours); }
-  [[nodiscard]] std::string peer_backups() const { return peer_status_.peer_backups(); }
+  void set_backups(const std::string& ours) { peer_status_.set_report(kBackupsEntry, ours); }
+  [[nodiscard]] std::string peer_backups() const { return peer_status_.peer_report(kBackupsEntry); }
 
   // ---- Called by Callbacks::lead, in this order.
   // Stops following, writes the new term to disk, and then writes all received records to the

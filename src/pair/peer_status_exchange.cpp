@@ -21,7 +21,6 @@ constexpr Milliseconds kVipMoveTime = 12s;  // Longer than kPeerStatusInterval.
 constexpr Milliseconds kClockOffsetCleared = kClockOffsetWarning / 2;
 // With a client id, the key of the entry in Readiness::settings that holds the problem of a sink.
 constexpr std::string_view kSinkEntry = "problem of ";
-constexpr std::string_view kBackupsEntry = "scheduled backups";  // The key of another such entry.
 
 }  // namespace
 
@@ -36,13 +35,13 @@ void PeerStatusExchange::set_sink_problems(const SinkProblems& ours) {
   due_at_ = Instant{};
 }
 
-void PeerStatusExchange::set_backups(const std::string& ours) {
-  if (std::exchange(backups_, ours) != ours) due_at_ = Instant{};
+void PeerStatusExchange::set_report(const std::string& key, const std::string& ours) {
+  if (std::exchange(reports_[key], ours) != ours) due_at_ = Instant{};
 }
 
-std::string PeerStatusExchange::peer_backups() const {
-  for (const auto& [key, report] : readiness_.settings)
-    if (key == kBackupsEntry) return report;
+std::string PeerStatusExchange::peer_report(const std::string& key) const {
+  for (const auto& [name, report] : readiness_.settings)
+    if (name == key) return report;
   return {};
 }
 
@@ -67,7 +66,8 @@ std::vector<Frame> PeerStatusExchange::frames_to_send(Instant now) {
   callbacks_.add_rules(readiness);
   for (const auto& [client_id, problem] : sink_problems_)
     readiness.settings.emplace_back(std::string(kSinkEntry) + client_id, problem);
-  if (!backups_.empty()) readiness.settings.emplace_back(kBackupsEntry, backups_);
+  for (const auto& [key, report] : reports_)
+    if (!report.empty()) readiness.settings.emplace_back(key, report);
   return {std::move(about), std::move(readiness), callbacks_.console(), callbacks_.findings()};
 }
 

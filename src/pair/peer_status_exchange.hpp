@@ -11,6 +11,7 @@
 #include "replication/protocol.hpp"
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,6 +23,9 @@ inline constexpr Milliseconds kClockOffsetWarning = 1s;
 
 // The key of the entry in Readiness::settings that holds the text of vip.address.
 inline constexpr const char* kVipEntry = "virtual addresses";
+// The keys of the reports, which are such entries too.
+inline constexpr const char* kBackupsEntry = "scheduled backups";
+inline constexpr const char* kCrashEntry = "last crash";
 
 class PeerStatusExchange {
  public:
@@ -49,8 +53,8 @@ class PeerStatusExchange {
   void execute(const failover::ReportRules&) { resend(); }
   // Sets the problems of this node's sinks, and sends them soon if they have changed.
   void set_sink_problems(const SinkProblems& ours);
-  // Sets the report of this node's scheduled backups, and sends it soon if it has changed.
-  void set_backups(const std::string& ours);
+  // Sets this node's report with this key, and sends it soon if it has changed.
+  void set_report(const std::string& key, const std::string& ours);
   // Returns the frames with this node's status if they are due: every 10 s, after resend(), and
   // when the virtual IP has come or gone. Otherwise returns none.
   std::vector<Frame> frames_to_send(Instant now);
@@ -68,8 +72,8 @@ class PeerStatusExchange {
   [[nodiscard]] const std::string& blocker() const { return readiness_.blocker; }
   // Returns the problems of the peer's sinks, as it last reported them.
   [[nodiscard]] SinkProblems peer_sink_problems() const;
-  // Returns the last report of the peer's scheduled backups, or "".
-  [[nodiscard]] std::string peer_backups() const;
+  // Returns the peer's last report with this key, or "".
+  [[nodiscard]] std::string peer_report(const std::string& key) const;
   // Returns the keys of the settings that differ between the nodes.
   [[nodiscard]] std::vector<std::string> differences() const;
   // Returns whether the peer's vip.address has an address that is missing from `vip_address`.
@@ -84,7 +88,7 @@ class PeerStatusExchange {
   Instant due_at_;
   std::optional<bool> sent_has_vip_;
   SinkProblems sink_problems_;
-  std::string backups_;
+  std::map<std::string, std::string> reports_;
   std::optional<NodeInfo> last_;
   std::string node_;  // The peer's node.id.
   Milliseconds clock_offset_{};

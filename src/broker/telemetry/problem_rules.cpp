@@ -49,6 +49,13 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::duplicate_node, "duplicate_node", 1, 10s, 10s,
      "Refuses a second machine that claims to be {detail}. One of the two is probably a clone.",
      "Switch off the clone, or disconnect it from the network."},
+    {Kind::possible_loss, "possible_loss", 1, 1min, 24h,
+     "Acknowledged messages may have been lost when {detail}.",
+     "Check whether your applications miss messages from just before the crash. To prevent this, "
+     "set '{other}'."},
+    {Kind::unclean_start, "unclean_start", 1, 10s, 10s, "Has started after a crash: {detail}.",
+     "Look for the cause in the logs of that machine. This problem ends after an hour, or when you "
+     "restart the node."},
     {Kind::archive_stalled, "archive_stalled", 1, 10s, 10s, "Its log cannot be archived: {detail}.",
      "Repair store.archive_dir; the node then continues by itself. Until then the log grows, and a "
      "restore cannot reach the present."},
