@@ -73,4 +73,34 @@ TEST_CASE("rules between options are checked when each option is right") {
   CHECK(any_error(load("node.id = a b\n").findings));
 }
 
+TEST_CASE(
+    "the disk limits leave half of any disk for the data, and a large disk has the defaults") {
+  const Config defaults;
+  for (std::uint64_t size = 32U << 20U; size < 1ULL << 50U; size += size / 3) {
+    CAPTURE(size);
+    const LoadedConfig loaded =
+        make_config({}, {}, {}, [size](const std::string&) { return size; });
+    CHECK(report_of(loaded.findings).empty());
+    const StoreConfig& store = loaded.config.store;
+    const std::uint64_t retained = loaded.config.replication.log_keep_bytes;
+    CHECK(store.low_bytes + store.min_free_bytes / 2 + retained + 2 * store.log_keep_bytes <=
+          size / 2);
+    if (size < 8ULL << 30U) continue;
+    CHECK(store.low_bytes == defaults.store.low_bytes);
+    CHECK(store.min_free_bytes == defaults.store.min_free_bytes);
+    CHECK(store.log_keep_bytes == defaults.store.log_keep_bytes);
+    CHECK(retained == defaults.replication.log_keep_bytes);
+  }
+}
+
+TEST_CASE("a disk limit that is set stays, and the others remain consistent with it") {
+  const auto small = [](const std::string&) { return std::uint64_t{250'000'000}; };
+  const SettingList low = parse_config_text("store.low_bytes = 512M", "f");
+  CHECK(make_config(low, {}, {}, small).config.store.low_bytes == (512U << 20U));
+  CHECK(make_config({}, low, {}, small).config.store.low_bytes == (512U << 20U));
+  CHECK(make_config({}, {}, low, small).config.store.low_bytes == (512U << 20U));
+  for (const char* const line : {"store.low_bytes = 0", "store.min_free_bytes = 100M"})
+    CHECK(report_of(make_config(parse_config_text(line, "f"), {}, {}, small).findings).empty());
+}
+
 }  // namespace tandemq

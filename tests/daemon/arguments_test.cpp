@@ -18,7 +18,8 @@ Result<Arguments> parse(const std::vector<const char*>& words) {
   return parse_arguments(static_cast<int>(argv.size()), argv.data());
 }
 
-ActionOutput output_of(const std::vector<const char*>& words) {
+ActionOutput output_of(std::vector<const char*> words) {
+  words.push_back("--data.dir=/nonexistent");  // This machine may have a broker installed.
   const auto arguments = parse(words);
   REQUIRE(arguments.has_value());
   const auto printed = run_action(*arguments);
@@ -136,6 +137,21 @@ TEST_CASE("a configuration that the daemon would refuse is not valid") {
     CHECK(result.exit_code == 1);
     CHECK_MESSAGE(result.errors.find(words) != std::string::npos, result.errors);
   }
+}
+
+TEST_CASE("the installed configuration is the default, except for a broker with its own data") {
+  const auto file_for = [](const std::vector<const char*>& words, const std::string& installed) {
+    Arguments arguments = parse(words).value();
+    use_installed_config(arguments, installed);
+    return arguments.config_path;
+  };
+  const std::string installed = "etc/tandemq.conf";
+  CHECK(file_for({}, installed) == installed);
+  CHECK(file_for({"--check-config"}, installed) == installed);
+  CHECK(file_for({"--repair", "--log.level=debug"}, installed) == installed);
+  CHECK(file_for({"--config=other"}, installed) == "other");
+  CHECK(file_for({"--data.dir=run/a"}, installed).empty());
+  CHECK(file_for({}, "no/such/file").empty());
 }
 
 }  // namespace tandemq

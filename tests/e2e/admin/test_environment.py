@@ -11,7 +11,7 @@ from support import wire
 from support.bridges import write_bridge
 from support.certificates import Authority
 from support.ctl import ctl_of
-from support.daemon import run_daemon
+from support.daemon import CHECK_CONFIG, run_daemon
 from support.logins import as_user, lets_in
 from support.ports import free_port
 
@@ -53,7 +53,7 @@ def test_wrong_variables_are_named_and_their_passwords_are_not(monkeypatch):
     monkeypatch.setenv("TANDEMQ_USERS", "anna:top secret")
     monkeypatch.setenv("TANDEMQ_USER", "bob:secret")
     monkeypatch.setenv("TANDEMQ_PORT", "tcp://10.96.0.7:1883")
-    done = run_daemon("--check-config")
+    done = run_daemon(*CHECK_CONFIG)
     assert done.returncode == 1
     assert done.stderr.splitlines() == [
         "warning: the variable TANDEMQ_USER is not a setting and is ignored; did you mean "

@@ -9,7 +9,7 @@ import pytest
 
 from support import profile
 from support.ctl import Ctl
-from support.daemon import Daemon
+from support.daemon import CHECK_CONFIG, Daemon
 from support.mosquitto_conf import DATA, Case, Pki
 from support.paths import DAEMON
 from support.wait import wait_until
@@ -82,7 +82,7 @@ def test_nobody_gets_further_than_in_mosquitto(tmp_path, pki, name):
 def test_a_certificate_without_its_chain_is_warned_of(tmp_path, pki):
     def findings(name):
         url = f"mqtts://127.0.0.1:0?cert={pki.directory / name}&key={pki.directory / 'server.key'}"
-        done = subprocess.run([DAEMON, "--check-config", f"--listener={url}",
+        done = subprocess.run([DAEMON, *CHECK_CONFIG, f"--listener={url}",
                                f"--data.dir={tmp_path}"], capture_output=True, text=True)
         assert done.returncode == 0, done.stderr
         return done.stdout + done.stderr

@@ -10,6 +10,7 @@ from support import wire
 from support.capabilities import NETWORK_NAMESPACES, require
 from support.client import Client
 from support.ctl import Ctl
+from support.daemon import CHECK_CONFIG
 from support.mosquitto import move_sessions
 from support.paths import DAEMON
 from support.rule import BOTH, rule
@@ -127,7 +128,7 @@ def test_the_translated_configuration_serves_its_users_and_their_rights(daemon, 
     printed = nobody.run("import", "mosquitto", f"--conf={old.conf}", f"--out={conf}", "--dry-run")
     assert printed.returncode == 0 and printed.stdout == conf.read_bytes()
     assert f"listener = mqtt://127.0.0.1:{old.port}" in conf.read_text()
-    assert subprocess.run([DAEMON, "--check-config", f"--config={conf}"]).returncode == 0
+    assert subprocess.run([DAEMON, *CHECK_CONFIG, f"--config={conf}"]).returncode == 0
 
     one = daemon(f"--config={conf}")
     ctl = Ctl(one.directory / "admin.sock")

@@ -9,7 +9,7 @@ from support import profile, wire
 from support.capabilities import IPV6, require
 from support.client import Client, unique
 from support.ctl import ctl_of
-from support.daemon import RUN_TIMEOUT_S, hang_up, run_daemon
+from support.daemon import CHECK_CONFIG, RUN_TIMEOUT_S, hang_up, run_daemon
 from support.ports import free_port
 from support.rule import ALL, NEW, rule
 from support.wait import wait_until
@@ -81,7 +81,7 @@ def test_check_config_accepts_the_sample_and_says_so(tmp_path):
     assert sample.returncode == 0
     path = tmp_path / "tandemq.conf"
     path.write_text(sample.stdout)
-    done = run_daemon(f"--config={path}", "--check-config")
+    done = run_daemon(f"--config={path}", *CHECK_CONFIG)
     assert (done.returncode, done.stdout) == (0, "The configuration is valid.\n"), done
 
 
@@ -90,7 +90,7 @@ def test_check_config_names_all_that_is_wrong(tmp_path):
     path = tmp_path / "tandemq.conf"
     path.write_text("limits.max_inflight = 0\nno.such.key = 1\nlimits.queue_full = explode\n"
                     f"auth.acl_file = {tmp_path / 'missing'}\nlistener = http://127.0.0.1:1\n")
-    done = run_daemon(f"--config={path}", "--check-config")
+    done = run_daemon(f"--config={path}", *CHECK_CONFIG)
     assert done.returncode == 1 and done.stdout == ""
     for words in ("limits.max_inflight", "no.such.key", "limits.queue_full", "missing", "http"):
         assert words in done.stderr, done.stderr

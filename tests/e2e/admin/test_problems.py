@@ -17,6 +17,7 @@ from support import profile, wire
 from support.certificates import PAST, Authority
 from support.client import TIMEOUT_S, Client, unique
 from support.ctl import ctl_of
+from support.daemon import CHECK_CONFIG
 from support.logins import scram_line, written
 from support.monitoring import ANY_PORT, metrics, value
 from support.pair import SHORT_TIMEOUTS
@@ -489,7 +490,7 @@ def test_a_file_that_the_daemon_may_not_read_gets_the_advice_of_chown(tmp_path, 
     path.touch(0)
     may_read = os.access(path, os.R_OK)  # With CAP_DAC_OVERRIDE.
     no_rights = ["setpriv", "--bounding-set=-all", "--inh-caps=-all"] if may_read else []
-    done = subprocess.run([*no_rights, DAEMON, "--check-config", f"--{key}={path}"],
+    done = subprocess.run([*no_rights, DAEMON, *CHECK_CONFIG, f"--{key}={path}"],
                           capture_output=True, text=True, timeout=TIMEOUT_S)
     assert f"chown tandemq {path}" in done.stderr
 

@@ -12,7 +12,7 @@ import pytest
 
 from support.admin_http import Admin
 from support.ctl import ctl_of
-from support.daemon import run_daemon
+from support.daemon import CHECK_CONFIG, run_daemon
 from support.interfaces import interfaces
 from support.paths import ROOT
 from support.profile import OPEN
@@ -82,7 +82,7 @@ def test_the_export_is_imported_with_the_password_file_and_the_rules(release, on
 
 @pytest.mark.once
 def test_the_configuration_file_is_accepted(release):
-    done = run_daemon(f"--config={release / 'tandemq.conf'}", "--check-config")
+    done = run_daemon(f"--config={release / 'tandemq.conf'}", *CHECK_CONFIG)
     assert done.returncode == 0, done.stdout + done.stderr
 
 

@@ -9,7 +9,7 @@ import pytest
 from support import wire
 from support.client import TIMEOUT_S, Client, unique
 from support.ctl import ctl_of
-from support.daemon import frozen, hang_up, run_daemon
+from support.daemon import CHECK_CONFIG, frozen, hang_up, run_daemon
 from support.fleet import password_file
 from support.monitoring import ANY_PORT, await_no_connections, metrics
 from support.ports import free_port
@@ -254,7 +254,7 @@ def test_listener_limits(daemon, version):
 ])
 @pytest.mark.once
 def test_listener_limits_are_checked(query, complaint):
-    done = run_daemon("--check-config", f"--listener=mqtt://127.0.0.1:1883?{query}")
+    done = run_daemon(*CHECK_CONFIG, f"--listener=mqtt://127.0.0.1:1883?{query}")
     assert done.returncode != 0 and complaint in done.stderr
 
 

@@ -14,7 +14,7 @@ from support import wire
 from support.certificates import Authority
 from support.client import unique
 from support.ctl import ctl_of
-from support.daemon import Daemon, stop_and_remove
+from support.daemon import CHECK_CONFIG, Daemon, stop_and_remove
 from support.monitoring import ANY_PORT, metrics, value
 from support.paths import DAEMON, SUPPORT
 from support.ports import free_port
@@ -333,7 +333,7 @@ def test_pings_of_who_never_reads(served):
 @pytest.mark.once
 def test_check_config():
     def complaint(listener):
-        done = subprocess.run([DAEMON, "--check-config", f"--listener={listener}"],
+        done = subprocess.run([DAEMON, *CHECK_CONFIG, f"--listener={listener}"],
                               capture_output=True, text=True, timeout=60)
         return done.returncode, done.stdout + done.stderr
 

@@ -83,3 +83,20 @@ def test_the_virtual_ip_has_a_keepalived_of_its_own(machines):
     wait_until(lambda: a.unit("NRestarts", "SubState", of="tandemq-vip") == ["1", "running"],
                "a new keepalived", a.text)
     assert a.unit("NRestarts", "SubState", of="keepalived") == ["0", "running"]
+
+
+def test_the_service_survives_a_start_by_hand_and_reports_why_it_was_restarted(machines):
+    [a] = machines("a")
+    a.install()
+    a.run("systemctl", "stop", "tandemq")
+    a.run("rm", "-r", "/var/lib/tandemq")
+    a.write("/etc/tandemq/conf.d/90-local.conf", "node.id = installed\n")
+    a.run("systemd-run", "--unit=by-hand", "tandemqd")
+    wait_until(lambda: "installed" in a.call("tandemqctl", "status").stdout, "the broker", a.text)
+    a.run("systemctl", "stop", "by-hand")
+    assert not a.run("find", "/var/lib/tandemq", "/run/tandemq", "-user", "root")
+    a.run("systemctl", "start", "tandemq")
+    for command, cause in ((("systemctl", "kill", "--signal=KILL", "tandemq"), "SIGKILL"),
+                           (("mv", "/var/lib/tandemq/store", "/var/lib/tandemq/old"), "moved")):
+        a.run(*command)
+        wait_until(lambda: cause in a.call("tandemqctl", "problems").stdout, cause, a.text)

@@ -11,6 +11,7 @@ from support.bridges import act, await_connected, pause, show, write_bridge
 from support.capabilities import USER_MOUNTS, require
 from support.client import unique
 from support.daemon import Daemon, stop_and_remove
+from support.flow import Flow
 from support.pair import Node, meeting, write_secret
 from support.ports import free_port
 from support.rule import NEW, rule
@@ -26,16 +27,20 @@ AWAY = {"client_id": "away", "clean": False, "props": {"session_expiry": 1000}}
 OUTGOING = 1_000
 
 
+def on_disk_of(size, directory):
+    """Returns the wrapper that gives a daemon an empty disk of `size` bytes."""
+    mount = f'mkdir -p "$0" && mount -t tmpfs -o size={size} tmpfs "$0" && exec "$@"'
+    return ["unshare", "--map-root-user", "--mount", "sh", "-c", mount, str(directory / "data")]
+
+
 @pytest.fixture
 def small_disk():
     """A function that starts a daemon whose data.dir is a disk of its own of so many bytes."""
     require(USER_MOUNTS)
     started = []
 
-    def start(size, *options):
-        mount = (f'mkdir -p "$0" && mount -t tmpfs -o size={size} tmpfs "$0" && exec "$@"')
-        started.append(Daemon([*SETTINGS, *options], lambda directory: [
-            "unshare", "--map-root-user", "--mount", "sh", "-c", mount, str(directory / "data")]))
+    def start(size, *options, settings=SETTINGS):
+        started.append(Daemon([*settings, *options], lambda directory: on_disk_of(size, directory)))
         return started[-1]
 
     yield start
@@ -128,3 +133,42 @@ def test_a_node_of_a_pair_starts_although_its_disk_is_low(tmp_path):
         node.stop()
     finally:
         node.remove()
+
+
+@pytest.fixture
+def default_limits(monkeypatch):
+    monkeypatch.setattr("support.profile.SMALL_RESERVE", "--limits.max_queued_bytes=1G")
+
+
+@pytest.mark.once
+def test_a_small_disk_fills_up_and_recovers_with_the_default_limits(small_disk, default_limits):
+    broker = small_disk(250 * MEGABYTE, settings=())
+    with broker.connected(**AWAY) as away:
+        away.subscribe(("t", 1))
+        away.disconnect()
+    with broker.connected() as sender:
+        count = next(number for number in range(12_500)
+                     if sender.publish("t", os.urandom(20_000), 1).reason == QUOTA_EXCEEDED)
+        assert count * 20_000 > 60 * MEGABYTE
+        with broker.connected(**AWAY) as away:
+            for _ in range(count):
+                away.take()
+            wait_until(lambda: sender.publish("t", b"again", 1).reason == 0, "space", broker.text)
+
+
+@pytest.mark.once
+def test_the_log_for_an_absent_standby_does_not_fill_a_small_disk(pair, default_limits):
+    require(USER_MOUNTS)
+    nodes = pair()
+    for node in reversed(nodes.nodes):
+        node.wrapper = on_disk_of(250 * MEGABYTE, node.directory)
+        node.restart()
+        nodes.await_sync()
+        nodes.switch_over(node)
+        nodes.await_sync()
+    nodes.standby.stop()
+    with Flow(nodes, size=100_000, rate=400, retain=True) as flow:
+        nodes.until(lambda: flow.acknowledged > 2_600, "more log than the disk could hold")
+    nodes.standby.launch()
+    nodes.await_equal()
+    assert not any(node.says("store.low_bytes") for node in nodes.nodes), nodes.text()

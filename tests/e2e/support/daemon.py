@@ -18,6 +18,8 @@ from support.wait import wait_until
 STOP_TIMEOUT_S = 30
 ALARMS = ("broken invariant", "ENSURE", "Sanitizer", "runtime error:", "terminate called")
 RUN_TIMEOUT_S = 30
+# Without a data.dir, tandemqd would check the configuration and the data of an installed broker.
+CHECK_CONFIG = ("--check-config", "--data.dir=/nonexistent")
 
 
 class Daemon:
@@ -79,6 +81,12 @@ class Daemon:
     def ask_rows(self, command, **arguments):
         """The same for a command that lists rows."""
         return call(self.directory / "admin.sock", command, arguments)
+
+    def problem(self, kind):
+        """Returns the subjects and findings of the open problems of this kind, or ""."""
+        rows = wait_until(lambda: self.ask_rows("problems"), "the list of problems", self.text)
+        return "\n".join(f"{row['subject']}: {row['finding']}" for row in rows
+                         if row.get("kind") == kind and not row["resolved"])
 
     def stop(self):
         """Sends SIGTERM, and expects exit code 0 and no alarming log lines."""

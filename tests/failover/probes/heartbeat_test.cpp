@@ -27,6 +27,11 @@ bool counts(Heartbeat& heartbeat, const std::string& bytes, std::int64_t ms) {
   return taken && taken->counts;
 }
 
+void beat_unanswered(Heartbeat& heartbeat) {
+  for (std::uint64_t i = 0; i < Heartbeat::kBeatsToReplace; ++i)
+    heartbeat.beat(kStandby, Instant{25});
+}
+
 // Both have heard each other by the time 20.
 struct Two {
   Two() {
@@ -81,10 +86,12 @@ TEST_CASE("nothing that was said to a process before this one counts") {
 TEST_CASE("a process that begins anew is believed when it has answered") {
   Two two;
   Heartbeat again = node(1, 101);
+  beat_unanswered(two.b);
   CHECK_FALSE(counts(two.b, again.beat(kPrimary, Instant{30}), 30));
   CHECK(counts(again, two.b.beat(kStandby, Instant{31}), 31));
   CHECK(counts(two.b, again.beat(kPrimary, Instant{32}), 32));
   // And the one before it, played back, is not.
+  beat_unanswered(two.b);
   CHECK_FALSE(counts(two.b, two.a.beat(kPrimary, Instant{33}), 33));
   CHECK(two.b.peer()->number.incarnation == 101);
 }
@@ -146,6 +153,7 @@ TEST_CASE("what was noted after one loss is no answer after the next") {
   CHECK_FALSE(two.a.has_confirmed_outdated(2));
   // Nor to another life of the primary that counts from 1 again.
   Heartbeat again = node(1, 101);
+  beat_unanswered(two.b);
   counts(two.b, again.beat(asking(1), Instant{40}), 40);
   CHECK(counts(again, two.b.beat(kStandby, Instant{41}), 41));
   CHECK_FALSE(again.has_confirmed_outdated(1));
@@ -176,4 +184,28 @@ TEST_CASE("while the secret is changed, the nodes hear each other whichever has 
   CHECK(hear_each_other(50));
   two.b.set_secrets({"new"});
   CHECK(hear_each_other(60));
+}
+
+TEST_CASE("a clone that gets the primary's datagrams neither counts nor confirms for the standby") {
+  Two two;
+  Heartbeat clone = node(2, 201);
+  for (std::int64_t ms = 30; ms < 60; ++ms) {
+    counts(clone, two.a.beat(asking(1), Instant{ms}), ms);
+    clone.confirm_outdated();
+    CHECK_FALSE(counts(two.a, clone.beat(kStandby, Instant{ms}), ms));
+    CHECK_FALSE(two.a.has_confirmed_outdated(1));
+    CHECK(counts(two.a, two.b.beat(kStandby, Instant{ms}), ms));
+  }
+}
+
+TEST_CASE("a clone of the running standby does not displace it by counting faster") {
+  Two two;
+  Two copy;
+  for (int i = 0; i < 100; ++i) counts(two.a, copy.b.beat(kStandby, Instant{25}), 25);
+  for (std::int64_t ms = 30; ms < 60; ++ms) {
+    counts(two.b, two.a.beat(kPrimary, Instant{ms}), ms);
+    CHECK(counts(two.a, two.b.beat(kStandby, Instant{ms}), ms));
+    CHECK_FALSE(counts(two.a, copy.b.beat(kStandby, Instant{ms}), ms));
+    CHECK(two.a.round_trip_at() == Instant{ms});
+  }
 }

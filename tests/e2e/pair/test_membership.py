@@ -1,0 +1,45 @@
+"""The data of a node of a pair, or of a follower, are never opened as a single broker."""
+
+import pytest
+
+from support.daemon import run_daemon
+from support.followed import Sites
+
+pytestmark = pytest.mark.once
+
+
+def contents(node):
+    return {path: path.read_bytes() for path in node.data("").rglob("*") if path.is_file()}
+
+
+@pytest.mark.parametrize("has_mark", [True, False], ids=["current", "version 1.0.0"])
+def test_no_member_starts_as_a_single_broker_until_the_operator_says_so(tmp_path, has_mark):
+    with Sites(tmp_path) as sites:
+        a, b = sites.pair.nodes
+        with a.connected() as client:
+            client.publish("valve", "open", 1, retain=True)
+        sites.pair.await_equal()
+        sites.await_equal()
+        sites.far.stop()
+        b.stop()
+        a.await_text("this node continues alone")
+        a.kill()
+        for node in (a, b, sites.far):
+            if not has_mark:
+                node.data("membership").unlink()
+            data_dir, before = f"--data.dir={node.data('')}", contents(node)
+            for words in ((), ("--repair",), ("--check-config",), ("--cluster.id=other",)):
+                done = run_daemon(data_dir, *words)
+                assert done.returncode == 1 and "--make-single" in done.stderr, done
+            assert run_daemon(data_dir, *node.options, "--make-single").returncode == 1
+            assert contents(node) == before
+
+            assert run_daemon(data_dir, "--make-single").returncode == 0
+            node.options = (f"--node.id={node.name}",)
+            node.start()
+            assert [row["topic"] for row in node.ask_rows("retained list")] == ["valve"]
+
+
+def test_a_second_process_leaves_the_data_of_a_running_broker_alone(daemon):
+    done = run_daemon(f"--data.dir={daemon().directory / 'data'}")
+    assert done.returncode == 1 and "data is in use by another process" in done.stderr, done
