@@ -68,6 +68,7 @@ void apply_cgroup(const std::string& directory, bool is_version_2, CgroupLimits&
   };
   if (is_version_2) {
     limit_memory(text_in("/memory.max"));
+    limit_memory(text_in("/memory.high"));  // Above it, the kernel throttles the process.
     const std::vector<std::string> cpu = split_words(text_in("/cpu.max"));
     if (cpu.size() == 2) limit_processors(cpu[0], cpu[1]);
     return;

@@ -56,6 +56,18 @@ TEST_CASE("cgroup 2: the strictest limit on the way to the root counts") {
   }
 }
 
+TEST_CASE("cgroup 2: memory.high is a limit too, also that of an ancestor") {
+  const CgroupTree tree;
+  tree.put("/a/memory.high", "3000");
+  tree.put("/a/b/memory.high", "max");
+  tree.put("/a/b/memory.max", "5000");
+  tree.put("/a/c/memory.high", "2000");
+  tree.put("/a/d/memory.max", "1000");
+  CHECK(tree.limits(tree.mount("/", ""), "0::/a/b\n").memory_bytes == 3'000);
+  CHECK(tree.limits(tree.mount("/", ""), "0::/a/c\n").memory_bytes == 2'000);
+  CHECK(tree.limits(tree.mount("/", ""), "0::/a/d\n").memory_bytes == 1'000);
+}
+
 TEST_CASE("cgroup 2: in a cgroup namespace the limits are at the mount point") {
   const CgroupTree tree;
   tree.put("/memory.max", "134217728");
