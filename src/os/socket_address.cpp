@@ -8,9 +8,11 @@
 #include <cstring>
 
 #include <ifaddrs.h>
+#include <net/ethernet.h>
 #include <net/if.h>
 #include <netdb.h>
 #include <netinet/in.h>
+#include <netpacket/packet.h>
 
 namespace tandemq {
 namespace {
@@ -83,6 +85,10 @@ Result<std::vector<InterfaceAddress>> interface_addresses() {
     entry.label = one->ifa_name;
     entry.running = (one->ifa_flags & IFF_RUNNING) != 0;
     if (const auto own = endpoint_of(one->ifa_addr)) entry.address = own->address;
+    if (one->ifa_addr != nullptr && one->ifa_addr->sa_family == AF_PACKET) {
+      const auto* link = reinterpret_cast<const sockaddr_ll*>(one->ifa_addr);
+      if (link->sll_halen == ETH_ALEN) entry.mac.assign(link->sll_addr, link->sll_addr + ETH_ALEN);
+    }
     if (const auto mask = endpoint_of(one->ifa_netmask))
       for (const std::uint8_t byte : mask->address.bytes)
         entry.prefix_bits += static_cast<unsigned>(std::popcount(byte));

@@ -45,6 +45,7 @@ struct InterfaceAddress {
   bool running = false;              // The interface is up and has a carrier.
   std::optional<IpAddress> address;  // None in the entry for the interface itself.
   unsigned prefix_bits = 0;
+  std::string mac{};  // Six bytes in the entry for an Ethernet interface itself; otherwise empty.
 };
 
 // Returns an entry for each interface and for each of its addresses. Needs AF_NETLINK.
