@@ -9,6 +9,7 @@
 #include "failover/machine.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <chrono>
 #include <utility>
 
@@ -92,6 +93,17 @@ void check_open_files(const Facts& facts, Report& report) {
   report.ok(limit);
 }
 
+// Each client in one of the machine's own networks takes an entry in the neighbour table.
+void check_neighbours(std::string_view family, std::optional<std::uint64_t> entries_max,
+                      std::uint64_t clients, Report& report) {
+  if (!entries_max || clients * 100 < *entries_max * kFullPercent) return;
+  report.warning(fmt::format(
+      "the kernel's neighbour table holds {} addresses, and the broker has {} clients: unless they "
+      "are behind a router, some may get no response. Set net.{}.neigh.default.gc_thresh3 = {} in "
+      "the host's /etc/sysctl.d",
+      *entries_max, clients, family, std::bit_ceil(4 * clients)));
+}
+
 // After a failover all clients connect within a second.
 void check_kernel(const Facts& facts, Report& report) {
   constexpr std::uint64_t kAcceptQueue = 1'024;
@@ -113,6 +125,12 @@ void check_kernel(const Facts& facts, Report& report) {
     report.warning(
         "net.netfilter.nf_conntrack_tcp_loose is 0: if the firewall drops invalid packets, idle "
         "clients do not notice a failover before their next message. Set it to 1");
+  check_neighbours("ipv4", kernel.neighbours_v4, facts.clients, report);
+  const auto serves_ipv6 = [](const ListenerConfig& listener) {
+    return !is_local(listener) && listener.host.find(':') != std::string::npos;
+  };
+  if (facts.config && std::ranges::any_of(facts.config->listeners, serves_ipv6))
+    check_neighbours("ipv6", kernel.neighbours_v6, facts.clients, report);
   if (report.count() == before) report.ok("the kernel lets all clients reconnect at once");
 }
 

@@ -18,6 +18,7 @@
 #include "config/tls/listener_tls.hpp"
 #include "failover/vip/vip.hpp"
 #include "os/files.hpp"
+#include "os/neighbours.hpp"
 #include "os/path_owner.hpp"
 #include "os/socket_address.hpp"
 
@@ -154,6 +155,9 @@ void read_status(const Json& status, doctor::Facts& facts) {
   facts.memory_available_bytes = process.value("memory_available_bytes", std::uint64_t{0});
   facts.net_raw = optional_member<bool>(process, "net_raw");
   facts.connections = status.value("connections", std::uint64_t{0});
+  const Json tickle_acks = part_of(part_of(status, "failover"), "tickle_acks");
+  facts.clients = std::max({facts.connections, tickle_acks.value("clients_known", std::uint64_t{0}),
+                            status.value("persistent_sessions", std::uint64_t{0})});
   facts.connections_max = status.value("connections_max", std::uint64_t{0});
   facts.connections_refused = part_of(status, "limits").value("max_connections", std::uint64_t{0});
   const Json memory = part_of(status, "memory");
@@ -351,9 +355,12 @@ void add_file_facts(doctor::Facts& facts) {
 void add_machine_facts(const std::string& keepalived_file, doctor::Facts& facts) {
   const Config& config = *facts.config;
   std::error_code error;
-  facts.kernel = {kernel_setting("core/somaxconn"), kernel_setting("netfilter/nf_conntrack_count"),
+  facts.kernel = {kernel_setting("core/somaxconn"),
+                  kernel_setting("netfilter/nf_conntrack_count"),
                   kernel_setting("netfilter/nf_conntrack_max"),
-                  kernel_setting("netfilter/nf_conntrack_tcp_loose")};
+                  kernel_setting("netfilter/nf_conntrack_tcp_loose"),
+                  neighbour_table_max(false),
+                  neighbour_table_max(true)};
   facts.proxy =
       first_running_program({"haproxy", "nginx", "stunnel4", "stunnel", "envoy", "traefik"});
   if (config.failover.vip_role_file.empty()) return;

@@ -50,6 +50,8 @@ struct KernelFacts {
   std::optional<std::uint64_t> conntrack_max;    // The limit on tracked connections.
   // Nonzero if the firewall also tracks connections that began on another machine.
   std::optional<std::uint64_t> conntrack_tcp_loose;
+  std::optional<std::uint64_t> neighbours_v4{};  // net.ipv4.neigh.default.gc_thresh3
+  std::optional<std::uint64_t> neighbours_v6{};
 };
 
 // The failover.verdict of the status: whether the standby could take over.
@@ -85,6 +87,7 @@ struct Facts {
   std::uint64_t processors = 0;              // The processors that tandemqd may use; 0 if unknown.
   std::uint64_t memory_available_bytes = 0;  // The limit of its cgroup or machine; 0 if unknown.
   std::uint64_t connections = 0;
+  std::uint64_t clients = 0;  // The clients that may connect at once, also after a takeover.
   std::uint64_t connections_max = 0;      // 0 if unknown.
   std::uint64_t connections_refused = 0;  // The connections refused at that limit.
   std::optional<bool> net_raw;            // Whether tandemqd has CAP_NET_RAW.

@@ -85,3 +85,18 @@ TEST_CASE("a memory.max_bytes above the limit of the cgroup is a warning") {
   facts.config->memory.max_bytes = 256U << 20U;
   CHECK(found(facts, "resources", Diagnosis::Level::warning, "may kill the process"));
 }
+
+TEST_CASE("the neighbour table must have room for the clients of each family that is served") {
+  Facts facts = sound_facts();
+  facts.kernel.accept_queue = 4'096;
+  facts.kernel.neighbours_v4 = facts.kernel.neighbours_v6 = 1'024;
+  facts.clients = 800;
+  CHECK(found(facts, "kernel", Diagnosis::Level::ok, "all clients reconnect"));
+  facts.clients = 2'000;
+  CHECK_FALSE(found(facts, "kernel", Diagnosis::Level::ok, ""));
+  CHECK(found(facts, "kernel", Diagnosis::Level::warning, "ipv4.neigh.default.gc_thresh3 = 8192"));
+  facts.kernel.neighbours_v4 = 8'192;
+  CHECK(found(facts, "kernel", Diagnosis::Level::ok, ""));
+  facts.config->listeners.emplace_back().host = "::";
+  CHECK(found(facts, "kernel", Diagnosis::Level::warning, "ipv6.neigh.default.gc_thresh3"));
+}
