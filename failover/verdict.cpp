@@ -14,8 +14,8 @@ namespace {
 // A restart of keepalived takes 1.2 s, and a node that starts waits for its first responses.
 constexpr Milliseconds kBlockerGrace = 2s;
 
-constexpr std::array<std::string_view, 5> kVerdictStates = {"absent", "behind", "blocked", "manual",
-                                                            "ready"};
+constexpr std::array<std::string_view, 6> kVerdictStates = {"absent",  "behind", "blocked",
+                                                            "blocked", "manual", "ready"};
 constexpr std::string_view kBeforeRemedy = ". ";
 constexpr const char* kRunDoctor = "Run 'tandemqctl doctor' on that node";
 // The peer compares these texts, so they are part of the protocol.
@@ -80,6 +80,12 @@ Verdict connected_verdict(const VerdictFacts& facts, const std::string& standby,
     return {Verdict::State::behind,
             "it is not in sync yet",
             "Keep both nodes running: 'tandemqctl wait --in-sync' waits for it",
+            false,
+            {}};
+  if (!facts.blocked_ports.empty())
+    return {Verdict::State::firewalled,
+            "the primary cannot reach its " + facts.blocked_ports,
+            "Check the firewall of the standby. To switch over regardless, add --force",
             false,
             {}};
   if (facts.policy == FailoverPolicy::manual)

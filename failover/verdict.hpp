@@ -61,7 +61,8 @@ struct VerdictFacts {
   bool in_sync = false;
   FailoverPolicy policy = FailoverPolicy::heartbeat;
   std::string own_blocker;
-  std::string peer_blocker;  // The last blocker that the peer has sent.
+  std::string peer_blocker;     // The last blocker that the peer has sent.
+  std::string blocked_ports{};  // The standby's client ports that probes do not reach, or "".
 };
 
 struct Verdict {
@@ -69,8 +70,11 @@ struct Verdict {
     absent,   // No standby follows a primary.
     behind,   // The standby is not in sync.
     blocked,  // A fault on the standby needs an operator.
-    manual,   // The standby would serve after `tandemqctl promote`.
-    ready,    // The standby would serve by itself.
+    // Its only fault is a port that probes do not reach. This is shown as `blocked`. But clients
+    // may still reach the port, so the node stays ready for load balancers, and takes over.
+    firewalled,
+    manual,  // The standby would serve after `tandemqctl promote`.
+    ready,   // The standby would serve by itself.
   };
   State state = State::absent;
   std::string reason;       // A clause about the standby. Empty if it is ready.

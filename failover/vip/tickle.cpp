@@ -5,6 +5,7 @@ namespace {
 
 constexpr std::size_t kChecksumAt = 16;
 constexpr std::uint8_t kWordsOfHeader = 5U << 4U;
+constexpr std::uint8_t kSynFlag = 0x02;
 constexpr std::uint8_t kAckFlag = 0x10;
 constexpr std::uint32_t kTcp = 6;  // The IP protocol number.
 
@@ -35,17 +36,25 @@ std::uint32_t checksum_of(const FourTuple& client, const Segment& segment) {
   return ~sum & 0xFFFFU;
 }
 
-}  // namespace
-
-Segment ack_segment(const FourTuple& client, std::uint32_t sequence) {
+Segment bare_segment(const FourTuple& client, std::uint32_t sequence, std::uint8_t flags) {
   Segment segment{};
   put(segment, 0, client.ours.port, 2);
   put(segment, 2, client.theirs.port, 2);
   put(segment, 4, sequence, 4);
   segment[12] = kWordsOfHeader;
-  segment[13] = kAckFlag;
+  segment[13] = flags;
   put(segment, kChecksumAt, checksum_of(client, segment), 2);
   return segment;
+}
+
+}  // namespace
+
+Segment ack_segment(const FourTuple& client, std::uint32_t sequence) {
+  return bare_segment(client, sequence, kAckFlag);
+}
+
+Segment syn_segment(const FourTuple& ends, std::uint32_t sequence) {
+  return bare_segment(ends, sequence, kSynFlag);
 }
 
 }  // namespace tandemq::failover

@@ -19,5 +19,8 @@ inline constexpr std::size_t kTcpHeaderBytes = 20;
 // each attempt.
 std::array<std::uint8_t, kTcpHeaderBytes> ack_segment(const FourTuple& client,
                                                       std::uint32_t sequence);
+// Returns a bare SYN in the same form.
+std::array<std::uint8_t, kTcpHeaderBytes> syn_segment(const FourTuple& ends,
+                                                      std::uint32_t sequence);
 
 }  // namespace tandemq::failover

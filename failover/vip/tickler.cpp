@@ -44,8 +44,7 @@ int open_raw(int family) {
 Tickler::Tickler(asio::io_context& io, const std::string& vip, Log log,
                  std::function<bool()> is_routed_here)
     : timer_(io), log_(std::move(log)), is_routed_here_(std::move(is_routed_here)) {
-  for (const std::string& one : vip_addresses(vip))
-    vips_.push_back(parse_ip_address(without_prefix(one)).value_or(IpAddress()));
+  vips_ = parse_vip_addresses(vip);
 }
 
 Result<void> Tickler::check() {

@@ -2,6 +2,7 @@
 
 #include "base/fmt.hpp"
 #include "base/text.hpp"
+#include "cli/wanted_state.hpp"
 #include "config/config.hpp"
 #include "config/host_port.hpp"
 #include "config/vip_addresses.hpp"
@@ -83,7 +84,7 @@ DrillSnapshot drill_snapshot_of(const Json& status) {
   return snapshot;
 }
 
-Result<void> check_drill_possible(const Json& status) {
+Result<void> check_drill_possible(const Json& status, bool force) {
   const Json peer = part_of(status, "peer");
   const std::string name = text_of(peer, "node").empty() ? "the other node" : text_of(peer, "node");
   if (peer.empty()) return failure("This node has no peer: replication.peer is not set.");
@@ -96,6 +97,11 @@ Result<void> check_drill_possible(const Json& status) {
         "The standby {} is not in sync, so it could not take over: 'tandemqctl wait --in-sync' "
         "waits until it is.",
         name);
+  if (has_blocked_port(status) && force) return {};  // The switchover refuses any other fault.
+  if (has_blocked_port(status))
+    return failure(
+        "A client port seems to be blocked: see 'tandemqctl problems'. To run the drill "
+        "regardless, add --force.");
   const Json verdict = part_of(part_of(status, "failover"), "verdict");
   if (text_of(verdict, "state") == "blocked")
     return failure("The standby {} could not take over: {}. {}.", name, text_of(verdict, "reason"),

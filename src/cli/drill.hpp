@@ -56,7 +56,8 @@ struct Drill {
 };
 
 // Fails, with the reason, unless `status` is that of a primary whose standby can take over.
-Result<void> check_drill_possible(const Json& status);
+// With `force`, a blocked client port is no obstacle.
+Result<void> check_drill_possible(const Json& status, bool force = false);
 
 // Returns the longest interval between `begin` and `end` without a response. `response_times` may
 // be in any order.

@@ -7,6 +7,7 @@
 #include "cli/handlers.hpp"
 #include "cli/output.hpp"
 #include "cli/prober.hpp"
+#include "cli/restart.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/terminal.hpp"
 #include "cli/wanted_state.hpp"
@@ -55,6 +56,7 @@ class DrillRun {
 
   const AdminClient client_;
   const Request& request_;
+  const bool force_ = request_.arguments.value("force", false);
   const Milliseconds timeout_;
   RowTable table_;
   std::vector<DrillTarget> targets_;
@@ -94,7 +96,7 @@ int DrillRun::run() {
 Result<void> DrillRun::prepare() {
   const auto status = client_.ask("status");
   if (!status) return failure(status.error().text);
-  if (auto may = check_drill_possible(*status); !may) return may;
+  if (auto may = check_drill_possible(*status, force_); !may) return may;
   const auto settings = ask_settings(client_);
   if (!settings) return failure(settings.error().text);
   auto targets = drill_targets(settings->config, text_of(request_.arguments, "probe"));
@@ -153,7 +155,7 @@ Result<DrillSnapshot> DrillRun::move(const WantedState& wanted, DrillSwitchover&
   response_times_.clear();
   probes_before_ = prober_->probe_count();
   began_ = Steady::now();
-  const auto moved = client_.ask("switchover");
+  const auto moved = client_.ask("switchover", switchover_arguments(force_));
   if (!moved) return failure(moved.error().text);
   const Steady::time_point moved_at = Steady::now();
   made.to = text_of(*moved, "to");

@@ -1,14 +1,17 @@
 #include "cli/restart.hpp"
 
 #include "base/fmt.hpp"
+#include "cli/wanted_state.hpp"
 
 namespace tandemq {
 
-RestartStep restart_step(const Json& status) {
+RestartStep restart_step(const Json& status, bool force) {
   const Json peer = part_of(status, "peer");
   if (peer.empty() || text_of(status, "role") != "primary") return RestartStep::restart;
   const Json verdict = part_of(part_of(status, "failover"), "verdict");
   if (verdict.value("may_switch", false)) return RestartStep::switchover;
+  if (force && has_blocked_port(status) && peer.value("in_sync", false))
+    return RestartStep::switchover;
   const bool needs_repair = text_of(verdict, "state") == "blocked";
   return peer.value("connected", false) && !needs_repair ? RestartStep::wait : RestartStep::blocked;
 }

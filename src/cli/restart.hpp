@@ -16,7 +16,12 @@ enum class RestartStep : std::uint8_t {
   blocked,     // The standby is disconnected or blocked.
 };
 
-RestartStep restart_step(const Json& status);
+// Returns the next step. With `force`, a blocked client port does not prevent a switchover.
+RestartStep restart_step(const Json& status, bool force = false);
+// Returns the arguments for `switchover`. An older broker does not know `force`, even if false.
+inline Json switchover_arguments(bool force) {
+  return force ? Json{{"force", true}} : Json::object();
+}
 // Returns the error message that the primary was not restarted because its standby cannot take
 // over, with the reason and the remedy from `status`.
 std::string restart_refusal(const Json& status);

@@ -22,15 +22,16 @@ constexpr int kSwitchoversMax = 2;
 
 class RestartRun {
  public:
-  RestartRun(const AdminClient& client, Milliseconds timeout, const BeforeRestart& before)
-      : client_(client), timeout_(timeout), before_(before) {}
+  RestartRun(const AdminClient& client, Milliseconds timeout, const BeforeRestart& before,
+             bool force)
+      : client_(client), timeout_(timeout), before_(before), force_(force) {}
 
   Result<std::string> run() {
     while (true) {
       const auto status = await_status(client_, before_ ? timeout_ - waited() : 0ms);
       if (!status && !before_) return restart_unresponsive();
       if (!status) return failure("Not restarted: " + status.error().text);
-      const RestartStep step = restart_step(*status);
+      const RestartStep step = restart_step(*status, force_);
       if (!checked_ && !check_config())
         return failure("Not restarted: the broker would not start with this configuration.");
       checked_ = true;
@@ -61,7 +62,7 @@ class RestartRun {
       return failure(
           "Not restarted: the other node hands the primary role back after each switchover. The "
           "broker keeps running. Run 'tandemqctl doctor' there.");
-    const auto moved = client_.ask("switchover");
+    const auto moved = client_.ask("switchover", switchover_arguments(force_));
     if (moved) ++switchovers_;
     if (!moved && (++refusals_ == kRefusalsMax || waited() >= timeout_))
       return failure(
@@ -95,6 +96,7 @@ class RestartRun {
   const AdminClient& client_;
   const Milliseconds timeout_;
   const BeforeRestart& before_;
+  const bool force_;
   const Clock::time_point began_ = Clock::now();
   bool checked_ = false;
   bool waits_ = false;
@@ -124,13 +126,14 @@ Result<void> await_pair(const AdminClient& client, Milliseconds timeout) {
 
 Result<std::string> restart_node(const AdminClient& client, Milliseconds timeout,
                                  const BeforeRestart& before) {
-  return RestartRun(client, timeout, before).run();
+  return RestartRun(client, timeout, before, false).run();
 }
 
 int run_restart(const AdminClient& client, const Request& request) {
   const auto timeout = parse_duration(request.arguments.value("timeout", std::string("5m")));
   if (!timeout) return print_usage_error(timeout.error().text);
-  const auto done = restart_node(client, *timeout, nullptr);
+  const auto done =
+      RestartRun(client, *timeout, nullptr, request.arguments.value("force", false)).run();
   return done ? print_record(request, Json{{"done", *done}}) : print_error(done.error());
 }
 

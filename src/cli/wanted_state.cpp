@@ -62,4 +62,8 @@ Result<Milliseconds> parse_duration(std::string_view text) {
       "'{}' is not a duration: expected 500ms, 30s or 5m, for example, and at most a day.", text);
 }
 
+bool has_blocked_port(const Json& status) {
+  return text_of(part_of(status, "failover"), "client_ports") == "blocked";
+}
+
 }  // namespace tandemq

@@ -25,4 +25,7 @@ Json state_of(const Json& status);
 // Parses "500ms", "30s", "5m", "2h" or a number of seconds. Fails for more than a day.
 Result<Milliseconds> parse_duration(std::string_view text);
 
+// Returns whether the probes have found a blocked client port on either node.
+bool has_blocked_port(const Json& status);
+
 }  // namespace tandemq

@@ -12,6 +12,13 @@ std::vector<std::string> vip_addresses(const std::string& text) {
   return split_words(text);
 }
 
+std::vector<IpAddress> parse_vip_addresses(const std::string& text) {
+  std::vector<IpAddress> addresses;
+  for (const std::string& word : vip_addresses(text))
+    if (const auto address = parse_ip_address(without_prefix(word))) addresses.push_back(*address);
+  return addresses;
+}
+
 std::string without_prefix(const std::string& address) {
   return address.substr(0, address.find('/'));
 }

@@ -1,6 +1,8 @@
 // Splits and searches the list of virtual IP addresses in vip.address. Pure functions; any thread.
 #pragma once
 
+#include "base/ip_address.hpp"
+
 #include <string>
 #include <vector>
 
@@ -10,6 +12,8 @@ struct ListenerConfig;
 
 // Splits a list such as "192.0.2.10/24 2001:db8::10/64" into its addresses.
 std::vector<std::string> vip_addresses(const std::string& text);
+// Returns the addresses of such a list as values, and skips invalid ones.
+std::vector<IpAddress> parse_vip_addresses(const std::string& text);
 // Removes the prefix length, such as "/24", from an address.
 std::string without_prefix(const std::string& address);
 // Returns whether vip.address lists the address. Prefixes are not compared.

@@ -28,7 +28,8 @@ void Node::hand_over_and_exit() {
   // Draining and the offer may each take replication.timeout_ms. The standby's claim at a witness
   // has no limit.
   schedule_exit(std::chrono::steady_clock::now() + 2 * config_.replication.timeout);
-  pair_->requests().switchover([this](const Result<Json>& moved) {
+  // The switchover is forced, because the standby takes over after the exit anyway.
+  pair_->requests().switchover(true, [this](const Result<Json>& moved) {
     if (moved) {
       log_->info("this node stops in {} ms (shutdown.delay_ms)", config_.shutdown_delay.count());
       exit_at_ = std::chrono::steady_clock::now() + config_.shutdown_delay;

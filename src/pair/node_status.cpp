@@ -127,6 +127,7 @@ Json to_json(const FailoverStatus& failover) {
     put(gateway, "seen_ms_ago", failover.gateway_age);
   }
   json["client_network"] = failover.client_network;
+  put(json, "client_ports", failover.client_ports);
   return json;
 }
 

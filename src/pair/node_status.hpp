@@ -46,6 +46,7 @@ struct PeerStatus {
   std::string problem;           // The reason why there is no connection, or no full sync.
   SinkProblems sink_problems{};  // Empty without a connection.
   std::string duplicate{};  // The host of a second machine that claims to be the peer, or empty.
+  std::string blocked_ports{};   // See PairStatus::blocked_ports. Empty without a connection.
 };
 
 struct ReplicationStatus {
@@ -115,6 +116,8 @@ struct FailoverStatus {
   std::optional<bool> gateway_reachable{};  // Empty without failover.gateway.
   std::optional<Milliseconds> gateway_age{};
   std::string_view client_network;
+  // The result of PortProbe for both nodes: "open", "blocked" or "unknown". Empty without probes.
+  std::string client_ports{};
 };
 
 struct WitnessStatus {
@@ -151,6 +154,10 @@ struct PairStatus {
   bool is_follower = false;           // Whether this node is a follower, or was one until promoted.
   std::string other_primary{};        // The node that is also a primary, at another site.
   std::optional<RelayStats> relay{};  // Empty unless this node or its primary has failover.relay.
+  // This node's client ports that the peer cannot reach, such as "port 1883 (192.0.2.1)", or "".
+  std::string blocked_ports{};
+  // The MAC addresses of other hosts that use a virtual IP address, by address; primary only.
+  std::map<std::string, std::string> vip_conflicts{};
 };
 
 struct NodeStatus {

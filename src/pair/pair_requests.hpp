@@ -50,8 +50,10 @@ class PairRequests {
   // refusal. With `force`, it does so even if acknowledged messages may be missing here or another
   // primary may exist.
   void promote(bool force, PairReply reply);
-  // Makes the standby the primary. Works on either node.
-  void switchover(PairReply reply) { parts_.switchover.request(std::move(reply)); }
+  // Makes the standby the primary. Works on either node. See PairSwitchover::request().
+  void switchover(bool force, PairReply reply) {
+    parts_.switchover.request(force, std::move(reply));
+  }
   // Makes this follower the primary in place of the promoted node that it follows.
   void site_handover(PairReply reply) { parts_.switchover.request_site(std::move(reply)); }
   // Makes this primary a standby, after a switchover if one is possible, and replies when that is

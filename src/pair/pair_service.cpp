@@ -50,10 +50,12 @@ PairService::PairService(NodeParts node, Callbacks callbacks)
                     [this] { return readiness(); },
                     [this](Readiness& ours) {
                       add_rules(controller_.rules(), ours);
+                      ports_.add_to(ours);
                       ours.settings.emplace_back(kVipEntry, node_.config().failover.vip_address);
                     },
                     [this](const Readiness& theirs) {
                       if (!node_.is_follower()) controller_.on_peer_rules(theirs);
+                      ports_.on_readiness(theirs);
                     },
                     [this](Milliseconds ahead) { follow_primary_clock(ahead); },
                     [this](const std::string& text) { node_.log->warn("{}", text); },
@@ -195,6 +197,7 @@ void PairService::poll() {
   service_.poll();
   log_wait();
   watch_blocker();
+  watch_client_network();
   probes_.announce();
   switchover_.poll();
   if (links_.has_link()) return;
@@ -262,6 +265,18 @@ void PairService::watch_blocker() {
   if (std::exchange(logged_blocker_, text) != text && !text.empty() && faults.listeners.empty())
     node_.log->warn("{} could not take over: {}", leads ? controller_.peer().node : "this node",
                     text);
+}
+
+void PairService::watch_client_network() {
+  const bool holds_vip = links_.leads() && virtual_ip_->is_here() == true;
+  vip_conflicts_.poll(holds_vip);
+  const Milliseconds silence = node_.clock.now() - controller_.facts().contact_at;
+  const PortProbe::View view{.hears_peer = links_.has_link() && silence < PortProbe::kInterval,
+                             .is_cut_off = failover::is_gateway_blocker(blocker_.text()) &&
+                                           !failover::is_gateway_blocker(peer_status_.blocker()),
+                             .holds_vip = holds_vip && peer_status_.peer_has_vip() == false &&
+                                          !vip_conflicts_.suspects_conflict()};
+  if (ports_.poll(view)) peer_status_.resend();
 }
 
 // With different router ids, a node that takes over cannot outbid a primary that hangs.
@@ -446,11 +461,14 @@ PairStatus PairService::status() const {
   failover = failover_status(controller_.machine().role(), controller_.facts(),
                              controller_.settings(), node_.history.events(), now);
   probes_.add_to(failover);
+  ports_.add_to(status);
+  vip_conflicts_.add_to(status);
   const bool follows = status.peer.connected && (links_.leads() || status.peer.role == "primary");
-  failover.verdict = failover::verdict_of({links_.leads(), follows,
-                                           status.peer.in_sync && !status.replication.outdated,
-                                           controller_.settings().policy, blocker_.text(),
-                                           node_.is_follower() ? "" : peer_status_.blocker()});
+  failover.verdict = failover::verdict_of(
+      {links_.leads(), follows, status.peer.in_sync && !status.replication.outdated,
+       controller_.settings().policy, blocker_.text(),
+       node_.is_follower() ? "" : peer_status_.blocker(),
+       links_.leads() ? status.peer.blocked_ports : status.blocked_ports});
   const bool is_blocked = failover.verdict.state == failover::Verdict::State::blocked;
   const std::string blocker = links_.leads() ? failover.verdict.unreachable
                               : is_blocked   ? failover.verdict.text()

@@ -35,6 +35,8 @@
 #include "pair/pair_requests.hpp"
 #include "pair/pair_switchover.hpp"
 #include "pair/peer_status_exchange.hpp"
+#include "pair/port_probe.hpp"
+#include "pair/vip_conflict_watch.hpp"
 #include "replication/feed.hpp"
 
 #include <functional>
@@ -158,6 +160,7 @@ class PairService {
   [[nodiscard]] std::string waits_for() const;
   void log_wait();
   void watch_blocker();
+  void watch_client_network();
   [[nodiscard]] Readiness readiness() const;
   void follow_primary_clock(Milliseconds ahead);
 
@@ -183,6 +186,8 @@ class PairService {
   PairRelay relay_{node_, links_};
   NetworkProbes probes_;
   ListenerProbe listeners_;
+  PortProbe ports_{node_};
+  VipConflictWatch vip_conflicts_{node_};
   PairSwitchover switchover_;
   FenceCommand fence_;
   PairRequests requests_;

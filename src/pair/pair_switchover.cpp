@@ -8,11 +8,18 @@ namespace tandemq {
 
 // ---------------------------------------------------------------- requests
 
-void PairSwitchover::request(PairReply reply) {
+void PairSwitchover::request(bool force, PairReply reply) {
   if (node_.is_follower())
     return reply(
         failure("There is no switchover between sites, except with 'tandemqctl site switchover' "
                 "after a disaster: see docs/guides/failback.md."));
+  const PairStatus status = pair_.status();
+  const std::string& ports = links_.leads() ? status.peer.blocked_ports : status.blocked_ports;
+  if (!force && !ports.empty())
+    return reply(failure(
+        "Clients probably cannot reach {} of the standby {}. Check its firewall. To switch over "
+        "regardless, add --force.",
+        ports, links_.leads() ? status.peer.node : node_.config().node_id));
   const auto begun = links_.leads() ? begin_if_ready() : links_.receiver().request_switchover();
   if (!begun) return reply(tl::unexpected(begun.error()));
   await(std::move(reply));

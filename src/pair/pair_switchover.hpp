@@ -24,7 +24,8 @@ class PairSwitchover {
 
   // ---- Requests.
   // Starts a switchover for an operator. Works on either node of a pair, but not on a follower.
-  void request(PairReply reply);
+  // Without `force`, it fails if probes do not reach a client port of the standby.
+  void request(bool force, PairReply reply);
   // Asks the promoted node that this follower follows to hand over to it.
   void request_site(PairReply reply);
   // Starts a switchover that the standby has requested, or sends a refusal. Only for the primary.

@@ -37,6 +37,12 @@ TEST_CASE("the verdict decides about a standby that is in sync") {
              {"remedy", "Plug it in"}};
   CHECK(restart_step(status) == RestartStep::blocked);
   CHECK(restart_refusal(status).find("take over: no cable. Plug it in. ") != std::string::npos);
+  CHECK(restart_step(status, true) == RestartStep::blocked);
+  Json firewalled = status;
+  firewalled["peer"]["in_sync"] = true;
+  firewalled["failover"]["client_ports"] = "blocked";
+  CHECK(restart_step(firewalled) == RestartStep::blocked);
+  CHECK(restart_step(firewalled, true) == RestartStep::switchover);
   verdict["may_switch"] = true;
   CHECK(restart_step(status) == RestartStep::switchover);
 }

@@ -47,6 +47,7 @@ Failover:
     reachable: boolean Whether the gateway responds.
     seen_ms_ago?
   client_network: text The state of the clients' network, as this node sees it.
+  client_ports?: (open|blocked|unknown) The result of the probes of both nodes' client ports.
 
 Peer:
   address: text The address of the other node.

@@ -42,7 +42,8 @@ constexpr Command kPairCommands[] = {
      .arguments = {text("probe",
                         "Where clients connect, as HOST:PORT,... (default: vip.address with "
                         "keepalived, or else this node's listener and the same port on its peer)."),
-                   text("timeout", "The time limit for each step, such as 30s (default: 5m).")},
+                   text("timeout", "The time limit for each step, such as 30s (default: 5m)."),
+                   flag("force", "Switch over even if a client port seems to be blocked.")},
      .columns = {{"step", "STEP"}, {"item", "ITEM"}, {"value", "VALUE", Show::count}}},
 
     {.name = "pair create",
@@ -199,7 +200,8 @@ constexpr Command kPairCommands[] = {
          "command. Exits with 0 only if the broker restarted and the pair is in sync again.",
      .effect = Effect::changes,
      .place = Place::assisted,
-     .arguments = {text("timeout", "How long to wait for the peer, such as 30s (default: 5m).")},
+     .arguments = {text("timeout", "How long to wait for the peer, such as 30s (default: 5m)."),
+                   flag("force", "Switch over even if a client port seems to be blocked.")},
      .columns = {{"done", "done"}}},
 
     {.name = "vip list",
@@ -298,6 +300,7 @@ constexpr Command kPairCommands[] = {
                     "fails, the old primary keeps serving.",
      .effect = Effect::changes,
      .place = Place::node,
+     .arguments = {flag("force", "Switch over even if a client port seems to be blocked.")},
      .columns = kMoveColumns},
 
     {.name = "fence",

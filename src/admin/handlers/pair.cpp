@@ -71,8 +71,10 @@ Result<Json> demote(const AdminContext& admin, const Json&) {
   return ask_pair(admin, [](PairRequests& pair, auto reply) { pair.demote(reply); });
 }
 
-Result<Json> switch_over(const AdminContext& admin, const Json&) {
-  return ask_pair(admin, [](PairRequests& pair, auto reply) { pair.switchover(reply); });
+Result<Json> switch_over(const AdminContext& admin, const Json& arguments) {
+  const bool force = arguments.value("force", false);
+  return ask_pair(admin,
+                  [force](PairRequests& pair, auto reply) { pair.switchover(force, reply); });
 }
 
 Result<Json> hand_over_site(const AdminContext& admin, const Json&) {

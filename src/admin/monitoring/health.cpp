@@ -30,7 +30,8 @@ std::string describe_vip_problem(const NodeStatus& status) {
 }
 
 bool is_ready_standby(const PairStatus& pair) {
-  return pair.failover.verdict.is_standby_fit() || pair.blocked_only_by_api;
+  return pair.failover.verdict.state >= failover::Verdict::State::firewalled ||
+         pair.blocked_only_by_api;
 }
 
 bool relay_fails(const PairStatus& pair) {
@@ -43,6 +44,8 @@ std::string describe_standby(const PairStatus& pair) {
     return fmt::format("This standby is in sync, but cannot pass clients on to the primary: {}.",
                        pair.relay->problem);
   if (verdict.is_standby_fit()) return "This node is the standby and is in sync.";
+  if (verdict.state == failover::Verdict::State::firewalled)
+    return fmt::format("This node is the standby and is in sync, but {}.", verdict.reason);
   if (pair.blocked_only_by_api)
     return "This node is the standby and is in sync, but cannot take over while the Kubernetes API "
            "is away.";

@@ -138,6 +138,11 @@ constexpr ConfigOption kPairOptions[] = {
      "Whether the standby accepts clients too, and passes their connections on to the primary. A "
      "load balancer can then check /health/ready on both nodes, and a switchover does not wait for "
      "its checks. Use the same value on both nodes."},
+    {"failover.probe_ports", [](Config& c) -> ConfigField { return &c.failover.probe_ports; },
+     any(), kLive,
+     "Whether the nodes probe each other's client ports, and report a port that a firewall blocks. "
+     "The probes need CAP_NET_RAW, and never cause or prevent a failover. If the firewalls must "
+     "admit only clients, set this to false on either node."},
     {"heartbeat.interval_ms",
      [](Config& c) -> ConfigField { return &c.replication.heartbeat_interval; }, number(10, 10'000),
      kAfterRestart, "The interval between the primary's heartbeats, in milliseconds."},

@@ -1,0 +1,57 @@
+// PortProbe: finds client ports that a firewall blocks. Once a second, each node sends a bare SYN
+// to the other's client ports, over the clients' network. The receiver watches for it with a raw
+// socket, which sees a packet after the firewall and before TCP. So the result is the same whether
+// the firewall drops or rejects, and whether the port is listening, closed or overloaded. No
+// handshake completes, so a listener never sees a probe. The result is only reported.
+// Owned by PairService; core thread.
+#pragma once
+
+#include "os/descriptor.hpp"
+#include "pair/node_parts.hpp"
+#include "pair/node_status.hpp"
+#include "pair/port_report.hpp"
+
+#include <map>
+#include <optional>
+#include <string>
+
+namespace tandemq {
+
+class PortProbe {
+ public:
+  static constexpr Milliseconds kInterval = 1s;
+
+  struct View {
+    bool hears_peer = false;  // The peer is connected, and has responded within kInterval.
+    bool is_cut_off = false;  // This node is known to have lost the clients' network.
+    bool holds_vip = false;   // The virtual IP addresses lead to this node and to no other host.
+  };
+
+  // Without CAP_NET_RAW, and on a follower, the object does nothing.
+  explicit PortProbe(const NodeParts& node);
+
+  // Runs a round if one is due. Returns whether this node's report has changed.
+  bool poll(const View& view);
+  void on_readiness(const Readiness& theirs) { theirs_ = port_report_in(theirs); }
+  void add_to(Readiness& ours) const;
+  void add_to(PairStatus& status) const;
+
+ private:
+  struct Port {
+    PortState state;
+    IpAddress prober;
+    Descriptor socket;  // The raw socket for the probes from `prober`; empty after an error.
+  };
+
+  PortReport run_round(const View& view);
+  PortState::Value check(const IpEndpoint& endpoint, Port& port, bool expects_probe) const;
+
+  const NodeParts& node_;
+  const bool is_possible_;
+  Instant due_at_;
+  std::optional<PortReport> ours_;  // Each is empty if its node takes no part.
+  std::optional<PortReport> theirs_;
+  std::map<std::string, Port> ports_;  // By format_endpoint().
+};
+
+}  // namespace tandemq
