@@ -46,7 +46,7 @@ struct PeerStatus {
   std::string problem;           // The reason why there is no connection, or no full sync.
   SinkProblems sink_problems{};  // Empty without a connection.
   std::string duplicate{};  // The host of a second machine that claims to be the peer, or empty.
-  std::string blocked_ports{};   // See PairStatus::blocked_ports. Empty without a connection.
+  std::string blocked_ports{};  // See PairStatus::blocked_ports. Empty without a connection.
 };
 
 struct ReplicationStatus {

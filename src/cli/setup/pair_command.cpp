@@ -98,6 +98,21 @@ void note_certificates_without(const std::string& vip, const Config& config) {
           path, vip));
 }
 
+// A firewall may admit only the devices' network, which is no fault.
+void give_up_port_probes(PairNode& node) {
+  const auto done = node.turn_off_port_probes();
+  print_note(
+      "The nodes cannot reach all of each other's client ports. Make sure that the "
+      "firewalls of both machines admit your clients.");
+  print_note(done
+                 ? fmt::format(
+                       "The port probes are turned off, so a blocked port will go unnoticed. To "
+                       "turn them on, "
+                       "admit the other node too, remove failover.probe_ports from {}, and reload.",
+                       kPairConf)
+                 : "failover.probe_ports could not be turned off: " + done.error().text);
+}
+
 class PairCreator {
  public:
   PairCreator(const AdminClient& client, ClientRoute route, std::string node, Config config)
@@ -242,9 +257,11 @@ Result<std::string> PairCreator::form(PairWire& wire, PairNode& node, const Mach
       done && text_of(client_.ask("status").value_or(Json::object()), "role") == "standby";
   const std::string text = has_handed_over ? created_message(*plan, second.node, first.node)
                                            : created_message(*plan, first.node, second.node);
+  const bool probes_fail = done && !replaces_ && node.port_probes_fail();
   if (done) done = wire.finish(text);
   if (!done) return tl::unexpected(done.error());
   node.keep();
+  if (probes_fail) give_up_port_probes(node);
   if (!replaces_ && !plan->vip.empty()) note_certificates_without(plan->vip, config_);
   return text;
 }

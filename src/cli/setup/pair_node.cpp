@@ -7,6 +7,7 @@
 #include "cli/wanted_state.hpp"
 #include "config/command_words.hpp"
 #include "config/finding.hpp"
+#include "config/text_files.hpp"
 #include "failover/membership.hpp"
 #include "os/path_owner.hpp"
 
@@ -24,6 +25,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr Milliseconds kSyncPollInterval = 100ms;
 constexpr Seconds kFirstResponseTimeout = 30s;
+constexpr Seconds kPortProbeTimeout = 12s;
 constexpr Seconds kCommandRetryTime = 2s;  // The broker repeats a failed vip.command three times.
 // The files that belong to one node and cluster. A node without replication.secret_file, such as
 // a follower, keeps its own keys in the last two.
@@ -153,6 +155,25 @@ Result<void> PairNode::await_pair(Milliseconds timeout,
     std::this_thread::sleep_for(kSyncPollInterval);
   }
   return failure("Interrupted.");
+}
+
+bool PairNode::port_probes_fail() const {
+  Result<Json> status;
+  poll_until(kPortProbeTimeout, [&] {
+    status = client_.ask("status");
+    return is_interrupted() ||
+           (status && text_of(part_of(*status, "failover"), "client_ports") != "unknown");
+  });
+  return status && has_blocked_port(*status);
+}
+
+Result<void> PairNode::turn_off_port_probes() {
+  const auto settings = read_text_file(kPairConf);
+  if (!settings) return tl::unexpected(settings.error());
+  if (auto done = put({{kPairConf, *settings + "failover.probe_ports = false\n"}}); !done)
+    return done;
+  files_.keep();
+  return systemctl({"reload", kBrokerUnit});
 }
 
 void PairNode::keep() {

@@ -36,6 +36,10 @@ class PairNode {
   // Waits until the nodes are in sync and, on a primary, keepalived has assigned the virtual IP.
   // Calls `check` ten times a second. Fails if `check` fails, on a timeout, and on a signal.
   Result<void> await_pair(Milliseconds timeout, const std::function<Result<void>()>& check);
+  // Waits a few seconds for the first result of the port probes, and returns whether they fail.
+  [[nodiscard]] bool port_probes_fail() const;
+  // Turns the port probes off for both nodes. Call it after keep().
+  Result<void> turn_off_port_probes();
   // Makes the changes final, and deletes the data that were moved aside.
   void keep();
 

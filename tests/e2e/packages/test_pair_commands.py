@@ -28,6 +28,16 @@ def bare(machines):
     return both
 
 
+def test_port_probes_that_fail_from_the_start_are_turned_off(bare):
+    a, b = bare
+    a.network.firewall("b", f"tcp dport 1883 ip saddr != {address('clients', 'client')} drop")
+    assert "The port probes are turned off" in pair_up(a, b)[0]
+    for machine in bare:
+        wait_until(lambda machine=machine: " good\n" in machine.run("tandemqctl", "status"),
+                   "good health", machine.text)
+    a.run("tandemqctl", "switchover")
+
+
 def test_two_commands_make_a_pair_that_survives_the_loss_of_a_machine(bare, tmp_path):
     a, b = bare
     add_user(a)

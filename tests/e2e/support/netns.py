@@ -226,6 +226,12 @@ class Network:
             f"{table}\ndelete {table}\n{table} {{ chain ingress {{\n"
             f'type filter hook ingress device "{network}" priority 0;\n{rules}}}\n}}\n'))
 
+    def firewall(self, host, rule):
+        """Replaces the stateful firewall of `host` by one with this nftables rule for input."""
+        self.run(host, ["nft", "-f", "-"], input=(
+            "table inet wall\ndelete table inet wall\ntable inet wall { chain input {\n"
+            f"type filter hook input priority 0;\nct state established accept\n{rule}\n}}\n}}\n"))
+
     def unplug(self, host, *networks):
         """Pulls cables, all if none is named: the interfaces of `host` lose their carrier."""
         self._set_ports(host, networks, "down")
