@@ -146,7 +146,7 @@ std::string node_problems_of(const Json& status) {
     // The site that it used to follow is expected to be unreachable.
   } else if (status.contains("peer") && !status["peer"].value("connected", false)) {
     add(text, "the other node is not connected");
-  } else if (verdict == "behind" || verdict == "blocked") {
+  } else if (verdict == "absent" || verdict == "behind" || verdict == "blocked") {
     add(text, "the standby could not take over: " + text_at(status, "/failover/verdict/reason"));
   }
   add(text, text_at(status, "/failover/waiting_for"));

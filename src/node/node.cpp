@@ -227,7 +227,11 @@ void Node::check_as_primary(Primary& primary, std::uint64_t resident_bytes, Inst
   note_certificates(problems, certificates_.stats(clock_.wall()), now);
   standby_sinks_.close();  // A primary's sinks report over MQTT.
   if (pair_) pair_->set_sink_problems({});
-  if (pair_ && stop_at_.is_never()) note_nodes(problems, config_.node_id, pair_->status(), now);
+  if (pair_ && stop_at_.is_never()) {
+    const PairStatus pair = pair_->status();
+    note_nodes(problems, config_.node_id, pair, now);
+    problem_log_.watch_standby(problems, pair, now);
+  }
   note_invalid_bridges(context, now);
   problem_log_.poll(context, runner_.timings(), now);
   check_alerts(problems, now);
@@ -255,7 +259,7 @@ void Node::check_as_standby() {
   }
   note_storage(problems, now);
   note_crashes(problems, now);
-  expire_http_problems(problems, now);
+  expire_on_standby(problems, now);
   check_alerts(problems, now);
   // No primary is left to which the delay could lead the clients.
   if (exit_at_ && pair_->is_peer_dead()) exit_in_order();

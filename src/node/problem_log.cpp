@@ -16,9 +16,20 @@ constexpr std::size_t kProblemLinesMax = 20;
 constexpr Milliseconds kCommitCheckInterval = 10s;
 constexpr Milliseconds kSlowCommit = 100ms;  // On average.
 constexpr std::uint64_t kCommitsMin = 5;     // Fewer give no useful average.
+constexpr Milliseconds kBehindMax = 20s;     // A standby that restarts is back in sync sooner.
+constexpr Milliseconds kSteadySync = 10s;    // The time in sync after which setbacks are forgotten.
+constexpr unsigned kSetbacksMax = 3;         // One failure causes up to two.
 constexpr Milliseconds kFollowerBehind = 60s;
 constexpr Seconds kRenewalWindow = Days(14);
 constexpr std::int64_t kRenewalDivisor = 4;  // Short-lived certificates: the last quarter.
+
+// Records a problem of this kind for each subject with a detail, and resolves all others.
+void note_subjects(Problems& problems, ProblemKind kind,
+                   const std::map<std::string, std::string>& details, Instant now) {
+  for (const Problem& problem : problems.open(kind)) problems.resolve(kind, problem.subject);
+  for (const auto& [subject, detail] : details)
+    if (!detail.empty()) problems.record({kind, subject, {}, detail, {}, 0}, now);
+}
 
 void note_standby(Problems& problems, const PeerStatus& peer, Instant now) {
   // After a switchover, the rows of the old primary name this node.
@@ -163,13 +174,47 @@ void note_nodes(Problems& problems, const std::string& node, const PairStatus& p
   problems.end(ProblemKind::relay_failed, node);
   note_standby_sinks(problems, pair.peer.node, pair.peer.sink_problems, now);
   note_followers(problems, pair, now);
-  if (!pair.is_follower) note_standby(problems, pair.peer, now);
+  note_subjects(problems, ProblemKind::vip_conflict, pair.vip_conflicts, now);
+  if (pair.is_follower) return;
+  const PeerStatus& peer = pair.peer;
+  note_standby(problems, peer, now);
+  note_subjects(problems, ProblemKind::port_blocked,
+                {{node, pair.blocked_ports}, {peer.node, peer.blocked_ports}}, now);
+  const bool modes_differ =
+      peer.connected && std::ranges::count(peer.different_settings, "replication.mode") > 0;
+  note_subjects(problems, ProblemKind::modes_differ,
+                {{peer.node, std::string(modes_differ ? pair.replication.mode : "")}}, now);
 }
 
-void expire_http_problems(Problems& problems, Instant now) {
-  for (const ProblemKind kind : {ProblemKind::http_flood, ProblemKind::console_login})
+void expire_on_standby(Problems& problems, Instant now) {
+  for (const ProblemKind kind :
+       {ProblemKind::http_flood, ProblemKind::console_login, ProblemKind::port_blocked,
+        ProblemKind::vip_conflict, ProblemKind::standby_behind, ProblemKind::modes_differ})
     for (const Problem& one : problems.open(kind))
       if (one.last + rule_of(kind).resolved_after <= now) problems.end(kind, one.subject);
+}
+
+void ProblemLog::watch_standby(Problems& problems, const PairStatus& pair, Instant now) {
+  if (pair.is_follower) return;
+  const PeerStatus& peer = pair.peer;
+  had_standby_ = had_standby_ || peer.connected;
+  const Link link = !peer.connected ? Link::absent : peer.in_sync ? Link::in_sync : Link::behind;
+  const Link before = std::exchange(link_, link);
+  if (link != before) link_since_ = now;
+  if (link < before) {
+    setbacks_.first_at = std::min(setbacks_.first_at, now);
+    setbacks_.recur = ++setbacks_.count >= kSetbacksMax && now - setbacks_.first_at >= kBehindMax;
+  }
+  if (link == Link::in_sync && now - link_since_ >= kSteadySync) setbacks_ = {};
+  std::string detail;
+  if (setbacks_.recur) {
+    detail =
+        fmt::format("it has lost its connection or dropped out of sync {} times", setbacks_.count);
+  } else if (link == Link::behind && now - link_since_ >= kBehindMax) {
+    detail = fmt::format("it has been out of sync for {} ({})", format_duration(now - link_since_),
+                         pair.replication.phase);
+  }
+  note_subjects(problems, ProblemKind::standby_behind, {{peer.node, detail}}, now);
 }
 
 void ProblemLog::poll(BrokerContext& context, const CommitTimings& timings, Instant now) {
@@ -195,6 +240,7 @@ void ProblemLog::check_commit_times(BrokerContext& context, const CommitTimings&
                                     Instant now) {
   if (now - commits_at_ < kCommitCheckInterval) return;
   commits_at_ = now;
+  const bool had_standby = std::exchange(had_standby_, false);
   const Histogram::Snapshot commits = timings.commit_ns.snapshot();
   const Histogram::Snapshot fsyncs = timings.fsync_ns.snapshot();
   const Sums was = std::exchange(before_, {commits.count, commits.sum, fsyncs.count, fsyncs.sum});
@@ -209,14 +255,16 @@ void ProblemLog::check_commit_times(BrokerContext& context, const CommitTimings&
   const std::string took = fmt::format("{} ms", commit_time.count());
   const std::string reason =
       disk ? fmt::format("the disk of this node needs {} ms of them", fsync_time.count())
-           : fmt::format("the standby confirms late; the disk of this node needs {} ms of them",
+           : fmt::format("{}; the disk of this node needs {} ms of them",
+                         had_standby ? "the standby confirms late" : "the broker is overloaded",
                          fsync_time.count());
-  context.telemetry.notes.problems.record({ProblemKind::slow_commit,
-                                           disk ? context.policy.config.node_id : "standby",
-                                           {},
-                                           took,
-                                           reason},
-                                          now);
+  context.telemetry.notes.problems.record(
+      {ProblemKind::slow_commit,
+       disk || !had_standby ? context.policy.config.node_id : "standby",
+       {},
+       took,
+       reason},
+      now);
 }
 
 void ProblemLog::report(const std::vector<Problems::Update>& news) {

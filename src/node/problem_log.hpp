@@ -27,6 +27,8 @@ class ProblemLog {
 
   // Runs the checks, and logs the changes. Only for a primary.
   void poll(BrokerContext& context, const CommitTimings& timings, Instant now);
+  // Records the problem that the standby does not get or stay in sync. Call it before each poll().
+  void watch_standby(Problems& problems, const PairStatus& pair, Instant now);
   // Returns the backup check, which Node polls in either role.
   BackupWatch& backups() { return backups_; }
   [[nodiscard]] const BackupWatch& backups() const { return backups_; }
@@ -50,6 +52,16 @@ class ProblemLog {
   Sums before_;
   Instant commits_at_;          // The last check of commit times.
   Instant summarised_term_at_;  // Telemetry::started_at when log_sparkplug() wrote its line.
+  bool had_standby_ = false;    // Whether a standby has been connected since commits_at_.
+  enum class Link : std::uint8_t { absent, behind, in_sync };
+  Link link_ = Link::absent;  // The standby's state at the last check.
+  Instant link_since_;
+  struct Setbacks {  // The changes of link_ for the worse since the standby was steadily in sync.
+    unsigned count = 0;
+    Instant first_at = Instant::never();
+    bool recur = false;
+  };
+  Setbacks setbacks_;
 };
 
 // ---- Node calls these twice a second.
@@ -78,10 +90,12 @@ void note_standby_sinks(Problems& problems, const std::string& node, const SinkP
 void note_certificates(Problems& problems, const std::vector<CertificateStats>& certificates,
                        Instant now);
 // Records the problems that `pair` shows: an unreachable `node`, a standby that is missing or
-// cannot take over, its sinks, absent or lagging followers, and a second primary site.
+// cannot take over, its sinks, blocked ports, address conflicts, different modes, absent or lagging
+// followers, and a second primary site.
 void note_nodes(Problems& problems, const std::string& node, const PairStatus& pair, Instant now);
-// Ends stale admin.http problems on a standby, where poll() is not called.
-void expire_http_problems(Problems& problems, Instant now);
+// Ends stale problems on a standby, where poll() is not called: those of admin.http, and copies
+// about the pair that a restarted primary no longer knows.
+void expire_on_standby(Problems& problems, Instant now);
 // Formats a problem for the log: "SUBJECT: FINDING REMEDY".
 std::string line_of(const Problem& problem);
 

@@ -107,3 +107,16 @@ TEST_CASE("the problems that are shown and those that are not add up to the heal
   CHECK(text.find("7 problems") != std::string::npos);
   CHECK(text.find("\n5 more: ") != std::string::npos);
 }
+
+TEST_CASE("health is good only with a fit standby and without an open problem") {
+  const auto is_good = [](const Json& status, const std::vector<Json>& problems) {
+    return status_screen(status, problems, {}).find("health:      good") != std::string::npos;
+  };
+  CHECK(is_good(pair_status(), {Json{{"subject", "a"}, {"resolved", true}}}));
+  CHECK_FALSE(is_good(pair_status(), {Json{{"subject", "a"}, {"resolved", false}}}));
+  for (const char* state : {"absent", "behind", "blocked"}) {
+    Json status = pair_status();
+    status["failover"]["verdict"]["state"] = state;
+    CHECK_FALSE(is_good(status, {}));
+  }
+}

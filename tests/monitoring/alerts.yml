@@ -111,6 +111,7 @@ tests:
       - {series: 'tandemq_core_up{instance="a"}', values: 1x19 0x59 1x40}
       - {series: 'tandemq_standby_ready{instance="a"}', values: 1x19 0x59 1x40}
       - {series: 'tandemq_problems{kind="vip_unchecked"}', values: 0x19 1x59 0x40}
+      - {series: 'tandemq_problems{kind="port_blocked"}', values: 0x19 1x59 0x40}
       - {series: 'tandemq_problems{kind="denied"}', values: 1x120}
       - {series: 'tandemq_relay_up{instance="a"}', values: 1x19 0x59 1x40}
       - {series: 'tandemq_relay_up{instance="b"}', values: 0x120}
@@ -155,6 +156,7 @@ tests:
           - {labels: '{alertname="TandemqNodeDown"}', value: 1}
           - {labels: '{alertname="TandemqNoFailover"}', value: 1}
           - {labels: '{alertname="TandemqVipUnchecked"}', value: 1}
+          - {labels: '{alertname="TandemqClientsCutOff"}', value: 1}
           - {labels: '{alertname="TandemqRelayDown"}', value: 1}
           - {labels: '{alertname="TandemqWitnessDown"}', value: 2}
           - {labels: '{alertname="TandemqSecondPathDown"}', value: 1}

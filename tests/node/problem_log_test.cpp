@@ -2,15 +2,17 @@
 
 #include "tests/broker/lab.hpp"
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
 namespace tandemq {
 
-TEST_CASE("slow acknowledgements are a problem of the disk or of the standby") {
+TEST_CASE("slow acknowledgements are a problem of the standby only if there is one") {
   std::vector<std::string> lines;
   const auto write = [&](const std::string& text) { lines.push_back(text); };
-  for (const std::uint64_t fsync_ms : {390U, 1U}) {
+  for (const auto& [fsync_ms, has_standby] :
+       {std::pair(390UL, true), {1UL, true}, {390UL, false}, {1UL, false}}) {
     Lab lab;
     lines.clear();
     CommitTimings timings;
@@ -20,10 +22,13 @@ TEST_CASE("slow acknowledgements are a problem of the disk or of the standby") {
       timings.commit_ns.observe(400'000'000);
       timings.fsync_ns.observe(fsync_ms * 1'000'000);
     }
+    PairStatus pair;
+    pair.peer.connected = pair.peer.in_sync = has_standby;
+    log.watch_standby(lab.context().telemetry.notes.problems, pair, lab.now + 10s);
     log.poll(lab.context(), timings, lab.now + 10s);
     REQUIRE(lines.size() == 1);
     CHECK(lines[0].find("Acknowledgements take 400 ms, because") != std::string::npos);
-    CHECK((lines[0].find("the standby confirms late") != std::string::npos) == (fsync_ms == 1));
+    CHECK((lines[0].find("standby") != std::string::npos) == (fsync_ms == 1 && has_standby));
     log.poll(lab.context(), timings, lab.now + 200s);
     REQUIRE(lines.size() == 2);
     CHECK(lines[1].starts_with("problem resolved, 1 time"));
@@ -167,6 +172,79 @@ TEST_CASE("a follower at another site that is away, behind or leads is a problem
   CHECK(found(pair).find("it lacks 700 records of the last ") != std::string::npos);
   follower.promoted_in_term = 1'007;
   CHECK(found(pair).starts_with("far: Is a second primary, at another site"));
+}
+
+TEST_CASE("only the problems of a pair mention a second node") {
+  using enum ProblemKind;
+  const std::vector of_pair = {port_blocked,      vip_conflict,   no_standby,        standby_behind,
+                               modes_differ,      kubernetes_api, relay_failed,      resyncing,
+                               two_primary_sites, standby_sink,   standby_not_ready, unreachable};
+  for (std::size_t i = 0; i < kProblemKinds; ++i) {
+    const ProblemRule& rule = rule_of(static_cast<ProblemKind>(i));
+    if (std::ranges::count(of_pair, rule.kind) > 0) continue;
+    const std::string text = std::string(rule.finding) + std::string(rule.remedy);
+    for (const char* words :
+         {"standby", "other node", "both nodes", "either node", "take over", "failover"})
+      CHECK_MESSAGE(text.find(words) == std::string::npos, text);
+  }
+}
+
+TEST_CASE("a standby that does not get or stay in sync is one lasting problem") {
+  Problems problems;
+  ProblemLog log(nullptr, nullptr);
+  Instant now{1'700'000'000'000};
+  // Each letter is a second in which the standby is absent, behind or in sync. Returns the number
+  // of seconds in which the problem was open.
+  const auto play = [&](std::string_view states, std::size_t seconds) {
+    std::size_t open = 0;
+    for (std::size_t i = 0; i < seconds; ++i, now += 1s) {
+      PairStatus pair;
+      pair.peer.node = "b";
+      pair.peer.connected = states[i % states.size()] != 'a';
+      pair.peer.in_sync = states[i % states.size()] == 's';
+      log.watch_standby(problems, pair, now);
+      static_cast<void>(problems.poll(now));
+      open += problems.open(ProblemKind::standby_behind).size();
+    }
+    return open;
+  };
+  for (const std::string states :
+       {"b", "ab", "as", "bs", "abs", "aaaaaaaab", "abbbbbbbb", "assssssss"}) {
+    CAPTURE(states);
+    CHECK(play(states, 15) == 0);
+    play(states, 30);
+    CHECK(play(states, 600) == 600);
+    play("s", 11);
+    CHECK(play("s", 60) == 0);
+  }
+  // A standby that is merely away is another problem, and its return is none.
+  CHECK(play("b", 2) == 0);
+  CHECK(play("a", 3'600) == 0);
+  CHECK(play("b", 10) == 0);
+}
+
+TEST_CASE("a standby's copy of a problem of the pair ends when no primary renews it") {
+  Problems problems;
+  PairStatus pair;
+  pair.peer.connected = true;
+  pair.peer.node = "b";
+  pair.peer.different_settings = {"replication.mode"};
+  pair.replication.mode = "flushed";
+  pair.blocked_ports = pair.peer.blocked_ports = "port 1883";
+  pair.vip_conflicts = {{"192.0.2.10", "02:00:00:00:00:04"}};
+  const Instant now{1'700'000'000'000};
+  note_nodes(problems, "a", pair, now);
+  expire_on_standby(problems, now + 5s);
+  CHECK(std::ranges::count_if(problems.list(), &Problem::is_open) == 4);
+  expire_on_standby(problems, now + 1min);
+  CHECK(std::ranges::count_if(problems.list(), &Problem::is_open) == 0);
+}
+
+TEST_CASE("a long advice for a waiting node keeps its command and its risk") {
+  Problems problems;
+  const std::string advice = std::string(300, 'x') + ": 'tandemqctl promote --force' loses them.";
+  for (int i = 0; i < 10; ++i) note_waiting(problems, "b", "It waits. " + advice, Instant{1'000});
+  CHECK(remedy_of(problems.list().at(0)) == advice);
 }
 
 }  // namespace tandemq

@@ -21,17 +21,35 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "If the node also reports damaged data, follow that advice. Otherwise it has run out of file "
      "descriptors or memory: run 'tandemqctl doctor'."},
     {Kind::disk_stalled, "disk_stalled", 1, 10s, 10s,
-     "Its disk does not complete writes, so this node can neither acknowledge messages nor take "
-     "over.",
+     "Its disk does not complete writes, so this node cannot store or acknowledge messages.",
      "Check the disk of {detail} with 'dmesg', and whether a snapshot has frozen its file system. "
      "The node continues by itself when the disk responds."},
     {Kind::certificate_expired, "certificate_expired", 1, 1min, 1min,
      "The certificate of this listener has expired, so clients refuse to connect.",
      "Install a new certificate with 'tandemqctl tls set CERT KEY', or replace its files and run "
      "'tandemqctl tls reload'."},
+    {Kind::port_blocked, "port_blocked", 1, 10s, 30s,
+     "Clients probably cannot reach {detail} of node {subject}: the other node's probes do not "
+     "arrive.",
+     "Check the firewall and the network of that node. If the firewall must admit only clients, "
+     "set 'failover.probe_ports = false' on either node, and reload."},
+    {Kind::vip_conflict, "vip_conflict", 1, 10s, 30s,
+     "Another host uses this virtual IP address, so clients may reach it instead of the broker. "
+     "Its MAC address is {detail}.",
+     "Give that host a different address, and exclude this one from DHCP. If it is the other node, "
+     "restart keepalived there."},
     {Kind::no_standby, "no_standby", 10, 10s, 10s,
      "The other node of the pair is not connected ({detail}).",
      "Start tandemqd there, and check the network between the nodes with 'tandemqctl doctor'."},
+    {Kind::standby_behind, "standby_behind", 1, 10s, 30s,
+     "This standby stays behind, so it may be unable to take over: {detail}.",
+     "Run 'tandemqctl status' there, and check its log, its disk and the network between the "
+     "nodes."},
+    {Kind::modes_differ, "modes_differ", 1, 10s, 30s,
+     "Its replication.mode is not '{detail}' as on the primary, so a failover would change how "
+     "safe acknowledged messages are.",
+     "Set the same replication.mode on both nodes, and run 'tandemqctl restart' on the one that "
+     "you changed."},
     {Kind::kubernetes_api, "kubernetes_api", 4, 10s, 10s, "Kubernetes: {detail}.",
      "A failover may not work until this is resolved. Check the API server, and the pod's service "
      "account and Role.",
@@ -70,7 +88,8 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
      "docs/guides/failback.md. After a drill, stop the follower instead."},
     {Kind::slow_commit, "slow_commit", 1, 1min, 2min,
      "Acknowledgements take {detail}, because {other}.",
-     "Check the disks of both nodes and the network between them: 'tandemqctl status'."},
+     "Check the disk, the load and the network of that machine, and run 'tandemqctl doctor' "
+     "there."},
     {Kind::queue_full, "queue_full", 1, 1min, 1min, "Its queue is full: {detail}.",
      "Reconnect this client. If it is gone for good, delete its session with these messages: "
      "tandemqctl sessions delete {subject argument}"},
@@ -280,13 +299,13 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::certificate_expiring, "certificate_expiring", 1, 1min, 1min,
      "The certificate of this listener expires in {detail}; then clients refuse to connect.",
      "Install a new certificate with 'tandemqctl tls set CERT KEY', or replace its files and run "
-     "'tandemqctl tls reload'. In a pair, one node is enough."},
+     "'tandemqctl tls reload'."},
     {Kind::untrusted_bridge, "untrusted_bridge", 1, 1min, 1h,
      "Claims to be a bridge, but is not listed in auth.trust. Its messages count as published "
      "here: with several paths between sites they can arrive twice, and retained messages that "
      "cross in transit can be swapped.",
      "If it is the bridge of a site that you trust, add 'auth.trust = bridge {detail}' to the "
-     "configuration on either node, and run 'tandemqctl config reload'. An address rule trusts all "
+     "configuration, and run 'tandemqctl config reload'. An address rule trusts all "
      "clients at that address."},
     {Kind::filter_mismatch, "filter_mismatch", 1, 1min, 10min,
      "Does not get '{detail}': its subscription '{other}.",

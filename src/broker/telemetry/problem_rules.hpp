@@ -20,7 +20,11 @@ enum class ProblemKind : std::uint8_t {
   unreadable_message,
   disk_stalled,           // A node.
   certificate_expired,    // A listener.
+  port_blocked,           // A node with a client port that the other node cannot reach.
+  vip_conflict,           // A virtual IP address that another host uses too.
   no_standby,             // The other node of the pair.
+  standby_behind,         // A standby that connects, but does not get or stay in sync.
+  modes_differ,           // A standby whose replication.mode is not that of its primary.
   kubernetes_api,         // A node whose requests for the Lease or the Service fail.
   relay_failed,           // A standby that cannot pass its clients on.
   repaired,               // A primary whose data lack a damaged part.

@@ -14,7 +14,8 @@ constexpr Seconds kProblemReportInterval = 60s;
 // The details of these problems may name files, and may end with advice.
 std::string_view cut_detail(ProblemKind kind, std::string_view text) {
   const bool is_about_sink = kind >= ProblemKind::sink_stalled && kind <= ProblemKind::standby_sink;
-  const bool is_long = is_about_sink || kind == ProblemKind::bridge_down ||
+  const bool is_long = is_about_sink || kind == ProblemKind::no_primary ||
+                       kind == ProblemKind::port_blocked || kind == ProblemKind::bridge_down ||
                        kind == ProblemKind::relay_failed || kind == ProblemKind::store_damaged ||
                        kind == ProblemKind::archive_stalled || kind == ProblemKind::no_backup ||
                        kind == ProblemKind::standby_not_ready || kind == ProblemKind::unreachable ||
@@ -131,7 +132,7 @@ void Problems::record(const ProblemObservation& observed, Instant now) {
   }
   problem.address = cut(host_of(observed.address));
   problem.detail = cut_detail(observed.kind, observed.detail);
-  problem.other = cut(observed.other);
+  problem.other = cut_detail(observed.kind, observed.other);
   problem.last = now;
   row.resolve_pending = false;
   const bool begins = !problem.is_open() && row.window_count >= rule.times;

@@ -12,6 +12,7 @@ from support.client import TIMEOUT_S
 from support.ctl import ctl_of
 from support.monitoring import metrics, value
 from support.ports import free_port
+from support.verdicts import problems
 from support.wait import wait_until
 
 ADDRESSES = ("--alert.from=mq@example.com", "--alert.to=anna@example.com")
@@ -159,3 +160,18 @@ def test_mail_needs_starttls_a_trusted_certificate_and_the_password(daemon, auth
     set_up_mail(one, mail, f"--to={UNKNOWN_RECIPIENT},anna@example.com")
     assert "one of the recipients: 550" in failure_of_test(one)
     assert mail.subjects() == ["[tandemq] Test alert from node a"]
+
+
+@pytest.mark.once
+def test_a_node_that_starts_alone_and_waits_sends_the_command_and_its_risk(pair, hook):
+    nodes = pair(policy="heartbeat")
+    nodes.await_sync()
+    a, b = nodes.nodes
+    ctl_of(a).text("alert", "set", f"--webhook={hook.url}")
+    nodes.until(lambda: channels(b), "the channel on the standby")
+    b.stop()
+    a.kill()
+    b.launch()
+    advice = "'tandemqctl promote --force' makes this node the primary without them"
+    nodes.until(lambda: advice in problems(b).get("no_primary", ""), "the problem")
+    nodes.until(lambda: advice in str(hook.posts), "the alert")

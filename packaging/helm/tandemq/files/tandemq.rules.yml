@@ -42,6 +42,16 @@ groups:
             A node is primary, but the virtual IP or the Service is missing, or leads to another
             machine. To see the cause, run on the primary: tandemqctl problems
 
+      - alert: TandemqClientsCutOff
+        expr: tandemq_problems{kind=~"port_blocked|vip_conflict"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.pair }}: clients may be unable to reach a node ({{ $labels.kind }})"
+          description: >-
+            A firewall blocks a client port, or another host uses the virtual IP address. To see the
+            port or the host, run: tandemqctl problems
+
       - alert: TandemqNodeDown
         expr: up{job="tandemq"} == 0 or tandemq_core_up == 0
         for: 1m
@@ -57,6 +67,7 @@ groups:
         expr: >-
           group by (pair) (
             tandemq_standby_ready == 0
+            or tandemq_problems{kind="standby_behind"} > 0
             or tandemq_serves_if_peer_dies == 0 and on (instance) tandemq_role{role="primary"} == 1
           )
         for: 1m
