@@ -20,7 +20,7 @@ from support.symptoms import Symptoms
 # Modules with further fixtures.
 pytest_plugins = ["support.mosquitto", "support.bridges", "support.net_failover",
                   "support.witnessed_pair", "support.frozen_disk", "support.kafka_operator",
-                  "support.make_run"]
+                  "support.make_run", "support.plant"]
 
 WORKERS_PER_CORE = 4  # The tests mostly wait.
 WORKERS_MAX = 16
@@ -37,6 +37,8 @@ def pytest_addoption(parser):
                      help="full durations and new seeds for the tests marked as scaled")
     parser.addoption("--symptoms", metavar="FILE",
                      help="write a table of the symptoms that were played, with their answers")
+    parser.addoption("--outcomes", metavar="FILE",
+                     help="append a table row for each plant, even if its test fails")
 
 
 def pytest_configure(config):
@@ -96,11 +98,12 @@ def pytest_collection_modifyitems(config, items):
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport():
+def pytest_runtest_makereport(item):
     """CI can run every test, so a skip is a failure there."""
     report = (yield).get_result()
     if report.skipped and os.environ.get("CI"):
         report.outcome, report.longrepr = "failed", f"CI allows no skip. {report.longrepr[-1]}"
+    item.result = report.outcome  # For fixtures that report it.
 
 
 @pytest.fixture(scope="session", autouse=True)

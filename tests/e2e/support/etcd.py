@@ -1,4 +1,4 @@
-"""A real etcd on the host `witness` of a Network."""
+"""A real etcd on a host of a Network."""
 
 import base64
 import http.client
@@ -22,9 +22,10 @@ def _encoded(text):
 
 
 class Etcd:
-    def __init__(self, network, quota_bytes=0):
-        self.network = network
-        self.url = f"http://{address('witness', 'witness')}:{PORT}"
+    def __init__(self, network, quota_bytes=0, host="witness", interface="witness"):
+        self.network, self.host = network, host
+        self.address = address(interface, host)
+        self.url = f"http://{self.address}:{PORT}"
         self.log = network.directory / "etcd.log"
         self.quota_bytes = quota_bytes  # 0: etcd's own, 2 GiB.
         self.process = None
@@ -32,7 +33,7 @@ class Etcd:
 
     def start(self):
         with self.log.open("ab") as log:
-            self.process = self.network.popen("witness", [
+            self.process = self.network.popen(self.host, [
                 "etcd", "--name", "witness", "--data-dir", str(self.network.directory / "etcd"),
                 "--listen-client-urls", self.url, "--advertise-client-urls", self.url,
                 "--listen-peer-urls", PEER, "--initial-advertise-peer-urls", PEER,
@@ -43,7 +44,7 @@ class Etcd:
 
     def ctl(self, *words):
         return subprocess.run(
-            [*self.network.words("witness"), "etcdctl", f"--endpoints={self.url}",
+            [*self.network.words(self.host), "etcdctl", f"--endpoints={self.url}",
              f"--dial-timeout={TIMEOUT_S}s", f"--command-timeout={TIMEOUT_S}s", *words],
             capture_output=True, text=True, timeout=2 * TIMEOUT_S,
             env={**os.environ, "ETCDCTL_API": "3"})
@@ -51,9 +52,9 @@ class Etcd:
     def ask(self, path, **request):
         """Returns the response of the JSON gateway, or None if etcd is away or refuses. Starting
         etcdctl costs too much for polling."""
-        connection = http.client.HTTPConnection(address("witness", "witness"), PORT, TIMEOUT_S)
+        connection = http.client.HTTPConnection(self.address, PORT, TIMEOUT_S)
         try:
-            with self.network.inside("witness"):
+            with self.network.inside(self.host):
                 connection.request("POST", f"/v3/{path}", json.dumps(request).encode())
             response = connection.getresponse()
             return json.load(response) if response.status == 200 else None

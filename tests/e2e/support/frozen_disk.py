@@ -1,4 +1,5 @@
-"""Small ext4 file systems on loop devices that a test can freeze."""
+"""ext4 file systems on loop devices, which a test can freeze, fill, or copy as a power cut would
+leave them."""
 
 import contextlib
 import os
@@ -10,6 +11,7 @@ import tempfile
 import pytest
 
 from support.capabilities import LOOP_MOUNTS, require
+from support.wait import wait_until
 
 IMAGE_BYTES = 256 << 20  # Sparse.
 LIFETIME_S = 900
@@ -19,16 +21,37 @@ CLEANER = (f'timeout {LIFETIME_S} cat; fsfreeze --unfreeze "$0/mount"; '
 
 
 class Disk:
-    def __init__(self):
+    def __init__(self, size=IMAGE_BYTES, original=None):
+        """Mounts an empty disk of `size` bytes, or a copy of `original` that lacks everything that
+        is only in the page cache."""
         directory = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-disk-"))
-        self.path, image = directory / "mount", directory / "image"
+        self.path, self._image = directory / "mount", directory / "image"
         self.path.mkdir()
-        image.touch()
-        os.truncate(image, IMAGE_BYTES)
         self._cleaner = subprocess.Popen(["sh", "-c", CLEANER, directory], stdin=subprocess.PIPE,
                                          stderr=subprocess.DEVNULL, start_new_session=True)
-        subprocess.run(["mkfs.ext4", "-q", image], check=True)
-        subprocess.run(["mount", "-o", "loop", image, self.path], check=True)
+        if original:
+            wait_until(lambda: original.copy_image(self._image), "a consistent copy of the disk")
+        else:
+            self._image.touch()
+            os.truncate(self._image, size)
+            subprocess.run(["mkfs.ext4", "-q", self._image], check=True)
+        subprocess.run(["mount", "-o", "loop", self._image, self.path], check=True)
+
+    def copy_image(self, target):
+        """Returns whether the copy is consistent, which it is if the device was idle meanwhile."""
+        device = self.path.stat().st_dev
+        counters = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat")
+        before = counters.read_text()
+        subprocess.run(["cp", "--sparse=always", self._image, target], check=True)
+        return counters.read_text() == before
+
+    def fill(self, free):
+        """Leaves `free` bytes, until make_room()."""
+        with open(self.path / "filler", "wb") as filler:
+            os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(self.path).free - free)
+
+    def make_room(self):
+        (self.path / "filler").unlink()
 
     def adopt(self, daemon):
         """Restarts `daemon` with its data on this disk."""

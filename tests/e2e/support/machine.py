@@ -1,6 +1,7 @@
 """Bare machines: each is a Debian with its own systemd and disk, and stands at one host of a
 netns.Network. It has what a server in a plant has, and no internet."""
 
+import contextlib
 import fcntl
 import os
 import pathlib
@@ -9,6 +10,7 @@ import shutil
 import subprocess
 import tempfile
 
+from support import admin_socket
 from support.capabilities import require
 from support.netns import GATEWAY
 from support.packages import built_package
@@ -82,20 +84,23 @@ def _archives(suite):
 
 
 class Machine:
-    def __init__(self, network, host, suite="bookworm"):
-        """Boots a new machine at `host`, which is a, b or far."""
+    def __init__(self, network, host, suite="bookworm", original=None):
+        """Boots a new machine at `host`, which is a, b or far, or a clone of `original`."""
         require(BOOTING)
         self.network = network
         self.host = host
         self.debian = debian(suite)
         self.directory = pathlib.Path(tempfile.mkdtemp(prefix="tandemq-machine-"))
         self.cgroups = [tree / self.directory.name for tree in CGROUPS]
-        self.process = None
+        self.process = self._init_pid = None
         try:
             for name in ("upper/etc", "work", "root"):
                 (self.directory / name).mkdir(parents=True)
             (self.directory / "upper/etc/hostname").write_text(f"{host}\n")
             (self.directory / "upper/etc/hosts").write_text(f"127.0.0.1 localhost\n127.0.1.1 {host}\n")
+            if original:
+                subprocess.run(["cp", "-a", original.directory / "upper", self.directory],
+                               check=True)
             self.boot()
         except BaseException:
             self.close()
@@ -108,11 +113,16 @@ class Machine:
         self.network.forget_vip(self.host)
         self.network.plug(self.host)
         self.network.ip(self.host, f"route replace default via {GATEWAY}")
+        self._start()
+
+    def _start(self, *options):
+        """`options` are further options of systemd-nspawn."""
+        self._init_pid = None
         self.process = subprocess.Popen(
             ["unshare", "--mount", "sh", "-euc", BOOT, str(self.directory), str(self.debian),
              " ".join(map(str, self.cgroups)), "--register=no", "--keep-unit", "--console=pipe",
              "--link-journal=no", "--resolv-conf=off", "--timezone=off",
-             "--capability=CAP_NET_ADMIN", f"--machine={self.host}",
+             "--capability=CAP_NET_ADMIN", f"--machine={self.host}", *options,
              f"--network-namespace-path=/run/netns/{self.network.name(self.host)}"],
             stdin=subprocess.DEVNULL, env={**os.environ, "SYSTEMD_NSPAWN_UNIFIED_HIERARCHY": "1"})
         wait_until(self._has_booted, f"{self.host} to boot", self.text, TIMEOUT_S)
@@ -127,10 +137,31 @@ class Machine:
         self.network.unplug(self.host)
         self._end()
 
-    def _end(self):
+    def shut_down(self):
+        """Lets systemd stop all services before the power goes off."""
+        self.call("systemctl", "poweroff")  # The shutdown may end this command too.
+        self.process.wait(TIMEOUT_S)
+        self.network.unplug(self.host)
+        self._end()
+
+    def is_on(self):
+        return self.process.poll() is None
+
+    def pause(self):
+        """Stops all processes, as a hypervisor does. The kernel still responds in the network."""
+        self._write_cgroup("cgroup.freeze", "1")
+
+    def resume(self):
+        self._write_cgroup("cgroup.freeze", "0")
+
+    def _write_cgroup(self, name, value):
         for group in self.cgroups:
-            if (group / "cgroup.kill").exists():
-                (group / "cgroup.kill").write_text("1")
+            if (group / name).exists():
+                (group / name).write_text(value)
+
+    def _end(self):
+        self._write_cgroup("cgroup.kill", "1")
+        self._init_pid = None
         if self.process:
             self.process.wait()
         wait_until(self._has_ended, f"{self.host} to end")
@@ -149,8 +180,10 @@ class Machine:
 
     def _init(self):
         """The pid of its systemd, or nothing."""
-        return subprocess.run(["pgrep", "--exact", "systemd", "--parent", str(self.process.pid)],
-                              capture_output=True, text=True, check=False).stdout.strip()
+        self._init_pid = self._init_pid or subprocess.run(
+            ["pgrep", "--exact", "systemd", "--parent", str(self.process.pid)],
+            capture_output=True, text=True, check=False).stdout.strip()
+        return self._init_pid
 
     def words(self):
         """Returns the prefix that runs a command on the machine, as root and without a terminal.
@@ -193,8 +226,24 @@ class Machine:
         return self.run("systemctl", "show", "--value", f"--property={','.join(names)}",
                         of).split()
 
+    def ask(self, command, **arguments):
+        """Returns the rows of an admin command, or none if the broker does not respond. This starts
+        no process, so it suits polling."""
+        with contextlib.suppress(OSError):
+            if self.is_on():
+                return admin_socket.call(f"{self.root()}/run/tandemq/admin.sock", command,
+                                         arguments) or []
+        return []
+
+    def status(self):
+        return next(iter(self.ask("status")), {})
+
+    def journal(self, *options):
+        """Returns the output of journalctl, also when the machine is off."""
+        return subprocess.run(
+            ["journalctl", f"--directory={self.directory}/upper/var/log/journal", "--no-pager",
+             "--output=short-precise", *options], capture_output=True, text=True,
+            errors="replace", check=False).stdout
+
     def text(self):
-        """The end of its journal, also when the machine is off."""
-        journal = self.directory / "upper/var/log/journal"
-        return subprocess.run(["journalctl", f"--directory={journal}", "--no-pager", "--lines=100"],
-                              capture_output=True, text=True, check=False).stdout
+        return self.journal("--lines=100")

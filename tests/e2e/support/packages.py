@@ -17,6 +17,7 @@ from support.paths import ROOT
 
 PACKAGES = ("tandemq", "tandemq-kafka", "tandemq-sink-postgresql")
 COPIES = ROOT / "build/test-packages"
+FIRST_RELEASE = "b985cefe"  # The commit of version 1.0.0.
 RUN_ID = os.environ.get("PYTEST_XDIST_TESTRUNUID") or uuid.uuid4().hex  # The same in all workers.
 
 
@@ -27,10 +28,10 @@ def _build_lock():
         yield
 
 
-def _make(words, variables):
+def _make(words, variables, tree=ROOT):
     """Runs make as from a shell, also if another make runs the tests. Compression is fast."""
     environment = {name: value for name, value in os.environ.items() if "MAKE" not in name}
-    subprocess.run(["make", "-s", *words], cwd=ROOT, check=True, stdout=subprocess.PIPE,
+    subprocess.run(["make", "-s", *words], cwd=tree, check=True, stdout=subprocess.PIPE,
                    env={**environment, "DEB_BUILD_OPTIONS": "noautodbgsym",
                         "DPKG_DEB_COMPRESSOR_LEVEL": "1", **variables})
 
@@ -64,6 +65,22 @@ def built_package(name="tandemq"):
                     shutil.copy(package, COPIES / "new")
                 (COPIES / "new").rename(copies)
     [package] = copies.glob(f"{name}_*.deb")
+    return package
+
+
+def previous_package():
+    """Returns the broker's package of the first release, which it builds once from the history.
+    PREVIOUS_PACKAGE names a package to use instead."""
+    if other := os.environ.get("PREVIOUS_PACKAGE"):
+        return pathlib.Path(other)
+    tree, pattern = ROOT / f"build/commit-{FIRST_RELEASE}", "build/deb/tandemq_*.deb"
+    with _build_lock():
+        if not any(tree.glob(pattern)):
+            shutil.rmtree(tree, ignore_errors=True)
+            subprocess.run(["git", "clone", "--quiet", "--no-checkout", ROOT, tree], check=True)
+            subprocess.run(["git", "checkout", "--quiet", FIRST_RELEASE], cwd=tree, check=True)
+            _make(["deb"], {}, tree)
+    [package] = tree.glob(pattern)
     return package
 
 

@@ -78,9 +78,10 @@ def creating(one, *words):
         yield process, join[1].split()
 
 
-def pair_up(a, b, *options):
-    """Pairs the two machines, and returns the output of both commands."""
-    with creating(a) as (create, join):
+def pair_up(a, b, *options, invitation=()):
+    """Pairs the two machines, and returns the output of both commands. `options` are for `pair
+    join`, and `invitation` has the words for creating()."""
+    with creating(a, *invitation) as (create, join):
         joined = b.run("tandemqctl", *join, *options)
         created = create.communicate(timeout=TIMEOUT_S)[0]
         assert create.returncode == 0, created
