@@ -14,7 +14,7 @@ import traceback
 
 from soak import report
 from soak.chores import Chores
-from soak.faults import KINDS, NODE, PRIMARY, Faults, schedule
+from soak.faults import KINDS, NODE, PRIMARY, WITNESS_KINDS, Faults, schedule
 from soak.ledger import Ledger
 from soak.load import AT_PAIR, BRIDGED, USERS, Load
 from soak.plant import FOLLOWER, PACKAGES, Failure, Plant
@@ -106,8 +106,8 @@ class Soak:
         plant.pause(AFTERMATH_S)
         mark = load.await_delivery()
         plant.pause(AFTERMATH_S)
-        lsn = plant.status(plant.primary())["lsn"]
-        plant.until(lambda: plant.status(plant.follower).get("lsn", 0) < lsn, "the follower")
+        lsn = plant.primary().status()["lsn"]
+        plant.until(lambda: plant.follower.status().get("lsn", 0) < lsn, "the follower")
         for node in plant.nodes:
             node.power_off()
         plant.follower.run("tandemqctl", "promote", "--force")
@@ -133,12 +133,14 @@ def parse_options():
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 32))
     parser.add_argument("--only", action="append", metavar="TEXT",
                         help="play only the faults whose name contains TEXT; repeatable")
+    parser.add_argument("--witness", action="store_true",
+                        help="give the pair an etcd witness, and add the faults of the witness")
     parser.add_argument("--packages", type=pathlib.Path, metavar="DIR",
                         help="use the .deb files in DIR instead of building them")
     parser.add_argument("--output", type=pathlib.Path, metavar="DIR",
                         help="the place for the report and the journals (default: build/soak/SEED)")
     options = parser.parse_args()
-    options.kinds = [kind for kind in KINDS
+    options.kinds = [kind for kind in KINDS + (WITNESS_KINDS if options.witness else ())
                      if any(text in kind.name for text in options.only or [""])]
     if not options.kinds:
         parser.error("--only matches no fault")
@@ -166,7 +168,7 @@ def main():
         os.chmod(directory, 0o711)  # apt downloads as another user.
         plant = Plant(stack, pathlib.Path(directory), Ledger())
         try:
-            plant.build(packages, USERS)
+            plant.build(packages, USERS, options.witness)
             soak = Soak(plant, options.seed)
             soak.run(options.kinds, round(options.minutes * 60 / options.interval),
                      options.interval)

@@ -88,7 +88,7 @@ class Faults:
 
     def cut_all_power(self, _):
         for node in self.plant.nodes:
-            self._freeze_machine(node, True)  # So that neither node outlives the other.
+            node.pause()  # So that neither node outlives the other.
         for node in self.plant.nodes:
             node.power_off()
         for node in self.dice.sample(self.plant.nodes, 2):
@@ -98,18 +98,12 @@ class Faults:
     def cut_power_of_follower(self, _):
         self.cut_power(self.plant.follower)
 
-    @staticmethod
-    def _freeze_machine(machine, is_frozen):
-        for group in machine.cgroups:
-            if (group / "cgroup.freeze").exists():
-                (group / "cgroup.freeze").write_text(str(int(is_frozen)))
-
     def pause_machine(self, node):
-        self._freeze_machine(node, True)
+        node.pause()
         try:
             self._last()
         finally:
-            self._freeze_machine(node, False)
+            node.resume()
 
     # --- networks
 
@@ -207,7 +201,7 @@ class Faults:
             return None
 
         def full_syncs():
-            return self.plant.journal(node, "--unit=tandemq").count("the full sync is complete")
+            return node.journal("--unit=tandemq").count("the full sync is complete")
 
         self.plant.until(lacks_file, f"a file {pattern}")
         before = full_syncs()
@@ -231,7 +225,7 @@ class Faults:
         machines = [plant.follower, *self.dice.sample(plant.nodes, 2)]
         for machine in machines if version == max(plant.versions) else reversed(machines):
             plant.install(machine, version)
-            plant.until(lambda machine=machine: plant.status(machine).get("version") != version,
+            plant.until(lambda machine=machine: machine.status().get("version") != version,
                         f"{machine.host} to run {version}")
             plant.await_whole()
             self.load.await_delivery()
@@ -258,8 +252,6 @@ KINDS = (
     Kind("follower isolated", Faults.isolate_follower, PRIMARY, NONE, keeps_primary=True),
     Kind("nodes partitioned", Faults.partition, PRIMARY, NONE),
     Kind("link loses packets", Faults.lose_packets, PRIMARY, NONE),
-    Kind("primary cut from witness", Faults.cut_from_witness, PRIMARY, NONE),
-    Kind("witness down", Faults.stop_witness, PRIMARY, NODE),
     Kind("remote site unreachable", Faults.block_remote_site, PRIMARY, NONE, keeps_primary=True),
     Kind("Kafka unreachable", Faults.block_kafka, PRIMARY, NONE, keeps_primary=True),
     Kind("PostgreSQL killed", Faults.kill_postgres, PRIMARY, NONE, keeps_primary=True),
@@ -269,6 +261,10 @@ KINDS = (
     Kind("standby's table damaged", Faults.damage_table, STANDBY, NODE, keeps_primary=True),
     Kind("version changed", Faults.change_version, PRIMARY, ANY),
     Kind("version changed", Faults.change_version, PRIMARY, ANY),  # Up, and back.
+)
+WITNESS_KINDS = (
+    Kind("primary cut from witness", Faults.cut_from_witness, PRIMARY, NONE),
+    Kind("witness down", Faults.stop_witness, PRIMARY, NODE),
 )
 
 

@@ -1,22 +1,20 @@
 """The machines and servers of the plant, set up with the commands of an administrator."""
 
 import concurrent.futures
-import contextlib
 import json
 import shutil
 import ssl
-import subprocess
 import time
 
 from soak.rebuild import version_of, with_higher_version
-from support import admin_socket, postgres
+from support import postgres
 from support.certificates import Authority
 from support.etcd import Etcd
 from support.kafka_remote import RemoteKafka
-from support.machine import TIMEOUT_S, Machine
+from support.machine import Machine
 from support.netns import VIP, Network, address
 from support.packages import fetched
-from support.pairing import SETTINGS, creating
+from support.pairing import SETTINGS, pair_up
 
 SINKS = ("tandemq-sink-postgresql", "tandemq-kafka")  # Packages and units.
 PACKAGES = ("tandemq", *SINKS)
@@ -88,11 +86,10 @@ class Plant:
         self.trust = ssl.create_default_context(cafile=self.company.pem)
         self.passwords, self.remote_passwords = {}, {}
         self.versions = []  # The installed version, and the other one.
-        self._roots = {}  # By the process of a booted machine.
 
     # --- setup
 
-    def build(self, packages, users):
+    def build(self, packages, users, has_witness):
         self.network = Network()
         self.stack.callback(self.network.close)
         for host in ("a", "b", "far", "client"):
@@ -101,7 +98,7 @@ class Plant:
         *self.nodes, self.follower, self.remote = self.machines
         self._install(packages)
         self.stack.enter_context(self.network.inside("client"))
-        self.etcd = Etcd(self.network)
+        self.etcd = Etcd(self.network) if has_witness else None
         self.postgres = postgres.Postgres(address=OFFICE)
         self.stack.callback(self.postgres.remove)
         self.kafka = self.stack.enter_context(
@@ -136,18 +133,12 @@ class Plant:
 
     def _make_pair(self, users):
         a, b = self.nodes
-        self._join(a, b, "create", f"{VIP}/24", f"--witness={self.etcd.url}")
+        witness = [f"--witness={self.etcd.url}"] if self.etcd else []
+        pair_up(a, b, invitation=("create", f"{VIP}/24", *witness))
         self.trust.load_verify_locations(cadata=a.run("cat", f"{SETTINGS}/pair/ca.crt"))
         self.passwords = self._generate(a, "sink", "auditor", *users)
         self.apply_rules(a, RULES)
-        self._join(self.primary(), self.follower, "add-follower")
-
-    @staticmethod
-    def _join(inviting, joining, *words):
-        with creating(inviting, *words) as (invitation, join):
-            joining.run("tandemqctl", *join)
-            output = invitation.communicate(timeout=TIMEOUT_S)[0]
-            assert invitation.returncode == 0, output
+        pair_up(self.primary(), self.follower, invitation=("add-follower",))
 
     def _generate(self, machine, *users):
         rows = self.ctl(machine, "--json", "passwd", "generate", "--replace", *users).splitlines()
@@ -182,7 +173,7 @@ class Plant:
 
     def _lacking_subscriptions(self):
         filters = {row.get("filter") for machine in (self.primary(), self.remote)
-                   for row in self.ask(machine, "subscriptions list")}
+                   for row in machine.ask("subscriptions list")}
         lacking = sorted({"hall/#", "hall/2/#", "commands/#"} - filters)
         return lacking or self.postgres.try_sql("SELECT FROM mqtt").stderr
 
@@ -205,25 +196,11 @@ class Plant:
         node.write("/root/plant/acl", rules)
         self.ctl(node, "config", "apply", "/root/plant")
 
-    def ask(self, machine, command):
-        """Returns the rows of a command, or none if the broker does not respond."""
-        if machine.process.poll() is not None:
-            return []
-        if machine.process not in self._roots:
-            self._roots[machine.process] = machine.root()
-        with contextlib.suppress(OSError):
-            path = f"{self._roots[machine.process]}/run/tandemq/admin.sock"
-            return admin_socket.call(path, command, {}) or []
-        return []
-
-    def status(self, machine):
-        return next(iter(self.ask(machine, "status")), {})
-
     def primary(self):
         leaders = []
 
         def problem():
-            leaders[:] = [one for one in self.nodes if self.status(one).get("role") == "primary"]
+            leaders[:] = [one for one in self.nodes if one.status().get("role") == "primary"]
             return len(leaders) != 1 and f"{len(leaders)} primaries"
 
         self.until(problem, "one primary")
@@ -256,7 +233,7 @@ class Plant:
         self.until(self._defect, "the pair to be whole")
 
     def _defect(self):
-        statuses = {one.host: self.status(one) for one in (*self.nodes, self.follower)}
+        statuses = {one.host: one.status() for one in (*self.nodes, self.follower)}
         for host, status in statuses.items():
             if not status:
                 return f"the broker on {host} does not respond"
@@ -291,19 +268,12 @@ class Plant:
 
     # --- evidence
 
-    @staticmethod
-    def journal(machine, *options):
-        return subprocess.run(
-            ["journalctl", f"--directory={machine.directory}/upper/var/log/journal", "--no-pager",
-             "--output=short-precise", *options], capture_output=True, text=True,
-            errors="replace", check=False).stdout
-
     def crashes(self):
         """Returns the journal's lines about programs that died of a signal that no fault sent."""
         found = []
         for machine in self.machines:
             is_hung = False
-            for line in self.journal(machine, "--identifier=systemd").splitlines():
+            for line in machine.journal("--identifier=systemd").splitlines():
                 if "tandemq" in line and "Watchdog timeout" in line:
                     is_hung = True
                 elif "tandemq" in line and ("code=killed" in line or "code=dumped" in line):
@@ -315,10 +285,10 @@ class Plant:
     def keep_evidence(self, directory):
         directory.mkdir(parents=True, exist_ok=True)
         for machine in self.machines:
-            (directory / f"{machine.host}.journal").write_text(self.journal(machine))
+            (directory / f"{machine.host}.journal").write_text(machine.journal())
         for name, server in (("etcd", self.etcd), ("postgresql", self.postgres)):
             if server:
                 shutil.copy(server.log, directory / f"{name}.log")
         for machine in self.machines:
             (directory / f"{machine.host}.json").write_text(json.dumps(
-                {name: self.ask(machine, name) for name in ("status", "problems")}, indent=1))
+                {name: machine.ask(name) for name in ("status", "problems")}, indent=1))

@@ -69,7 +69,7 @@ class Resources:
         roles = {**{node: "standby" for node in plant.nodes}, primary: "primary",
                  plant.follower: "follower", plant.remote: "remote site"}
         # A node that steps down executes itself again, which does not reset the age of its process.
-        term_s = plant.status(primary)["uptime_ms"] / 1000
+        term_s = primary.status()["uptime_ms"] / 1000
         for machine, role in roles.items():
             for unit in plant.units_of(machine):
                 [pid] = machine.unit("MainPID", of=unit)
