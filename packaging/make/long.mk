@@ -2,8 +2,8 @@
 # docs/internals/release.md lists the parts with their times. tests/e2e/test_repository.py checks
 # that list, and that each file in tests/e2e/long belongs to exactly one part.
 
-LONG_PARTS := sim scaled pair failovers budgets bench bridges kafka sparkplug machines containers \
-              kubernetes arm64 newest fuzz soak
+LONG_PARTS := sim scaled pair failovers budgets bench bridges kafka sparkplug machines \
+              plant-machines plant-network plant-failures containers kubernetes arm64 newest fuzz soak
 .PHONY: long long-setup $(LONG_PARTS:%=long-%)
 
 # Runs PART, or else all parts in turn. A failed part does not stop the others. With CI set, a
@@ -57,6 +57,12 @@ long-sparkplug:
 	$(call long_tests,sparkplug_real)
 long-machines:
 	$(call long_tests,floating_pair pair_faults releases upgrades)
+long-plant-machines:
+	$(STEP) $(PYTEST) -n0 --full tests/e2e/packages/test_plant_machines.py $(ARGS)
+long-plant-network:
+	$(STEP) $(PYTEST) -n0 --full tests/e2e/packages/test_plant_network.py $(ARGS)
+long-plant-failures:
+	$(call long_tests,plant_failures)
 long-containers:
 	$(STEP) $(MAKE) $(UNIT_TESTS)
 	$(call long_tests,docker kubernetes_witness)
@@ -74,3 +80,4 @@ long-fuzz:
 	$(STEP) $(MAKE) fuzz T=120
 long-soak:
 	$(STEP) $(MAKE) soak MINUTES=0 ARGS='--interval=1 $(ARGS)'
+	$(STEP) $(MAKE) soak MINUTES=0 ARGS='--interval=1 --witness $(ARGS)'

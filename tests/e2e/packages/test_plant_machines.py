@@ -1,0 +1,188 @@
+"""What happens to the machines of a plant: low disks, power cuts, pauses, clones and slips of the
+hand. The pair is the one that `pair create` makes; see support/plant.py."""
+
+import random
+import signal
+import time
+
+import pytest
+
+from support.pairing import ONE_PAIR_AT_A_TIME
+from support.plant import MEGABYTE, ROLES, variants
+from support.scale import scaled, seed
+
+pytestmark = [ONE_PAIR_AT_A_TIME, pytest.mark.scaled]
+LOW_BYTES = 300 * MEGABYTE  # Between the defaults of store.min_free_bytes and store.low_bytes.
+FORCE = "tandemqctl promote --force"
+POWER_CUTS = 30
+BUSY = 250  # Messages a second.
+
+
+def serve_alone(pair, survivor):
+    """Only a witness can tell the survivor that it may serve. Otherwise it asks the operator."""
+    if not pair.etcd:
+        pair.await_problem(survivor, FORCE)
+        assert not survivor.is_primary() and survivor.health() != "good"
+        survivor.run(*FORCE.split())
+    pair.await_service(survivor)
+    pair.expect_no_loss()
+    pair.boot()
+    assert pair.expect_recovery() is survivor
+
+
+# --- disks
+
+
+@variants(router=(True, False), cards=(1, 2))
+def test_a_standby_with_a_low_disk_leaves_the_primary_serving(plant, layout):
+    pair = plant(**layout)
+    with pair.same_primary() as (primary, standby):
+        standby.disk.fill(LOW_BYTES)
+        pair.await_problem(standby, "disk")
+        pair.await_service(primary, messages=100)
+        assert not standby.is_primary() and primary.health() != "good"
+        standby.disk.make_room()
+    assert pair.sensor.refused == 0
+
+
+@variants(router=(True, False), witness=(False, True))
+def test_a_primary_with_a_low_disk_hands_over(plant, layout):
+    pair = plant(**layout)
+    primary, standby = pair.roles()
+    primary.disk.fill(LOW_BYTES)
+    pair.await_service(standby)
+    pair.await_problem(primary, "disk")
+    primary.disk.make_room()
+    assert pair.expect_recovery() is standby
+
+
+def test_a_pair_works_on_volumes_of_250_megabytes(plant):
+    pair = plant(disk_bytes=250 * MEGABYTE)
+    with pair.connected() as client:
+        assert client.publish("recipe", b"42", qos=1, retain=True).reason < 0x80
+    pair.expect_recovery()
+    assert [node.health() for node in pair.nodes] == ["good"] * 2
+
+
+# --- power
+
+
+def cut_power_under_load(pair, generator):
+    pair.await_service(messages=generator.randint(BUSY // 2, BUSY))
+    pair.cut_power()
+    pair.boot()
+    pair.roles()
+
+
+def test_power_cuts_of_both_machines_lose_nothing(plant):
+    pair, generator = plant(rate=BUSY), random.Random(seed())
+    for _ in range(scaled(3, POWER_CUTS)):
+        cut_power_under_load(pair, generator)
+    primary = pair.expect_recovery()
+    assert primary.status()["replication"]["mode"] == "flushed"
+    assert "lost" not in str([row["finding"] for row in primary.problems()])
+
+
+def test_with_written_a_power_cut_loses_messages_and_the_pair_says_so(plant):
+    """This also proves that the power cuts of the other tests can lose messages."""
+    pair = plant(rate=BUSY, settings="replication.mode = written\n")
+    generator = random.Random(seed())
+    for _ in range(POWER_CUTS):
+        cut_power_under_load(pair, generator)
+        if missing := pair.sensor.missing():
+            break
+    assert missing
+    pair.await_problem(pair.roles()[0], "lost", "flushed")
+
+
+@variants(lost=ROLES, witness=(False, True))
+def test_only_one_machine_boots_after_a_power_cut(plant, layout, lost):
+    pair = plant(**layout)
+    _, survivor = pair.victim_and_survivor(lost)
+    pair.cut_power()
+    survivor.boot()
+    serve_alone(pair, survivor)
+
+
+@variants(lost=ROLES[::-1], witness=(False, True))
+def test_a_machine_and_the_router_fail_together(plant, layout, lost):
+    pair = plant(**layout)
+    victim, survivor = pair.victim_and_survivor(lost)
+    pair.set_router(False)
+    victim.power_off()
+    pair.let_last(5)
+    pair.set_router(True)
+    serve_alone(pair, survivor)
+
+
+@variants(first=ROLES[::-1], router=(True, False))
+def test_the_node_that_was_shut_down_last_starts_alone(plant, layout, first):
+    pair = plant(**layout)
+    earlier, last = pair.victim_and_survivor(first)
+    earlier.shut_down()
+    last.shut_down()
+    last.boot()
+    pair.await_service(last)
+    earlier.boot()
+    assert pair.expect_recovery() is last
+
+
+# --- pauses
+
+
+@variants(router=(True, False), cards=(1, 2), lost=ROLES,
+          unless=lambda router, lost, **_: lost == "standby" and not router)
+def test_a_node_that_stalls_as_its_peer_dies_serves(plant, layout, lost):
+    """Without a router, a primary that stalled cannot rule out that it has been replaced."""
+    pair = plant(**layout)
+    victim, survivor = pair.victim_and_survivor(lost)
+    survivor.signal(signal.SIGSTOP)
+    victim.halt()
+    time.sleep(0.35)
+    survivor.signal(signal.SIGCONT)
+    victim.power_off()
+    pair.await_service(survivor)
+    pair.note("alone")
+    victim.boot()
+    assert pair.expect_recovery() is survivor
+
+
+@variants(router=(True, False), first=ROLES)
+def test_service_resumes_after_a_pause_of_both_machines(plant, layout, first):
+    pair = plant(**layout)
+    nodes = pair.victim_and_survivor(first)
+    for node in nodes:
+        node.pause()
+    time.sleep(2)
+    for node in nodes:
+        node.resume()
+    pair.await_service()
+    pair.expect_recovery()
+
+
+# --- slips
+
+
+@variants(stopped=ROLES[::-1], user=("root", "tandemq"))
+def test_typing_tandemqd_on_a_stopped_node_loses_nothing(plant, layout, stopped, user):
+    pair = plant(**layout)
+    node, survivor = pair.victim_and_survivor(stopped)
+    node.run("systemctl", "stop", "tandemq")
+    pair.await_service(survivor)
+    node.call("runuser", f"--user={user}", "--", "timeout", "--signal=INT", "3", "tandemqd")
+    pair.await_service(survivor)
+    node.run("systemctl", "start", "tandemq")
+    assert pair.expect_recovery() is survivor
+
+
+@variants(router=(True, False))
+def test_a_clone_of_the_standby_is_refused_and_named(plant, layout):
+    pair = plant(**layout)
+    primary, standby = pair.roles()
+    clone = pair.clone(standby)
+    pair.await_problem(primary, clone.address)
+    assert pair.roles() == (primary, standby)
+    primary.power_off()
+    pair.await_service(standby)
+    assert not clone.is_primary()
+    pair.expect_no_loss()
