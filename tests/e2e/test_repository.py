@@ -1,5 +1,5 @@
-"""The lists that are kept by hand are complete: the findings, the selection of `make test`, and the
-parts of `make long`."""
+"""The lists that are kept by hand are complete: the findings, the selection of `make test`, the parts
+of `make long`, and the tests of the failure scenarios."""
 
 import re
 
@@ -42,3 +42,15 @@ def test_each_part_has_a_rule_and_a_row_in_the_release_checklist():
     assert re.findall(r"(?m)^long-([\w-]+):$", LONG) == ["setup", *parts]
     page = (ROOT / "docs/internals/release.md").read_text()
     assert re.findall(r"(?m)^\| `([\w-]+)` \| \d+ \|", page) == parts
+
+
+def test_each_failure_scenario_names_tests_that_exist():
+    """tests/sim/pair_scenario_test.cpp checks the rows that name the simulator."""
+    known = {"sim", "model", *(str(path.relative_to(ROOT)) for path in ROOT.glob("tests/**/*.cpp"))}
+    for path in tiers.TESTS.rglob("test_*.py"):
+        known.update(re.findall(r"(?m)^def (test_\w+)", path.read_text()))
+    page = (ROOT / "docs/reference/failures.md").read_text()
+    rows = re.findall(r"(?m)^\| (\d+) \|.*\|(.*)\|$", page)
+    assert rows and [int(number) for number, _ in rows] == list(range(1, len(rows) + 1))
+    assert [(number, name) for number, names in rows for name in names.split(",")
+            if name.strip("` ") not in known] == []
