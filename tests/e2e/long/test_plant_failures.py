@@ -127,7 +127,7 @@ def test_messages_are_refused_while_both_disks_are_low(plant):
     with pair.same_primary() as (primary, standby):
         for node in (standby, primary):
             node.disk.fill(300 * MEGABYTE)
-            pair.await_problem(node, "disk")
+            pair.await_problem(node, f"^disk_full {node}:")
         pair.until(lambda: pair.sensor.refused, "a message to be refused")
         for node in (primary, standby):
             node.disk.make_room()

@@ -38,7 +38,7 @@ def test_a_standby_with_a_low_disk_leaves_the_primary_serving(plant, layout):
     pair = plant(**layout)
     with pair.same_primary() as (primary, standby):
         standby.disk.fill(LOW_BYTES)
-        pair.await_problem(standby, "disk")
+        pair.await_problem(standby, "^disk_full")
         pair.await_service(primary, messages=100)
         assert not standby.is_primary() and primary.health() != "good"
         standby.disk.make_room()
@@ -51,7 +51,7 @@ def test_a_primary_with_a_low_disk_hands_over(plant, layout):
     primary, standby = pair.roles()
     primary.disk.fill(LOW_BYTES)
     pair.await_service(standby)
-    pair.await_problem(primary, "disk")
+    pair.await_problem(primary, "^disk_full")
     primary.disk.make_room()
     assert pair.expect_recovery() is standby
 
@@ -80,7 +80,7 @@ def test_power_cuts_of_both_machines_lose_nothing(plant):
         cut_power_under_load(pair, generator)
     primary = pair.expect_recovery()
     assert primary.status()["replication"]["mode"] == "flushed"
-    assert "lost" not in str([row["finding"] for row in primary.problems()])
+    assert "possible_loss" not in [row["kind"] for row in primary.problems()]
 
 
 def test_with_written_a_power_cut_loses_messages_and_the_pair_says_so(plant):
@@ -92,7 +92,7 @@ def test_with_written_a_power_cut_loses_messages_and_the_pair_says_so(plant):
         if missing := pair.sensor.missing():
             break
     assert missing
-    pair.await_problem(pair.roles()[0], "lost", "flushed")
+    pair.await_problem(pair.roles()[0], "^possible_loss", "flushed")
 
 
 @variants(lost=ROLES, witness=(False, True))
@@ -115,7 +115,7 @@ def test_a_machine_and_the_router_fail_together(plant, layout, lost):
     serve_alone(pair, survivor)
 
 
-@variants(first=ROLES[::-1], router=(True, False))
+@variants(first=ROLES, router=(True, False))
 def test_the_node_that_was_shut_down_last_starts_alone(plant, layout, first):
     pair = plant(**layout)
     earlier, last = pair.victim_and_survivor(first)
@@ -180,7 +180,7 @@ def test_a_clone_of_the_standby_is_refused_and_named(plant, layout):
     pair = plant(**layout)
     primary, standby = pair.roles()
     clone = pair.clone(standby)
-    pair.await_problem(primary, clone.address)
+    pair.await_problem(primary, "^duplicate_node", clone.address)
     assert pair.roles() == (primary, standby)
     primary.power_off()
     pair.await_service(standby)

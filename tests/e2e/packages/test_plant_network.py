@@ -61,7 +61,7 @@ def test_a_firewall_that_blocks_clients_is_reported(plant, layout, blocked, verd
     node, _ = pair.victim_and_survivor(blocked)
     with pair.same_primary() as (primary, standby):
         with node.firewall(f"iifname clients tcp dport {MQTT_PORT} {verdict}"):
-            pair.await_problem(primary, rf"^\w+ {node}\b", str(MQTT_PORT))
+            pair.await_problem(primary, f"^port_blocked {node}:", str(MQTT_PORT))
             assert primary.health() != "good"
             if node is standby:
                 refused = primary.call("tandemqctl", "switchover")
@@ -74,7 +74,7 @@ def test_another_host_with_the_virtual_ip_address_is_named(plant, layout):
     address = f"{pair.vip}/64 nodad" if layout["ipv6"] else f"{pair.vip}/24"
     with pair.same_primary() as (primary, _):
         pair.network.ip("far", f"address add {address} dev clients")
-        pair.await_problem(primary, mac("clients", "far"))
+        pair.await_problem(primary, "^vip_conflict", mac("clients", "far"))
         pair.network.unplug("far")
 
 

@@ -139,7 +139,8 @@ class Server(Machine):
         if not (status := self.status()):
             return f"{self} {'stopped' if self.is_on() else 'off'}"
         kinds = ", ".join(sorted({row["kind"] for row in self.problems()}))
-        return f"{self} {status['role']}: {self.health()}" + (f" ({kinds})" if kinds else "")
+        return (f"{self} {status['role']} in term {status['term']}: {self.health()}"
+                + (f" ({kinds})" if kinds else ""))
 
     def text(self):
         return self.journal("--lines=100", "--unit=tandemq*")
