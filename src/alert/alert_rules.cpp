@@ -14,16 +14,16 @@ using Standing = AlertFacts::Standing;
 
 // The problems that a node observes on its own machine, in either role.
 constexpr std::array kMachineProblems = {
-    ProblemKind::disk_full, ProblemKind::store_damaged, ProblemKind::disk_stalled,
-    ProblemKind::kubernetes_api, ProblemKind::relay_failed, ProblemKind::resyncing,
-    ProblemKind::archive_stalled, ProblemKind::no_backup, ProblemKind::config_refused,
-    ProblemKind::alert_failed, ProblemKind::duplicate_node, ProblemKind::unclean_start,
-    // The problems that stop the service or endanger the data.
-    constexpr std::array kUrgentProblems = {
-        ProblemKind::disk_full, ProblemKind::store_damaged, ProblemKind::disk_stalled,
-        ProblemKind::certificate_expired, ProblemKind::two_primary_sites, ProblemKind::unreachable,
-        ProblemKind::possible_loss, ProblemKind::unclean_start, ProblemKind::port_blocked,
-        ProblemKind::vip_conflict};
+    ProblemKind::disk_full,       ProblemKind::store_damaged,  ProblemKind::disk_stalled,
+    ProblemKind::kubernetes_api,  ProblemKind::relay_failed,   ProblemKind::resyncing,
+    ProblemKind::archive_stalled, ProblemKind::no_backup,      ProblemKind::config_refused,
+    ProblemKind::alert_failed,    ProblemKind::duplicate_node, ProblemKind::unclean_start};
+// The problems that stop the service or endanger the data.
+constexpr std::array kUrgentProblems = {
+    ProblemKind::disk_full,           ProblemKind::store_damaged,     ProblemKind::disk_stalled,
+    ProblemKind::certificate_expired, ProblemKind::two_primary_sites, ProblemKind::unreachable,
+    ProblemKind::possible_loss,       ProblemKind::unclean_start,     ProblemKind::port_blocked,
+    ProblemKind::vip_conflict};
 constexpr std::size_t kClientsNamed = 5;
 
 bool is_about_machine(ProblemKind kind) {
