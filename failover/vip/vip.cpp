@@ -120,12 +120,11 @@ Result<void> Vip::set_claim(int claim) {
   return replace(kClaimKey, claim_file_, fmt::format("{}\n", claim));
 }
 
-std::optional<Vip::Presence> Vip::observe() const {
+std::optional<Vip::Presence> Vip::observe() {
   if (addresses_.empty()) return std::nullopt;
   const auto here = interface_addresses();
   if (!here) return std::nullopt;
   std::size_t found = 0;
-  std::size_t beside = 0;
   std::size_t running = 0;
   for (const InterfaceAddress& one : *here) {
     if (!one.address) continue;
@@ -136,11 +135,12 @@ std::optional<Vip::Presence> Vip::observe() const {
     if (std::ranges::find(addresses_, *one.address) != addresses_.end()) {
       ++found;
     } else if (std::ranges::any_of(addresses_, is_beside)) {
-      ++beside;
+      had_interface_ = true;
       if (one.running) ++running;
     }
   }
-  return Presence{found > 0, found >= addresses_.size(), beside == 0 || running > 0,
+  // NetworkManager and systemd-networkd remove the addresses of an interface without a carrier.
+  return Presence{found > 0, found >= addresses_.size(), !had_interface_ || running > 0,
                   role_file_.empty() || !vrrp_sockets().empty()};
 }
 

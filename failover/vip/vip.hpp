@@ -50,14 +50,14 @@ class Vip {
     // At least one virtual address is on this machine, even if its interface is down.
     bool any = false;
     bool all = false;  // All virtual addresses are on this machine.
-    // An interface in their network has a carrier, or there is no such interface.
+    // An interface in their network has a carrier, or there has never been such an interface.
     bool carrier = true;
     bool keepalived = true;  // keepalived runs here, or is not used.
   };
   // Checks whether this machine has the virtual addresses, a carrier and a running keepalived.
   // Returns nothing if vip.address is not set or the interfaces cannot be read. Under systemd this
   // needs AF_NETLINK.
-  [[nodiscard]] std::optional<Presence> observe() const;
+  [[nodiscard]] std::optional<Presence> observe();
 
  private:
   Vip() = default;
@@ -66,6 +66,7 @@ class Vip {
   std::string claim_file_;
   std::vector<IpAddress> addresses_;
   bool was_held_ = false;
+  bool had_interface_ = false;  // An interface has had an address in the virtual IP's network.
 };
 
 // Blocks until the virtual IP has left this machine, at most for VipBid::kYieldTime, and then

@@ -17,6 +17,8 @@
 namespace tandemq {
 namespace {
 
+constexpr unsigned kLowerUp = 0x10000;  // IFF_LOWER_UP, which glibc does not define.
+
 std::optional<IpEndpoint> query_endpoint(int (*query)(int, sockaddr*, socklen_t*), int socket) {
   sockaddr_storage storage{};
   socklen_t size = sizeof storage;
@@ -83,7 +85,8 @@ Result<std::vector<InterfaceAddress>> interface_addresses() {
   for (const ifaddrs* one = list; one != nullptr; one = one->ifa_next) {
     InterfaceAddress& entry = all.emplace_back();
     entry.label = one->ifa_name;
-    entry.running = (one->ifa_flags & IFF_RUNNING) != 0;
+    // Linux clears IFF_RUNNING up to a second after it clears IFF_LOWER_UP.
+    entry.running = (one->ifa_flags & IFF_RUNNING) != 0 && (one->ifa_flags & kLowerUp) != 0;
     if (const auto own = endpoint_of(one->ifa_addr)) entry.address = own->address;
     if (one->ifa_addr != nullptr && one->ifa_addr->sa_family == AF_PACKET) {
       const auto* link = reinterpret_cast<const sockaddr_ll*>(one->ifa_addr);
