@@ -139,11 +139,18 @@ std::string wait_reason(Role role, const Facts& facts, const Settings& settings,
   const bool asked = facts.peer_dialled || eligibility.restored;
   const bool lacks_witness = settings.witness && !facts.witness.responds;
   if (eligibility.follows) return {};
+  // Promoting this node would make a second primary.
+  if (role == Role::reconciling && !eligibility.restored && asked && facts.hears_primary)
+    return "The primary is running, but this node cannot connect to it. Check the network and the "
+           "firewall for replication.peer.";
   if (asked && !traits_of(role).leads && role != Role::demoting) {
     if (auto reason = start_wait_reason(facts, settings)) return std::move(*reason);
   }
   if (lacks_witness && (role == Role::insync || role == Role::claiming)) return kWithoutWitness;
   if (role != Role::reconciling || !asked) return {};
+  if (!facts.carrier_gone_at.is_never() && !eligibility.restored)
+    return "This node has no carrier, and the other node may be serving clients. Check cable and "
+           "switch.";
   constexpr const char* kOtherFirst =
       "Start the other node. Only if it is lost for good: 'tandemqctl promote --force' ";
   switch (operator_promotion_blocker(facts, settings, now)) {
@@ -201,7 +208,7 @@ Forecast forecast_of(Role role, const Facts& facts, const Settings& settings, In
       return {true, "continues alone, as it does now"};
     case Role::paired:
       if (settings.witness) return forecast_primary_with_witness(facts);
-      if (settings.policy == FailoverPolicy::gateway && facts.standby_lacks_gateway)
+      if (settings.policy == FailoverPolicy::gateway && facts.standby_is_offline)
         return {true, "continues alone: " +
                           describe_delay(settings.replication_timeout, FailoverPolicy::heartbeat)};
       if (lacks_gateway(facts, settings, now)) return {false, std::string("stops: ") + kNoGateway};

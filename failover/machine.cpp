@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace tandemq::failover {
 namespace {
@@ -40,12 +41,14 @@ bool starts_pair_now(const Facts& facts, const Settings& settings) {
 // process is proof enough. Otherwise the standby's promise and the primary's renewals must have
 // expired. A primary renews only while it misses its standby, so the record must stay unchanged
 // from then on. At a full witness the primary cannot renew, and removes its standby after
-// replication.timeout_ms instead. A node without a carrier lets the other one claim first.
+// replication.timeout_ms instead. A node without a carrier lets the other one claim first, and so
+// does the last primary if it has no gateway.
 bool may_ask_witness(const Facts& facts, const Settings& settings, Instant now) {
   const WitnessFacts& witness = facts.witness;
   if (starts_pair_now(facts, settings) && (witness.empty || witness.may_claim)) return true;
   if (!witness.may_claim) return false;
-  if (!facts.carrier_gone_at.is_never() &&
+  const bool misses_gateway = facts.has_gateways && !gateway_responds(facts, settings, now);
+  if ((!facts.carrier_gone_at.is_never() || (witness.own && misses_gateway)) &&
       (witness.unchanged_since.is_never() ||
        now - witness.unchanged_since < settings.replication_timeout + kClaimDelay))
     return false;
@@ -65,15 +68,41 @@ std::optional<Event> classify_witnessed(Role role, const Facts& facts, const Set
   return role == Role::insync ? Event::primary_gone : Event::witness_allows;
 }
 
-// Returns whether this node has had a network without a gap since the last contact with the peer.
-bool has_no_gap(const Facts& facts) {
-  return facts.gateway_since < facts.contact_at;
+// Returns whether nothing but the nodes' own observations keeps both from leading. A witness knows
+// whether the standby has taken over. With `manual` the standby never does so by itself, and with
+// `fence` it ends the primary first.
+bool is_unguarded(const Settings& settings) {
+  return !settings.witness && settings.policy != FailoverPolicy::manual &&
+         settings.policy != FailoverPolicy::fence;
 }
 
-// Returns whether this node also still had a network after the peer had been silent for `limit`. If
-// so, it is the peer that is cut off.
-bool has_stayed_online(const Facts& facts, Instant silent_since, Milliseconds limit) {
-  return has_no_gap(facts) && facts.gateway_at >= silent_since + limit;
+// Returns whether this node has a network now, as far as its policy can tell.
+bool is_online(const Facts& facts, const Settings& settings, Instant now) {
+  return facts.carrier_gone_at.is_never() &&
+         (settings.policy != FailoverPolicy::gateway || gateway_responds(facts, settings, now));
+}
+
+// Returns whether this node has not lost and regained its network since the last contact with the
+// peer. A carrier that has returned proves nothing: a switch port may not forward for another 30 s.
+bool has_no_gap(const Facts& facts, const Settings& settings) {
+  return settings.policy == FailoverPolicy::gateway ? facts.gateway_since < facts.contact_at
+                                                    : facts.carrier_missed_at <= facts.contact_at;
+}
+
+// Returns whether this standby has had a network for a whole timeout in which the primary was
+// silent. If so, it is the primary that is dead or cut off.
+bool has_outlasted_primary(const Facts& facts, const Settings& settings, Instant now) {
+  if (!has_listened(facts.awake_since, settings, now)) return false;
+  if (settings.policy != FailoverPolicy::gateway) return has_no_gap(facts, settings);
+  const Instant since = std::max({facts.contact_at, facts.input_at, facts.gateway_since});
+  return facts.gateway_at >= since + settings.heartbeat_timeout;
+}
+
+// Returns whether this primary has had a network for as long as its standby could have taken over.
+bool has_outlasted_standby(const Facts& facts, const Settings& settings) {
+  return has_no_gap(facts, settings) &&
+         (settings.policy != FailoverPolicy::gateway ||
+          facts.gateway_at >= facts.contact_at + settings.replication_timeout);
 }
 
 // Returns whether the primary may have continued without this node.
@@ -135,11 +164,11 @@ bool blocks_standby(const Facts& facts, const Settings& settings, Instant now) {
   // With `fence`, a brief loss of carrier would get a healthy machine switched off.
   if (settings.policy == FailoverPolicy::manual || settings.policy == FailoverPolicy::fence)
     return false;
-  if (facts.refused || facts.standby_lacks_gateway) return false;
-  const bool has_lost_link = now - facts.promised_at >= settings.heartbeat_timeout;
-  const bool hears_standby = !is_silent(facts, settings.heartbeat_timeout / kMissedDivisor, now);
-  return reach_of(facts, settings, now) == Reach::none && has_lost_link &&
-         (settings.witness || hears_standby);
+  const bool has_lost_link = now - facts.frame_at >= settings.heartbeat_timeout;
+  if (!has_lost_link || !lacks_network(facts, settings, now)) return false;
+  // A gateway may have failed together with the standby, so only a lost carrier speaks for itself.
+  return !is_silent(facts, settings.heartbeat_timeout / kMissedDivisor, now) ||
+         (settings.witness && reach_of(facts, settings, now) == Reach::none);
 }
 
 // A node that is cut off from everything cannot rule out that its standby takes over. The same
@@ -148,14 +177,16 @@ bool is_isolated(Role role, const Facts& facts, const Settings& settings, Instan
   if (role == Role::stalled && may_be_replaced(facts, settings) &&
       (facts.refused || now - facts.awake_since >= settings.replication_timeout))
     return true;
+  if (role != Role::paired && role != Role::stalled) return false;
+  if (facts.refused || facts.standby_is_offline || !has_listened(facts.awake_since, settings, now))
+    return false;
   if (role == Role::paired && blocks_standby(facts, settings, now)) return true;
-  if (settings.policy != FailoverPolicy::gateway || facts.refused) return false;
-  if ((role != Role::paired && role != Role::stalled) || facts.standby_lacks_gateway) return false;
+  if (!is_unguarded(settings)) return false;
   if (role == Role::stalled && (facts.standby_follows || facts.standby_outdated)) return false;
-  if (is_silent(facts, settings.heartbeat_timeout, now) && !gateway_responds(facts, settings, now))
+  if (is_silent(facts, settings.heartbeat_timeout, now) && !is_online(facts, settings, now))
     return true;
   return role == Role::stalled && is_out_of_touch(facts, settings.replication_timeout, now) &&
-         !has_no_gap(facts);
+         !has_no_gap(facts, settings);
 }
 
 std::optional<Event> classify_leader(Role role, const Facts& facts, const Settings& settings,
@@ -177,16 +208,7 @@ std::optional<Event> classify_leader(Role role, const Facts& facts, const Settin
   if (role != Role::paired) return std::nullopt;
   if (facts.switchover == Switchover::Phase::drained) return Event::drained;
   const bool offers = facts.may_offer && facts.switchover == Switchover::Phase::none;
-  if (offers && facts.disk != Disk::sound) return Event::disk_failed;
-  // The standby would decline. If it died instead, the unanswered offer would stop this node.
-  if (facts.standby_lacks_gateway && reach_of(facts, settings, now) == Reach::carrier)
-    return std::nullopt;
-  // An offer over a link that has failed with the carrier would delay blocks_standby() for too
-  // long.
-  if (!facts.carrier_gone_at.is_never() && facts.promised_at <= facts.carrier_gone_at)
-    return std::nullopt;
-  return offers && lacks_reach(facts, settings, now) ? std::optional(Event::clients_lost)
-                                                     : std::nullopt;
+  return offers ? reason_to_offer(facts, settings, now) : std::nullopt;
 }
 
 }  // namespace
@@ -201,6 +223,7 @@ Settings settings_of(const Config& config) {
   if (!config.replication.nodes.empty() && policy != FailoverPolicy::manual)
     settings.start_rank = is_first_node(config.replication) ? StartRank::first : StartRank::second;
   settings.restores_record = !config.witness.kubernetes_lease.empty();
+  settings.heartbeat_interval = config.replication.heartbeat_interval;
   return settings;
 }
 
@@ -220,28 +243,38 @@ std::optional<Event> classify(Role role, const Facts& facts, const Settings& set
 }
 
 bool may_prove(Role role, const Facts& facts, const Settings& settings, Instant now) {
-  const bool by_gateway = settings.policy == FailoverPolicy::gateway;
   if (role == Role::claiming)
-    return !by_gateway ||
-           has_stayed_online(facts, std::max(facts.contact_at, facts.input_at),
-                             settings.heartbeat_timeout) ||
-           (facts.refused && gateway_responds(facts, settings, now));
+    return settings.witness || (is_online(facts, settings, now) &&
+                                (facts.refused || has_outlasted_primary(facts, settings, now)));
   if (role != Role::stalled || may_be_replaced(facts, settings)) return false;
   if (settings.witness || settings.policy == FailoverPolicy::manual || facts.refused) return true;
   if (facts.standby_follows || facts.standby_outdated) return true;
   // After a pause of this process the peer may lead, so wait a full timeout for it to respond.
   return is_out_of_touch(facts, settings.replication_timeout, now) &&
          now - facts.awake_since >= settings.replication_timeout &&
-         (!by_gateway || facts.standby_lacks_gateway ||
-          has_stayed_online(facts, facts.contact_at, settings.replication_timeout));
+         (!is_unguarded(settings) || facts.standby_is_offline ||
+          has_outlasted_standby(facts, settings));
 }
 
-// A witness knows whether the standby has taken over. With `manual` the standby never does so by
-// itself, and with `fence` it ends this process first.
+std::optional<Event> reason_to_offer(const Facts& facts, const Settings& settings, Instant now) {
+  if (facts.disk > Disk::low) return Event::disk_failed;
+  const bool is_unreachable = lacks_reach(facts, settings, now);
+  // A primary with a low disk still delivers, so it keeps the clients that only it can serve.
+  if (facts.disk == Disk::low && (is_unreachable || !facts.standby_is_offline))
+    return Event::disk_failed;
+  // The standby would decline. If it died instead, the unanswered offer would stop this node.
+  if (facts.standby_is_offline && reach_of(facts, settings, now) == Reach::carrier)
+    return std::nullopt;
+  return is_unreachable ? std::optional(Event::clients_lost) : std::nullopt;
+}
+
+bool has_listened(Instant awake_since, const Settings& settings, Instant now) {
+  return now - awake_since >= settings.heartbeat_timeout / kPauseDivisor;
+}
+
 bool may_be_replaced(const Facts& facts, const Settings& settings) {
-  const bool is_unguarded = !settings.witness && settings.policy != FailoverPolicy::manual &&
-                            settings.policy != FailoverPolicy::fence;
-  return is_unguarded && facts.paused && !facts.standby_follows && !facts.standby_outdated;
+  return is_unguarded(settings) && facts.paused && !facts.standby_follows &&
+         !facts.standby_outdated;
 }
 
 PromotionBlocker operator_promotion_blocker(const Facts& facts, const Settings& settings,
@@ -281,11 +314,10 @@ bool misses_peer(Role role, const Facts& facts, const Settings& settings, Instan
   return !facts.eligibility.follows || now - facts.contact_at >= most;
 }
 
-bool Machine::wake(Instant now) {
-  const bool was_paused = now - woken_at_ >= settings_.heartbeat_timeout / kPauseDivisor;
-  if (was_paused) awake_since_ = now;
-  woken_at_ = now;
-  return was_paused;
+Milliseconds Machine::wake(Instant now) {
+  const Milliseconds gap = now - std::exchange(woken_at_, now);
+  if (gap >= settings_.heartbeat_timeout / kPauseDivisor) awake_since_ = now;
+  return gap;
 }
 
 Action Machine::on_event(Event event, Instant now) {

@@ -36,6 +36,11 @@ struct Settings {
   // A primary writes its record again if the witness has lost it. This holds for a Lease, which
   // belongs to one pair. In etcd, only the operator knows that no other pair has the same key.
   bool restores_record = false;
+  Milliseconds heartbeat_interval = 100ms;  // heartbeat.interval_ms
+
+  // Returns the shortest pause or loss of the network during which a standby can take over from
+  // its primary, whose last heartbeat may be one interval old already.
+  [[nodiscard]] Milliseconds takeover_gap() const { return heartbeat_timeout - heartbeat_interval; }
 };
 // Returns the failover settings of `config`, with the policy `auto` resolved.
 Settings settings_of(const Config& config);
@@ -43,6 +48,7 @@ Settings settings_of(const Config& config);
 // The state of this node's own disk, ordered from best to worst.
 enum class Disk : std::uint8_t {
   sound,
+  low,      // Less than store.low_bytes is free.
   damaged,  // Stored data have turned out to be unreadable.
   stalled,  // A write has not returned.
 };
@@ -58,6 +64,8 @@ struct Facts {
   Instant contact_at;
   // The time of the last input from the peer. It does not prove that the peer receives ours.
   Instant input_at;
+  // Only while this node does not lead: a primary's heartbeats arrive on the second path.
+  bool hears_primary = false;
   Instant awake_since;  // See Machine::wake().
   // The peer's port has refused a connection since the last input, so its process is dead.
   bool refused = false;
@@ -67,6 +75,7 @@ struct Facts {
   bool has_gateways = false;
   // The time at which the virtual IP's interface lost its carrier. Never: it has a carrier.
   Instant carrier_gone_at = Instant::never();
+  Instant carrier_missed_at;  // The last time at which it had none. Zero: it always had one.
   // The time at which a primary lost the virtual IP, or keepalived stopped on a standby. Never:
   // neither has happened.
   Instant address_gone_at = Instant::never();
@@ -82,12 +91,14 @@ struct Facts {
   bool standby_outdated = false;
   bool superseded = false;         // A newer term has been seen.
   Instant promised_at;             // See Feed::Status.
+  Instant frame_at;                // The time of the last frame on the link.
   WitnessFacts witness;            // Valid only while a witness is in use.
   Switchover::Phase switchover{};  // The phase of a planned switchover to the standby.
-  // The process was paused while its standby was in sync, and no later ping has been answered.
+  // The process was paused for Settings::takeover_gap() or longer while its standby was in sync,
+  // and no later ping has been answered.
   bool paused = false;
-  // The standby's last report was that no gateway responds to it, so it cannot take over.
-  bool standby_lacks_gateway = false;
+  // The standby's last report was that it lacks a carrier or a gateway.
+  bool standby_is_offline = false;
   // ---- While the failover rules change; see rule_change.hpp.
   bool rules_differ = false;    // This standby does not take over by itself.
   bool adopts_witness = false;  // This primary admits no standby yet.
@@ -105,6 +116,14 @@ bool starts_pair(const Facts& facts, const Settings& settings);
 
 // Returns whether a gateway has responded within heartbeat.timeout_ms.
 bool gateway_responds(const Facts& facts, const Settings& settings, Instant now);
+
+// Returns why this primary would offer the lead to a standby in sync (Event::disk_failed or
+// clients_lost), or nothing if it has no reason to.
+std::optional<Event> reason_to_offer(const Facts& facts, const Settings& settings, Instant now);
+
+// Returns whether this node has been running for long enough since its last pause to have heard a
+// live peer, and to have read the input that had waited for it.
+bool has_listened(Instant awake_since, const Settings& settings, Instant now);
 
 // Returns whether the standby may have taken over while this primary was paused. The standby's
 // silence or death then proves nothing, because it may have acknowledged messages first.
@@ -136,10 +155,10 @@ class Machine {
 
   explicit Machine(const Settings& settings) : settings_(settings) {}
 
-  // Records that this process is running at `now`. Returns true if it was paused, that is, half of
-  // heartbeat.timeout_ms or more has passed since the last call. Call it many times a second,
-  // before classify(): after a pause, the peer's silence proves nothing for a while.
-  bool wake(Instant now);
+  // Records that this process is running at `now`, and returns the time since the last call. Half
+  // of heartbeat.timeout_ms or more is a pause. Call it many times a second, before classify():
+  // after a pause, the peer's silence proves nothing for a while.
+  Milliseconds wake(Instant now);
   [[nodiscard]] Instant awake_since() const { return awake_since_; }
   void use_witness(bool uses) { settings_.witness = uses; }
   // Applies the rule for `event`, which may change the role, and returns the action to execute.

@@ -48,9 +48,8 @@ void PairController::poll() {
   if (std::exchange(polling_, true)) return;
   // The proof uses this time too. With a later one, a pause within this call would count as
   // silence of the peer.
-  const Instant woken_at = now();
-  if (machine_.wake(woken_at)) paused_until_ = woken_at;
-  if (file_.state().role != NodeState::Role::primary) paused_until_ = {};
+  const PairView view = get_view_();
+  wake(view);
   if (!ended_) {
     watch_silence();
     follow_peer_rules();
@@ -63,10 +62,22 @@ void PairController::poll() {
     offer_when_drained();
     ask_for_lead();
     restore_record();
-    if (!proof_.under_way && may_prove(machine_.role(), facts(), settings(), woken_at)) prove();
+    if (!proof_.under_way && may_prove(machine_.role(), facts(), settings(), view.now)) prove();
   }
   ask_witness();
   polling_ = false;
+}
+
+// Records the times at which this node could not have heard its peer.
+void PairController::wake(const PairView& view) {
+  const Milliseconds gap = machine_.wake(view.now);
+  if (gap >= settings().takeover_gap()) paused_until_ = view.now;
+  if (file_.state().role != NodeState::Role::primary) paused_until_ = {};
+  if (!view.carrier_gone_at.is_never()) carrier_missed_at_ = view.now;
+  if (machine_.awake_since() == view.now && machine_.role() != Role::reconciling)
+    paused_from_ = std::min(paused_from_, view.now - gap);
+  if (has_listened(machine_.awake_since(), settings(), view.standby.last_frame_at))
+    paused_from_ = Instant::never();
 }
 
 // Reports a near miss, unless this process was paused and so could not have received anything.

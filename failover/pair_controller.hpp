@@ -57,7 +57,6 @@ struct PairView {
   Instant carrier_gone_at = Instant::never();
   Instant address_gone_at = Instant::never();
   std::optional<bool> peer_has_address;  // The peer has the virtual IP. Empty: unknown.
-  bool peer_lacks_gateway = false;       // The peer last reported that no gateway responds to it.
   Disk disk = Disk::sound;
   // The disk has completed a write and a sync that began at this time or later.
   Instant disk_proved_at = Instant::never();
@@ -104,8 +103,9 @@ using PairAction = std::variant<RoleChanged, BeginTerm, ApplyQuorumChange, Begin
                                 AskForLead, DeclineOffer, OfferLapsed, Restart, RunFence,
                                 AskWitness, NearMiss, ReportRules, LogLine>;
 
-// The reason in the offer of a primary whose disk is stalled or damaged.
+// The reasons in the offer of a primary whose disk is stalled or damaged, or low.
 inline constexpr std::string_view kDiskFailed = "disk failed";
+inline constexpr std::string_view kDiskLow = "disk nearly full";
 
 // Records in node.state that this node leads alone in `term`. Fails if the write fails.
 Result<void> record_lead(NodeFile& file, Term term);
@@ -159,7 +159,8 @@ class PairController {
   // Returns this node's failover policy, timeouts and use of the witness, which it reports to its
   // peer first on each link.
   [[nodiscard]] NodeRules rules() const;
-  void on_peer_rules(const Readiness& readiness);  // Stores the rules that the peer has reported.
+  // Stores the rules and the blocker that the peer has reported.
+  void on_peer_rules(const Readiness& readiness);
   // Makes a standby stop using the witness as if none were configured; its primary follows
   // suit. A node without a witness records that it must not wait for a witness record once it
   // gets the setting. Fails in any other role, or if node.state cannot be written.
@@ -201,8 +202,11 @@ class PairController {
   // ---- A planned switchover.
   // Checks that the lead may be offered to the standby now, and stores the reason for the offer.
   // `reach` is empty for an operator's request, a name_of(Reach) if clients cannot reach this node,
-  // or kDiskFailed. The error is for the operator.
+  // kDiskFailed or kDiskLow. The error is for the operator.
   Result<void> hand_over(std::string reach);
+  // Returns whether this primary only waits for its standby to be in sync before it offers the
+  // lead. If so, call Feed::end_hold_down().
+  [[nodiscard]] bool awaits_successor() const;
   // Handles a failed switchover. If an operator is demoting this node and the lead was not offered
   // yet, steps down anyway; otherwise does nothing.
   void on_handover_failed();
@@ -306,6 +310,7 @@ class PairController {
   Action transition(Event event);
   void execute(Action action);
   void permit(QuorumChange change);
+  void wake(const PairView& view);
   void watch_silence();
   void offer_if_better();
   void offer_when_drained();
@@ -347,10 +352,13 @@ class PairController {
   Instant keepalived_since_ = Instant::never();
   bool lacked_keepalived_ = false;
   QuorumChange permitted_ = QuorumChange::none;
-  std::string refusal_;           // See refusal().
-  std::string reach_;             // The argument of the last hand_over().
-  Instant contact_at_;            // Facts::contact_at at the last poll.
-  Instant paused_until_;          // The end of the last pause with a standby in sync. Zero: none.
+  std::string refusal_;   // See refusal().
+  std::string reach_;     // The argument of the last hand_over().
+  Instant contact_at_;    // Facts::contact_at at the last poll.
+  Instant paused_until_;  // The end of the last pause with a standby in sync. Zero: none.
+  // The start of this standby's last pause. Never: no frame can have waited for it since.
+  Instant paused_from_ = Instant::never();
+  Instant carrier_missed_at_;     // See Facts.
   Term promoted_above_;           // highest_term() when this node decided to lead.
   bool followed_ = false;         // Eligibility::follows at the last poll.
   bool forced_ = false;           // The last promote() was forced.

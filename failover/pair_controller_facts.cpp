@@ -2,6 +2,7 @@
 #include "failover/pair_controller.hpp"
 
 #include "base/fmt.hpp"
+#include "failover/verdict.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -33,6 +34,7 @@ Hello PairController::make_hello(const std::string& node) {
 
 void PairController::on_response(const Welcome& welcome) {
   peer_.on_response(welcome);
+  paused_from_ = Instant::never();
   poll();
 }
 
@@ -183,7 +185,7 @@ void PairController::add_feed(const PairView& view, Facts& facts) const {
   const Feed& feed = *view.feed;
   const Feed::Status status = feed.status(view.now);
   facts.contact_at = status.silent_since;
-  facts.input_at = status.last_frame_at;
+  facts.input_at = facts.frame_at = status.last_frame_at;
   facts.serves = view.serves;
   // A change that is already permitted is not reported again.
   facts.wants_pair =
@@ -194,7 +196,7 @@ void PairController::add_feed(const PairView& view, Facts& facts) const {
   facts.wants_alone = (feed.quorum().wanted_change() == QuorumChange::alone || lost) &&
                       permitted_ != QuorumChange::alone;
   facts.standby_follows = status.follows;
-  facts.standby_lacks_gateway = view.peer_lacks_gateway;
+  facts.standby_is_offline = is_network_blocker(peer_.blocker);
   facts.superseded = feed.superseded_by().has_value();
   facts.promised_at = status.promised_at;
   // Input proves nothing after a pause, because it may have waited in the socket.
@@ -216,8 +218,14 @@ void PairController::add_paths(const PairView& view, Facts& facts) const {
   const bool leads = view.feed != nullptr;
   if (!leads && (!peer->leads || peer->term < file_.state().term_seen)) return;
   facts.input_at = std::max(facts.input_at, view.heartbeat->received_at());
-  facts.contact_at = std::max(facts.contact_at, view.heartbeat->round_trip_at());
-  if (!leads) return;
+  // A standby in an older term never confirms that it is outdated, so a primary must not wait for
+  // it.
+  if (!(peer->term < view.end.term))
+    facts.contact_at = std::max(facts.contact_at, view.heartbeat->round_trip_at());
+  if (!leads) {
+    facts.hears_primary = view.now - view.heartbeat->received_at() < settings().heartbeat_timeout;
+    return;
+  }
   facts.standby_outdated = view.heartbeat->has_confirmed_outdated(machine_.losses());
   facts.superseded = facts.superseded || view.end.term < peer->term;
 }
@@ -229,14 +237,16 @@ Facts PairController::facts() const {
   facts.awake_since = machine_.awake_since();
   facts.disk = view.disk;
   facts.carrier_gone_at = view.carrier_gone_at;
+  facts.carrier_missed_at = carrier_missed_at_;
   facts.address_gone_at = view.address_gone_at;
   if (view.feed != nullptr) {
     add_feed(view, facts);
   } else {
     facts.eligibility = eligibility(view);
     facts.start = {peer_.start_rank, handles_refusal_, config_.us.node < peer_.node};
-    facts.contact_at = view.standby.last_frame_at;
-    facts.input_at = view.input_at;
+    // Frames that are read right after a pause may be as old as that pause.
+    facts.contact_at = std::min(view.standby.last_frame_at, paused_from_);
+    facts.input_at = std::max(view.standby.last_frame_at, view.input_at);
     facts.rules_differ = peer_.rules && !rules_agree(rules(), *peer_.rules);
     // The peer has begun a term since this node decided to lead. Only force may outbid that term.
     facts.superseded = machine_.role() == Role::promoting && !forced_ && !uses_witness() &&

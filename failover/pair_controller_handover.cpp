@@ -4,6 +4,7 @@
 #include "base/fmt.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace tandemq::failover {
@@ -26,8 +27,10 @@ Result<void> PairController::hand_over(std::string reach) {
   if (view.stops || view.feed == nullptr) return failure("This node is about to stop.");
   const WitnessFacts witness = facts().witness;
   // A node that clients do not reach may not reach the witness either, but its standby may.
-  // Clients pause while an offer is out, and a damaged primary can still serve them.
-  const bool can_wait = reach.empty() || (reach == kDiskFailed && view.disk == Disk::damaged);
+  // Clients pause while an offer is out, and a primary with a low or damaged disk still serves
+  // them.
+  const bool can_wait =
+      reach.empty() || reach == kDiskLow || (reach == kDiskFailed && view.disk == Disk::damaged);
   if (can_wait && uses_witness() && !witness.responds)
     return failure("The witness does not respond, and without it the standby could not take over.");
   if (witness.full)
@@ -44,10 +47,12 @@ void PairController::offer_if_better() {
   offer_.pause = std::clamp(2 * offer_.pause, kOfferPauseMin, kOfferPauseMax);
   offer_.again_at = now() + offer_.pause;
   if (current.disk != Disk::sound) {
+    constexpr std::array kStates = {"sound", "nearly full", "damaged", "stalled"};
     log(Severity::warning, fmt::format("failover: the disk of this node is {}: the standby takes "
                                        "over if its own disk is sound",
-                                       current.disk == Disk::stalled ? "stalled" : "damaged"));
-    actions_.emplace_back(BeginHandover{std::string(kDiskFailed)});
+                                       kStates[static_cast<std::size_t>(current.disk)]));
+    actions_.emplace_back(
+        BeginHandover{std::string(current.disk == Disk::low ? kDiskLow : kDiskFailed)});
     return;
   }
   const std::string reach(name_of(offer_.reach));
@@ -56,6 +61,10 @@ void PairController::offer_if_better() {
           "failover: clients may not reach this node ({}): the standby takes over if they reach it",
           reach));
   actions_.emplace_back(BeginHandover{reach});
+}
+
+bool PairController::awaits_successor() const {
+  return machine_.role() == Role::solo && reason_to_offer(facts(), settings(), now());
 }
 
 // If a record, such as a will, is sealed before the offer is sent, the offer has to wait again.
@@ -84,10 +93,11 @@ std::string PairController::reason_to_decline(const std::string& reach) const {
   // A primary that uses the witness leads again unless the record names another node.
   if (peer_.rules && peer_.rules->uses_witness() != uses_witness())
     return "only one of the two nodes uses the witness at the moment";
+  if (view.disk == Disk::low) return "its disk is nearly full";
   if (view.disk == Disk::damaged) return "data on its disk are damaged";
   if (view.disk == Disk::stalled || view.now < disk_steady_at_)
     return "its disk is stalled, or was a moment ago";
-  const bool for_disk = reach == kDiskFailed;
+  const bool for_disk = reach == kDiskFailed || reach == kDiskLow;
   if (for_disk && !current.carrier_gone_at.is_never()) return "clients cannot reach it";
   if (!reach.empty() && !for_disk && !reaches_more(current, settings(), reach, view.now))
     return "clients do not reach it any better";

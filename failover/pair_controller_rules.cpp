@@ -1,6 +1,8 @@
 // PairController: the witness is suspended and resumed while the failover rules change.
 #include "failover/pair_controller.hpp"
 
+#include <utility>
+
 namespace tandemq::failover {
 
 NodeRules PairController::rules() const {
@@ -12,6 +14,8 @@ NodeRules PairController::rules() const {
 // A version that reports no rules is assumed to have the same ones.
 void PairController::on_peer_rules(const Readiness& readiness) {
   peer_.rules = rules_in(readiness).value_or(rules());
+  // A standby that declined the lead may accept it now.
+  if (std::exchange(peer_.blocker, readiness.blocker) != readiness.blocker) offer_ = {};
 }
 
 Result<void> PairController::leave_witness() {

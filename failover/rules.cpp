@@ -166,7 +166,8 @@ constexpr Row kRows[] = {
     stay(kAll & ~set({R::paired}), E::clients_lost, "no standby is in sync"),
 
     stay(set({R::paired}), E::disk_failed,
-         "the disk of this node is stalled or damaged; the standby takes over if its own disk is "
+         "the disk of this node is low, damaged or stalled; the standby takes over if its own disk "
+         "is "
          "sound",
          A::hand_over),
     stay(kAll & ~set({R::paired}), E::disk_failed, "no standby is in sync"),

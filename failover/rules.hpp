@@ -47,7 +47,7 @@ enum class Event : std::uint8_t {
   cut_off,            // Neither the witness nor the standby has responded in time.
   demote,             // An operator demotes this node.
   clients_lost,       // Clients may not reach this node; see reach.hpp.
-  disk_failed,        // The disk of this node is stalled, or data on it are damaged.
+  disk_failed,        // The disk of this node is low, damaged or stalled.
   drained,            // A switchover is in progress, and the standby has the whole log.
   taken_over,         // The standby leads.
   declined,           // The standby has declined the lead.

@@ -19,6 +19,8 @@ constexpr std::array<std::string_view, 6> kVerdictStates = {"absent",  "behind",
 constexpr std::string_view kBeforeRemedy = ". ";
 constexpr const char* kRunDoctor = "Run 'tandemqctl doctor' on that node";
 // The peer compares these texts, so they are part of the protocol.
+constexpr std::string_view kCarrierBlocker =
+    "its interface in the network of vip.address has no carrier. Check interface, cable and switch";
 constexpr std::string_view kGatewayBlocker =
     "no failover.gateway responds to its pings. Check its network, or name a gateway that responds "
     "on both nodes";
@@ -31,15 +33,17 @@ constexpr std::string_view kVipBlocker =
     "its vip.address lacks an address of the primary. Run the same 'tandemqctl vip' command on "
     "both nodes";
 
+bool is_gateway_blocker(std::string_view blocker) {
+  return blocker == kGatewayBlocker;
+}
+
 std::string with_remedy(const std::string& reason, std::string_view remedy) {
   return reason + std::string(kBeforeRemedy) + std::string(remedy);
 }
 
 std::string address_blocker(bool leads, const Facts& facts, const LocalFaults& faults) {
   if (!faults.route.empty()) return faults.route;
-  if (!facts.carrier_gone_at.is_never())
-    return "its interface in the network of vip.address has no carrier. Check interface, cable and "
-           "switch";
+  if (!facts.carrier_gone_at.is_never()) return std::string(kCarrierBlocker);
   // A primary that still has the address serves clients, even if its keepalived hangs.
   if (leads && facts.address_gone_at.is_never()) return {};
   if (!faults.keepalived.empty())
@@ -130,8 +134,8 @@ bool is_blocked_only_by_api(Role role, Facts facts, LocalFaults faults, const Se
   return blocker_of(role, facts, faults, settings, now).empty();
 }
 
-bool is_gateway_blocker(std::string_view blocker) {
-  return blocker == kGatewayBlocker;
+bool is_network_blocker(std::string_view blocker) {
+  return blocker == kCarrierBlocker || is_gateway_blocker(blocker);
 }
 
 // The primary reports a silent gateway first, so that the standby does not seem to be cut off.

@@ -37,8 +37,8 @@ std::string blocker_of(Role role, const Facts& facts, const LocalFaults& faults,
 bool is_blocked_only_by_api(Role role, Facts facts, LocalFaults faults, const Settings& settings,
                             Instant now);
 
-// Returns whether `blocker`, a result of blocker_of(), says that no gateway responds to its node.
-bool is_gateway_blocker(std::string_view blocker);
+// Returns whether `blocker`, a result of blocker_of(), says that its node lacks carrier or gateway.
+bool is_network_blocker(std::string_view blocker);
 
 // Withholds a blocker until its fault has persisted, so that a restart of keepalived raises no
 // alarm.

@@ -47,6 +47,8 @@ class CommitQuorum {
   // Makes commits need the standby once it has been connected and nearly caught up (`is_near`) for
   // long enough. Once it has every record up to that moment, wanted_change() becomes `pair`.
   void admit(const Durable& acknowledged, bool is_near, Instant now);
+  // Forgets the earlier losses, which make admit() wait.
+  void end_hold_down() { hold_down_ = 0ms; }
   // Records the loss of the standby, so that wanted_change() becomes `alone`, and returns true.
   // Returns false if commits did not need the standby or the loss is already known.
   [[nodiscard]] bool lose_standby(Instant now);

@@ -201,6 +201,8 @@ Result<void> Feed::begin_switchover(Instant now) {
     return failure("The standby is not in sync: it is {} records behind.",
                    records_between(stream_.acknowledged().received, log_.end().lsn));
   switchover_.begin(now);
+  // An offer that gets no response ends this node's lead, so the link must first prove to be alive.
+  output_.frames.emplace_back(link_.ping(quorum_.committed(), quorum_.in_sync(), now));
   return {};
 }
 
@@ -210,7 +212,8 @@ Switchover::Phase Feed::switchover_phase() const {
   const bool is_settled = quorum_.is_settled() || disk_prompt_since_.is_never();
   const bool is_drained = switchover_.phase() == Switchover::Phase::draining &&
                           stream_.phase() == Phase::streaming && quorum_.in_sync() &&
-                          stream_.acknowledged().received == log_.end().lsn && is_settled;
+                          stream_.acknowledged().received == log_.end().lsn && is_settled &&
+                          link_.promised_at() >= switchover_.began_at();
   return is_drained ? Switchover::Phase::drained : switchover_.phase();
 }
 
@@ -251,8 +254,8 @@ Feed::Status Feed::status(Instant now) const {
   status.silent_since = lost_since_;
   status.promised_at = link_.promised_at();
   status.last_frame_at = link_.last_frame_at();
-  // A standby that has asked for a full sync cannot take over, so commits need not wait for it.
-  status.follows = stream_.is_followed() || standby_hello().wants_snapshot;
+  // A standby that needs a full sync or is exiting cannot take over, so commits need not wait.
+  status.follows = stream_.is_followed() || standby_hello().wants_snapshot || standby_leaves_;
   if (status.phase != Phase::absent && status.phase != Phase::probing) {
     status.lag_records = records_between(status.standby.received, log_.end().lsn);
     status.lag_bytes = stream_.lag_bytes();

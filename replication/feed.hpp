@@ -67,6 +67,8 @@ class Feed {
   // admitted, so that no commit waits for it when it is gone.
   void set_standby_leaves(bool leaves) { standby_leaves_ = leaves; }
   [[nodiscard]] bool standby_leaves() const { return standby_leaves_; }
+  // Admits the standby as soon as it has caught up, however often it was lost before.
+  void end_hold_down() { quorum_.end_hold_down(); }
   // Passes on to the standby the records or snapshot rows that were read for a FeedRequest. A
   // failed read ends the connection, or starts a full sync.
   void on_response(FeedResponse&& response, Instant now);
@@ -84,8 +86,8 @@ class Feed {
   [[nodiscard]] const Comparison& comparison() const { return comparison_; }
 
   // ---- A planned switchover.
-  // Starts a switchover: new work waits while the standby gets the rest of the log. Fails if one is
-  // in progress or no standby is in sync.
+  // Starts a switchover: new work waits while the standby gets the rest of the log, and answers a
+  // ping. Fails if one is in progress or no standby is in sync.
   Result<void> begin_switchover(Instant now);
   // Offers the lead to the standby; `reach` is the reason, empty for an operator's request.
   // Requires the phase `drained`.
@@ -140,7 +142,7 @@ class Feed {
     Milliseconds snapshot_time{};  // The time since the snapshot began.
     Instant silent_since;          // The time since which the last lost standby had been silent.
     Instant last_frame_at;         // The time of the last frame from a standby.
-    // The standby has confirmed that it follows, or has asked for a full sync.
+    // The standby has confirmed that it follows, has asked for a full sync, or is exiting.
     bool follows = false;
     // The standby will not claim the lead for heartbeat.timeout_ms from this time.
     Instant promised_at;

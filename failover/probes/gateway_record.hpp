@@ -7,15 +7,18 @@
 
 #include "base/time.hpp"
 
+#include <cstdint>
+
 namespace tandemq {
 
 class GatewayRecord {
  public:
-  // Creates an empty record. Two answered pings at most `gap` apart count as uninterrupted.
+  // Creates an empty record. Two answered pings count as uninterrupted if they are at most `gap`
+  // apart, or consecutive: a pause of this process is no fault of the network.
   explicit GatewayRecord(Milliseconds gap) : gap_(gap) {}
 
-  // Records a reply to the ping that was sent at `sent_at`.
-  void on_response(Instant sent_at);
+  // Records a reply to the ping with this `number`, which was sent at `sent_at`.
+  void on_response(std::uint64_t number, Instant sent_at);
 
   // Returns when the last answered ping was sent, or zero if none was answered.
   [[nodiscard]] Instant responded_at() const { return responded_at_; }
@@ -25,6 +28,7 @@ class GatewayRecord {
 
  private:
   const Milliseconds gap_;
+  std::uint64_t number_ = 0;  // The number of the last answered ping.
   Instant responded_at_;
   Instant since_ = Instant::never();
 };

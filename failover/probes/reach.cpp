@@ -22,11 +22,14 @@ Reach reach_of(const Facts& facts, const Settings& settings, Instant now) {
 }
 
 // A paused process has missed the gateways' replies, so it first listens for a full timeout.
+bool lacks_network(const Facts& facts, const Settings& settings, Instant now) {
+  return is_gone(facts.carrier_gone_at, kCarrierGone, now) ||
+         (facts.has_gateways && !gateway_responds(facts, settings, now) &&
+          now - facts.awake_since >= settings.heartbeat_timeout);
+}
+
 bool lacks_reach(const Facts& facts, const Settings& settings, Instant now) {
-  const Reach reach = reach_of(facts, settings, now);
-  if (reach == Reach::carrier)
-    return facts.has_gateways && now - facts.awake_since >= settings.heartbeat_timeout;
-  return reach < Reach::carrier;
+  return lacks_network(facts, settings, now) || reach_of(facts, settings, now) == Reach::lost;
 }
 
 bool reaches_more(const Facts& facts, const Settings& settings, std::string_view theirs,

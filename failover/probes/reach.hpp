@@ -33,8 +33,9 @@ inline constexpr Milliseconds kAddressGone = 400ms;
 inline constexpr Milliseconds kSteadyTime = 1s;
 
 Reach reach_of(const Facts& facts, const Settings& settings, Instant now);
-// Returns whether clients may be unable to reach this primary: its carrier or virtual IP is gone,
-// or gateways are configured and none responds.
+// Returns whether this node's carrier is gone, or gateways are configured and none responds.
+bool lacks_network(const Facts& facts, const Settings& settings, Instant now);
+// Returns whether clients may be unable to reach this primary: it lacks network or virtual IP.
 bool lacks_reach(const Facts& facts, const Settings& settings, Instant now);
 // Returns whether clients reach this standby better than a primary that has reported `theirs`, a
 // name_of(Reach).

@@ -70,7 +70,8 @@ monitoring-test: $(TOOLS)-all
 RUNS ?= 10000
 SEED ?= 0
 sim: $(UNIT_TESTS)
-	$(Q)TANDEMQ_SIM_SEED=$(SEED) TANDEMQ_SIM_SEEDS=$(RUNS) $< -tc='a pair keeps*,bridged sites keep*'
+	$(Q)TANDEMQ_SIM_SEED=$(SEED) TANDEMQ_SIM_SEEDS=$(RUNS) $< \
+	  -tc='a default pair*,a pair keeps*,bridged sites keep*'
 
 # Verifies failover/model with spin, including the outcome of each wrong order of steps.
 model:

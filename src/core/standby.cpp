@@ -48,6 +48,11 @@ void Standby::disconnected() {
   frames_.clear();
 }
 
+void Standby::withdraw() {
+  if (phase_ != Phase::absent) in_sync_ = false;
+  disconnected();
+}
+
 void Standby::on_frame(Frame&& frame, Instant now) {
   if (phase_ == Phase::absent) return;  // Ignore frames that were in transit at the hang-up.
   last_frame_at_ = now_ = now;
@@ -142,12 +147,16 @@ void Standby::on(Records&& records) {
 }
 
 void Standby::on(const Ping& ping) {
+  if (disk_low_) {
+    awaits_space_ = true;
+    actions_.emplace_back(PersistOutdated{});
+    return hang_up("the disk is nearly full");
+  }
   ping_ = ping.number;
   if (phase_ == Phase::snapshot) return send_progress();
   if (phase_ != Phase::following) return;
   if (damaged_) {
     wants_snapshot_ = true;
-    in_sync_ = false;
     return hang_up("the store is damaged, so this node asks for a full sync");
   }
   replay_.receive(ping);
@@ -192,21 +201,22 @@ void Standby::decline(const std::string& reason) {
 // The local data do not match the log, so a full sync is needed.
 void Standby::report_mismatch(const std::string& reason) {
   wants_snapshot_ = true;
-  in_sync_ = false;
   frames_.emplace_back(Differs{replay_.end().lsn, reason});
   hang_up("this node differs from the primary: " + reason, true);
 }
 
 void Standby::hang_up(std::string reason, bool alarm) {
+  in_sync_ = false;  // See withdraw().
   phase_ = Phase::absent;
   actions_.emplace_back(HangUp{std::move(reason), alarm});
 }
 
 void Standby::tick(Instant now) {
   now_ = now;
-  if (phase_ == Phase::absent) return;
-  if (now - last_frame_at_ >= timeout_)
-    hang_up(fmt::format("the primary has been silent for {} ms", timeout_.count()));
+  if (phase_ == Phase::absent || now - last_frame_at_ < timeout_) return;
+  phase_ = Phase::absent;
+  actions_.emplace_back(
+      HangUp{fmt::format("the primary has been silent for {} ms", timeout_.count())});
 }
 
 Instant Standby::next_due() const {
@@ -226,6 +236,11 @@ void Standby::on_log_progress(Lsn written, Lsn flushed) {
 void Standby::tables_written() {
   materialiser_.written();
   state_.keep_bodies_within(buffers_.bodies_bytes);
+}
+
+void Standby::set_disk_low(bool low) {
+  disk_low_ = low;
+  awaits_space_ = awaits_space_ && low;
 }
 
 void Standby::snapshot_taken(std::uint64_t rows) {

@@ -60,7 +60,13 @@ class Standby {
   // and log position filled in. If `hello` already asks for a snapshot, it keeps its own position,
   // which describes a damaged store.
   [[nodiscard]] Hello connected(Hello hello, Instant now);
+  // Ends the link after the primary or the network has closed it.
   void disconnected();
+  // Ends the link for a reason of this node's own. The silence that follows says nothing about the
+  // primary, so this node is no longer in sync.
+  void withdraw();
+  // Returns false while this node has left a primary because its own disk is low.
+  [[nodiscard]] bool wants_primary() const { return !awaits_space_; }
   void on_frame(Frame&& frame, Instant now);
   // Restarts the timeout of the link to the primary. Call it for every frame, even one that is not
   // passed to on_frame().
@@ -83,6 +89,9 @@ class Standby {
   // Notes that the local store is damaged, so that this node closes the link at the next Ping and
   // then asks for a full sync.
   void store_damaged() { damaged_ = true; }
+  // Sets whether the disk is nearly full. If so, this node records that it is outdated and closes
+  // the link at the next Ping. Without a primary it may still have to lead.
+  void set_disk_low(bool low);
   // Tells the primary how many rows of the snapshot have been stored.
   void snapshot_taken(std::uint64_t rows);
 
@@ -149,7 +158,9 @@ class Standby {
   bool in_sync_ = false;
   bool wants_snapshot_ = false;  // The local data are unusable.
   bool damaged_ = false;
-  bool ack_pending_ = false;  // There is progress to report to the primary.
+  bool disk_low_ = false;
+  bool awaits_space_ = false;  // See wants_primary().
+  bool ack_pending_ = false;   // There is progress to report to the primary.
   std::vector<Frame> frames_;
   std::vector<StandbyAction> actions_;
 };

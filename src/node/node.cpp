@@ -20,7 +20,8 @@ namespace {
 constexpr Milliseconds kShutdownTimeout = 5s;       // For clients to read their last packets.
 constexpr Milliseconds kAddressHoldMax = 300ms;     // How long stop() keeps the virtual IP.
 constexpr Milliseconds kWitnessReleaseMax = 300ms;  // How long it waits for the witness.
-constexpr Milliseconds kHandedOverMax = 30ms;  // How long it waits for clients after a switchover.
+constexpr Milliseconds kSteppedDownMax =
+    30ms;  // How long it waits for clients after stepping down.
 constexpr Milliseconds kShutdownPollInterval = 20ms;
 constexpr Milliseconds kProbePoll = 2ms;
 constexpr auto kPeriodicCheckInterval = 500ms;
@@ -183,7 +184,6 @@ void Node::on_disk_low(bool low) {
   } else {
     log_->info("the disk of {} has enough space again", config_.data_dir);
   }
-  if (pair_) pair_->set_disk_low(low);
   // Record the problem now, because there may be space again by the next check.
   runner_.post([this, low](Primary& primary, Instant now) {
     primary.broker().set_disk_low(low);
@@ -382,7 +382,7 @@ void Node::stop() {
   // for its next role.
   if (after_run_ == AfterRun::restart && !disk_guard_.is_late()) admin_->set_accepting(false);
   close_listeners();
-  if (pair_) pair_->begin_stop();
+  if (pair_) pair_->begin_stop(after_run_ != AfterRun::restart);
   if (after_run_ == AfterRun::restart && runner_.leads()) disk_guard_.prove(clock_.now());
   wait_for_clients();
 }
@@ -391,11 +391,12 @@ void Node::stop() {
 void Node::wait_for_clients() {
   const Instant at = clock_.now();
   if (disk_guard_.is_late()) admin_->set_accepting(true);  // The next role may be far off.
-  // After a switchover the pair lacks its standby, and the clients that have just arrived get no
-  // response, until this run ends. MqttServer::finish() sends what is left.
-  const bool gives_up = runner_.leads() &&
-                        feed_->switchover().phase() == Switchover::Phase::accepted &&
-                        at >= stop_at_ + (kHandedOverMax - kShutdownTimeout);
+  // Until a node that has stepped down ends this run, the pair lacks its standby or its primary,
+  // and clients that have just arrived get no response. MqttServer::finish() sends what is left.
+  const bool has_stepped_down =
+      runner_.leads() && (after_run_ == AfterRun::restart ||
+                          feed_->switchover().phase() == Switchover::Phase::accepted);
+  const bool gives_up = has_stepped_down && at >= stop_at_ + (kSteppedDownMax - kShutdownTimeout);
   const bool ends = !runner_.leads() || server_->connections() == 0 || gives_up || at >= stop_at_;
   if (pair_ && (ends || at >= stop_at_ + (kAddressHoldMax - kShutdownTimeout)))
     pair_->release_vip();
@@ -404,7 +405,7 @@ void Node::wait_for_clients() {
   runner_.run([](Primary& primary, Instant now) {
     primary.broker().disconnect_clients(now, primary.effects());
   });
-  if (disk_guard_.is_stalled() || feed_->switchover().has_offered_lead())
+  if (gives_up || disk_guard_.is_stalled() || feed_->switchover().has_offered_lead())
     runner_.run([](Primary& primary, Instant) { primary.abandon_outputs(); });
   const bool released = !pair_ || pair_->has_released_witness() ||
                         clock_.now() >= stop_at_ + (kWitnessReleaseMax - kShutdownTimeout);

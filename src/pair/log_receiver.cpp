@@ -72,7 +72,7 @@ void LogReceiver::post(std::function<void()> work) {
 // ---------------------------------------------------------------- the link
 
 bool LogReceiver::wants_link() const {
-  return !link_ && !stopped_ && !disk_low_ && !disk_late_ && !is_paused();
+  return !link_ && !stopped_ && standby_.wants_primary() && !disk_late_ && !is_paused();
 }
 
 void LogReceiver::attach_link(PeerConnector::Link link, Hello&& hello) {
@@ -121,7 +121,7 @@ void LogReceiver::attach_link(PeerConnector::Link link, Hello&& hello) {
 }
 
 void LogReceiver::drop_link(const std::string& reason) {
-  standby_.disconnected();
+  standby_.withdraw();
   offered_ = false;
   if (const PeerConnector::Link link = std::exchange(link_, nullptr)) {
     // Two standbys dial each other again and again, so the same reason is logged only once.
@@ -154,11 +154,6 @@ PeerConnector::Link LogReceiver::release_link() {
   return link;
 }
 
-void LogReceiver::set_disk_low(bool low) {
-  disk_low_ = low;
-  if (low) drop_link("the disk is nearly full");
-}
-
 void LogReceiver::set_disk_late(bool late) {
   disk_late_ = late;
   if (outdated_unwritten_ && !stopped_) note_outdated();
@@ -168,7 +163,7 @@ bool LogReceiver::mark_outdated() {
   if (stopped_) return false;
   standby_.outdated();
   drain();
-  return file_.state().outdated || outdated_unwritten_;
+  return true;
 }
 
 // ---------------------------------------------------------------- execute
@@ -241,13 +236,17 @@ void LogReceiver::require(const Result<void>& written) {
 // The Standby no longer counts as in sync, and does not after a restart either. So this node cannot
 // take over before the write is done.
 void LogReceiver::note_outdated() {
-  outdated_unwritten_ = disk_late_;
-  if (!disk_late_) require(controller_.record_outdated());
+  const bool is_retry = std::exchange(outdated_unwritten_, true);
+  if (disk_late_) return;
+  const Result<void> written = controller_.record_outdated();
+  outdated_unwritten_ = !written;
+  if (!is_retry) require(written);
 }
 
 void LogReceiver::note_in_sync() {
   sync_error_.clear();
   last_close_reason_.clear();
+  outdated_unwritten_ = false;
   log_->info("replication: this node is in sync with {}", peer_);
   require(controller_.record_in_sync());
   std::error_code error;  // After an error or a crash, the next call removes the rest.

@@ -40,19 +40,18 @@ class LogReceiver {
   [[nodiscard]] bool wants_link() const;
   // Starts to follow the primary over `link`, by sending `hello` (PairController::make_hello()).
   void attach_link(PeerConnector::Link link, Hello&& hello);
-  // Sets whether the disk is nearly full. If it is, closes the link to the primary, and opens no
-  // new one until that is over.
-  void set_disk_low(bool low);
   // Sets whether the disk is slow to respond. While it is, this node opens no link, and records
   // only in memory that it is outdated.
   void set_disk_late(bool late);
   // Marks this standby as outdated, because the primary's heartbeats say that it continues alone.
-  // Returns true if that is recorded in node.state or, while the disk is slow, in memory.
+  // Returns false if this node has stopped following.
   bool mark_outdated();
   // Asks the primary to hand over to this node. Fails if this node is not following a primary.
   Result<void> request_switchover();
   // Declines the primary's offer to hand over, if the link of that offer is still open.
   void decline(const std::string& reason);
+  // Sends the frames that are due to the primary, including this node's status.
+  void send_frames();
   // Stops following, and returns the link without closing it; null if there is none.
   [[nodiscard]] PeerConnector::Link release_link();
   // Closes the link, and writes all received records to disk. The State is then at the Standby's
@@ -101,7 +100,6 @@ class LogReceiver {
   void note_in_sync();
   void on_sync_failed(const std::string& reason);
   void on_installed(const Position& at);
-  void send_frames();
   void drop_link(const std::string& reason);
   void set_timer();
   // Runs `work` on the core thread and then drain(), unless stop() has been called.
@@ -125,9 +123,8 @@ class LogReceiver {
   Instant retry_sync_at_;  // The earliest retry of a full sync that lacked space or failed.
   bool sync_failed_ = false;
   bool stopped_ = false;
-  bool disk_low_ = false;
   bool disk_late_ = false;
-  bool outdated_unwritten_ = false;  // Whether node.state must be updated once the disk responds.
+  bool outdated_unwritten_ = false;  // Whether node.state must be updated when that is possible.
   bool offered_ = false;             // Whether the primary has offered a handover on this link.
   std::optional<Snapshot> snapshot_;
   asio::steady_timer timer_;

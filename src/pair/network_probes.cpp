@@ -8,10 +8,8 @@
 namespace tandemq {
 namespace {
 
-// Fractions of heartbeat.timeout_ms: the longest interval between two requests to the gateways, and
-// the longest gap between two responses.
+// The gateways are pinged at least this often within heartbeat.timeout_ms.
 constexpr std::uint32_t kPingIntervalDivisor = 8;
-constexpr std::uint32_t kPingGapDivisor = 2;
 constexpr Milliseconds kSecondPathSilence = 3s;
 
 }  // namespace
@@ -25,8 +23,8 @@ Result<void> NetworkProbes::start(Milliseconds silent_after) {
       std::min(config.replication.heartbeat_interval, silent_after / kPingIntervalDivisor);
   gateways_ = std::make_unique<GatewayProbe>(
       node_.io,
-      GatewayProbe::Config{config.failover.gateways, interval, silent_after / kPingGapDivisor,
-                           node_.incarnation},
+      GatewayProbe::Config{config.failover.gateways, interval,
+                           controller_.settings().takeover_gap(), node_.incarnation},
       GatewayProbe::Callbacks{[this] { return node_.clock.now(); },
                               [this](const std::string& text) { node_.log->warn("{}", text); }});
   return gateways_->start();

@@ -28,13 +28,14 @@ void PairLinks::reload() {
   connector_->set_secrets(node_.settings.secrets);
 }
 
-void PairLinks::set_disk_low(bool low) {
-  if (receiver_) receiver_->set_disk_low(low);
-}
-
-void PairLinks::set_disk_late(bool late) {
-  if (leads()) return feed_->set_disk_late(late, node_.clock.now());
-  receiver_->set_disk_late(late);
+void PairLinks::poll() {
+  if (leads()) {
+    feed_->set_disk_late(node_.disk.is_late(), node_.clock.now());
+    if (controller_.awaits_successor()) feed_->end_hold_down();
+  } else {
+    receiver_->set_disk_late(node_.disk.is_late());
+    receiver_->standby().set_disk_low(node_.disk.is_low());
+  }
 }
 
 void PairLinks::stop() {

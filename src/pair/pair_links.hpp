@@ -36,9 +36,8 @@ class PairLinks {
   Result<void> start();
   // Applies the current secrets to future connections.
   void reload();
-  void set_disk_low(bool low);
-  // Sets whether a write to this node's disk is overdue; see DiskGuard::is_late().
-  void set_disk_late(bool late);
+  // Passes the state of this node's disk, and its wish to hand over, to the Feed or the Standby.
+  void poll();
   // Switches to feeding a standby. From now on, call replicate() for each batch of the Runner.
   void lead(const Primary& primary, Feed& feed, LogSender::Shared shared);
   void replicate(Instant now) { sender_->replicate(now); }

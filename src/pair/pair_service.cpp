@@ -162,7 +162,7 @@ failover::PairView PairService::current_view() const {
   if (keepalived_ && !links_.leads())
     view.address_gone_at = std::min(view.address_gone_at, keepalived_->fault_since());
   view.peer_has_address = peer_status_.peer_has_vip();
-  view.peer_lacks_gateway = failover::is_gateway_blocker(peer_status_.blocker());
+  if (node_.disk.is_low()) view.disk = failover::Disk::low;
   if (node_.data.store->damage().found()) view.disk = failover::Disk::damaged;
   if (node_.disk.is_stalled()) view.disk = failover::Disk::stalled;
   view.disk_proved_at = node_.disk.proved_at();
@@ -184,7 +184,7 @@ void PairService::poll() {
   if (!links_.leads() && !callbacks_.is_stopping()) relay_.poll();
   // The next poll retries a failed write. The resync does not wait for it.
   if (node_.data.store->damage().found()) static_cast<void>(failover::record_damage(node_.file));
-  links_.set_disk_late(node_.disk.is_late());
+  links_.poll();
   virtual_ip_->watch();
   if (keepalived_ &&
       keepalived_->poll(links_.leads(), virtual_ip_->is_misplaced(), node_.clock.now()))
@@ -215,6 +215,8 @@ std::string PairService::waits_for() const {
   if (!links_.leads() && links_.receiver().is_paused())
     return fmt::format("This node cannot replicate from its primary: {}.",
                        links_.receiver().sync_error());
+  if (!links_.leads() && !links_.receiver().standby().wants_primary())
+    return "This node cannot replicate from its primary: its disk is nearly full. Make room.";
   return failover::wait_reason(controller_.machine().role(), controller_.facts(),
                                controller_.settings(), node_.clock.now());
 }
@@ -412,7 +414,12 @@ void PairService::tickle_clients() {
   if (tickler_) tickler_->tickle(links_.receiver().clients().all());
 }
 
-void PairService::begin_stop() {
+void PairService::begin_stop(bool exits) {
+  if (exits && !links_.leads() && !node_.is_follower()) {
+    blocker_.update(failover::kShuttingDown, true, false, node_.clock.now());
+    peer_status_.resend();
+    links_.receiver().send_frames();
+  }
   if (tickler_) tickler_->stop();
   controller_.release();
   schedule_actions();

@@ -83,7 +83,6 @@ class PairService {
   Result<void> start();
   // Applies a reloaded configuration.
   void reload();
-  void set_disk_low(bool low) { links_.set_disk_low(low); }
   // Sends this node's status to the peer again, without waiting for the next interval.
   void resend_status() { peer_status_.resend(); }
   void set_sink_problems(const SinkProblems& ours) { peer_status_.set_sink_problems(ours); }
@@ -103,8 +102,9 @@ class PairService {
   [[nodiscard]] bool must_pause_bridges() const { return sites_.is_drill(); }
 
   // ---- The end of this run of the node.
-  // Starts to give up the lead at the witness, while the clients disconnect.
-  void begin_stop();
+  // Starts to give up the lead at the witness, while the clients disconnect. A standby that `exits`
+  // tells its primary, which then continues alone without a further proof.
+  void begin_stop(bool exits);
   void release_vip();  // Gives up the virtual IP, once the clients have left or timed out.
   [[nodiscard]] bool has_released_witness() const { return controller_.has_released(); }
   void stop();

@@ -223,11 +223,10 @@ void PeerConnector::on_dial_failed(const std::string& reason) {
   all_refused_ = dialler_.was_refused() && (next_address_ == 0 || all_refused_);
   append_item(failures_, reason, "; ");
   next_address_ = (next_address_ + 1) % addresses_.size();
-  if (next_address_ == 0) {
-    problem_ = std::exchange(failures_, {});
-    warn_throttled("replication: " + problem_);
-    links_.on_unreachable(all_refused_);
-  }
+  if (next_address_ != 0) return dial();
+  problem_ = std::exchange(failures_, {});
+  warn_throttled("replication: " + problem_);
+  links_.on_unreachable(all_refused_);
   dial_later();
 }
 

@@ -93,6 +93,29 @@ TEST_CASE("records are acknowledged before they are written only where that is w
   }
 }
 
+TEST_CASE("a standby that closes the link for a reason of its own is no longer in sync") {
+  StandbyLab lab;
+  lab.follow();
+  lab.take(Ping{3, true, 1});
+  REQUIRE(lab.standby->in_sync());
+  SUBCASE("its owner withdraws") {
+    lab.standby->withdraw();
+  }
+  SUBCASE("a frame is unexpected") {
+    lab.take(Durable{});
+  }
+  SUBCASE("its disk is low") {
+    lab.standby->set_disk_low(true);
+    CHECK(lab.standby->wants_primary());
+    lab.take(Ping{3, true, 2});
+    CHECK_FALSE(lab.standby->wants_primary());
+    lab.standby->set_disk_low(false);
+  }
+  CHECK_FALSE(lab.standby->in_sync());
+  CHECK(lab.standby->phase() == Phase::absent);
+  CHECK(lab.standby->wants_primary());
+}
+
 TEST_CASE("a welcome that cannot be followed ends the link, and the term stays as it was") {
   StandbyLab lab;
   (void)lab.connect();

@@ -191,14 +191,15 @@ TEST_CASE("a standby that has noted that it is outdated is waited for no longer,
   }
 }
 
-TEST_CASE("by gateway a standby claims that has had a network since it heard its primary last") {
+TEST_CASE("by gateway a standby claims that has had a network for a whole timeout of silence") {
   const auto may = [](const Facts& facts) {
     return may_prove(Role::claiming, facts, kGateway, kNow);
   };
   CHECK(seen(Role::insync, orphan(500ms), kGateway) == Event::primary_gone);
   CHECK_FALSE(may(orphan(600ms)));
   CHECK(may(with_gateway(orphan(600ms), 10'000ms)));
-  CHECK_FALSE(may(with_gateway(orphan(600ms), 500ms)));  // It was cut off for a while itself.
+  CHECK_FALSE(may(with_gateway(orphan(600ms), 499ms)));  // It was cut off for a while itself.
+  CHECK(may(with_gateway(orphan(600ms), 500ms)));
   Facts facts = with_gateway(orphan(600ms), 10'000ms);
   facts.gateway_at = kNow - 101ms;  // And since it ought to have heard it again.
   CHECK_FALSE(may(facts));

@@ -40,6 +40,10 @@ class Node {
       if (!std::holds_alternative<LogLine>(*action)) all.push_back(std::move(*action));
     return all;
   }
+  void pass(Milliseconds time) {
+    for (const Instant until = view.now + time; view.now < until; controller.poll())
+      view.now += PairController::kPollInterval;
+  }
   // The process of the primary is dead.
   void lose_primary() {
     view.has_link = false;
@@ -106,9 +110,39 @@ TEST_CASE("a standby takes over only when no input from the primary waits or arr
   node.view.now = node.view.input_at = node.view.now + Settings{}.heartbeat_timeout;
   node.controller.poll();
   CHECK(node.role() == Role::insync);
-  node.view.now += Settings{}.heartbeat_timeout;
-  node.controller.poll();
+  node.pass(Settings{}.heartbeat_timeout);
   CHECK(node.role() == Role::promoting);
+}
+
+TEST_CASE("a standby that was paused listens before it takes over") {
+  Node node;
+  node.view.now += 1s;
+  node.pass(200ms);
+  CHECK(node.role() == Role::claiming);
+  node.pass(100ms);
+  CHECK(node.role() == Role::promoting);
+}
+
+TEST_CASE("a frame that has waited through a long pause does not let a standby take over") {
+  for (const bool is_primary_alive : {false, true}) {
+    Node node;
+    node.view.standby.last_frame_at = node.view.now = node.view.now + 5s;
+    node.pass(300ms);
+    if (is_primary_alive) node.view.standby.last_frame_at = node.view.now;
+    node.lose_primary();
+    CHECK((node.role() == Role::promoting) == is_primary_alive);
+  }
+}
+
+TEST_CASE("a standby that has lost its carrier does not take over, even if the carrier returns") {
+  for (const Milliseconds outage : {100ms, 700ms, 5'000ms}) {
+    Node node;
+    node.view.carrier_gone_at = node.view.now;
+    node.pass(outage);
+    node.view.carrier_gone_at = Instant::never();
+    node.pass(3s);
+    CHECK(node.role() == Role::reconciling);
+  }
 }
 
 TEST_CASE("a standby that has let its peer lead again does not take over") {
@@ -151,8 +185,8 @@ TEST_CASE("a standby accepts the lead only after a probe of its disk that follow
   }
 }
 
-TEST_CASE("a standby declines the lead if its disk is damaged or stalled, or has just been") {
-  for (const Disk disk : {Disk::damaged, Disk::stalled}) {
+TEST_CASE("a standby declines the lead if its disk is not sound, or has just been stalled") {
+  for (const Disk disk : {Disk::low, Disk::damaged, Disk::stalled}) {
     Node node;
     node.view.disk = disk;
     node.controller.on_offer(std::string(kDiskFailed));
@@ -164,7 +198,7 @@ TEST_CASE("a standby declines the lead if its disk is damaged or stalled, or has
 }
 
 TEST_CASE("a primary whose disk has failed offers the lead, but only to a standby in sync") {
-  for (const Disk disk : {Disk::damaged, Disk::stalled}) {
+  for (const Disk disk : {Disk::low, Disk::damaged, Disk::stalled}) {
     Facts facts;
     facts.disk = disk;
     facts.may_offer = true;

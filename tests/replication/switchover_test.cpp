@@ -13,12 +13,19 @@ using Kind = HandOver::Kind;
 
 namespace {
 
+void answer_ping(FeedLab& lab) {
+  Durable progress = lab.feed.status(lab.now).standby;
+  progress.ping = lab.frames<Ping>().back().number;
+  lab.feed.receive(progress, lab.now);
+}
+
 // Paired, with a record that the standby has not acknowledged.
 struct Draining : FeedLab {
   Draining() {
     pair();
     append();
     REQUIRE(feed.begin_switchover(now));
+    answer_ping(*this);
   }
 };
 
@@ -70,6 +77,15 @@ TEST_CASE("the standby is offered the lead when it has all records and no output
   REQUIRE(offers.size() == 1);
   CHECK(offers[0].kind == Kind::offered);
   CHECK(offers[0].end == lab.log.end());
+}
+
+TEST_CASE("the lead is offered only over a link that has just responded") {
+  FeedLab lab;
+  lab.pair();
+  REQUIRE(lab.feed.begin_switchover(lab.now));
+  CHECK(lab.feed.switchover_phase() == Phase::draining);
+  answer_ping(lab);
+  CHECK(lab.feed.switchover_phase() == Phase::drained);
 }
 
 TEST_CASE("what is sealed meanwhile goes to the standby too before it is asked") {

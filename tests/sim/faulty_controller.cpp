@@ -27,8 +27,12 @@ failover::Facts FaultyController::facts() const {
   if (fault_ == PairFault::claims_deaf) facts.eligibility.can_serve = true;
   if (fault_ == PairFault::leads_empty && facts.eligibility.end.lsn == 0)
     facts.eligibility.end.lsn = 1;
-  if (fault_ == PairFault::keeps_clients_out)
+  if (fault_ == PairFault::keeps_clients_out || (fault_ == PairFault::claims_unplugged && !leads)) {
     facts.carrier_gone_at = facts.address_gone_at = Instant::never();
+    facts.carrier_missed_at = {};
+  }
+  if (fault_ == PairFault::trusts_a_dead_link && facts.carrier_gone_at.is_never())
+    facts.frame_at = view.now;
   if (fault_ == PairFault::believes_the_witness && witness() != nullptr) {
     facts.witness.newer = false;
     facts.witness.may_claim =

@@ -43,7 +43,7 @@ PairView PairNode::see() const {
   view.stops = !life.again_at.is_never();
   view.heartbeat = life.heartbeat ? &*life.heartbeat : nullptr;
   view.gateway = life.gateway ? &*life.gateway : nullptr;
-  view.peer_lacks_gateway = life.peer_lacks_gateway;
+  if (world_.disk_low[index_]) view.disk = failover::Disk::low;
   view.carrier_gone_at = view.address_gone_at = world_.carrier_gone_at[index_];
   if (is_frozen_for(config_.replication.timeout)) {
     view.disk = failover::Disk::stalled;
@@ -58,6 +58,12 @@ void PairNode::look() {
   life.look_at = world_.now + PairController::kPollInterval;
   if (store_->damage().found()) static_cast<void>(failover::record_damage(*life.file));
   if (life.feed) life.feed->set_disk_late(is_frozen_for(kDiskLate), world_.now);
+  if (life.controller->awaits_successor()) life.feed->end_hold_down();
+  life.standby->set_disk_low(world_.disk_low[index_]);
+  if (!life.feed && leaves_silently()) {
+    life.standby->disconnected();
+    drop_link();
+  }
   life.controller->poll();
   if (has(PairFault::alone_unproven)) life.controller->prove_blindly();
   act_soon();

@@ -86,7 +86,7 @@ bool PairNode::outdate() {
   if (life_->stopped) return false;
   life_->standby->outdated();
   drain();
-  return file_.outdated || disk_is_frozen();
+  return true;
 }
 
 void PairNode::stop_following() {

@@ -58,7 +58,7 @@ Result<void> PairNode::write(const NodeState& next) {
 bool PairNode::require(const Result<void>& written) {
   if (written) return true;
   tell("cannot write node.state: " + written.error().text);
-  life_->standby->disconnected();
+  life_->standby->withdraw();
   drop_link();
   return false;
 }
@@ -259,7 +259,8 @@ PeerNet::Handlers PairNode::handlers() {
   handlers.unreachable = [this] {
     if (!runs()) return;
     const NodeIndex peer = other(index_);
-    life_->controller->on_unreachable(!world_.runs(peer) && !world_.net->is_dark(peer));
+    life_->controller->on_unreachable(!world_.runs(peer) && !world_.net->is_dark(peer) &&
+                                      std::ranges::count(world_.net->routes(), false) == 0);
     look();
   };
   handlers.frame = [this](WireId wire, Frame&& frame) {
@@ -276,7 +277,8 @@ PeerNet::Handlers PairNode::handlers() {
 bool PairNode::wants_to_dial() const {
   const Life& life = *life_;
   return life.again_at.is_never() && life.link == 0 && life.controller->may_dial() &&
-         (life.primary || (!life.stopped && !disk_is_frozen()));
+         (life.primary || (!life.stopped && !disk_is_frozen() && life.standby->wants_primary() &&
+                           !leaves_silently()));
 }
 
 void PairNode::on_dialled(WireId wire) {

@@ -69,6 +69,8 @@ struct PairWorld {
   // Until then no gateway answers this node.
   std::array<Instant, 2> off_until = {};
   bool disks_fail = true;  // As the plan says.
+  std::array<bool, 2> disk_low = {};
+  std::uint32_t ping_lost_once_in = 0;  // Applies to the gateway; 0: never.
   // Another process has the port of its listener.
   std::array<bool, 2> port_taken = {};
   // Its interface in the network of the clients has lost its carrier. Never: it has one.
@@ -187,7 +189,6 @@ class PairNode {
     Instant dial_at;
     WireId reported_on = 0;  // The link on which the peer has got the current Readiness.
     failover::DebouncedBlocker blocker;
-    bool peer_lacks_gateway = false;
     bool stopped = false;  // It has ceased to follow.
     bool flushing = false;
     bool alone = true;  // A primary, when its last batch ended.
@@ -208,6 +209,7 @@ class PairNode {
     Beat said;
     Instant beat_at = Instant::never();
     std::optional<GatewayRecord> gateway;
+    std::uint64_t pings = 0;  // The number of pings sent to the gateway.
     Instant ask_at = Instant::never();
     Instant again_at = Instant::never();  // The time of the next restart.
   };
@@ -288,6 +290,9 @@ class PairNode {
   bool outdate();
 
   // pair_tamper.cpp: the deliberate faults.
+  [[nodiscard]] bool leaves_silently() const {
+    return has(PairFault::leaves_silently) && world_.disk_low[index_] && life_->standby->in_sync();
+  }
   void apply_twice(const Record& record);
   void tamper(Frame& frame);
   void tamper_answer(FeedResponse& answer);

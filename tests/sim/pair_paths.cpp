@@ -10,7 +10,6 @@ namespace tandemq::sim {
 namespace {
 
 constexpr std::uint32_t kAsksOfTimeout = 8;
-constexpr std::uint32_t kGapOfTimeout = 2;
 
 }  // namespace
 
@@ -22,14 +21,16 @@ void PairNode::open_paths() {
   }
   const failover::Settings& settings = life.controller->settings();
   if (settings.policy != FailoverPolicy::gateway) return;
-  life.gateway.emplace(settings.heartbeat_timeout / kGapOfTimeout);
+  life.gateway.emplace(settings.takeover_gap());
   life.ask_at = world_.now;
 }
 
 void PairNode::ask_gateway() {
   life_->ask_at =
       world_.now + std::max(1ms, life_->controller->settings().heartbeat_timeout / kAsksOfTimeout);
-  if (world_.off_until[index_] <= world_.now) life_->gateway->on_response(world_.now);
+  ++life_->pings;
+  if (world_.ping_lost_once_in > 0 && world_.luck.once_in(world_.ping_lost_once_in)) return;
+  if (world_.off_until[index_] <= world_.now) life_->gateway->on_response(life_->pings, world_.now);
 }
 
 void PairNode::send_beat() {
@@ -60,7 +61,6 @@ void PairNode::report() {
 }
 
 void PairNode::take_report(const Readiness& readiness) {
-  life_->peer_lacks_gateway = failover::is_gateway_blocker(readiness.blocker);
   life_->controller->on_peer_rules(readiness);
 }
 

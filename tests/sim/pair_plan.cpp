@@ -41,6 +41,9 @@ constexpr std::array<std::string_view, static_cast<std::size_t>(PairFault::count
     "cuts an unreadable log",
     "drops unreadable messages",
     "hides its rules",
+    "leaves silently",
+    "claims unplugged",
+    "trusts a dead link",
 };
 
 // Of the topics of the clients, some.

@@ -73,6 +73,9 @@ enum class PairFault : std::uint8_t {
   cuts_unreadable_log,   // A start takes an unreadable part of the log for a torn write.
   drops_unreadable,      // A primary discards the messages that it cannot read.
   hides_its_rules,       // A node does not report its failover rules.
+  leaves_silently,       // A standby with a low disk closes the link, and still counts as in sync.
+  claims_unplugged,      // A standby takes over without a carrier.
+  trusts_a_dead_link,    // A primary that clients do not reach waits to hand over on a dead link.
   count
 };
 std::string_view name_of(PairFault fault);

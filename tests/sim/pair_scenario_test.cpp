@@ -94,7 +94,7 @@ constexpr std::array kRemoved = {
 };
 
 bool is_noticed(const Removed& one) {
-  for (std::uint64_t seed = 1; seed <= 20; ++seed)
+  for (std::uint64_t seed = 1; seed <= 100; ++seed)
     if (!PairStage(scenario_of(one.row), one.setting, seed, one.rule).play().findings.empty())
       return true;
   return false;

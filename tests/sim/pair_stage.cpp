@@ -112,6 +112,7 @@ void PairStage::come_together() {
 }
 
 bool PairStage::watch() {
+  if (observer_) observer_();
   if (!both_lead()) {
     both_since_ = Instant::never();
   } else if (both_may_lead_) {
@@ -142,11 +143,15 @@ void PairStage::start(NodeIndex node) {
   parts_.nodes[node].start();
 }
 
-void PairStage::hang(NodeIndex node) {
+void PairStage::pause(NodeIndex node) {
   tell(named(node) + " hangs");
   parts_.nodes[node].set_hanging(true);
   parts_.net.set_frozen(node, true);
   parts_.beats.set_frozen(node, true);
+}
+
+void PairStage::hang(NodeIndex node) {
+  pause(node);
   simulation_.lose_clients(node);
 }
 

@@ -14,6 +14,7 @@
 #include <ostream>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace tandemq::sim {
@@ -32,9 +33,9 @@ struct PairScenario {
   int row = 0;
   std::string_view title;
   std::vector<Setting> settings;
-  void (*script)(PairStage&) = nullptr;
-  void (*arrange)(PairPlan&) = nullptr;  // Adjusts the plan. May be null.
-  bool is_new = false;                   // The script begins before the nodes have met.
+  std::function<void(PairStage&)> script = nullptr;
+  std::function<void(PairPlan&)> arrange = nullptr;  // Adjusts the plan. May be null.
+  bool is_new = false;                               // The script begins before the nodes have met.
 };
 
 class PairStage {
@@ -55,7 +56,8 @@ class PairStage {
   void crash(NodeIndex node);
   void lose_power(NodeIndex node);  // The host does not even refuse connections.
   void start(NodeIndex node);
-  void hang(NodeIndex node);
+  void pause(NodeIndex node);  // Its clients wait.
+  void hang(NodeIndex node);   // Its clients give up.
   void go_on(NodeIndex node);
   void slow_disk(NodeIndex node, Milliseconds time) { parts_.nodes[node].set_disk_lag(time); }
   void freeze_disk(NodeIndex node) { parts_.nodes[node].set_disk_frozen(true); }
@@ -91,6 +93,8 @@ class PairStage {
   void acknowledges_within(Milliseconds time);  // Expects a new acknowledgement.
   void in_sync_within(Milliseconds time);
   void never(std::string what, Condition condition);  // From here to the end.
+  // Calls `observer` after each event, until the next call. It may be null.
+  void observe(std::function<void()> observer) { observer_ = std::move(observer); }
   void never_leads(NodeIndex node);
   void leads_in_the_end(NodeIndex node) { last_ = node; }
   void may_both_lead() { both_may_lead_ = true; }
@@ -98,6 +102,8 @@ class PairStage {
   // the other lacks.
   void may_overlap(Milliseconds time) { overlap_max_ = time; }
   void check(bool holds, const std::string& what);
+
+  void tell(const std::string& what) const;  // Adds a line to the trace.
 
   // ---- What there is to see.
   [[nodiscard]] bool leads(NodeIndex node) const;  // And has not offered to lead no more.
@@ -116,7 +122,6 @@ class PairStage {
   void set_out();
   void come_together();
   bool watch();
-  void tell(const std::string& what) const;
 
   const PairScenario& scenario_;
   const Setting setting_;
@@ -124,6 +129,7 @@ class PairStage {
   PairSimulation simulation_;
   const PairSimulation::Parts parts_;
   Condition goal_;
+  std::function<void()> observer_;
   std::vector<Ban> bans_;
   bool both_may_lead_ = false;
   bool both_led_ = false;

@@ -29,18 +29,25 @@ PeerNet::Wire* PeerNet::find(WireId id) {
 // ---------------------------------------------------------------- connections
 
 void PeerNet::dial(NodeIndex from, Instant now) {
-  dial_fails_[from] = is_stalled(now) || closed_ || frozen_[other(from)];
+  dial_fails_[from] =
+      is_stalled(now) || closed_ || frozen_[other(from)] || !routes_[dialled_route_[from]];
   dials_[from] = now + (dial_fails_[from] ? weather_.timeout : luck_.below(5ms));
 }
 
 void PeerNet::connect(NodeIndex from, Instant now) {
   dials_[from] = Instant::never();
   if (!handlers_[from].listens()) return;
-  if (dial_fails_[from] || !handlers_[other(from)].listens()) return handlers_[from].unreachable();
+  const std::size_t route = std::exchange(dialled_route_[from], 0);
+  if (dial_fails_[from] || !routes_[route] || !handlers_[other(from)].listens()) {
+    if (route + 1 == routes_.size()) return handlers_[from].unreachable();
+    dialled_route_[from] = route + 1;
+    return dial(from, now);
+  }
   wires_.push_back(std::make_unique<Wire>());
   Wire& wire = *wires_.back();
   const WireId id = wire.id = ++last_id_;
   wire.dialler = from;
+  wire.route = route;
   if (weather_.channels) return begin_channels(wire, now);
   wire.told = true;
   handlers_[from].dialled(id);
@@ -100,6 +107,7 @@ void PeerNet::lose(Wire& wire, NodeIndex towards, bool told, Instant now) {
 
 void PeerNet::end_of(NodeIndex node, bool power, Instant now) {
   dials_[node] = Instant::never();
+  dialled_route_[node] = 0;
   for (const auto& wire : wires_) {
     if (!wire->attached[node]) continue;
     wire->attached[node] = false;
@@ -121,6 +129,10 @@ void PeerNet::stall(NodeIndex towards, Instant until) {
   stalled_until_[towards] = std::max(stalled_until_[towards], until);
 }
 
+void PeerNet::delay(NodeIndex towards, Instant until) {
+  for (const auto& wire : wires_) wire->delayed_until[towards] = until;
+}
+
 bool PeerNet::is_stalled(Instant now) const {
   return stalled_until_[0] > now || stalled_until_[1] > now || dark_[0] || dark_[1];
 }
@@ -140,8 +152,8 @@ void PeerNet::heal(Instant now) {
 Instant PeerNet::due_of(const Wire& wire, NodeIndex towards) const {
   const auto& flow = wire.towards[towards];
   if (flow.empty() || dark_[0] || dark_[1] || frozen_[towards]) return Instant::never();
-  if (flow.front().bytes.size() > longest_) return Instant::never();
-  return std::max(flow.front().due, stalled_until_[towards]);
+  if (!routes_[wire.route] || flow.front().bytes.size() > longest_) return Instant::never();
+  return std::max({flow.front().due, stalled_until_[towards], wire.delayed_until[towards]});
 }
 
 Instant PeerNet::next_due() const {

@@ -19,6 +19,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace tandemq::sim {
@@ -56,10 +57,16 @@ class PeerNet {
   void end_of(NodeIndex node, bool power, Instant now);
 
   void stall(NodeIndex towards, Instant until);
+  // Holds up the open connections, as a lost segment does. New ones can still be opened.
+  void delay(NodeIndex towards, Instant until);
   void set_dark(NodeIndex node, bool dark) { dark_[node] = dark; }
   [[nodiscard]] bool is_dark(NodeIndex node) const { return dark_[node]; }
   // Pauses the node's process: incoming data waits until it resumes.
   void set_frozen(NodeIndex node, bool frozen) { frozen_[node] = frozen; }
+  // Sets which networks connect the nodes: that of replication.peer, and then the fallback if there
+  // is one. A dial tries them in turn, and a connection stays on its network.
+  void set_routes(std::vector<bool> routes) { routes_ = std::move(routes); }
+  [[nodiscard]] const std::vector<bool>& routes() const { return routes_; }
   void set_closed(bool closed) { closed_ = closed; }  // To new connections.
   // Blocks longer frames, and everything that follows them on the same connection.
   void set_longest(std::size_t bytes) { longest_ = bytes; }
@@ -80,6 +87,8 @@ class PeerNet {
   struct Wire {
     WireId id = 0;
     NodeIndex dialler = 0;
+    std::size_t route = 0;
+    std::array<Instant, 2> delayed_until{};     // By node.
     bool told = false;                          // The dialler has been called.
     std::array<bool, 2> attached{true, true};   // By node.
     std::array<std::deque<Parcel>, 2> towards;  // By node.
@@ -103,6 +112,8 @@ class PeerNet {
   std::vector<std::unique_ptr<Wire>> wires_;
   std::array<Instant, 2> dials_{Instant::never(), Instant::never()};
   std::array<bool, 2> dial_fails_{};
+  std::vector<bool> routes_{true};
+  std::array<std::size_t, 2> dialled_route_{};
   std::array<Instant, 2> stalled_until_{};
   std::array<bool, 2> dark_{};
   std::array<bool, 2> frozen_{};

@@ -23,7 +23,7 @@ Facts unplugged(Milliseconds ago) {
   Facts facts;
   facts.may_offer = true;
   facts.carrier_gone_at = kNow - ago;
-  facts.promised_at = kNow;
+  facts.contact_at = facts.frame_at = kNow;
   return facts;
 }
 
@@ -51,9 +51,6 @@ TEST_CASE("a primary without a carrier, or whose gateway is silent, offers the l
   facts = asked(500ms);
   facts.switchover = Switchover::Phase::draining;
   CHECK_FALSE(seen(Role::paired, facts));
-  facts = unplugged(kCarrierGone);
-  facts.promised_at = facts.carrier_gone_at;  // The link may use the same cable.
-  CHECK_FALSE(seen(Role::paired, facts));
   CHECK(rule_for(Role::paired, Event::clients_lost).action == Action::hand_over);
 }
 
@@ -74,9 +71,9 @@ TEST_CASE("with a witness, a primary without a carrier and a link lets the stand
   Facts facts = unplugged(500ms);
   facts.may_offer = false;
   facts.witness.renewed_at = kNow;
-  facts.contact_at = facts.promised_at = kNow - 499ms;
+  facts.contact_at = facts.frame_at = kNow - 499ms;
   CHECK_FALSE(classify(Role::paired, facts, kWitnessed, kNow));
-  facts.contact_at = facts.promised_at = kNow - 500ms;
+  facts.contact_at = facts.frame_at = kNow - 500ms;
   CHECK(classify(Role::paired, facts, kWitnessed, kNow) == Event::isolated);
   CHECK_FALSE(classify(Role::solo, facts, kWitnessed, kNow));
 
@@ -94,9 +91,9 @@ TEST_CASE("a primary without a carrier and a link steps aside for a standby on t
     Facts facts = unplugged(500ms);
     facts.may_offer = false;
     facts.witness.renewed_at = facts.contact_at = kNow;
-    facts.promised_at = kNow - 499ms;
+    facts.frame_at = kNow - 499ms;
     CHECK_FALSE(classify(Role::paired, facts, settings, kNow));
-    facts.promised_at = kNow - 500ms;
+    facts.frame_at = kNow - 500ms;
     CHECK(classify(Role::paired, facts, settings, kNow) == Event::isolated);
     // If the standby may be dead, only a witness would let this node lead again.
     facts.contact_at = facts.input_at = kNow - 400ms;
@@ -132,7 +129,7 @@ TEST_CASE("a primary keeps the lead if its standby has reported no gateway eithe
   Facts facts = asked(10'000ms);
   facts.contact_at = kNow - 2'000ms;
   CHECK(classify(Role::stalled, facts, kGateway, kNow) == Event::isolated);
-  facts.standby_lacks_gateway = true;
+  facts.standby_is_offline = true;
   CHECK_FALSE(classify(Role::paired, facts, kGateway, kNow));  // It makes no offer.
   CHECK_FALSE(classify(Role::stalled, facts, kGateway, kNow));
   CHECK(may_prove(Role::stalled, facts, kGateway, kNow));
