@@ -45,7 +45,8 @@ constexpr ConfigOption kPairOptions[] = {
      "not yet received. received waits until the standby has the message in memory, which survives "
      "the loss of the primary's machine. written waits until the standby has written it to its "
      "WAL, which survives the loss of either machine or a crash of both processes. flushed waits "
-     "until it is on both disks, which survives a power failure on both machines at once."},
+     "until it is on both disks, which survives a power failure on both machines at once. "
+     "'tandemqctl pair create' sets flushed unless a disk is slow."},
     {"ack", [](Config& c) -> ConfigField { return &c.acks; }, any(), kLive,
      "Overrides replication.mode for some messages: 'LEVEL topic FILTER' or 'LEVEL user NAME'. "
      "Repeat the key for more rules. There are four levels. memory does not wait, so a crash of "
