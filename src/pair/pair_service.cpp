@@ -274,8 +274,8 @@ void PairService::watch_client_network() {
   vip_conflicts_.poll(holds_vip);
   const Milliseconds silence = node_.clock.now() - controller_.facts().contact_at;
   const PortProbe::View view{.hears_peer = links_.has_link() && silence < PortProbe::kInterval,
-                             .is_cut_off = failover::is_gateway_blocker(blocker_.text()) &&
-                                           !failover::is_gateway_blocker(peer_status_.blocker()),
+                             .is_cut_off = failover::is_network_blocker(blocker_.text()) &&
+                                           !failover::is_network_blocker(peer_status_.blocker()),
                              .holds_vip = holds_vip && peer_status_.peer_has_vip() == false &&
                                           !vip_conflicts_.suspects_conflict()};
   if (ports_.poll(view)) peer_status_.resend();
