@@ -272,7 +272,7 @@ void PairService::watch_blocker() {
 void PairService::watch_client_network() {
   const bool holds_vip = links_.leads() && virtual_ip_->is_here() == true;
   vip_conflicts_.poll(holds_vip);
-  const Milliseconds silence = node_.clock.now() - controller_.facts().contact_at;
+  const Milliseconds silence = node_.clock.now() - controller_.facts().input_at;
   const PortProbe::View view{.hears_peer = links_.has_link() && silence < PortProbe::kInterval,
                              .is_cut_off = failover::is_network_blocker(blocker_.text()) &&
                                            !failover::is_network_blocker(peer_status_.blocker()),
