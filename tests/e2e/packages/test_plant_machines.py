@@ -130,10 +130,8 @@ def test_the_node_that_was_shut_down_last_starts_alone(plant, layout, first):
 # --- pauses
 
 
-@variants(router=(True, False), cards=(1, 2), lost=ROLES,
-          unless=lambda router, lost, **_: lost == "standby" and not router)
+@variants(router=(True, False), cards=(1, 2), lost=ROLES)
 def test_a_node_that_stalls_as_its_peer_dies_serves(plant, layout, lost):
-    """Without a router, a primary that stalled cannot rule out that it has been replaced."""
     pair = plant(**layout)
     victim, survivor = pair.victim_and_survivor(lost)
     survivor.signal(signal.SIGSTOP)
