@@ -152,7 +152,7 @@ void note_nodes(Problems& problems, const std::string& node, const PairStatus& p
   const failover::Verdict& verdict = pair.failover.verdict;
   note_condition(problems, ProblemKind::unreachable, node, verdict.unreachable, now);
   note_condition(problems, ProblemKind::no_heartbeats, node,
-                 pair.peer.in_sync ? pair.failover.silent_path : "", now);
+                 pair.peer.connected ? pair.failover.silent_path : "", now);
   note_condition(problems, ProblemKind::keepalived_stuck, node,
                  pair.vip_assigned == true ? pair.keepalived_fault : "", now);
   const bool is_unchecked = pair.vip_report.fault == failover::VipReport::Fault::check_fails;

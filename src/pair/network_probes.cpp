@@ -10,6 +10,7 @@ namespace {
 
 // The gateways are pinged at least this often within heartbeat.timeout_ms.
 constexpr std::uint32_t kPingIntervalDivisor = 8;
+// Added to replication.timeout_ms, so that a dead peer is not mistaken for a blocked path.
 constexpr Milliseconds kSecondPathSilence = 3s;
 
 }  // namespace
@@ -81,7 +82,7 @@ void NetworkProbes::add_to(FailoverStatus& status) const {
     status.second_path_age = now - second_path_->heartbeat().received_at();
   const FailoverConfig& config = node_.config().failover;
   if (second_path_ && now - second_path_->heartbeat().round_trip_at() >=
-                          kSecondPathSilence + config.heartbeat_timeout)
+                          kSecondPathSilence + node_.config().replication.timeout)
     status.silent_path = config.heartbeat_listen + " to " + config.heartbeat_peer;
   if (!gateways_) return;
   status.gateway_reachable = gateways_->responds();
