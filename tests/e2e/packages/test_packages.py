@@ -51,7 +51,7 @@ def test_a_package_is_installed_upgraded_removed_and_purged(machines, tmp_path):
     before = files(machine)
     machine.install()
     assert machine.run("systemctl", "is-system-running") == "running\n"
-    machine.run("systemd-analyze", "security", "--threshold=20", "tandemq")  # 2.0, of 10.
+    machine.run("systemd-analyze", "security", "--threshold=19", "tandemq")  # 1.9, of 10.
     libraries = machine.run("dpkg-query", "--show", "--showformat=${Static-Built-Using}", "tandemq")
     [rocksdb] = re.findall(r"rocksdb \(= (.*?)\)", libraries)
     assert rocksdb in machine.run("tandemqd", "--version", "--verbose")
