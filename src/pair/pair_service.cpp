@@ -276,8 +276,8 @@ void PairService::watch_client_network() {
   const PortProbe::View view{.hears_peer = links_.has_link() && silence < PortProbe::kInterval,
                              .is_cut_off = failover::is_network_blocker(blocker_.text()) &&
                                            !failover::is_network_blocker(peer_status_.blocker()),
-                             .holds_vip = holds_vip && peer_status_.peer_has_vip() == false &&
-                                          !vip_conflicts_.suspects_conflict()};
+                             .holds_vip = holds_vip && peer_status_.peer_has_vip() == false,
+                             .is_vip_contested = vip_conflicts_.is_contested()};
   if (ports_.poll(view)) peer_status_.resend();
 }
 

@@ -114,7 +114,10 @@ PortReport PortProbe::run_round(const View& view) {
   for (const IpEndpoint& endpoint : report.ports) {
     const std::string name = format_endpoint(endpoint);
     ports_.insert(known.extract(name));
-    const bool expects_probe = view.hears_peer && std::ranges::count(theirs_->probed, endpoint) > 0;
+    const bool may_stray =
+        view.is_vip_contested && endpoint.address != probe_source(report, endpoint);
+    const bool expects_probe =
+        view.hears_peer && !may_stray && std::ranges::count(theirs_->probed, endpoint) > 0;
     const PortState::Value state = check(endpoint, ports_[name], expects_probe);
     if (state == PortState::Value::open) report.open.push_back(endpoint);
     if (state == PortState::Value::blocked) report.blocked.push_back(endpoint);

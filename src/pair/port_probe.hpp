@@ -24,7 +24,8 @@ class PortProbe {
   struct View {
     bool hears_peer = false;  // The peer is connected, and has responded within kInterval.
     bool is_cut_off = false;  // This node is known to have lost the clients' network.
-    bool holds_vip = false;   // The virtual IP addresses lead to this node and to no other host.
+    bool holds_vip = false;  // This node leads, and only its machine of the two has the virtual IP.
+    bool is_vip_contested = false;  // Probes of the virtual IP may go to another host.
   };
 
   // Without CAP_NET_RAW, and on a follower, the object does nothing.

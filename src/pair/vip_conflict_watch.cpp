@@ -48,9 +48,9 @@ void VipConflictWatch::on_result(const std::string& address,
     node_.log->warn("failover: another host that uses {} would go unnoticed: {}", address,
                     macs.error().text);
   if (!macs || macs->empty()) return;
-  const Instant now = node_.clock.now();
+  claimed_at_ = node_.clock.now();
   Claim& claim = claims_[address];
-  claim = {join(*macs, ", ", kMacsShown), std::min(claim.first_at, now), now};
+  claim = {join(*macs, ", ", kMacsShown), std::min(claim.first_at, claimed_at_), claimed_at_};
 }
 
 void VipConflictWatch::add_to(PairStatus& status) const {

@@ -21,8 +21,9 @@ class VipConflictWatch {
 
   // Starts the queries if they are due. `holds_vip` says that this node leads and has the address.
   void poll(bool holds_vip);
-  // Returns whether another host has responded lately, even if too briefly to be reported.
-  [[nodiscard]] bool suspects_conflict() const { return !claims_.empty(); }
+  // Returns whether the neighbours' caches may lead to another host, because one has responded in
+  // the last minute, even if too briefly to be reported.
+  [[nodiscard]] bool is_contested() const { return node_.clock.now() - claimed_at_ < 1min; }
   void add_to(PairStatus& status) const;
 
  private:
@@ -36,6 +37,7 @@ class VipConflictWatch {
 
   const NodeParts& node_;
   Instant due_at_;
+  Instant claimed_at_;                   // The last response of any other host.
   std::map<std::string, Claim> claims_;  // By virtual IP address.
   std::size_t pending_ = 0;              // The number of queries that the worker has not finished.
   bool has_logged_error_ = false;
