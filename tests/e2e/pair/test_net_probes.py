@@ -119,5 +119,8 @@ def test_another_host_with_the_virtual_address_is_named(dual_stack_pair, vip):
 
 
 def test_different_replication_modes_are_a_problem(pair):
-    nodes = pair(own=lambda name: ["--replication.mode=flushed"] if name == "b" else [])
+    nodes = pair(mode="written")
+    b = nodes.standby
+    b.options = [option.replace("mode=written", "mode=flushed") for option in b.options]
+    b.restart()
     await_problem(nodes, "modes_differ", "is not 'written'")

@@ -371,10 +371,12 @@ class NetNode(Node):
         mount = f'mkdir -p "$0" && mount -t tmpfs -o size={small_disk} tmpfs "$0" && exec "$@"'
         disk = lambda directory: (["unshare", "--mount", "sh", "-c", mount, str(directory / "data")]
                                if small_disk else [])
+        if not any(option.startswith("--vip.address=") for option in options):
+            options = (f"--vip.address={VIP}", *options)
         Daemon.__init__(self, (f"--node.id={name}", f"--listener=mqtt://0.0.0.0:{MQTT_PORT}",
                                f"--vip.role_file={self.run_directory}/role",
                                f"--vip.claim_file={self.run_directory}/claim",
-                               f"--vip.address={VIP}", *options),
+                               *options),
                         wrapper=lambda directory: [*network.words(name), *wrapper, *disk(directory)])
 
     def may_hold_vip(self):
