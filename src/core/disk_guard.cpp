@@ -17,10 +17,11 @@ namespace tandemq {
 namespace {
 
 constexpr Milliseconds kDiskPoll = 100ms;
-// In 200 ms a fast disk writes about 200 MB, well below low_bytes minus min_free_bytes.
+// In 200 ms a fast disk writes about 200 MB. With less room than that, each poll checks the space.
+constexpr std::uint64_t kBytesPerCheck = 200U << 20U;
 constexpr std::uint64_t kPollsPerCheck = 2;
 constexpr std::uint64_t kPollsPerSync = 50;      // More syncs would wear out an SD card.
-constexpr std::uint64_t kChecksPerReclaim = 10;  // Every two seconds.
+constexpr std::uint64_t kChecksPerReclaim = 10;  // Every one or two seconds.
 constexpr Milliseconds kDiskLate = 500ms;
 constexpr Milliseconds kStallMin = 1s;
 // A write of the tables may include a flush of 192 MB, so it may take this many times as long.
@@ -90,7 +91,7 @@ void DiskGuard::poll() {
   job_.poll(running_job_.running());
   failure_.poll(probe_failed_ ? 1 : 0);
   if (is_stalled() != stalled_) callbacks_.stalled(stalled_ = !stalled_);
-  if (++polls_ % kPollsPerCheck == 0 && !is_checking_)
+  if ((++polls_ % kPollsPerCheck == 0 || free_bytes_ < kBytesPerCheck) && !is_checking_)
     check(probe_failed_ || polls_ % kPollsPerSync == 0);
   timer_.expires_after(kDiskPoll);
   timer_.async_wait([this](const asio::error_code& error) {

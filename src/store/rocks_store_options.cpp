@@ -1,7 +1,10 @@
 #include "store/rocks_store_options.hpp"
 
 #include "base/file_budget.hpp"
+#include "os/files.hpp"
 #include "os/process_limits.hpp"
+
+#include <algorithm>
 
 #include <rocksdb/cache.h>
 #include <rocksdb/table.h>
@@ -36,6 +39,9 @@ rocksdb::ColumnFamilyOptions table_options(const RocksOptions& options,
   family.max_write_buffer_number = 2;  // One grows while one is written to a file.
   family.compaction_style = rocksdb::kCompactionStyleLevel;
   family.level_compaction_dynamic_level_bytes = true;
+  // A compaction needs room for a copy of its input, so a small disk gets small files and levels.
+  family.target_file_size_base = std::min(64 * kMiB, disk_size_of(options.directory) / 128);
+  family.max_bytes_for_level_base = 4 * family.target_file_size_base;
   family.compression = rocksdb::kLZ4Compression;
   // No insert hints: with them and DeleteRange in one column family, 7.8.3 loses keys.
   family.table_properties_collector_factories = {

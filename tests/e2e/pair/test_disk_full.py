@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import random
 import shutil
 
 import pytest
@@ -154,6 +155,16 @@ def test_a_small_disk_fills_up_and_recovers_with_the_default_limits(small_disk, 
             for _ in range(count):
                 away.take()
             wait_until(lambda: sender.publish("t", b"again", 1).reason == 0, "space", broker.text)
+
+
+@pytest.mark.once
+def test_compactions_find_room_on_a_small_disk(small_disk, default_limits):
+    broker, topics = small_disk(250 * MEGABYTE, settings=()), random.Random(0)
+    with broker.connected() as sender:
+        for _ in range(8_000):
+            puback = sender.publish(f"r/{topics.randrange(2_000)}", os.urandom(50_000), 1,
+                                    retain=True)
+            assert puback.reason < 0x80 or puback.reason == QUOTA_EXCEEDED
 
 
 @pytest.mark.once
