@@ -21,6 +21,7 @@ import re
 import subprocess
 import time
 import uuid
+import warnings
 
 import pytest
 
@@ -37,12 +38,14 @@ from support.pairing import DATA, SETTINGS, pair_up
 from support.scale import scaled
 from support.sensor import FAILURES, RESPONSE_S, Sensor
 from support.wait import TIMEOUT_S, wait_until
+from support.witnessed_pair import StallMeter
 
 MEGABYTE = 1 << 20
 IPV6_PREFIX = "2001:db8::"
 SERVED_MESSAGES = 20  # More than the sensor has in flight, so some were sent after the wait began.
 ROLES = ("primary", "standby")
 POLL_S = 0.2
+STALL_S = 0.4  # A longer stall of the host can exceed heartbeat.timeout_ms.
 # A unit with ProtectProc would see the boot id of the host, so the broker would notice no reboot.
 OWN_BOOT_ID = "[Service]\nBindReadOnlyPaths=/etc/boot-id:/proc/sys/kernel/random/boot_id\n"
 
@@ -156,8 +159,7 @@ class Plant:
         self.network = self._closing(Network())
         self.vip = VIP
         self.nodes = []
-        self.sensor = self.etcd = None
-        self.created = ""  # The output of `pair create`.
+        self.sensor = self.etcd = self._stalls = None
         self.notes = []  # Observations for outcome().
 
     def __enter__(self):
@@ -195,7 +197,7 @@ class Plant:
             return node
 
         a, b = self.nodes = in_parallel(install, "ab")
-        self.created, _ = pair_up(a, b, invitation=(
+        pair_up(a, b, invitation=(
             "create", f"{self.vip}/{64 if ipv6 else 24}",
             *([f"--witness={self.etcd.url}"] if witness else [])))
         a.run("tandemqctl", "passwd", "set", wire.LOGIN[0], input=wire.LOGIN[1])
@@ -205,6 +207,8 @@ class Plant:
         self.sensor = self._closing(Sensor(self.network, self.vip, rate))
         self.await_service()
         self.sensor.forget_outages()
+        self._stalls = StallMeter()
+        self._stack.callback(self._stalls.ends.set)
         return self
 
     def _lay_cables(self, cards, ipv6):
@@ -320,7 +324,14 @@ class Plant:
         primary, standby = self.roles()
         term = primary.status()["term"]
         yield primary, standby
-        assert (self.expect_recovery(), primary.status()["term"]) == (primary, term), self.text()
+        if (self.expect_recovery(), primary.status()["term"]) != (primary, term):
+            assert self._stall(), f"{primary} has not stayed the primary:{self.text()}"
+            warnings.warn(f"{self._stall()} This run does not show that the roles are stable.")
+
+    def _stall(self):
+        """Describes a stall of the host that may have caused a failover, if there was one."""
+        seconds = self._stalls.longest_s() if self._stalls else 0
+        return f"The host stalled for {seconds:.1f} s." if seconds > STALL_S else ""
 
     def expect_no_loss(self):
         self.await_service()
@@ -350,10 +361,10 @@ class Plant:
             outage = f"{self.sensor.outage_s():.2f}"
             with contextlib.suppress(*FAILURES):
                 missing = f"{len(self.sensor.missing())} of {len(self.sensor.acknowledged)}"
-        return outage, missing, " ".join(self.notes)
+        return outage, missing, " ".join((*self.notes, self._stall())).strip()
 
     def text(self):
-        return "".join(f"\n--- {node}\n{node.text()}" for node in self.nodes)
+        return self._stall() + "".join(f"\n--- {node}\n{node.text()}" for node in self.nodes)
 
 
 def variants(unless=lambda **_: False, **choices):
