@@ -119,6 +119,8 @@ def test_a_machine_and_the_router_fail_together(plant, layout, lost):
 def test_the_node_that_was_shut_down_last_starts_alone(plant, layout, first):
     pair = plant(**layout)
     earlier, last = pair.victim_and_survivor(first)
+    for node in (earlier, last):  # Sooner than any timeout expires.
+        node.run("systemctl", "stop", "tandemq")
     earlier.shut_down()
     last.shut_down()
     last.boot()
