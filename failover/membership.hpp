@@ -16,8 +16,8 @@ struct Config;
 bool is_member(const std::string& data_dir);
 // Fails, with advice for the operator, if `config` would open a member's data as a single broker.
 Result<void> check_membership(const Config& config);
-// Durably records that the data are a member's or a single broker's, as `config` says. The second
-// needs the operator's consent.
+// Durably records that the data are a member's or a single broker's, as `config` says. Call it
+// after check_membership(), or when the operator has asked for the change.
 Result<void> record_membership(const Config& config);
 
 }  // namespace tandemq

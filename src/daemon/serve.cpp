@@ -179,8 +179,7 @@ int serve(const Arguments& arguments) {
                     Supervisor::last_exit());
       if (const auto saved = crash->save(); !saved) return report_failure(saved.error().text);
     }
-    if (const auto noted = has_remote_node(config) ? record_membership(config) : Result<void>();
-        !noted)
+    if (const auto noted = record_membership(config); !noted)
       return report_failure(noted.error().text);
     Node node(configuration, admin_socket, relay.get(), std::move(*data), counts, alerts, *crash,
               log);

@@ -1,5 +1,7 @@
 """The data of a node of a pair, or of a follower, are never opened as a single broker."""
 
+import shutil
+
 import pytest
 
 from support.daemon import run_daemon
@@ -38,6 +40,17 @@ def test_no_member_starts_as_a_single_broker_until_the_operator_says_so(tmp_path
             node.options = (f"--node.id={node.name}",)
             node.start()
             assert [row["topic"] for row in node.ask_rows("retained list")] == ["valve"]
+
+
+def test_a_member_whose_data_were_removed_is_a_new_single_broker(pair):
+    node = pair().primary
+    node.stop()
+    shutil.rmtree(node.data("store"))
+    node.data("node.state").unlink()
+    node.options = ()
+    node.start()
+    node.restart()
+    assert node.leads()
 
 
 def test_a_second_process_leaves_the_data_of_a_running_broker_alone(daemon):
