@@ -68,13 +68,16 @@ void allow_absent_address(int socket) {
   ::setsockopt(socket, IPPROTO_IP, IP_FREEBIND, &yes, sizeof yes);  // It applies to IPv6 too.
 }
 
-// Connecting a UDP socket sends nothing. IPv6 has no source address until the link is up.
+// Connecting a UDP socket sends nothing. IPv6 has routes before its addresses are usable, and then
+// chooses a link-local or loopback source.
 bool lacks_route_to(const std::string& host) {
   const auto address = parse_ip_address(host);
   if (!address) return false;
   const SocketAddress to({*address, 1});
   const Descriptor probe(::socket(to.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
-  return probe && ::connect(probe.number(), to.get(), to.size()) != 0;
+  if (::connect(probe.number(), to.get(), to.size()) != 0) return true;
+  const IpAddress source = local_endpoint(probe.number()).value_or(IpEndpoint()).address;
+  return source.is_v6 && (is_loopback(source) || parse_ip_network("fe80::/10")->contains(source));
 }
 
 Result<std::vector<InterfaceAddress>> interface_addresses() {
