@@ -90,3 +90,16 @@ def test_an_ipv6_pair_gets_another_address_and_reports_missing_listeners(plant):
                                for peer in pair.nodes for row in peer.problems()), "the problem")
     pair.until(lambda: all("cannot reach" in node.call("tandemqctl", "status").stdout
                            for node in pair.nodes), "both nodes to report it")
+
+
+def test_an_ipv6_pair_starts_before_it_has_its_addresses(plant):
+    pair = plant(ipv6=True)
+    pair.cut_power()
+    for node in pair.nodes:
+        pair.network.ip(node.host, "address flush dev clients scope global")
+        node.boot_without_network()
+    for number, node in enumerate(pair.nodes, 1):
+        node.connect()
+        pair.network.ip(node.host, f"address add {IPV6_PREFIX}{number}/64 dev clients")
+    pair.expect_recovery()
+    assert [node.unit("NRestarts") for node in pair.nodes] == [["0"]] * 2
