@@ -187,7 +187,8 @@ class Plant:
 
         def install(host):
             node = self._closing(Server(self.network, host, Disk(disk_bytes), suite=suite))
-            node.write("/etc/systemd/system/tandemq.service.d/boot-id.conf", OWN_BOOT_ID)
+            if suite == "bookworm":  # A newer systemd keeps the boot id of systemd-nspawn.
+                node.write("/etc/systemd/system/tandemq.service.d/boot-id.conf", OWN_BOOT_ID)
             if settings:
                 node.write(f"{SETTINGS}/conf.d/90-local.conf", settings)
             node.copy(package, "/tmp/tandemq.deb")
