@@ -93,7 +93,10 @@ bool has_no_gap(const Facts& facts, const Settings& settings) {
 // silent. If so, it is the primary that is dead or cut off.
 bool has_outlasted_primary(const Facts& facts, const Settings& settings, Instant now) {
   if (!has_listened(facts.awake_since, settings, now)) return false;
+  if (!is_unguarded(settings)) return true;
   if (settings.policy != FailoverPolicy::gateway) return has_no_gap(facts, settings);
+  // After a gap, TCP alone may stay silent for as long again.
+  if (!facts.has_second_path && !has_no_gap(facts, settings)) return false;
   const Instant since = std::max({facts.contact_at, facts.input_at, facts.gateway_since});
   return facts.gateway_at >= since + settings.heartbeat_timeout;
 }

@@ -49,7 +49,7 @@ void Standby::disconnected() {
 }
 
 void Standby::withdraw() {
-  if (phase_ != Phase::absent) in_sync_ = false;
+  if (phase_ == Phase::following) in_sync_ = false;
   disconnected();
 }
 
@@ -206,7 +206,7 @@ void Standby::report_mismatch(const std::string& reason) {
 }
 
 void Standby::hang_up(std::string reason, bool alarm) {
-  in_sync_ = false;  // See withdraw().
+  if (phase_ == Phase::following) in_sync_ = false;  // See withdraw().
   phase_ = Phase::absent;
   actions_.emplace_back(HangUp{std::move(reason), alarm});
 }

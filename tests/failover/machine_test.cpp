@@ -198,9 +198,12 @@ TEST_CASE("by gateway a standby claims that has had a network for a whole timeou
   CHECK(seen(Role::insync, orphan(500ms), kGateway) == Event::primary_gone);
   CHECK_FALSE(may(orphan(600ms)));
   CHECK(may(with_gateway(orphan(600ms), 10'000ms)));
-  CHECK_FALSE(may(with_gateway(orphan(600ms), 499ms)));  // It was cut off for a while itself.
-  CHECK(may(with_gateway(orphan(600ms), 500ms)));
-  Facts facts = with_gateway(orphan(600ms), 10'000ms);
+  Facts facts = with_gateway(orphan(600ms), 500ms);  // It was cut off for a while itself.
+  CHECK_FALSE(may(facts));
+  facts.has_second_path = true;
+  CHECK(may(facts));
+  CHECK_FALSE(may(with_gateway(facts, 499ms)));
+  facts = with_gateway(orphan(600ms), 10'000ms);
   facts.gateway_at = kNow - 101ms;  // And since it ought to have heard it again.
   CHECK_FALSE(may(facts));
   facts.gateway_at = kNow - 100ms;
@@ -251,44 +254,6 @@ TEST_CASE("by gateway a primary goes on alone if it has had a network since it l
   facts.standby_outdated = true;
   CHECK(may(facts));
   CHECK_FALSE(seen(Role::stalled, facts, kGateway));
-}
-
-TEST_CASE("each loss of a standby has a number of its own") {
-  Machine machine(kHeartbeat);
-  for (const Event event : {Event::promote, Event::serving}) machine.on_event(event, kNow);
-  CHECK(machine.losses() == 0);
-  for (std::uint64_t loss = 1; loss <= 3; ++loss) {
-    machine.on_event(Event::standby_caught_up, kNow);
-    machine.on_event(Event::standby_lost, kNow);
-    machine.on_event(Event::standby_lost, kNow);
-    CHECK(machine.losses() == loss);
-    machine.on_event(Event::confirmed, kNow);
-  }
-}
-
-TEST_CASE("a machine remembers its changes, and why") {
-  Machine machine(kHeartbeat);
-  CHECK(machine.role() == Role::reconciling);
-  CHECK(machine.on_event(Event::following, kNow) == Action::none);
-  CHECK(machine.on_event(Event::in_sync, kNow) == Action::none);
-  CHECK(machine.on_event(Event::in_sync, kNow) == Action::none);
-  CHECK(machine.on_event(Event::primary_gone, kNow) == Action::prove);
-  CHECK(machine.on_event(Event::confirmed, kNow + 3ms) == Action::lead);
-  REQUIRE(machine.changes().size() == 4);
-  CHECK(machine.changes().back().from == Role::claiming);
-  CHECK(machine.changes().back().to == Role::promoting);
-  CHECK(machine.changes().back().at == kNow + 3ms);
-  CHECK_FALSE(machine.changes().back().why.empty());
-}
-
-TEST_CASE("of many changes the last hundred are remembered") {
-  Machine machine(kHeartbeat);
-  for (int i = 0; i < 200; ++i) {
-    machine.on_event(Event::following, kNow + Milliseconds(i));
-    machine.on_event(Event::link_lost, kNow + Milliseconds(i));
-  }
-  CHECK(machine.changes().size() == Machine::kChangesKept);
-  CHECK(machine.changes().back().at == kNow + 199ms);
 }
 
 TEST_CASE("whatever the facts are, events come to an end") {

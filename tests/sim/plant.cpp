@@ -41,6 +41,8 @@ class Plant {
       change(stage_.below(2));
       if (fault == faults || stage_.once_in(3)) {
         expect_service(fault == 1 ? kSingleFaultOutage : kOutageMax);
+        stage_.check(has_primary_suffered_ || stage_.counts().leads == 1,
+                     "faults of the standby alone leave the primary in its role");
       } else if (!stage_.once_in(3)) {
         stage_.pass(stage_.below(stage_.once_in(2) ? 600ms : 3'000ms));
       }
@@ -181,6 +183,8 @@ class Plant {
   // A node that was in sync knows that it has every message until something happens to itself.
   void observe() {
     lose_segments();
+    has_primary_suffered_ = has_primary_suffered_ || !is_fit(kA) || !is_online(kA) ||
+                            node(kA).hangs() || !is_second_cable_up_;
     const bool are_together = stage_.are_in_sync() && !node(kA).hangs() && !node(kB).hangs() &&
                               std::ranges::count(world().net->routes(), false) == 0;
     for (const NodeIndex index : {kA, kB}) {
@@ -221,6 +225,7 @@ class Plant {
   bool is_second_cable_up_ = true;
   bool is_lossy_ = false;  // The networks lose a tenth of their packets.
   Instant next_loss_at_;
+  bool has_primary_suffered_ = false;  // A fault has affected the first primary.
   std::array<Instant, 2> calm_since_{};
   std::array<Milliseconds, 2> stalled_for_{};  // The sum of the pauses since the last calm.
   std::array<bool, 2> is_certain_{};  // The node can know that it has every acknowledged message.

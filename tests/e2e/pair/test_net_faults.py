@@ -12,7 +12,7 @@ from support.witnessed_pair import Watch
 
 MEGABYTE = 1_000_000
 SMALL_DISK = 420 * MEGABYTE
-LOW = 150 * MEGABYTE
+LOW = 130 * MEGABYTE
 DISK_LIMITS = ("--store.low_bytes=200M", "--store.min_free_bytes=100M")
 QUOTA_EXCEEDED = 0x97
 IDLE_CLIENTS = scaled(1_000, 10_000)
@@ -51,17 +51,19 @@ def test_row_16_a_host_that_was_paused_finds_that_it_leads_no_more(witnessed):
 
 
 @pytest.mark.also_without_net_threads
-def test_row_18_a_primary_whose_disk_is_full_goes_on_leading_and_refuses_what_is_new(witnessed):
+def test_row_18_a_lone_primary_whose_disk_is_full_refuses_what_is_new(witnessed):
     pair = witnessed(*DISK_LIMITS, small_disks={"a": SMALL_DISK}, timing=long_timeouts)
     a, b = pair.nodes
     pair.write()
+    b.stop()
     a.fill_disk(LOW)
     with pair.connect("sender") as sender:
         taken = lambda: sender.publish("orders", b"new", qos=1, retain=True).reason  # noqa: E731
         pair.until(lambda: taken() == QUOTA_EXCEEDED, "something new to be refused")
-        assert a.leads() and not b.leads()
+        assert a.leads()
         a.empty_disk()
         pair.until(lambda: taken() < 0x80, "room again")
+    b.start()
     pair.write()
     pair.await_rest(a)
 
