@@ -120,13 +120,15 @@ Result<void> Vip::set_claim(int claim) {
   return replace(kClaimKey, claim_file_, fmt::format("{}\n", claim));
 }
 
-std::optional<Vip::Presence> Vip::observe() {
+std::optional<Vip::Presence> Vip::observe(const std::string& interface) {
   if (addresses_.empty()) return std::nullopt;
   const auto here = interface_addresses();
   if (!here) return std::nullopt;
   std::size_t found = 0;
   std::size_t running = 0;
+  bool is_unplugged = false;
   for (const InterfaceAddress& one : *here) {
+    if (one.label == interface && !one.running) is_unplugged = true;
     if (!one.address) continue;
     const IpAddress network = one.address->masked(one.prefix_bits);
     const auto is_beside = [&](const IpAddress& ours) {
@@ -140,7 +142,8 @@ std::optional<Vip::Presence> Vip::observe() {
     }
   }
   // NetworkManager and systemd-networkd remove the addresses of an interface without a carrier.
-  return Presence{found > 0, found >= addresses_.size(), !had_interface_ || running > 0,
+  const bool has_carrier = running > 0 || !(had_interface_ || is_unplugged);
+  return Presence{found > 0, found >= addresses_.size(), has_carrier,
                   role_file_.empty() || !vrrp_sockets().empty()};
 }
 

@@ -56,8 +56,8 @@ class Vip {
   };
   // Checks whether this machine has the virtual addresses, a carrier and a running keepalived.
   // Returns nothing if vip.address is not set or the interfaces cannot be read. Under systemd this
-  // needs AF_NETLINK.
-  [[nodiscard]] std::optional<Presence> observe();
+  // needs AF_NETLINK. `interface` is the one that keepalived uses, if that is known.
+  [[nodiscard]] std::optional<Presence> observe(const std::string& interface = {});
 
  private:
   Vip() = default;

@@ -100,11 +100,11 @@ bool VirtualIp::has_or_gets_address(const std::optional<Vip::Presence>& presence
 }
 
 // A killed keepalived leaves the address where it was.
-void VirtualIp::watch() {
+void VirtualIp::watch(const std::string& interface) {
   const Instant now = callbacks_.now();
   if (!files_ || (!bid_.yields() && now - polled_at_ < kAddressPollInterval)) return;
   polled_at_ = now;
-  const auto presence = files_->observe();
+  const auto presence = files_->observe(interface);
   here_.reset();
   const bool floats = has_command_ && config_.role_file.empty();
   if (presence && !floats) here_ = bid_.serves() ? presence->all : presence->any;

@@ -50,7 +50,8 @@ class VirtualIp {
   // Checks whether this machine has the virtual IP and a carrier, and logs a lasting mismatch with
   // the role. Writes 0 to keepalived's role file once a former primary has lost the address or kept
   // it too long. Checks at most every 100 ms, except while it waits for that; call it more often.
-  void watch();
+  // For `interface`, see Vip::observe().
+  void watch(const std::string& interface = {});
   // Gives up the virtual IP through keepalived's files and vip.command; call it at the end of this
   // run, once the clients are gone. With `heir` (the other node leads, or is about to), the address
   // stays until that node takes it.

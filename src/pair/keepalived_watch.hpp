@@ -68,6 +68,7 @@ class KeepalivedWatch {
   // Returns why keepalived would not assign the virtual IP, as a clause; empty if it would.
   [[nodiscard]] const std::string& fault() const { return fault_; }
   [[nodiscard]] Instant fault_since() const { return fault_since_; }
+  [[nodiscard]] std::string interface() const { return instance_ ? instance_->interface : ""; }
   [[nodiscard]] std::string router_id() const { return instance_ ? instance_->router_id : ""; }
 
  private:

@@ -185,7 +185,7 @@ void PairService::poll() {
   // The next poll retries a failed write. The resync does not wait for it.
   if (node_.data.store->damage().found()) static_cast<void>(failover::record_damage(node_.file));
   links_.poll();
-  virtual_ip_->watch();
+  virtual_ip_->watch(keepalived_ ? keepalived_->interface() : "");
   if (keepalived_ &&
       keepalived_->poll(links_.leads(), virtual_ip_->is_misplaced(), node_.clock.now()))
     peer_status_.resend();
