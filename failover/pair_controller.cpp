@@ -276,7 +276,7 @@ Result<void> record_lead(NodeFile& file, Term term) {
   return file.change([term](NodeState& state) {
     state.term_seen = term;
     state.role = NodeState::Role::solo;
-    state.outdated = false;
+    state.outdated = state.is_duplicate = false;
     if (state.damage == NodeState::Damage::refilled) state.damage = NodeState::Damage::none;
   });
 }

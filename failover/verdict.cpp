@@ -114,6 +114,7 @@ std::string blocker_of(Role role, const Facts& facts, const LocalFaults& faults,
     return "the witness does not respond to it. Run 'tandemqctl witness show' on that node";
   if (facts.has_gateways && reach_of(facts, settings, now) != Reach::gateway)
     return std::string(kGatewayBlocker);
+  if (!leads && facts.disk == Disk::low) return kDiskBlocker;
   if (role != Role::insync || !facts.eligibility.follows) return {};
   if (facts.rules_differ) return std::string(kRulesBlocker);
   if (faults.lacks_vip) return std::string(kVipBlocker);

@@ -16,6 +16,9 @@ namespace tandemq::failover {
 // does not let commits wait for such a standby.
 inline constexpr const char* kShuttingDown = "it is shutting down";
 
+// The blocker of a standby with less than store.low_bytes free. The primary compares this text too.
+inline constexpr const char* kDiskBlocker = "its disk is nearly full. Make room there";
+
 // A node's faults that are not in its Facts. Each text is a clause; empty: there is no such fault.
 struct LocalFaults {
   std::string listeners;   // See ListenerProbe.

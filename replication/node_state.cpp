@@ -19,6 +19,7 @@ constexpr std::size_t kHeadSize = kFileMagic.size() + 1;
 constexpr std::size_t kChecksumSize = 8;
 constexpr std::uint8_t kOutdatedFlag = 1;
 constexpr std::uint8_t kSuspendedFlag = 2;
+constexpr std::uint8_t kDuplicateFlag = 4;
 constexpr mode_t kFileMode = 0640;
 constexpr const char* kBootIdFile = "/proc/sys/kernel/random/boot_id";
 
@@ -54,7 +55,8 @@ std::string encode(const NodeState& state) {
   writer.u64(state.term_seen.node);
   writer.u8(static_cast<std::uint8_t>(state.role));
   writer.u8(static_cast<std::uint8_t>((state.outdated ? kOutdatedFlag : 0) |
-                                      (state.witness_suspended ? kSuspendedFlag : 0)));
+                                      (state.witness_suspended ? kSuspendedFlag : 0) |
+                                      (state.is_duplicate ? kDuplicateFlag : 0)));
   writer.u8(static_cast<std::uint8_t>(state.sync));
   const bool is_damaged = state.damage != NodeState::Damage::none;
   if (state.log_ahead != 0ms || state.is_follower || is_damaged)
@@ -92,10 +94,12 @@ Result<NodeState> decode_node_state(ByteView bytes) {
   state.role = static_cast<NodeState::Role>(role);
   state.outdated = (flags & kOutdatedFlag) != 0;
   state.witness_suspended = (flags & kSuspendedFlag) != 0;
+  state.is_duplicate = (flags & kDuplicateFlag) != 0;
   state.sync = static_cast<NodeState::Sync>(sync);
-  const bool known =
-      state.role <= NodeState::Role::solo && flags <= (kOutdatedFlag | kSuspendedFlag) &&
-      state.sync <= NodeState::Sync::installed && state.damage <= NodeState::Damage::refilled;
+  const bool known = state.role <= NodeState::Role::solo &&
+                     flags <= (kOutdatedFlag | kSuspendedFlag | kDuplicateFlag) &&
+                     state.sync <= NodeState::Sync::installed &&
+                     state.damage <= NodeState::Damage::refilled;
   if (!reader.done() || !known) return failure("its fields are not valid");
   return state;
 }

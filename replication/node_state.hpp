@@ -47,6 +47,7 @@ struct NodeState {
   Position needed_end{};  // With `incomplete`: the peer may lead if its log reaches this position.
   // This node neither asks the witness nor trusts its record; see failover/rule_change.hpp.
   bool witness_suspended = false;
+  bool is_duplicate = false;  // Another machine has the place of this one; see duplicate_watch.hpp.
   bool operator==(const NodeState&) const = default;
 };
 

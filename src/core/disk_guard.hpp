@@ -57,6 +57,12 @@ class DiskGuard {
   void prove(Instant now);
 
   [[nodiscard]] bool is_low() const { return low_; }
+  // Returns whether a standby must stop replicating. That happens well below store.low_bytes,
+  // because equal disks fill together, and only the primary's log can empty the standby's queues
+  // again.
+  [[nodiscard]] bool is_too_low_to_replicate() const {
+    return low_ && free_bytes_ < (config_.low_bytes + config_.min_free_bytes) / 2;
+  }
   [[nodiscard]] std::uint64_t free_bytes() const { return free_bytes_; }  // As of the last check.
   // Returns the argument of the last prove() that succeeded, or zero.
   [[nodiscard]] Instant proved_at() const { return proved_at_; }

@@ -75,7 +75,11 @@ Node::Node(Configuration& configuration, AdminSocket& admin_socket, Relay* relay
       runner_(io_, clock_, connection_log_),
       known_logins_(make_login_memory(config_.replication.secret_file)),
       disk_guard_(io_, config_, runner_.timings(),
-                  {[this](bool low) { on_disk_low(low); }, [this] { runner_.reclaim(); },
+                  {[this](bool low) { on_disk_low(low); },
+                   [this] {
+                     runner_.reclaim();
+                     if (pair_) pair_->links().receiver().reclaim();
+                   },
                    [this](bool stalled) { on_disk_stalled(stalled); },
                    [this] {
                      if (pair_) pair_->poll();

@@ -43,6 +43,10 @@ class LogReceiver {
   // Sets whether the disk is slow to respond. While it is, this node opens no link, and records
   // only in memory that it is outdated.
   void set_disk_late(bool late);
+  // Asks the store to free disk space, in the background.
+  void reclaim() {
+    if (!stopped_) committer_.reclaim();
+  }
   // Marks this standby as outdated, because the primary's heartbeats say that it continues alone.
   // Returns false if this node has stopped following.
   bool mark_outdated();

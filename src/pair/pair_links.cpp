@@ -34,7 +34,7 @@ void PairLinks::poll() {
     if (controller_.awaits_successor()) feed_->end_hold_down();
   } else {
     receiver_->set_disk_late(node_.disk.is_late());
-    receiver_->standby().set_disk_low(node_.disk.is_low());
+    receiver_->standby().set_disk_low(node_.disk.is_too_low_to_replicate());
   }
 }
 
@@ -80,8 +80,20 @@ std::optional<Instant> PairLinks::rival_heard_at(const PeerLink& caller, const H
   return node_.clock.now() - silence;
 }
 
+// Even after a restart, a duplicate must neither lead nor let its peer do so.
+void PairLinks::record_duplicate(bool is_duplicate) {
+  const auto written = node_.file.change([is_duplicate](NodeState& state) {
+    state.is_duplicate = is_duplicate;
+    if (!is_duplicate) return;
+    state.role = NodeState::Role::standby;
+    state.outdated = true;
+  });
+  if (!written) node_.log->error("replication: {}", written.error().text);
+}
+
 void PairLinks::on_accepted(PeerConnector::Link link, Hello&& hello) {
-  is_duplicate_ = false;  // The peer lacks a link, and its replication.peer leads to this machine.
+  record_duplicate(
+      false);  // The peer lacks a link, and its replication.peer leads to this machine.
   if (const auto refusal = duplicates_.on_hello(
           hello, link->address(), rival_heard_at(*link, hello), leads(), node_.clock.now())) {
     for (const Frame& frame : *refusal) link->send(frame);
@@ -113,15 +125,17 @@ void PairLinks::on_dialled(const PeerConnector::Link& link) {
   Hello hello = controller_.make_hello(link->peer());
   if (leads()) return sender_->query_peer(link, std::move(hello));
   // Nobody dials a follower, so it could never learn that it is needed again.
-  if (is_duplicate_ && !node_.is_follower()) hello.incarnation = kDuplicateIncarnation;
+  if (node_.file.state().is_duplicate && !node_.is_follower())
+    hello.incarnation = kDuplicateIncarnation;
   receiver_->attach_link(link, std::move(hello));
 }
 
 void PairLinks::on_hello_response(const Frame& response) {
   if (const auto* welcome = std::get_if<Welcome>(&response)) controller_.on_response(*welcome);
   const auto* refused = std::get_if<Refused>(&response);
-  is_duplicate_ = refused != nullptr && refused->why == Refused::Why::busy;
-  if (refused != nullptr && !is_duplicate_) controller_.on_response(*refused);
+  const bool is_duplicate = refused != nullptr && refused->why == Refused::Why::busy;
+  record_duplicate(is_duplicate);
+  if (refused != nullptr && !is_duplicate) controller_.on_response(*refused);
   pair_.poll();
 }
 
@@ -141,6 +155,16 @@ void PairLinks::dial_now() {
 
 // ---------------------------------------------------------------- status
 
+std::string PairLinks::obstacle() const {
+  if (leads()) return {};
+  if (node_.file.state().is_duplicate && connector_->problem().empty())
+    return "another machine has its place. If this machine is a clone, switch it off; otherwise "
+           "switch off the clone";
+  if (receiver_->is_paused()) return receiver_->sync_error();
+  if (!receiver_->standby().wants_primary()) return std::string(failover::kDiskBlocker);
+  return !has_link() && node_.disk.is_late() ? "its disk does not respond" : "";
+}
+
 Position PairLinks::end() const {
   return leads() ? primary_->position() : receiver_->standby().end();
 }
@@ -150,7 +174,6 @@ void PairLinks::add_to(failover::PairView& view) const {
   view.has_link = has_link() || sites_.is_handing_over();  // SiteHandover watches its own link.
   view.end = end();
   if (leads()) return;
-  if (is_duplicate_ && !node_.is_follower()) view.blocker = "another machine has its place";
   view.standby = receiver_->standby().status();
   // Asks the kernel only if the primary seems to be late.
   const bool is_late =
@@ -173,6 +196,9 @@ void PairLinks::add_to(PairStatus& status) const {
   peer.different_settings = pair_.peer_status().differences();
   if (peer.connected) peer.sink_problems = pair_.peer_status().peer_sink_problems();
   if (!peer.connected) peer.problem = connector_->problem();
+  if (!peer.connected && peer.problem.empty() &&
+      controller_.peer().blocker == failover::kDiskBlocker)
+    peer.problem = failover::kDiskBlocker;
   if (!leads() && !receiver_->sync_error().empty()) peer.problem = receiver_->sync_error();
 }
 

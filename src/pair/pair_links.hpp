@@ -50,8 +50,8 @@ class PairLinks {
   [[nodiscard]] bool has_link() const;    // Returns whether a link to the peer exists.
   [[nodiscard]] bool is_in_sync() const;  // Returns whether the standby is connected and in sync.
   [[nodiscard]] Position end() const;     // Returns the end of this node's log.
-  // Returns whether the peer has refused this node, because another machine has its place.
-  [[nodiscard]] bool is_duplicate() const { return is_duplicate_; }
+  // Returns why this node could not replicate from a running primary, as a clause, or "".
+  [[nodiscard]] std::string obstacle() const;
   [[nodiscard]] ClientRegistry& clients() { return clients_; }
   // Returns the receiver, which still exists, stopped, after a promotion.
   [[nodiscard]] LogReceiver& receiver() const { return *receiver_; }
@@ -83,6 +83,7 @@ class PairLinks {
  private:
   [[nodiscard]] std::optional<Instant> rival_heard_at(const PeerLink& caller,
                                                       const Hello& hello) const;
+  void record_duplicate(bool is_duplicate);
   void add_role_to(PairStatus& status) const;
 
   const NodeParts& node_;
@@ -91,7 +92,6 @@ class PairLinks {
   PairService& pair_;
   ClientRegistry clients_;
   DuplicateWatch duplicates_;
-  bool is_duplicate_ = false;
   const Primary* primary_ = nullptr;  // Null unless this node is the primary.
   Feed* feed_ = nullptr;              // Null unless this node is the primary.
   std::unique_ptr<LogReceiver> receiver_;

@@ -208,15 +208,9 @@ void PairService::poll() {
 
 std::string PairService::waits_for() const {
   if (callbacks_.is_leaving()) return {};
-  if (links_.is_duplicate())
-    return "This node is refused, because another machine has its place. If this machine is a "
-           "clone, switch it off; otherwise switch off the clone.";
-  // The primary is alive, so the advice to promote this node would be wrong.
-  if (!links_.leads() && links_.receiver().is_paused())
-    return fmt::format("This node cannot replicate from its primary: {}.",
-                       links_.receiver().sync_error());
-  if (!links_.leads() && !links_.receiver().standby().wants_primary())
-    return "This node cannot replicate from its primary: its disk is nearly full. Make room.";
+  // The primary may well be alive, so the advice to promote this node would be wrong.
+  if (const std::string obstacle = links_.obstacle(); !obstacle.empty())
+    return fmt::format("This node cannot replicate from its primary: {}.", obstacle);
   return failover::wait_reason(controller_.machine().role(), controller_.facts(),
                                controller_.settings(), node_.clock.now());
 }
@@ -257,7 +251,8 @@ void PairService::watch_blocker() {
   if (leaves) found = failover::kShuttingDown;
   blocked_only_by_api_ =
       !leaves && is_blocked_only_by_api(role, facts, faults, controller_.settings(), now);
-  const bool at_once = !faults.listeners.empty() || facts.rules_differ || leaves;
+  const bool at_once =
+      !faults.listeners.empty() || facts.rules_differ || leaves || found == failover::kDiskBlocker;
   if (blocker_.update(std::move(found), at_once, leads, now)) peer_status_.resend();
   const bool may_be_blocked = !(leads ? peer_status_.blocker() : blocker_.text()).empty();
   const failover::Verdict verdict =

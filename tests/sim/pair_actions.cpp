@@ -59,7 +59,7 @@ void PairNode::look() {
   if (store_->damage().found()) static_cast<void>(failover::record_damage(*life.file));
   if (life.feed) life.feed->set_disk_late(is_frozen_for(kDiskLate), world_.now);
   if (life.controller->awaits_successor()) life.feed->end_hold_down();
-  life.standby->set_disk_low(world_.disk_low[index_]);
+  life.standby->set_disk_low(world_.disk_low[index_] && !world_.low_disks_replicate);
   if (!life.feed && leaves_silently()) {
     life.standby->disconnected();
     drop_link();

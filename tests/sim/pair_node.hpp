@@ -70,6 +70,7 @@ struct PairWorld {
   std::array<Instant, 2> off_until = {};
   bool disks_fail = true;  // As the plan says.
   std::array<bool, 2> disk_low = {};
+  bool low_disks_replicate = false;     // See DiskGuard::is_too_low_to_replicate().
   std::uint32_t ping_lost_once_in = 0;  // Applies to the gateway; 0: never.
   // Another process has the port of its listener.
   std::array<bool, 2> port_taken = {};

@@ -76,6 +76,7 @@ class Plant {
       case 3:
       case 4:
         world().disk_low[index] = !world().disk_low[index];
+        world().low_disks_replicate = stage_.once_in(3);
         break;
       case 5:
       case 6:

@@ -1,6 +1,7 @@
 """What happens to the machines of a plant: low disks, power cuts, pauses, clones and slips of the
 hand. The pair is the one that `pair create` makes; see support/plant.py."""
 
+import contextlib
 import random
 import signal
 import time
@@ -10,6 +11,7 @@ import pytest
 from support.pairing import ONE_PAIR_AT_A_TIME
 from support.plant import MEGABYTE, ROLES, variants
 from support.scale import scaled, seed
+from support.sensor import FAILURES
 
 pytestmark = [ONE_PAIR_AT_A_TIME, pytest.mark.scaled]
 LOW_BYTES = 300 * MEGABYTE  # Between the defaults of store.min_free_bytes and store.low_bytes.
@@ -62,6 +64,25 @@ def test_a_pair_works_on_volumes_of_250_megabytes(plant):
         assert client.publish("recipe", b"42", qos=1, retain=True).reason < 0x80
     pair.expect_recovery()
     assert [node.health() for node in pair.nodes] == ["good"] * 2
+
+
+def test_the_pair_recovers_when_a_backlog_that_filled_both_disks_is_gone(plant):
+    pair = plant(disk_bytes=250 * MEGABYTE)
+    primary, _ = pair.roles()
+    with pair.connected(client_id="archive", clean=False, props={"session_expiry": 3600}) as archive:
+        archive.subscribe(("camera", 1))
+
+    def is_full():
+        with contextlib.suppress(*FAILURES), pair.connected() as camera:
+            for _ in range(5):
+                camera.publish("camera", random.randbytes(MEGABYTE // 2), qos=1)
+        return all("disk_full" in node.summary() for node in pair.nodes)
+
+    for node in pair.nodes:
+        node.disk.fill(85 * MEGABYTE)
+    pair.until(is_full, "both disks to be low")
+    primary.run("tandemqctl", "sessions", "delete", "archive")
+    pair.expect_recovery()
 
 
 # --- power

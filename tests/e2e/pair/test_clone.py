@@ -91,6 +91,21 @@ def test_the_real_standby_returns_when_a_clone_that_came_first_is_switched_off(n
     nodes.until(lambda: not nodes.primary.problem("duplicate_node"), "the end of the problem")
 
 
+def test_a_restarted_clone_does_not_let_an_outdated_primary_lead(nodes, clone_of):
+    old, successor = nodes.primary, nodes.standby
+    clone = clone_of(successor)
+    nodes.until(lambda: is_refused(clone), "the refusal")
+    old.kill()
+    nodes.until(successor.leads, "the takeover")
+    successor.stop()
+    clone.restart()
+    old.launch()
+    nodes.until(lambda: old.status() and old.problem("duplicate_node"), "the problem")
+    assert not old.leads()
+    successor.launch()
+    nodes.until(successor.leads, "the return of the successor")
+
+
 def test_a_clone_of_a_follower_is_refused(tmp_path, clone_of):
     with Sites(tmp_path) as sites:
         sites.await_follower()
