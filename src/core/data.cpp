@@ -5,6 +5,7 @@
 #include "config/buffer_sizes.hpp"
 #include "config/files.hpp"
 #include "core/memory_guard.hpp"
+#include "failover/membership.hpp"
 #include "os/files.hpp"
 #include "recovery/quarantine.hpp"
 #include "recovery/recover.hpp"
@@ -290,9 +291,10 @@ Result<NodeState> open_node_state(const Config& config, Logger& log,
     NodeState fresh;
     fresh.cluster = config.cluster_id;
     fresh.node = config.node_id;
-    // A store without node.state comes from a single broker, so it is complete.
+    // A store without node.state is complete if it comes from a single broker.
     std::error_code error;
-    if (fs::exists(config.data_dir + "/store", error)) fresh.role = NodeState::Role::solo;
+    if (fs::exists(config.data_dir + "/store", error) && !is_member(config.data_dir))
+      fresh.role = NodeState::Role::solo;
     return fresh;
   }
   NodeState state = std::move(**found);

@@ -53,6 +53,19 @@ def test_a_member_whose_data_were_removed_is_a_new_single_broker(pair):
     assert node.leads()
 
 
+def test_a_standby_that_has_lost_its_node_state_does_not_start_alone(pair):
+    nodes = pair()
+    nodes.await_sync()
+    primary, standby = nodes.primary, nodes.standby
+    standby.stop()
+    primary.stop()
+    standby.data("node.state").unlink()
+    standby.start()
+    nodes.until(lambda: "--force" in standby.status()["failover"].get("waiting_for", ""), "the wait")
+    primary.start()
+    nodes.await_sync()
+
+
 def test_a_second_process_leaves_the_data_of_a_running_broker_alone(daemon):
     done = run_daemon(f"--data.dir={daemon().directory / 'data'}")
     assert done.returncode == 1 and "data is in use by another process" in done.stderr, done
