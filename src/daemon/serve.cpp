@@ -164,29 +164,29 @@ int serve(const Arguments& arguments) {
   std::optional<CrashRecord> crash;
   Node::ExitTime exit_at;
   bool repair = arguments.action == Arguments::Action::repair;  // Applies only to the first Node.
+  const auto fail = [&](const Error& error) {
+    if (crash) static_cast<void>(crash->close(false));  // A refusal to run is no crash.
+    return report_failure(with_variables(error.text, config));
+  };
   while (again) {
-    if (const auto room = check_disk_floor(config); !room) return report_failure(room.error().text);
+    if (const auto room = check_disk_floor(config); !room) return fail(room.error());
     auto data = open_data(config, std::exchange(repair, false), *log,
                           [](const std::string& text) { Supervisor::report_progress(text); });
-    if (!data) return report_failure(data.error().text);
+    if (!data) return fail(data.error());
     if (!signals) {
       const auto opened =
           configuration.open(loaded.config, arguments.users, data->state->config(), *log);
-      if (!opened) return report_failure(with_variables(opened.error().text, config));
+      if (!opened) return fail(opened.error());
       print_warnings(configuration);
       signals.emplace();  // Until now, a signal simply ends the process.
       crash.emplace(config, data->node.role, boot_id().value_or("unknown"),
                     Supervisor::last_exit());
       if (const auto saved = crash->save(); !saved) return report_failure(saved.error().text);
     }
-    if (const auto noted = record_membership(config); !noted)
-      return report_failure(noted.error().text);
+    if (const auto noted = record_membership(config); !noted) return fail(noted.error());
     Node node(configuration, admin_socket, relay.get(), std::move(*data), counts, alerts, *crash,
               log);
-    if (const auto started = node.start(exit_at); !started) {
-      static_cast<void>(crash->close(false));  // The error below matters more.
-      return report_failure(with_variables(started.error().text, config));
-    }
+    if (const auto started = node.start(exit_at); !started) return fail(started.error());
     if (signals->stop_requested(exit_at)) node.stop();  // It has arrived while the data were read.
     again = node.run();
     exit_at = node.exit_at();
