@@ -217,11 +217,13 @@ void PeerConnector::dial() {
                 });
 }
 
-// A failure counts only when all addresses have failed. The peer's process is dead only if all of
-// them have refused the connection.
+// A failure counts only when all addresses have failed. The peer's process is dead if all of them
+// have refused the connection, or the one on which it was listening.
 void PeerConnector::on_dial_failed(const std::string& reason) {
   all_refused_ = dialler_.was_refused() && (next_address_ == 0 || all_refused_);
   append_item(failures_, reason, "; ");
+  if (dialler_.was_refused() && next_address_ == proven_address_ && !links_.leads())
+    links_.on_unreachable(true);
   next_address_ = (next_address_ + 1) % addresses_.size();
   if (next_address_ != 0) return dial();
   problem_ = std::exchange(failures_, {});
@@ -240,6 +242,7 @@ void PeerConnector::on_connected(asio::ip::tcp::socket socket) {
   handlers.opened = [this, weak] {
     problem_.clear();
     failures_.clear();
+    if (config_.follower.of.empty()) proven_address_ = next_address_;
     if (config_.follower.of.empty()) next_address_ = 0;  // The next link prefers replication.peer.
     const Link one = weak.lock();
     if (one && forget(one)) links_.on_dialled(one);

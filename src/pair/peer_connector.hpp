@@ -92,6 +92,8 @@ class PeerConnector {
   std::size_t next_address_ = 0;
   std::string failures_;  // The errors of the addresses tried so far in this round.
   bool all_refused_ = false;
+  // The address on which the peer is known to listen, because this standby has dialled it there.
+  std::optional<std::size_t> proven_address_;
   asio::steady_timer timer_;
   std::vector<Link> waiting_;  // The accepted connections without a Hello, oldest first.
   Link dialled_;               // The outgoing connection, until its handshake is complete.
