@@ -89,8 +89,10 @@ Verdict connected_verdict(const VerdictFacts& facts, const std::string& standby,
   if (!facts.blocked_ports.empty())
     return {Verdict::State::firewalled,
             "the primary cannot reach its " + facts.blocked_ports,
-            "Check the firewall of the standby. To switch over regardless, add --force",
-            false,
+            facts.blocks_only_standby
+                ? "Check the firewall of the standby. To switch over regardless, add --force"
+                : "Check the firewalls and the switch ports of both nodes",
+            !facts.blocks_only_standby,
             {}};
   if (facts.policy == FailoverPolicy::manual)
     return {Verdict::State::manual,

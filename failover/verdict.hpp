@@ -64,8 +64,9 @@ struct VerdictFacts {
   bool in_sync = false;
   FailoverPolicy policy = FailoverPolicy::heartbeat;
   std::string own_blocker;
-  std::string peer_blocker;     // The last blocker that the peer has sent.
-  std::string blocked_ports{};  // The standby's client ports that probes do not reach, or "".
+  std::string peer_blocker;         // The last blocker that the peer has sent.
+  std::string blocked_ports{};      // The standby's client ports that probes do not reach, or "".
+  bool blocks_only_standby = true;  // One of these ports is open on the primary.
 };
 
 struct Verdict {

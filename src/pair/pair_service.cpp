@@ -470,7 +470,8 @@ PairStatus PairService::status() const {
       {links_.leads(), follows, status.peer.in_sync && !status.replication.outdated,
        controller_.settings().policy, blocker_.text(),
        node_.is_follower() ? "" : peer_status_.blocker(),
-       links_.leads() ? status.peer.blocked_ports : status.blocked_ports});
+       links_.leads() ? status.peer.blocked_ports : status.blocked_ports,
+       ports_.blocks_only_standby(links_.leads())});
   const bool is_blocked = failover.verdict.state == failover::Verdict::State::blocked;
   const std::string blocker = links_.leads() ? failover.verdict.unreachable
                               : is_blocked   ? failover.verdict.text()

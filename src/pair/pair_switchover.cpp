@@ -15,7 +15,7 @@ void PairSwitchover::request(bool force, PairReply reply) {
                 "after a disaster: see docs/guides/failback.md."));
   const PairStatus status = pair_.status();
   const std::string& ports = links_.leads() ? status.peer.blocked_ports : status.blocked_ports;
-  if (!force && !ports.empty())
+  if (!force && !ports.empty() && !status.failover.verdict.may_switch)
     return reply(failure(
         "Clients probably cannot reach {} of the standby {}. Check its firewall. To switch over "
         "regardless, add --force.",

@@ -142,6 +142,14 @@ PortState::Value PortProbe::check(const IpEndpoint& endpoint, Port& port,
   return state;
 }
 
+bool PortProbe::blocks_only_standby(bool leads) const {
+  if (!ours_ || !theirs_) return false;
+  const PortReport& primary = leads ? *ours_ : *theirs_;
+  return std::ranges::any_of((leads ? theirs_ : ours_)->blocked, [&](const IpEndpoint& blocked) {
+    return std::ranges::count(primary.blocked, blocked.port, &IpEndpoint::port) == 0;
+  });
+}
+
 void PortProbe::add_to(Readiness& ours) const {
   if (ours_) add_port_report(*ours_, ours);
 }

@@ -36,6 +36,8 @@ class PortProbe {
   void on_readiness(const Readiness& theirs) { theirs_ = port_report_in(theirs); }
   void add_to(Readiness& ours) const;
   void add_to(PairStatus& status) const;
+  // Returns whether a port is blocked on the standby but not on the primary.
+  [[nodiscard]] bool blocks_only_standby(bool leads) const;
 
  private:
   struct Port {

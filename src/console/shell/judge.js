@@ -50,6 +50,12 @@ export function judge(status, answeredAt, now) {
       text: `The cause: ${reason}. ${remedy}. For details, run on the machine of ${spare}:`, command: 'tandemqctl doctor',
     };
   }
+  if (failover.client_ports === 'blocked') {
+    return {
+      level: 'bad', title: `Node ${leader} is primary, but one of its client ports is blocked`,
+      text: 'Check its firewall. To see the port, run:', command: 'tandemqctl problems',
+    };
+  }
   if (state === 'manual') {
     return { level: 'good', title: `Node ${leader} serves the clients, ${spare} is ready`,
       text: `${spare} does not take over by itself. If ${leader} fails, run on the machine of ${spare}:`, command: 'tandemqctl promote' };

@@ -59,6 +59,14 @@ def test_a_blocked_port_is_reported_and_changes_no_role(net_pair, host, action):
     assert pair.primary.status()["term"] == term
 
 
+def test_a_port_that_is_blocked_on_both_nodes_prevents_no_switchover(net_pair):
+    pair = net_pair(policy="heartbeat")
+    for host in "ab":
+        pair.network.firewall(host, f"tcp dport {MQTT_PORT} drop")
+    pair.until(lambda: "both nodes" in verdict(pair.primary).get("remedy", ""), "both reports")
+    assert pair.primary.ctl("switchover").returncode == 0
+
+
 @pytest.mark.parametrize("asked", ["primary", "standby", None])
 def test_a_blocked_standby_needs_force_but_takes_over_by_itself(net_pair, asked):
     pair = net_pair(policy="heartbeat")
