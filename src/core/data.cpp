@@ -5,7 +5,6 @@
 #include "config/buffer_sizes.hpp"
 #include "config/files.hpp"
 #include "core/memory_guard.hpp"
-#include "failover/membership.hpp"
 #include "os/files.hpp"
 #include "recovery/quarantine.hpp"
 #include "recovery/recover.hpp"
@@ -277,7 +276,7 @@ Result<NodeState> note_incomplete(const Config& config, NodeState node, Logger& 
 }
 
 // Loads this node's identity. The data of another node or cluster are not touched.
-Result<NodeState> open_node_state(const Config& config, Logger& log,
+Result<NodeState> open_node_state(const Config& config, bool is_member, Logger& log,
                                   const std::function<void(const std::string&)>& progress) {
   auto found = read_node_state(config.data_dir);
   if (!found && has_remote_node(config) && is_node_state_damaged(config.data_dir)) {
@@ -293,7 +292,7 @@ Result<NodeState> open_node_state(const Config& config, Logger& log,
     fresh.node = config.node_id;
     // A store without node.state is complete if it comes from a single broker.
     std::error_code error;
-    if (fs::exists(config.data_dir + "/store", error) && !is_member(config.data_dir))
+    if (fs::exists(config.data_dir + "/store", error) && !is_member)
       fresh.role = NodeState::Role::solo;
     return fresh;
   }
@@ -409,8 +408,8 @@ void set_default_node_id(Config& config) {
 }
 
 Result<Data> open_data(const Config& config, bool repair, Logger& log,
-                       const std::function<void(const std::string&)>& progress) {
-  auto node = open_node_state(config, log, progress);
+                       const std::function<void(const std::string&)>& progress, bool is_member) {
+  auto node = open_node_state(config, is_member, log, progress);
   if (!node) return tl::unexpected(node.error());
   finish_set_aside(config.data_dir);
   if (auto retired = retire_damaged(config.data_dir, *node); !retired)

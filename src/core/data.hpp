@@ -50,7 +50,9 @@ void set_default_node_id(Config& config);
 // broker may have run before it was configured. On a single node, damage is an error with advice,
 // unless `repair` or store.on_damage asks to quarantine it. A node with a peer always quarantines
 // it, after marking its data as incomplete in node.state. A slow recovery reports to `progress`.
+// `is_member`: the data are those of a node of a pair or a follower, even without node.state.
 Result<Data> open_data(const Config& config, bool repair, Logger& log,
-                       const std::function<void(const std::string&)>& progress);
+                       const std::function<void(const std::string&)>& progress,
+                       bool is_member = false);
 
 }  // namespace tandemq

@@ -170,8 +170,10 @@ int serve(const Arguments& arguments) {
   };
   while (again) {
     if (const auto room = check_disk_floor(config); !room) return fail(room.error());
-    auto data = open_data(config, std::exchange(repair, false), *log,
-                          [](const std::string& text) { Supervisor::report_progress(text); });
+    auto data = open_data(
+        config, std::exchange(repair, false), *log,
+        [](const std::string& text) { Supervisor::report_progress(text); },
+        is_member(config.data_dir));
     if (!data) return fail(data.error());
     if (!signals) {
       const auto opened =
