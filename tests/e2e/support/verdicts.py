@@ -124,7 +124,7 @@ FAULTS = {
         "does not exist"),
     "keepalived has another interface": Case(reconfigured("interface clients", "interface witness"),
                                              "is the wrong one"),
-    "the interface loses its address": Case(on_b(f"addr del {OWN}"), "no failover.gateway",
+    "the interface loses its address": Case(on_b(f"addr del {OWN}"), "no carrier",
                                             policy="gateway"),
     "keepalived restarts after a renumbering": Case(_renumber_and_restart, "lacks the address"),
     "the switch port forwards nothing": Case(_isolate_port, "no failover.gateway",
