@@ -4,6 +4,7 @@ hand. The pair is the one that `pair create` makes; see support/plant.py."""
 import contextlib
 import random
 import signal
+import threading
 import time
 
 import pytest
@@ -157,10 +158,11 @@ def test_the_node_that_was_shut_down_last_starts_alone(plant, layout, first):
 def test_a_node_that_stalls_as_its_peer_dies_serves(plant, layout, lost):
     pair = plant(**layout)
     victim, survivor = pair.victim_and_survivor(lost)
+    stall = threading.Timer(0.35, survivor.signal, [signal.SIGCONT])
+    stall.start()
     survivor.signal(signal.SIGSTOP)
     victim.halt()
-    time.sleep(0.35)
-    survivor.signal(signal.SIGCONT)
+    stall.join()
     victim.power_off()
     pair.await_service(survivor)
     pair.note("alone")
