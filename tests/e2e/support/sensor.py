@@ -12,9 +12,8 @@ from support.client import Client, unique
 from support.netns import MQTT_PORT
 
 TOPIC = "hall/sensor"
-SYN_S = 0.1  # TCP would repeat a lost SYN only after a second.
+SYN_S = 0.02  # TCP would repeat a lost SYN only after a second.
 RESPONSE_S = 1  # The sensor reconnects after this long without a packet.
-RETRY_S = 0.02
 WINDOW = 16
 FAILURES = (OSError, AssertionError)  # Client asserts that the broker does not refuse or close.
 
@@ -84,7 +83,7 @@ class Sensor:
 
     def _run(self):
         with self.network.inside("client"):
-            while not self._ends.wait(RETRY_S):
+            while not self._ends.wait(1 / self.rate):
                 with (contextlib.suppress(*FAILURES),
                       Client(MQTT_PORT, host=self.vip, timeout_s=SYN_S) as client):
                     client.socket.settimeout(RESPONSE_S)
