@@ -36,14 +36,16 @@ def serve_alone(pair, survivor):
 # --- disks
 
 
-@variants(router=(True, False), cards=(1, 2))
-def test_a_standby_with_a_low_disk_leaves_the_primary_serving(plant, layout):
+@variants(router=(True, False), cards=(1, 2), free_mb=(300, 450, 1))
+def test_a_standby_with_a_low_disk_leaves_the_primary_serving(plant, layout, free_mb):
+    """With 450 MB, the standby still replicates."""
     pair = plant(**layout)
     with pair.same_primary() as (primary, standby):
-        standby.disk.fill(LOW_BYTES)
+        standby.disk.fill(free_mb * MEGABYTE)
         pair.await_problem(standby, "^disk_full")
         pair.await_service(primary, messages=100)
-        assert not standby.is_primary() and primary.health() != "good"
+        assert not standby.is_primary()
+        pair.until(lambda: primary.health() != "good", "the primary to report its standby")
         standby.disk.make_room()
     assert pair.sensor.refused == 0
 
@@ -156,9 +158,10 @@ def test_the_node_that_was_shut_down_last_starts_alone(plant, layout, first):
 
 @variants(router=(True, False), cards=(1, 2), lost=ROLES)
 def test_a_node_that_stalls_as_its_peer_dies_serves(plant, layout, lost):
+    """A primary that stalls for 0.4 s may have been replaced, so its stall keeps a margin."""
     pair = plant(**layout)
     victim, survivor = pair.victim_and_survivor(lost)
-    stall = threading.Timer(0.35, survivor.signal, [signal.SIGCONT])
+    stall = threading.Timer(0.35 if lost == "primary" else 0.3, survivor.signal, [signal.SIGCONT])
     stall.start()
     survivor.signal(signal.SIGSTOP)
     victim.halt()

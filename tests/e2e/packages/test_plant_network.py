@@ -22,7 +22,7 @@ def test_a_standby_whose_cable_fails_changes_nothing_for_clients(plant, layout, 
             pair.await_service(primary)
 
 
-@variants(router=(True, False), cards=(2, 1), carrier=(True, False),
+@variants(router=(True, False), cards=(2, 1), carrier=(True, False), witness=(False, True),
           unless=lambda router, cards, carrier, **_: carrier and not router and cards == 2)
 def test_the_standby_serves_when_the_client_cable_of_the_primary_fails(plant, layout, carrier):
     """With a carrier and a second card, only a router shows whose cable has failed."""
