@@ -68,7 +68,7 @@ def test_by_gateway_the_side_that_is_cut_off_steps_aside_and_the_other_one_leads
     pair.until(b.leads, "b to take over")
     pair.until(lambda: not a.leads(), "a to step aside")
     assert a.says("-> demoting (isolated)")
-    assert not a.says("handing over")  # The link has failed with the carrier.
+    assert not a.says("-> handover")  # The link has failed with the carrier.
     pair.until(lambda: (a.run_directory / "role").read_text() == "0\n", "a to give the address up")
     with pair.connect("reader") as client:
         client.subscribe(("hall/1", 1))

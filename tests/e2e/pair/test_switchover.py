@@ -98,15 +98,14 @@ def test_a_broker_without_a_peer_has_nobody_to_hand_over_to(daemon):
     assert done.returncode == 1 and b"no peer" in done.stderr
 
 
-def test_when_a_standby_hangs_with_the_offer_one_of_the_two_leads_in_the_end(pair):
-    """Whether it leads the old primary cannot know, so it asks, and leads again if it does not."""
+def test_a_standby_that_hangs_is_not_offered_the_lead(pair):
     one = pair("--replication.timeout_ms=3000")  # tandemqctl waits 5 s for the response.
     one.await_equal()
     one.standby.pause()
-    assert "is not known" in refusal(one.primary)
+    assert "remains the primary" in refusal(one.primary)
     one.standby.go_on()
     one.await_equal()
-    one.find_primary()
+    assert one.primary.leads()
     with one.connected() as client:
         client.publish("t", b"afterwards", qos=1)
 
