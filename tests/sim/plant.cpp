@@ -37,10 +37,10 @@ class Plant {
     rewire();
     stage_.pass(1s);
     const std::uint32_t faults = 1 + stage_.below(kFaultsMax);
-    for (std::uint32_t fault = 1; fault <= faults; ++fault) {
+    while (changes_ < faults) {
       change(stage_.below(2));
-      if (fault == faults || stage_.once_in(3)) {
-        expect_service(fault == 1 ? kSingleFaultOutage : kOutageMax);
+      if (changes_ == faults || stage_.once_in(3)) {
+        expect_service(changes_ == 1 ? kSingleFaultOutage : kOutageMax);
         stage_.check(has_primary_suffered_ || stage_.counts().leads == 1,
                      "faults of the standby alone leave the primary in its role");
       } else if (!stage_.once_in(3)) {
@@ -65,6 +65,7 @@ class Plant {
 
   // Begins a fault, or ends one.
   void change(NodeIndex index) {
+    ++changes_;
     switch (stage_.below(12)) {
       case 0:
         stage_.has_ended(index) ? stage_.start(index) : stage_.crash(index);
@@ -202,6 +203,7 @@ class Plant {
 
   [[nodiscard]] bool owes_service(NodeIndex index) const {
     if (!is_fit(index)) return false;
+    if (changes_ == 1 && stalled_for_[index] <= kHarmlessStall) return true;
     if (can_connect()) return ports_[other(index)] != Port::blocked || is_router_up_;
     return is_certain_[index] || node(index).file().role == NodeState::Role::solo;
   }
@@ -221,6 +223,7 @@ class Plant {
 
   PairStage& stage_;
   const PlantLayout layout_;
+  std::uint32_t changes_ = 0;  // The number of faults that have begun or ended.
   std::array<Port, 2> ports_{};
   bool is_router_up_ = true;
   bool is_second_cable_up_ = true;
