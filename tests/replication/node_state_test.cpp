@@ -110,7 +110,7 @@ TEST_CASE("a node state that is sealed but not ours is refused") {
     return decode_node_state(sealed(bytes));
   };
   CHECK(with(1, 3).has_value());
-  for (const std::size_t field : {1U, 2U, 3U}) CHECK_FALSE(with(field, 4).has_value());
+  for (const std::size_t field : {1U, 2U, 3U}) CHECK_FALSE(with(field, 8).has_value());
   std::string newer = encode(sample());
   newer[7] = 2;
   CHECK(decode_node_state(sealed(newer)).error().text ==
