@@ -1,6 +1,6 @@
 #!/usr/bin/python3
-"""Compares the failover times of Debian packages, each on the pair that its `pair create` makes. The
-packages take turns. Needs root, `make ci-deps` and an idle machine."""
+"""Compares the failover times of Debian packages, each on the pair that its `pair create` makes.
+The packages take turns. Needs root, `make ci-deps` and an idle machine."""
 
 import argparse
 import collections
