@@ -1,5 +1,5 @@
-"""The lists that are kept by hand are complete: the findings, the selection of `make test`, the parts
-of `make long`, and the tests of the failure scenarios."""
+"""The lists that are kept by hand are complete: the findings, the selection of `make test`, the
+parts of `make long`, and the tests of the failure scenarios."""
 
 import re
 
