@@ -369,7 +369,7 @@ class Plant:
 
 
 def variants(unless=lambda **_: False, **choices):
-    """Parametrises a test with the first value of each choice or, with --full, with all combinations
+    """Parametrises a test with the first value of each choice or, with --full, all combinations
     that `unless` does not exclude. The test gets the options of Plant.build() together as `layout`.
     Combinations that differ in one step have different primaries."""
     own = [name for name in choices if name not in inspect.signature(Plant.build).parameters]
