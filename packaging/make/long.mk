@@ -62,7 +62,7 @@ long-plant-machines:
 long-plant-network:
 	$(STEP) $(PYTEST) -n0 --full tests/e2e/packages/test_plant_network.py $(ARGS)
 long-plant-failures:
-	$(call long_tests,plant_failures)
+	$(call long_tests,keepalived_faults plant_failures)
 long-containers:
 	$(STEP) $(MAKE) $(UNIT_TESTS)
 	$(call long_tests,docker kubernetes_witness)
