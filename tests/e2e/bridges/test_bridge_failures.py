@@ -89,7 +89,7 @@ def test_what_a_site_refuses_is_kept_and_sent_again(daemon, tmp_path):
     with other.connected(V5) as there, one.connected(V5) as here:
         there.subscribe(("#", 2))
         for qos in (1, 2):
-            here.publish("no", str(qos), qos, qos)
+            here.publish("no", str(qos), qos, qos, retain=qos == 1)
         here.publish("ok/a", "passes", 1)
         there.take("passes")
         there.expect_silence("ok/")
@@ -101,6 +101,8 @@ def test_what_a_site_refuses_is_kept_and_sent_again(daemon, tmp_path):
         assert act(one, "retry")["result"] == "sent again: 2"
         assert one.ask("bridge retry", name="misspelt") is None
         assert {there.take().payload for _ in range(2)} == {b"1", b"2"}
+        there.subscribe(("no", 1))
+        assert there.take().payload == b"1"  # Only this message was retained.
         assert show(one)["refused_kept"] == 0
 
 
