@@ -82,7 +82,7 @@ def test_nobody_gets_further_than_in_mosquitto(tmp_path, pki, name):
 def test_a_certificate_without_its_chain_is_warned_of(tmp_path, pki):
     def findings(name):
         url = f"mqtts://127.0.0.1:0?cert={pki.directory / name}&key={pki.directory / 'server.key'}"
-        done = subprocess.run([DAEMON, *CHECK_CONFIG, f"--listener={url}",
+        done = subprocess.run([DAEMON, "--check-config", f"--listener={url}",
                                f"--data.dir={tmp_path}"], capture_output=True, text=True)
         assert done.returncode == 0, done.stderr
         return done.stdout + done.stderr
