@@ -9,7 +9,7 @@ import pytest
 
 from support import profile
 from support.ctl import Ctl
-from support.daemon import CHECK_CONFIG, Daemon
+from support.daemon import Daemon
 from support.mosquitto_conf import DATA, Case, Pki
 from support.paths import DAEMON
 from support.wait import wait_until

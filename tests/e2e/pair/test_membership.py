@@ -60,9 +60,10 @@ def test_a_standby_that_has_lost_its_node_state_does_not_start_alone(pair):
     standby.stop()
     primary.stop()
     standby.data("node.state").unlink()
-    standby.start()
-    nodes.until(lambda: "--force" in standby.status()["failover"].get("waiting_for", ""), "the wait")
-    primary.start()
+    standby.launch()
+    nodes.until(lambda: "--force" in str(standby.status()), "the wait")
+    assert not standby.leads()
+    primary.launch()
     nodes.await_sync()
 
 

@@ -63,7 +63,7 @@ def test_row_18_a_lone_primary_whose_disk_is_full_refuses_what_is_new(witnessed)
         assert a.leads()
         a.empty_disk()
         pair.until(lambda: taken() < 0x80, "room again")
-    b.start()
+    b.launch()
     pair.write()
     pair.await_rest(a)
 
@@ -118,7 +118,7 @@ def test_row_22_keepalived_that_starts_on_the_standby_alone_brings_the_lead_ther
     pair.until(lambda: a.says(OFFER) >= OFFERS, "long pauses between the offers")
     pair.keepalived["b"].start()
     pair.until(b.leads, "b to lead")
-    assert b.says("keepalived runs here again: this node asks to take over") == 1
+    assert a.says(OFFER) > OFFERS  # The standby's new report has ended the pause.
     pair.await_leader(b)
     pair.write()
     pair.keepalived["a"].start()

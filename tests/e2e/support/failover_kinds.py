@@ -28,7 +28,7 @@ def end_unit(node):
     for line in (ROOT / "systemd/tandemq.service").read_text().splitlines():
         if line.startswith("ExecStopPost="):
             command = line.partition("=")[2].replace("%t/tandemq", str(node.run_directory))
-            subprocess.run(shlex.split(command), check=True)
+            subprocess.run(shlex.split(command.removeprefix("-").replace("$$", "$")), check=True)
 
 
 def kill(_, node):
