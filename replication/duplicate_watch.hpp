@@ -17,7 +17,7 @@ namespace tandemq {
 
 // The Hello::incarnation of a node that has been refused as a duplicate. It keeps calling so that
 // it stays reported, but it is not admitted even while the real node is away.
-inline constexpr std::uint64_t kDuplicateIncarnation = 0;
+inline constexpr std::uint64_t kDuplicateIncarnation = UINT64_MAX;
 
 class DuplicateWatch {
  public:
