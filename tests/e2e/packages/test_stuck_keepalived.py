@@ -31,10 +31,11 @@ def expect_switchover(pair):
 def test_a_frozen_keepalived_is_restarted_in_either_role(plant, layout):
     pair = plant(**layout)
     primary, standby = pair.roles()
-    for node, problem in ((standby, "standby_not_ready"), (primary, "keepalived_stuck")):
+    for node in (standby, primary):
         assert restarts(node) == 0
         node.signal(signal.SIGSTOP, UNIT)
-        pair.await_problem(primary, problem)
+        if node is primary:  # On a standby, the restart may come before the problem does.
+            pair.await_problem(primary, "keepalived_stuck")
         await_restart(pair, node, "does not read")
         pair.expect_recovery()
     expect_switchover(pair)
