@@ -43,9 +43,10 @@ int open_raw(int family) {
 
 Tickler::Tickler(asio::io_context& io, const std::string& vip, Log log,
                  std::function<bool()> is_routed_here)
-    : timer_(io), log_(std::move(log)), is_routed_here_(std::move(is_routed_here)) {
-  vips_ = parse_vip_addresses(vip);
-}
+    : timer_(io),
+      vips_(parse_vip_addresses(vip)),
+      log_(std::move(log)),
+      is_routed_here_(std::move(is_routed_here)) {}
 
 Result<void> Tickler::check() {
   if (Descriptor(open_raw(AF_INET))) return {};
