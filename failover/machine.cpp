@@ -94,11 +94,10 @@ bool has_no_gap(const Facts& facts, const Settings& settings) {
 bool has_outlasted_primary(const Facts& facts, const Settings& settings, Instant now) {
   if (!has_listened(facts.awake_since, settings, now)) return false;
   if (!is_unguarded(settings)) return true;
-  if (settings.policy != FailoverPolicy::gateway) return has_no_gap(facts, settings);
-  // After a gap, TCP alone may stay silent for as long again.
-  if (!facts.has_second_path && !has_no_gap(facts, settings)) return false;
-  const Instant since = std::max({facts.contact_at, facts.input_at, facts.gateway_since});
-  return facts.gateway_at >= since + settings.heartbeat_timeout;
+  const Instant silent_since = std::max(facts.contact_at, facts.input_at);
+  return has_no_gap(facts, settings) &&
+         (settings.policy != FailoverPolicy::gateway ||
+          facts.gateway_at >= silent_since + settings.heartbeat_timeout);
 }
 
 // Returns whether this primary has had a network for as long as its standby could have taken over.

@@ -73,7 +73,6 @@ struct Facts {
   Instant gateway_at;
   Instant gateway_since = Instant::never();
   bool has_gateways = false;
-  bool has_second_path = false;  // A UDP heartbeat of the peer has arrived in this run.
   // The time at which the virtual IP's interface lost its carrier. Never: it has a carrier.
   Instant carrier_gone_at = Instant::never();
   Instant carrier_missed_at;  // The last time at which it had none. Zero: it always had one.

@@ -214,7 +214,6 @@ void PairController::add_paths(const PairView& view, Facts& facts) const {
   }
   const HeartbeatFrame* const peer = view.heartbeat == nullptr ? nullptr : view.heartbeat->peer();
   if (peer == nullptr) return;
-  facts.has_second_path = true;
   // On a standby, only heartbeats from a primary count, and only if its term is not out of date.
   const bool leads = view.feed != nullptr;
   if (!leads && (!peer->leads || peer->term < file_.state().term_seen)) return;

@@ -200,9 +200,6 @@ TEST_CASE("by gateway a standby claims that has had a network for a whole timeou
   CHECK(may(with_gateway(orphan(600ms), 10'000ms)));
   Facts facts = with_gateway(orphan(600ms), 500ms);  // It was cut off for a while itself.
   CHECK_FALSE(may(facts));
-  facts.has_second_path = true;
-  CHECK(may(facts));
-  CHECK_FALSE(may(with_gateway(facts, 499ms)));
   facts = with_gateway(orphan(600ms), 10'000ms);
   facts.gateway_at = kNow - 101ms;  // And since it ought to have heard it again.
   CHECK_FALSE(may(facts));
