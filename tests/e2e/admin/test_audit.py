@@ -100,7 +100,9 @@ def test_commands_name_the_process_and_no_payload(audited):
     ctl.rows("clients", "list")
 
     def commands():
-        return [line for line in lines(audited.trail) if line["event"] == "admin_command"]
+        """Omits the `status` with which the fixture has waited for the start."""
+        return [line for line in lines(audited.trail)
+                if line["event"] == "admin_command" and line["command"] != "status"]
     wait_until(lambda: len(commands()) == 3, "three commands in the trail", commands)
     published, kicked, listed = commands()
     assert published["uid"] == os.getuid() and published["pid"] > 0

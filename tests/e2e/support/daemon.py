@@ -68,10 +68,8 @@ class Daemon:
             return is_open(self.directory / "admin.sock") and is_listening(self.port)
 
         wait_until(listens, "the daemon to listen", self.text)
-        names = {option.partition("=")[0] for option in self.options}
-        if "--listener" in names and "--admin.socket" not in names:
-            # The listeners open one by one, and the core thread responds only after the last.
-            wait_until(lambda: self.ask("status"), "all listeners to be open", self.text)
+        # The core thread responds only when all listeners are open and its term is on the disk.
+        wait_until(lambda: self.ask("status"), "the daemon to serve", self.text)
 
     def ask(self, command, **arguments):
         """The response to a command, by the admin socket; None if there is none or an error."""
