@@ -158,6 +158,8 @@ void KeepalivedWatch::check(bool leads, bool is_misplaced) {
   fault_ = has_symptom || !leads ? find_setup_fault() : "";
   const bool is_stuck = has_symptom && fault_.empty();
   if (is_stuck) fault_ = describe_symptom(hangs);
+  // A keepalived that is killed leaves the address behind, so VirtualIp sees nothing wrong.
+  if (is_stuck && fault_.empty() && leads && !is_misplaced) fault_ = "its keepalived does not run";
   if (restarts_.poll(is_stuck, leads)) request_restart();
 }
 

@@ -67,6 +67,16 @@ def test_a_node_that_boots_without_its_address_serves_later(plant, layout, role)
     assert node.unit("NRestarts") == ["0"] and restarts(survivor) == 0
 
 
+def test_a_primary_reports_a_dead_keepalived_that_has_left_the_address_behind(plant):
+    pair = plant()
+    with pair.same_primary() as (primary, _):
+        primary.write(f"/run/systemd/system/{UNIT}.service.d/once.conf", "[Service]\nRestart=no\n")
+        primary.run("systemctl", "daemon-reload")
+        primary.signal(signal.SIGKILL, UNIT)
+        pair.await_problem(primary, "^keepalived_stuck", "does not run")
+        primary.run("systemctl", "start", UNIT)
+
+
 def test_a_keepalived_that_the_operator_has_stopped_stays_stopped(plant):
     pair = plant()
     primary, standby = pair.roles()
