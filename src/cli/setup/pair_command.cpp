@@ -257,7 +257,7 @@ Result<std::string> PairCreator::form(PairWire& wire, PairNode& node, const Mach
       done && text_of(client_.ask("status").value_or(Json::object()), "role") == "standby";
   const std::string text = has_handed_over ? created_message(*plan, second.node, first.node)
                                            : created_message(*plan, first.node, second.node);
-  const bool probes_fail = done && !replaces_ && node.port_probes_fail();
+  const bool probes_fail = done && node.port_probes_fail();
   if (done) done = wire.finish(text);
   if (!done) return tl::unexpected(done.error());
   node.keep();

@@ -28,7 +28,7 @@ def bare(machines):
     return both
 
 
-def test_port_probes_that_fail_from_the_start_are_turned_off(bare):
+def test_port_probes_that_fail_from_the_start_are_turned_off(machines, bare):
     a, b = bare
     a.network.firewall("b", f"tcp dport 1883 ip saddr != {address('clients', 'client')} drop")
     assert "The port probes are turned off" in pair_up(a, b)[0]
@@ -36,6 +36,10 @@ def test_port_probes_that_fail_from_the_start_are_turned_off(bare):
         wait_until(lambda machine=machine: " good\n" in machine.run("tandemqctl", "status"),
                    "good health", machine.text)
     a.run("tandemqctl", "switchover")
+    a.power_off()  # Only this node has the setting.
+    [new] = machines("a")
+    new.install()
+    assert "The port probes are turned off" in pair_up(b, new, invitation=("replace",))[0]
 
 
 def test_two_commands_make_a_pair_that_survives_the_loss_of_a_machine(bare, tmp_path):
