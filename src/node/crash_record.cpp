@@ -88,14 +88,17 @@ bool CrashRecord::poll(Problems& problems, bool leads, const std::optional<Peer>
   if (peer) note_condition(problems, ProblemKind::unclean_start, peer->node, peer_cause, now);
 
   const bool is_paired = is_in_pair(config_);
-  if (log_cut_at_.empty() || (is_paired && !(peer && peer->in_sync))) return false;
-  if (!is_paired || !peer_cut_at.empty()) {
+  alone_since_ = leads && !peer ? std::min(alone_since_, now) : Instant::never();
+  const bool is_alone =
+      !is_paired || (!alone_since_.is_never() && now - alone_since_ >= kPeerAwaitedFor);
+  if (log_cut_at_.empty() || !(is_alone || (peer && peer->in_sync))) return false;
+  if (is_alone || !peer_cut_at.empty()) {
     if (!leads) return false;  // The primary needs this node's report until it has decided.
     problems.record(
         {ProblemKind::possible_loss,
          config_.node_id,
          {},
-         fmt::format("{} crashed at about {}", is_paired ? "both nodes" : "it", log_cut_at_),
+         fmt::format("{} crashed at about {}", is_alone ? "it" : "both nodes", log_cut_at_),
          is_paired ? "replication.mode = flushed" : "store.sync = commit"},
         now);
   }

@@ -5,7 +5,8 @@
 //   the boot id of the running process | cause() | the time of a crash that may have cut the log
 //
 // The last line stays until the nodes are in sync again. Acknowledged messages are in doubt only if
-// both have one by then. Owned by serve(), because it outlives each Node; core thread.
+// both have one by then, or if a node that has one leads without its peer. Owned by serve(),
+// because it outlives each Node; core thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -22,6 +23,7 @@ namespace tandemq {
 class CrashRecord {
  public:
   static constexpr Milliseconds kReportedFor = 1h;
+  static constexpr Milliseconds kPeerAwaitedFor = 5s;  // A running peer connects much sooner.
 
   // The peer's node.id and its report().
   struct Peer {
@@ -53,6 +55,7 @@ class CrashRecord {
   std::string cause_;
   std::string log_cut_at_;
   Instant first_poll_at_ = Instant::never();
+  Instant alone_since_ = Instant::never();  // Never: this node does not lead, or has its peer.
 };
 
 }  // namespace tandemq

@@ -88,6 +88,16 @@ TEST_CASE("a possible loss outlasts restarts before the nodes meet, unless one o
   }
 }
 
+TEST_CASE("a node whose log may be cut reports a possible loss once it leads without its peer") {
+  for (const bool leads : {false, true}) {
+    CrashFixture a("a");
+    a.restart(Ending::power_cut);
+    for (const Instant now : {kStartedAt, kStartedAt + CrashRecord::kPeerAwaitedFor})
+      a.record->poll(a.problems, leads, std::nullopt, now);
+    CHECK(a.problems.is_open(ProblemKind::possible_loss, "a") == leads);
+  }
+}
+
 TEST_CASE("a single broker reports a possible loss unless it syncs each commit") {
   for (const std::string sync : {"commit", "never"}) {
     CrashFixture single("a");
