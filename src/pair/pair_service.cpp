@@ -2,6 +2,7 @@
 
 #include "base/fmt.hpp"
 #include "config/command_words.hpp"
+#include "config/listeners/listener_url.hpp"
 #include "config/vip_addresses.hpp"
 #include "failover/forecast.hpp"
 #include "failover/witness/make_witness.hpp"
@@ -29,8 +30,10 @@ failover::PairController::Config controller_config_of(const NodeParts& node) {
           term_number_of(config.node_id)};
 }
 
-// Returns a blocker if clients would be refused at a virtual IP; otherwise an empty text.
+// Returns a blocker if clients would be refused at a virtual IP; otherwise an empty text. A broker
+// that listens only locally is behind a proxy, whose addresses are unknown.
 std::string unserved_vip_blocker(const Config& config) {
+  if (std::ranges::all_of(config.listeners, is_local)) return {};
   for (const std::string& vip : vip_addresses(config.failover.vip_address))
     if (!has_listener_for(config.listeners, vip, !config.failover.vip_command.empty()))
       return fmt::format(
