@@ -185,9 +185,12 @@ Result<Arguments> parse_arguments(int argc, const char* const* argv) {
   return failure(report_of(findings) + "Try: tandemqd --help\n");
 }
 
-void use_installed_config(Arguments& arguments, const std::string& installed) {
-  const bool has_own_data = std::ranges::count(arguments.command_line.settings,
-                                               std::string_view("data.dir"), &Setting::key) > 0;
+void use_installed_config(Arguments& arguments, const std::string& installed,
+                          const SettingList& environment) {
+  const auto sets_data_dir = [](const SettingList& list) {
+    return std::ranges::count(list.settings, std::string_view("data.dir"), &Setting::key) > 0;
+  };
+  const bool has_own_data = sets_data_dir(arguments.command_line) || sets_data_dir(environment);
   if (arguments.config_path.empty() && !has_own_data && !is_missing(installed))
     arguments.config_path = installed;
 }

@@ -42,9 +42,11 @@ struct ActionOutput {
 // Parses the command line. The error has one line for each mistake.
 Result<Arguments> parse_arguments(int argc, const char* const* argv);
 
-// Selects the file `installed` if it exists, unless the command line has --config or --data.dir. A
-// broker with other data must not take the identity and the addresses of the installed one.
-void use_installed_config(Arguments& arguments, const std::string& installed);
+// Selects the file `installed` if it exists, unless there is --config, or the command line or the
+// `environment` sets data.dir. A broker with other data must not take the identity and the
+// addresses of the installed one.
+void use_installed_config(Arguments& arguments, const std::string& installed,
+                          const SettingList& environment);
 
 // Executes an action that does not start a broker, and returns its output. Returns nullopt for
 // Action::run and Action::repair. Only Action::check_config and Action::make_single use files.

@@ -3,6 +3,7 @@
 #include "base/components.hpp"
 #include "base/platform.hpp"
 #include "config/files.hpp"
+#include "config/settings_file.hpp"
 #include "daemon/arguments.hpp"
 #include "daemon/serve.hpp"
 #include "node/first_users.hpp"
@@ -34,7 +35,7 @@ int run(int argc, char** argv) {
   set_platform(detect_platform());
   auto arguments = parse_arguments(argc, argv);
   if (!arguments) return report_failure(arguments.error().text);
-  use_installed_config(*arguments, kConfigFile);
+  use_installed_config(*arguments, kConfigFile, read_environment());
   arguments->users = take_users_variable();
   if (const auto reply = run_action(*arguments)) {
     std::fputs(reply->output.c_str(), stdout);

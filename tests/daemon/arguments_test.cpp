@@ -1,5 +1,6 @@
 #include "daemon/arguments.hpp"
 
+#include "config/options/environment.hpp"
 #include "config/options/sample_config.hpp"
 
 #include <string>
@@ -140,9 +141,10 @@ TEST_CASE("a configuration that the daemon would refuse is not valid") {
 }
 
 TEST_CASE("the installed configuration is the default, except for a broker with its own data") {
-  const auto file_for = [](const std::vector<const char*>& words, const std::string& installed) {
+  const auto file_for = [](const std::vector<const char*>& words, const std::string& installed,
+                           const std::vector<std::string>& variables = {}) {
     Arguments arguments = parse(words).value();
-    use_installed_config(arguments, installed);
+    use_installed_config(arguments, installed, parse_environment(variables));
     return arguments.config_path;
   };
   const std::string installed = "etc/tandemq.conf";
@@ -151,6 +153,7 @@ TEST_CASE("the installed configuration is the default, except for a broker with 
   CHECK(file_for({"--repair", "--log.level=debug"}, installed) == installed);
   CHECK(file_for({"--config=other"}, installed) == "other");
   CHECK(file_for({"--data.dir=run/a"}, installed).empty());
+  CHECK(file_for({}, installed, {"TANDEMQ_DATA_DIR=run/a"}).empty());
   CHECK(file_for({}, "no/such/file").empty());
 }
 
