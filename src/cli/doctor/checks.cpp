@@ -292,7 +292,14 @@ void check_witness(const Facts& facts, Report& report) {
 // Explains the limits of the failover policy for a pair without a witness.
 void check_policy(const Facts& facts, Report& report) {
   if (!has_peer(facts) || has_witness(*facts.config)) return;
-  switch (failover::settings_of(*facts.config).policy) {
+  const FailoverPolicy policy = failover::settings_of(*facts.config).policy;
+  const FailoverConfig& failover = facts.config->failover;
+  if (policy != FailoverPolicy::manual && failover.heartbeat_listen.empty() &&
+      !failover.vip_role_file.empty())
+    report.warning(
+        "there are no UDP heartbeats, so packet loss can cause a failover: on both nodes, give "
+        "heartbeat.listen and heartbeat.peer the addresses that replication uses");
+  switch (policy) {
     case FailoverPolicy::automatic:
     case FailoverPolicy::heartbeat:
       return report.ok(

@@ -251,6 +251,12 @@ TEST_CASE("clocks a second apart are a warning, a minute apart an error") {
   CHECK_FALSE(found(facts, "clocks", Diagnosis::Level::ok, ""));
 }
 
+TEST_CASE("a pair without UDP heartbeats is told how to add them") {
+  Facts facts = sound_facts();
+  facts.config->failover.heartbeat_listen.clear();
+  CHECK(found(facts, "policy", Diagnosis::Level::warning, "heartbeat.listen and heartbeat.peer"));
+}
+
 TEST_CASE("of each policy it is said what it cannot promise") {
   Facts facts = sound_facts();
   FailoverConfig& failover = facts.config->failover;

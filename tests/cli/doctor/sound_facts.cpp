@@ -10,6 +10,8 @@ using namespace doctor;
 
 Facts sound_facts() {
   Config config;
+  config.failover.heartbeat_listen = "192.0.2.1:7400";
+  config.failover.heartbeat_peer = "192.0.2.2:7400";
   config.failover.vip_role_file = "/run/tandemq/role";
   config.failover.vip_claim_file = "/run/tandemq/claim";
   config.failover.vip_address = "192.0.2.10/24";
