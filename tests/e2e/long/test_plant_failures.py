@@ -8,12 +8,16 @@ import socket
 import threading
 import time
 
+from support import wire
+from support.damage import overwrite
+from support.net_failover import connect_all_anew, idle_clients
 from support.netns import MQTT_PORT
-from support.pairing import DATA
+from support.pairing import DATA, SETTINGS
 from support.plant import MEGABYTE, ROLES, variants
 
 BOTH_CARDS = ("clients", "replication")
 FORCE = "tandemqctl promote --force"
+PAIR_PORT = 7400
 SHORT_LOG = """store.log_keep_bytes = 1M
 replication.log_keep_bytes = 1M
 replication.full_sync_bytes_per_s = 1M
@@ -63,6 +67,19 @@ def test_a_replaced_primary_that_resumes_alone_waits(plant, layout):
     assert pair.expect_recovery() is standby
 
 
+def test_a_standby_that_reboots_unnoticed_waits_for_its_dead_primary(plant):
+    pair = plant()
+    primary, standby = pair.roles()
+    for node in (standby, primary):
+        node.pause()
+    standby.power_off()
+    standby.boot()
+    primary.power_off()
+    pair.await_problem(standby, FORCE)
+    primary.boot()
+    pair.expect_recovery()
+
+
 @variants(first=ROLES, how=("power_off", "shut_down"))
 def test_the_node_that_went_off_first_waits_for_the_other(plant, layout, first, how):
     pair = plant(**layout)
@@ -100,7 +117,91 @@ def test_a_clone_of_the_primary_does_not_serve(plant):
     pair.expect_recovery()
 
 
+@variants(changed=ROLES[::-1])
+def test_nodes_with_different_timeouts_report_that_failover_is_off(plant, layout, changed):
+    pair = plant(**layout)
+    first, second = pair.victim_and_survivor(changed)
+
+    def change_timeout(node):
+        node.write(f"{SETTINGS}/conf.d/90-local.conf", "heartbeat.timeout_ms = 700\n")
+        node.run("systemctl", "restart", "tandemq")
+
+    change_timeout(first)
+    pair.await_problem(second, "^standby_not_ready", "different failover rules")
+    second.power_off()
+    pair.await_problem(first, FORCE)
+    assert not first.is_primary()
+    second.boot()
+    pair.until(lambda: first.status().get("peer", {}).get("in_sync"), "the nodes to be in sync")
+    change_timeout(second)
+    pair.expect_recovery()
+
+
+# --- clients
+
+
+def test_idle_clients_are_woken_after_the_primary_loses_power(plant):
+    pair = plant()
+    primary, standby = pair.roles()
+    asleep = idle_clients(pair, 10_000)
+    primary.power_off()
+    pair.await_service(standby)
+    for client in connect_all_anew(pair, asleep):
+        client.drop()
+    primary.boot()
+    pair.expect_recovery()
+
+
+def test_only_clients_that_stay_away_after_a_takeover_have_their_wills_published(plant):
+    pair = plant()
+    primary, standby = pair.roles()
+
+    def connect_light(name):
+        return pair.connected(client_id=name, will=wire.Will(f"off/{name}", b"", 1))
+
+    with connect_light("gone"), connect_light("back"):
+        primary.power_off()
+    pair.await_service(standby)
+    with pair.connected() as dashboard, connect_light("back"):
+        dashboard.subscribe(("off/#", 1))
+        dashboard.socket.settimeout(60)  # Longer than mqtt.will_grace_s.
+        assert dashboard.take(qos=1).topic == "off/gone"
+        dashboard.expect_silence()
+
+
 # --- disks
+
+
+@variants(damaged=ROLES)
+def test_a_node_with_a_damaged_log_is_refilled_by_the_other(plant, layout, damaged):
+    pair = plant(**layout)
+    victim, survivor = pair.victim_and_survivor(damaged)
+    victim.run("systemctl", "stop", "tandemq")
+    pair.await_service(survivor)
+    for path in victim.disk.path.glob("data/store/records-*"):
+        overwrite(path, 1000, 1)
+    victim.run("systemctl", "start", "tandemq")
+    assert pair.expect_recovery() is survivor
+    assert "damaged" in victim.journal("--unit=tandemq")
+
+
+@variants(restored=ROLES, command=("demote", "promote --force"))
+def test_a_backup_on_one_node_waits_for_the_operator(plant, layout, restored, command):
+    pair = plant(**layout)
+    node, other = pair.victim_and_survivor(restored)
+    node.run("tandemqctl", "backup", "create", "/var/tmp/monday.tar")
+    with pair.connected() as client:
+        client.publish("tuesday", b"2", qos=1, retain=True)
+    node.run("tandemqctl", "backup", "restore", "/var/tmp/monday.tar", "--replace",
+             "--config=current")
+    pair.await_problem(node, "restored backup", FORCE)
+    pair.await_service(other)
+    node.run("tandemqctl", *command.split())
+    if command == "demote":
+        assert pair.expect_recovery() is other
+    else:
+        assert pair.roles() == (node, other)
+    assert ("tuesday" in node.run("tandemqctl", "retained", "list")) == (command == "demote")
 
 
 @variants(stalled=ROLES)
@@ -231,6 +332,18 @@ def test_the_cable_of_the_standby_has_a_loose_contact(plant, layout):
             with pair.dead_ports(standby, carrier=False):
                 time.sleep(seconds)
             pair.await_service()
+
+
+@variants(receiver=ROLES[::-1])
+def test_bytes_that_change_on_the_link_are_never_applied(plant, layout, receiver):
+    """A virtual cable checks no TCP checksums, so the changed bytes reach the broker."""
+    pair = plant(**layout)
+    node, _ = pair.victim_and_survivor(receiver)
+    port = f"{'s' if receiver == 'standby' else 'd'}port {PAIR_PORT}"
+    with pair.same_primary() as (_, standby):
+        with node.firewall(f"tcp {port} numgen inc mod 50 0 @th,320,16 set 0x5555"):
+            pair.until(lambda: standby.journal("--unit=tandemq").count("has ended") >= 5,
+                       "five links to end")
 
 
 def test_the_link_drops_large_packets(plant):

@@ -1,12 +1,12 @@
 """A damaged node never outranks a sound one, and refills from it without an operator."""
 
 import contextlib
-import os
 import random
 import time
 
 import pytest
 
+from support.damage import overwrite
 from support.full_sync import fill
 from support.pair import rows
 from support.scale import scaled, seed
@@ -16,15 +16,6 @@ REFILLED = "the full sync is complete"
 # The scrub reads a small store several times a second.
 SCRUB = "--store.scrub_bytes_per_day=10000G"
 SMALL = ("--memory.message_cache_bytes=1M", "--store.log_keep_bytes=1M")
-
-
-def overwrite(path, offset, size):
-    """Inverts bytes on the disk, and drops the file from the page cache."""
-    with open(path, "r+b", buffering=0) as file:
-        old = os.pread(file.fileno(), size, offset)
-        os.pwrite(file.fileno(), bytes(byte ^ 0xFF for byte in old), offset)
-        os.fsync(file.fileno())
-        os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
 def damage_tables(node):

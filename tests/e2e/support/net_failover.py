@@ -81,7 +81,7 @@ def idle_clients(pair, count):
             client.connect(f"idle-{number}", keep_alive=KEEP_ALIVE_S)
             clients[client.socket.fileno()] = client
     known = lambda: pair.standby.status()["failover"]["tickle_acks"]["clients_known"]  # noqa: E731
-    pair.until(lambda: known() == count, f"{count} clients at the standby")
+    pair.until(lambda: known() >= count, f"{count} clients at the standby")
     return clients
 
 

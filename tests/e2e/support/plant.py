@@ -281,6 +281,10 @@ class Plant:
 
         return self.until(whole, "the pair to be whole")
 
+    @property
+    def standby(self):
+        return self.roles()[1]
+
     def victim_and_survivor(self, role):
         """Returns the node of a whole pair that has `role`, and the other node."""
         return self.roles()[::1 if role == "primary" else -1]
