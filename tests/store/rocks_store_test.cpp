@@ -8,6 +8,7 @@
 #include <filesystem>
 #include <fstream>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <thread>
@@ -355,7 +356,9 @@ TEST_CASE("a store belongs to one process, has a place, and says what is wrong w
 
 TEST_CASE("a copy that is made while others write has a log that leads on from its tables") {
   const TempDirectory directory;
-  const auto store = opened(directory.path() + "/store");
+  RocksOptions options = options_of(directory.path() + "/store");
+  options.wal_segment_bytes = 2'000;  // So that segments are deleted during the copies.
+  const auto store = opened(options);
   write_rows(*store, Table::queue, 100);
   std::atomic<Lsn> appended = 0;
   std::atomic<bool> copied = false;
@@ -367,20 +370,29 @@ TEST_CASE("a copy that is made while others write has a log that leads on from i
     }
   });
   std::thread tables([&] {
-    while (!copied) store->write_tables(tables_at(appended));
+    while (!copied) {
+      store->write_tables(tables_at(appended));
+      store->flush_tables();
+    }
   });
   while (appended < 10) std::this_thread::yield();
-  const Result<void> done = store->checkpoint(directory.path() + "/copy");
+  std::map<std::string, Result<void>> copies;
+  for (int number = 0; number < 20; ++number) {
+    const std::string path = directory.path() + "/copy" + std::to_string(number);
+    copies[path] = store->checkpoint(path);
+  }
   copied = true;
   log.join();
   tables.join();
-  REQUIRE(done.has_value());
-  CHECK_FALSE(store->checkpoint(directory.path() + "/copy").has_value());
-  const auto copy = opened(directory.path() + "/copy");
-  CHECK(table_of(*copy, Table::queue).size() == 100);
-  CHECK(copy->tables_flushed_lsn() <= copy->last_lsn());
-  CHECK(copy->first_lsn() <= copy->tables_flushed_lsn() + 1);
-  for (const auto& [lsn, bytes] : tests::log_of(*copy)) CHECK(bytes == std::to_string(lsn));
+  for (const auto& [path, done] : copies) {
+    REQUIRE_MESSAGE(done.has_value(), (done ? "" : done.error().text));
+    CHECK_FALSE(store->checkpoint(path).has_value());
+    const auto copy = opened(path);
+    CHECK(table_of(*copy, Table::queue).size() == 100);
+    CHECK(copy->tables_flushed_lsn() <= copy->last_lsn());
+    CHECK(copy->first_lsn() <= copy->tables_flushed_lsn() + 1);
+    for (const auto& [lsn, bytes] : tests::log_of(*copy)) CHECK(bytes == std::to_string(lsn));
+  }
 }
 
 TEST_CASE("a crash takes the tables back to tables_flushed_lsn(), and the log has the rest") {
