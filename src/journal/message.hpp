@@ -24,7 +24,7 @@ struct Message {
   std::string topic;
   std::string payload;
   std::string forwarded;  // mqtt::forwarded_properties() of the PUBLISH or the will.
-  std::string publisher;  // The client id; kept only for retained messages.
+  std::string publisher;  // The client id; kept only for retained messages and wills.
   // The sites that the message has visited (mqtt/via.hpp). Null if it was published here.
   std::shared_ptr<const std::string> via;
 
