@@ -62,7 +62,8 @@ PromotionBlocker promotion_blocker(const Eligibility& eligibility) {
   if (eligibility.damaged) return PromotionBlocker::damaged;
   if (!eligibility.complete) return PromotionBlocker::incomplete;
   if (eligibility.restored) return PromotionBlocker::restored;
-  if (replaces_damaged_peer(eligibility)) return PromotionBlocker::none;
+  if (replaces_damaged_peer(eligibility) || eligibility.peer_has_yielded)
+    return PromotionBlocker::none;
   if (eligibility.peer_damaged && peer_has_more(eligibility)) return PromotionBlocker::peer_damaged;
   if (eligibility.outdated || peer_has_led_since(eligibility)) return PromotionBlocker::outdated;
   if (peer_has_more(eligibility) || peer_has_begun(eligibility))
@@ -85,7 +86,8 @@ PromotionBlocker establish_blocker(const Eligibility& eligibility) {
 bool leads_again(const Eligibility& eligibility) {
   if (is_empty(eligibility) || eligibility.restored || !eligibility.can_serve) return false;
   if (eligibility.damaged || !eligibility.complete || peer_has_led_since(eligibility)) return false;
-  if (replaces_damaged_peer(eligibility)) return true;
+  if (replaces_damaged_peer(eligibility) || eligibility.peer_has_yielded) return true;
+  if (eligibility.peer_may_outrank) return false;
   // This node has all of the peer's records, and the peer will not lead again.
   if (eligibility.peer_yields && eligibility.complete && !eligibility.outdated) return true;
   if (eligibility.was == NodeState::Role::standby) return false;

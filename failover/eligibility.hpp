@@ -28,6 +28,10 @@ struct Eligibility {
   Term peer_term;  // The highest term that the peer has seen, or leads in.
   // The peer led with this node in sync, has less data, and knows that it has.
   bool peer_yields = false;
+  // The peer has acknowledged nothing that this node lacks, and has yielded; see yielding.hpp.
+  bool peer_has_yielded = false;
+  // The peer may lead alone in an older term, and this node has served nobody since.
+  bool peer_may_outrank = false;
   // The peer led with this node in sync, and may lead again at any moment.
   bool peer_returns = false;
   bool damaged = false;  // Part of this node's data is missing.

@@ -151,6 +151,12 @@ std::string wait_reason(Role role, const Facts& facts, const Settings& settings,
   if (!facts.carrier_gone_at.is_never() && !eligibility.restored)
     return "This node has no carrier, and the other node may be serving clients. Check cable and "
            "switch.";
+  if (const Instant at = lone_start_at(facts, settings, now); !at.is_never())
+    return fmt::format(
+        "The other node does not respond, and may have acknowledged messages that are missing "
+        "here. "
+        "Start that node, or this one becomes the primary without them in {} s.",
+        std::chrono::ceil<Seconds>(std::max(at - now, 0ms)).count());
   constexpr const char* kOtherFirst =
       "Start the other node. Only if it is lost for good: 'tandemqctl promote --force' ";
   switch (operator_promotion_blocker(facts, settings, now)) {

@@ -76,12 +76,6 @@ bool is_unguarded(const Settings& settings) {
          settings.policy != FailoverPolicy::fence;
 }
 
-// Returns whether this node has a network now, as far as its policy can tell.
-bool is_online(const Facts& facts, const Settings& settings, Instant now) {
-  return facts.carrier_gone_at.is_never() &&
-         (settings.policy != FailoverPolicy::gateway || gateway_responds(facts, settings, now));
-}
-
 // Returns whether this node has not lost and regained its network since the last contact with the
 // peer. A carrier that has returned proves nothing: a switch port may not forward for another 30 s.
 bool has_no_gap(const Facts& facts, const Settings& settings) {
@@ -147,6 +141,7 @@ std::optional<Event> classify_standby(Role role, const Facts& facts, const Setti
   if (role != Role::reconciling) return classify_orphan(role, facts, settings, now);
   if (facts.peer_dialled && leads_again(eligibility)) return Event::was_primary;
   if (starts_pair_now(facts, settings)) return Event::both_wait;
+  if (lone_start_at(facts, settings, now) <= now) return Event::waited;
   return std::nullopt;
 }
 
@@ -226,6 +221,7 @@ Settings settings_of(const Config& config) {
     settings.start_rank = is_first_node(config.replication) ? StartRank::first : StartRank::second;
   settings.restores_record = !config.witness.kubernetes_lease.empty();
   settings.heartbeat_interval = config.replication.heartbeat_interval;
+  settings.start_alone_after = config.failover.start_alone_after;
   return settings;
 }
 
@@ -256,6 +252,25 @@ bool may_prove(Role role, const Facts& facts, const Settings& settings, Instant 
          now - facts.awake_since >= settings.replication_timeout &&
          (!is_unguarded(settings) || facts.standby_is_offline ||
           has_outlasted_standby(facts, settings));
+}
+
+bool is_online(const Facts& facts, const Settings& settings, Instant now) {
+  return facts.carrier_gone_at.is_never() &&
+         (settings.policy != FailoverPolicy::gateway || gateway_responds(facts, settings, now));
+}
+
+Instant lone_start_at(const Facts& facts, const Settings& settings, Instant now) {
+  if (settings.start_alone_after == 0ms || !is_unguarded(settings)) return Instant::never();
+  const Eligibility& eligibility = facts.eligibility;
+  const PromotionBlocker blocker = operator_promotion_blocker(facts, settings, now);
+  const bool is_in_doubt = blocker == PromotionBlocker::none ||
+                           blocker == PromotionBlocker::alone ||
+                           blocker == PromotionBlocker::unknown;
+  const bool lacks_records =
+      eligibility.end.lsn == 0 || eligibility.refilled ||
+      (eligibility.was == NodeState::Role::standby && eligibility.end.term < eligibility.term_seen);
+  if (!is_in_doubt || lacks_records || facts.disk > Disk::low) return Instant::never();
+  return facts.alone_since + settings.start_alone_after;
 }
 
 std::optional<Event> reason_to_offer(const Facts& facts, const Settings& settings, Instant now) {

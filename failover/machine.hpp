@@ -37,6 +37,7 @@ struct Settings {
   // belongs to one pair. In etcd, only the operator knows that no other pair has the same key.
   bool restores_record = false;
   Milliseconds heartbeat_interval = 100ms;  // heartbeat.interval_ms
+  Milliseconds start_alone_after{};         // failover.start_alone_after_s. Zero: never.
 
   // Returns the shortest pause or loss of the network during which a standby can take over from
   // its primary, whose last heartbeat may be one interval old already.
@@ -66,6 +67,8 @@ struct Facts {
   Instant input_at;
   // Only while this node does not lead: a primary's heartbeats arrive on the second path.
   bool hears_primary = false;
+  // The time since which this node has had a network, no primary, and no sign of its peer.
+  Instant alone_since = Instant::never();
   Instant awake_since;  // See Machine::wake().
   // The peer's port has refused a connection since the last input, so its process is dead.
   bool refused = false;
@@ -116,6 +119,13 @@ bool starts_pair(const Facts& facts, const Settings& settings);
 
 // Returns whether a gateway has responded within heartbeat.timeout_ms.
 bool gateway_responds(const Facts& facts, const Settings& settings, Instant now);
+
+// Returns whether this node has a network now, as far as its policy can tell.
+bool is_online(const Facts& facts, const Settings& settings, Instant now);
+
+// Returns when a waiting node starts without its peer, if nothing changes. Never if it knows that
+// it lacks messages, or if a witness, a fence or the operator is to decide.
+Instant lone_start_at(const Facts& facts, const Settings& settings, Instant now);
 
 // Returns why this primary would offer the lead to a standby in sync (Event::disk_failed or
 // clients_lost), or nothing if it has no reason to.

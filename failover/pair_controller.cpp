@@ -54,6 +54,10 @@ void PairController::poll() {
     watch_silence();
     follow_peer_rules();
     const Facts current = facts();
+    const bool waits = machine_.role() == Role::reconciling && !file_.state().is_follower &&
+                       is_online(current, settings(), view.now);
+    waiting_since_ = waits ? std::min(waiting_since_, view.now) : Instant::never();
+    if (view.feed != nullptr && hears_lone_primary(view)) yield();
     if (current.disk == Disk::sound && !lacks_reach(current, settings(), now())) offer_ = {};
     if (current.disk == Disk::stalled) disk_steady_at_ = now() + kSteadyTime;
     if (uses_witness()) on_witness_decision(witness_.take_decision(now()));
@@ -102,6 +106,7 @@ Action PairController::transition(Event event) {
   if (role != before) {
     if (role == Role::promoting) {
       promoted_above_ = highest_term();
+      forced_ = forced_ || event == Event::waited;
       peer_.rules.reset();
     }
     proof_.under_way = false;
@@ -296,6 +301,7 @@ Term PairController::new_term() const {
 
 Result<Term> PairController::begin_term() {
   const Term term = new_term();
+  acknowledged_ = std::min(acknowledged_, get_view_().end.lsn);
   if (auto written = record_lead(file_, term); !written) return tl::unexpected(written.error());
   return term;
 }
@@ -365,8 +371,7 @@ Result<void> PairController::demote(bool handing) {
   return written;
 }
 
-// The backup lacks acknowledged messages, so this node must not lead without --force.
-Result<void> PairController::discard_restored() {
+Result<void> PairController::give_up_lead() {
   return file_.change([](NodeState& state) {
     state.role = NodeState::Role::standby;
     state.outdated = true;

@@ -37,9 +37,10 @@ namespace tandemq::failover {
 // The raw observations of a node at one moment.
 struct PairView {
   Instant now;
-  const Feed* feed = nullptr;  // Null: this node does not lead.
-  Position end;                // The end of this node's log.
-  bool has_link = false;       // The replication link to the peer is open.
+  const Feed* feed = nullptr;          // Null: this node does not lead.
+  Position end;                        // The end of this node's log.
+  const TermHistory* terms = nullptr;  // The terms of that log.
+  bool has_link = false;               // The replication link to the peer is open.
   // ---- Only while this node does not lead.
   StandbyStatus standby;
   Instant input_at;  // The time of the last input from the primary, which may not be processed yet.
@@ -119,6 +120,7 @@ class PairController {
     WitnessMember us;  // This run of the node.
     ReplicationMode mode{};
     std::uint64_t term_number = 0;  // See term_number_of().
+    Lsn acknowledged = UINT64_MAX;  // The last_acknowledged() of the stored log.
   };
   static constexpr Milliseconds kPollInterval = 25ms;
 
@@ -154,6 +156,11 @@ class PairController {
   void on_unreachable(bool refused);
   // Queues a Restart, because another node has begun a newer term.
   void on_superseded(const std::string& why);
+  // Handles the refusal `outranked`: a primary steps aside, and any other node records that it must
+  // not lead.
+  void yield();
+  // Records that the peer is alive, although no link has come about.
+  void on_peer_heard() { peer_.heard_at = now(); }
 
   // ---- The failover rules.
   // Returns this node's failover policy, timeouts and use of the witness, which it reports to its
@@ -228,8 +235,11 @@ class PairController {
   // Makes this primary step down: at once or, with `handing`, when the switchover in progress has
   // ended, even in failure. Fails if node.state cannot be written.
   Result<void> demote(bool handing);
-  // Records that this node gives up its restored backup and is an outdated standby.
-  Result<void> discard_restored();
+  // Records that this node is an outdated standby, for example because it gives up a restored
+  // backup.
+  Result<void> give_up_lead();
+  // Queues a Restart, because this site has handed the lead to another one.
+  void on_site_handed_over(const std::string& why) { actions_.emplace_back(Restart{why, false}); }
   // Queues a run of failover.fence_command against the peer, whatever the failover rules say. Fails
   // if the command is already running, or this node is about to stop.
   Result<void> fence();
@@ -298,6 +308,7 @@ class PairController {
     Instant at;
   };
 
+  [[nodiscard]] Hello describe(const PairView& view) const;
   [[nodiscard]] Eligibility eligibility(const PairView& view) const;
   [[nodiscard]] StartRank reported_rank() const;
   void add_feed(const PairView& view, Facts& facts) const;
@@ -331,6 +342,13 @@ class PairController {
   void restore_record();
   void on_witness_decision(const WitnessRequests::Decision& decision);
 
+  // pair_controller_yielding.cpp
+  [[nodiscard]] std::optional<Lsn> acknowledged(const PairView& view) const;  // See Hello.
+  std::optional<Refused> compare_histories(const Hello& hello, const PairView& view);
+  [[nodiscard]] bool makes_way_for(Term peer_term, const PairView& view) const;
+  [[nodiscard]] bool hears_lone_primary(const PairView& view) const;
+  [[nodiscard]] bool awaits_lone_primary(const PairView& view) const;
+
   // pair_controller_rules.cpp
   void follow_peer_rules();
   Result<void> set_suspended(bool suspended);
@@ -358,6 +376,11 @@ class PairController {
   Instant paused_until_;  // The end of the last pause with a standby in sync. Zero: none.
   // The start of this standby's last pause. Never: no frame can have waited for it since.
   Instant paused_from_ = Instant::never();
+  // The time since which this node has waited for a primary with a working network. Never: it has
+  // not.
+  Instant waiting_since_ = Instant::never();
+  Lsn acknowledged_ =
+      config_.acknowledged;       // As in Hello, but without the term that this run leads.
   Instant carrier_missed_at_;     // See Facts.
   Term promoted_above_;           // highest_term() when this node decided to lead.
   bool followed_ = false;         // Eligibility::follows at the last poll.

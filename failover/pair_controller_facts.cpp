@@ -11,10 +11,8 @@ namespace tandemq::failover {
 
 // ---------------------------------------------------------------- the peer
 
-Hello PairController::make_hello(const std::string& node) {
-  const PairView view = get_view_();
+Hello PairController::describe(const PairView& view) const {
   const NodeState& state = file_.state();
-  peer_.node = node;
   Hello hello;
   hello.incarnation = config_.us.incarnation;
   hello.boot_id = config_.us.boot;
@@ -26,6 +24,14 @@ Hello PairController::make_hello(const std::string& node) {
   hello.outdated = state.outdated;
   hello.term_seen = state.term_seen;
   hello.end = hello.wants_snapshot ? state.needed_end : view.end;
+  hello.acknowledged = acknowledged(view);
+  if (hello.acknowledged) hello.history = *view.terms;
+  return hello;
+}
+
+Hello PairController::make_hello(const std::string& node) {
+  peer_.node = node;
+  Hello hello = describe(get_view_());
   // The Hello reveals where this log ends, so the peer may begin to lead. A Welcome clears the
   // flag, because the peer then leads already.
   if (!hello.is_primary) peer_.may_lead = true;
@@ -35,10 +41,13 @@ Hello PairController::make_hello(const std::string& node) {
 void PairController::on_response(const Welcome& welcome) {
   peer_.on_response(welcome);
   paused_from_ = Instant::never();
+  acknowledged_ = UINT64_MAX;
   poll();
 }
 
 void PairController::on_response(const Refused& refused) {
+  if (refused.why == Refused::Why::outranked) yield();
+  on_peer_heard();
   peer_.on_response(refused);
   peer_.start_rank = rank_in_refusal(refused.text, uses_witness());
   handles_refusal_ = true;
@@ -53,6 +62,9 @@ std::optional<Refused> PairController::on_hello(const std::string& node, const H
   };
   Term seen = is_about_to_lead() ? new_term() : file_.state().term_seen;
   peer_.node = node;
+  on_peer_heard();
+  if (!is_about_to_lead())
+    if (auto refused = compare_histories(hello, view)) return refused;
   if (view.feed != nullptr && !hello.is_primary) {
     peer_.rules.reset();
     return std::nullopt;
@@ -92,8 +104,10 @@ void PairController::on_unreachable(bool refused) {
   poll();
 }
 
+// A primary that had its standby keeps that role in node.state, which tells that the end of its log
+// was never acknowledged.
 void PairController::on_superseded(const std::string& why) {
-  actions_.emplace_back(Restart{why, false});
+  actions_.emplace_back(Restart{why, file_.state().role == NodeState::Role::primary});
 }
 
 // ---------------------------------------------------------------- a standby's node.state
@@ -131,7 +145,9 @@ Beat PairController::own_beat() const {
   const Role role = machine_.role();
   Beat beat;
   beat.leads = !ended_ && traits_of(role).leads;
-  beat.outdated = file_.state().outdated;
+  const HeartbeatFrame* const peer = view.heartbeat == nullptr ? nullptr : view.heartbeat->peer();
+  const Term just_older{file_.state().term_seen.counter, 0};  // Until the peer's term is known.
+  beat.yields = makes_way_for(peer != nullptr ? peer->term : just_older, view);
   beat.term = file_.state().term_seen;
   if (view.feed == nullptr) {
     beat.in_sync = view.standby.in_sync;
@@ -176,6 +192,8 @@ Eligibility PairController::eligibility(const PairView& view) const {
   eligibility.refilled = file_.state().damage == NodeState::Damage::refilled;
   eligibility.peer_damaged = peer_.damaged;
   eligibility.peer_yields = peer_.yields;
+  eligibility.peer_has_yielded = peer_.has_yielded;
+  eligibility.peer_may_outrank = awaits_lone_primary(view);
   eligibility.peer_returns =
       peer_.returns_at.ms > 0 && view.now - peer_.returns_at < settings().replication_timeout;
   return eligibility;
@@ -216,6 +234,8 @@ void PairController::add_paths(const PairView& view, Facts& facts) const {
   if (peer == nullptr) return;
   // On a standby, only heartbeats from a primary count, and only if its term is not out of date.
   const bool leads = view.feed != nullptr;
+  facts.alone_since = std::max(facts.alone_since, view.heartbeat->received_at());
+  facts.hears_primary = !leads && hears_lone_primary(view);
   if (!leads && (!peer->leads || peer->term < file_.state().term_seen)) return;
   facts.input_at = std::max(facts.input_at, view.heartbeat->received_at());
   // A standby in an older term never confirms that it is outdated, so a primary must not wait for
@@ -227,7 +247,8 @@ void PairController::add_paths(const PairView& view, Facts& facts) const {
     return;
   }
   facts.standby_outdated = view.heartbeat->has_confirmed_outdated(machine_.losses());
-  facts.superseded = facts.superseded || view.end.term < peer->term;
+  const bool peer_makes_way = peer->yields && !makes_way_for(peer->term, view);
+  facts.superseded = facts.superseded || (view.end.term < peer->term && !peer_makes_way);
 }
 
 Facts PairController::facts() const {
@@ -247,6 +268,8 @@ Facts PairController::facts() const {
     // Frames that are read right after a pause may be as old as that pause.
     facts.contact_at = std::min(view.standby.last_frame_at, paused_from_);
     facts.input_at = std::max(view.standby.last_frame_at, view.input_at);
+    facts.alone_since =
+        std::max({waiting_since_, peer_.heard_at, facts.input_at, facts.awake_since});
     facts.rules_differ = peer_.rules && !rules_agree(rules(), *peer_.rules);
     // The peer has begun a term since this node decided to lead. Only force may outbid that term.
     facts.superseded = machine_.role() == Role::promoting && !forced_ && !uses_witness() &&

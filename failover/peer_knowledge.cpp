@@ -17,12 +17,13 @@ void PeerKnowledge::on_response(const Welcome& welcome) {
   end.reset();
   start_rank.reset();
   term = welcome.term;
-  may_lead = yields = damaged = false;
+  may_lead = yields = has_yielded = damaged = false;
   returns_at = {};  // The peer has returned. If it dies again, this node need not wait for it.
 }
 
 void PeerKnowledge::on_response(const Refused& refused) {
-  if (term != refused.term) damaged = false;  // An operator may have promoted the peer.
+  if (term != refused.term)
+    damaged = has_yielded = false;  // An operator may have promoted the peer.
   end = refused.end;
   term = refused.term;
   tried = true;

@@ -19,7 +19,8 @@ struct PeerKnowledge {
   // The peer led with this node in sync, and its log lacks records that this node has. The response
   // to its Hello tells it so, and it will not lead again.
   bool yields = false;
-  bool damaged = false;  // The peer needs a full sync, and does not lead by itself.
+  bool has_yielded = false;  // The peer has recorded that it yields; see yielding.hpp.
+  bool damaged = false;      // The peer needs a full sync, and does not lead by itself.
   // The peer knows where the log of this node ends, so the peer may begin to lead. This node must
   // not take over any more.
   bool may_lead = false;
@@ -29,6 +30,7 @@ struct PeerKnowledge {
   // Dialling the peer has failed, or the peer has reported that it does not lead.
   bool tried = false;
   Instant refused_at;  // The time at which the peer's port last refused a connection. Zero: never.
+  Instant heard_at;    // The last time at which the peer sent anything over a new connection.
   std::optional<StartRank> start_rank;  // See StartFacts::peer_rank.
   std::optional<NodeRules> rules;       // The rules that the peer last reported.
   std::string blocker;                  // The blocker that the peer last reported; see verdict.hpp.

@@ -15,31 +15,20 @@ constexpr std::array<RoleTraits, kRoles> kTraits = {{
     {"handover", true, false, true},
     {"demoting", false, false, false},
 }};
-constexpr std::array<std::string_view, kEvents> kEventNames = {"following",
-                                                               "in sync",
-                                                               "link lost",
-                                                               "outdated",
-                                                               "primary gone",
-                                                               "confirmed",
-                                                               "denied",
-                                                               "was primary",
-                                                               "witness allows",
-                                                               "both wait",
-                                                               "promote",
-                                                               "serving",
-                                                               "standby caught up",
-                                                               "standby lost",
-                                                               "isolated",
-                                                               "superseded",
-                                                               "cut off",
-                                                               "demote",
-                                                               "clients lost",
-                                                               "disk failed",
-                                                               "drained",
-                                                               "taken over",
-                                                               "declined",
-                                                               "handed over",
-                                                               "failed"};
+constexpr std::array<std::string_view, kEvents> kEventNames = {
+    "following",      "in sync",
+    "link lost",      "outdated",
+    "primary gone",   "confirmed",
+    "denied",         "was primary",
+    "witness allows", "both wait",
+    "waited",         "promote",
+    "serving",        "standby caught up",
+    "standby lost",   "isolated",
+    "superseded",     "cut off",
+    "demote",         "clients lost",
+    "disk failed",    "drained",
+    "taken over",     "declined",
+    "handed over",    "failed"};
 constexpr std::array<std::string_view, kActions> kActionNames = {
     "none",     "prove",     "lead",       "take vip",  "pair",
     "go alone", "step down", "step aside", "hand over", "offer"};
@@ -123,6 +112,11 @@ constexpr Row kRows[] = {
        "the other node is not the primary, has no newer data, and lets this one start the pair"),
     stay(kAll & ~set({R::reconciling}), E::both_wait, "a node is the primary, or is about to be"),
 
+    go(set({R::reconciling}), E::waited, R::promoting, A::lead,
+       "the other node was silent for failover.start_alone_after_s; its last messages may be "
+       "missing"),
+    stay(kAll & ~set({R::reconciling}), E::waited, "a node is the primary, or is about to be"),
+
     go(kStandbys, E::promote, R::promoting, A::lead, "an operator promoted this node"),
     stay(kAll & ~kStandbys, E::promote, "this node is the primary, or is restarting"),
 
@@ -167,8 +161,7 @@ constexpr Row kRows[] = {
 
     stay(set({R::paired}), E::disk_failed,
          "the disk of this node is low, damaged or stalled; the standby takes over if its own disk "
-         "is "
-         "sound",
+         "is sound",
          A::hand_over),
     stay(kAll & ~set({R::paired}), E::disk_failed, "no standby is in sync"),
 
@@ -246,7 +239,8 @@ static_assert(
     holds_for_all([](const Rule& rule) {
       return rule.to != R::promoting || rule.from == R::promoting || rule.event == E::confirmed ||
              rule.event == E::was_primary || rule.event == E::both_wait ||
-             rule.event == E::promote || (rule.event == E::handed_over && rule.from == R::insync);
+             rule.event == E::promote || rule.event == E::waited ||
+             (rule.event == E::handed_over && rule.from == R::insync);
     }),
     "only a proof, its past, its peer or an operator makes a node the primary (invariant I5)");
 static_assert(holds_for_all([](const Rule& rule) {

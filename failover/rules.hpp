@@ -38,6 +38,7 @@ enum class Event : std::uint8_t {
   was_primary,        // No other node can have led since this node did.
   witness_allows,     // The witness's record lets this node lead, and no node leads.
   both_wait,          // Neither node leads, and this one is to start the pair; see pair_start.hpp.
+  waited,             // The peer has been silent for failover.start_alone_after_s.
   promote,            // An operator promotes this node, with no blocker or with --force.
   serving,            // The listeners are open.
   standby_caught_up,  // The standby has every committed record.
@@ -54,7 +55,7 @@ enum class Event : std::uint8_t {
   handed_over,        // The primary has offered the lead, and this node has its whole log.
   failed,             // An error prevents this node from continuing in its role.
 };
-inline constexpr std::size_t kEvents = 25;
+inline constexpr std::size_t kEvents = 26;
 
 enum class Action : std::uint8_t {
   none,

@@ -156,6 +156,12 @@ Result<void> Channel::receive(ByteView bytes, const std::function<void(Frame&&)>
 
 void Channel::send(const Frame& frame) {
   ENSURE(is_open(), "a frame goes to a peer that has proved itself");
+  if (const auto* hello = std::get_if<Hello>(&frame);
+      hello && hello->acknowledged && version_ < 10) {
+    Hello older = *hello;
+    older.acknowledged.reset();
+    return send(older);
+  }
   const std::size_t begin = output_.size();
   Writer writer(output_);
   writer.u32(0);

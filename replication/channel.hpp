@@ -26,7 +26,7 @@ namespace tandemq {
 
 // The range of protocol versions that this build offers in its greeting.
 inline constexpr std::uint16_t kProtocolOldest = 9;
-inline constexpr std::uint16_t kProtocolNewest = 9;
+inline constexpr std::uint16_t kProtocolNewest = 10;
 inline constexpr std::size_t kNonceBytes = 32;
 inline constexpr std::size_t kHandshakeBytesMax = 1'024;  // The maximum size of a greeting.
 
@@ -56,7 +56,8 @@ class Channel {
   // the connection; its text is for the log. Remaining output may still be sent, which tells a peer
   // that its proof was wrong.
   Result<void> receive(ByteView bytes, const std::function<void(Frame&&)>& visit);
-  void send(const Frame& frame);  // Queues `frame`. Requires is_open().
+  // Queues `frame`, without the fields that the peer's version lacks. Requires is_open().
+  void send(const Frame& frame);
 
   // Returns whether the peer has authenticated itself and nothing has failed since.
   [[nodiscard]] bool is_open() const { return phase_ == Phase::open; }

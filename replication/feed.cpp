@@ -2,6 +2,7 @@
 
 #include "base/ensure.hpp"
 #include "base/fmt.hpp"
+#include "journal/acknowledgements.hpp"
 #include "replication/catch_up.hpp"
 
 #include <algorithm>
@@ -40,6 +41,8 @@ Feed::Feed(const State& state, const ReplicationConfig& config, Term term, const
 void Feed::append(const Record& record, Instant now) {
   ENSURE(record.position.lsn == log_.end().lsn + 1, "the log has no gaps");
   log_.append(record, now);
+  if (!has_acknowledged_)
+    has_acknowledged_ = open_record(record.bytes).map(acknowledges).value_or(true);
   log_.shrink(recent_bytes_, quorum_.first_unconfirmed());
   if (!stream_.sends_log()) return;
   quorum_.limit_lag(stream_.acknowledged());

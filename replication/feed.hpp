@@ -115,6 +115,8 @@ class Feed {
   [[nodiscard]] const CommitQuorum& quorum() const { return quorum_; }
   // Returns the last record that is committed as replication.mode requires.
   [[nodiscard]] Lsn committed() const { return quorum_.committed(); }
+  // Returns whether any record of this term acknowledges() something.
+  [[nodiscard]] bool has_acknowledged() const { return has_acknowledged_; }
   // Returns the Hello of the current or most recent standby.
   [[nodiscard]] const Hello& standby_hello() const { return link_.hello(); }
   // Returns whether commits need a standby that is so far behind that clients must be slowed down.
@@ -172,6 +174,7 @@ class Feed {
   Switchover switchover_;
   std::optional<Term> superseded_by_;
   bool standby_leaves_ = false;
+  bool has_acknowledged_ = false;
   Instant lost_since_;  // Status::silent_since
   // The time since which this node's own disk has kept up. Never: it is late now.
   Instant disk_prompt_since_;

@@ -44,6 +44,9 @@ class Out {
   explicit Out(Writer& writer) : writer_(writer) {}
 
   void number(const char*, std::uint64_t value) { writer_.varint(value); }
+  void last_number(const char*, std::optional<std::uint64_t> value) {
+    if (value) writer_.varint(*value);
+  }
   void fixed(const char*, std::uint64_t value) { writer_.u64(value); }
   void flag(const char*, bool value) { writer_.u8(value ? 1 : 0); }
   template <class Enum>
@@ -88,6 +91,9 @@ class In {
     if (raw > std::numeric_limits<Number>::max()) reader_.fail();
     if (reader_.ok()) value = static_cast<Number>(raw);
     note(field);
+  }
+  void last_number(const char* field, std::optional<std::uint64_t>& value) {
+    if (reader_.size() > 0) number(field, value.emplace());
   }
   void fixed(const char* field, std::uint64_t& value) { value = reader_.u64(), note(field); }
   void flag(const char* field, bool& value) {
@@ -330,13 +336,14 @@ void visit(F& f, M& m) {
   using T = std::remove_const_t<M>;
   if constexpr (std::is_same_v<T, Hello>) {
     auto& [level, incarnation, boot, primary, outdated, paired, seen, end, tables, wants, snapshot,
-           terms] = m;
+           terms, acknowledged] = m;
     f.number("feature level", level), f.fixed("incarnation", incarnation);
     f.name("boot id", boot, kBootIdBytesMax), f.flag("is primary", primary);
     f.flag("outdated", outdated), f.flag("led paired", paired), f.term("term seen", seen),
         f.position("end", end);
     f.number("tables at", tables), f.flag("wants snapshot", wants);
     f.progress("snapshot progress", snapshot), f.history("history", terms);
+    f.last_number("acknowledged", acknowledged);
   } else if constexpr (std::is_same_v<T, Welcome>) {
     auto& [level, term, method, lsn, end, committed] = m;
     f.number("feature level", level), f.term("term", term);
@@ -344,7 +351,7 @@ void visit(F& f, M& m) {
     f.position("end", end), f.number("committed", committed);
   } else if constexpr (std::is_same_v<T, Refused>) {
     auto& [why, term, end, text] = m;
-    f.one_of("why", why, Refused::Why::busy), f.term("term", term);
+    f.one_of("why", why, Refused::Why::outranked), f.term("term", term);
     f.position("end", end), f.text("text", text);
   } else if constexpr (std::is_same_v<T, Records>) {
     auto& [first, committed, flush, records] = m;

@@ -49,6 +49,9 @@ struct Hello {
   bool wants_snapshot = false;
   std::optional<SnapshotProgress> snapshot;
   TermHistory history;
+  // No later record has acknowledged anything; see failover/yielding.hpp. Empty: the term decides.
+  // Only in version 10 and later.
+  std::optional<Lsn> acknowledged;
   bool operator==(const Hello&) const = default;
 };
 
@@ -77,6 +80,7 @@ struct Refused {
     superseded,     // `term` is newer than the dialler's.
     feature_level,  // The dialler's feature level is too low.
     busy,           // The dialler is a duplicate; see duplicate_watch.hpp.
+    outranked,      // The dialler must yield. Only in response to Hello::acknowledged.
   };
   Why why{};
   Term term;

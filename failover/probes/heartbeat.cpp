@@ -22,7 +22,7 @@ std::string Heartbeat::beat(const Beat& own_state, Instant now) {
   frame.term = own_state.term;
   frame.leads = own_state.leads;
   frame.in_sync = own_state.in_sync;
-  frame.outdated = own_state.outdated;
+  frame.yields = own_state.yields;
   frame.outdate_request = own_state.outdate_request;
   if (confirmed_.incarnation == frame.replies_to.incarnation)
     frame.outdate_ack = confirmed_.sequence;

@@ -9,7 +9,7 @@ constexpr ByteView kHeartbeatMagic("TQBEAT\0", 7);
 constexpr std::string_view kKeyOf = "tandemq heartbeat";
 constexpr std::uint8_t kLeads = 1;
 constexpr std::uint8_t kInSync = 2;
-constexpr std::uint8_t kOutdated = 4;
+constexpr std::uint8_t kYields = 4;
 
 void write(Writer& writer, const HeartbeatFrame::Number& number) {
   writer.u64(number.incarnation);
@@ -40,7 +40,7 @@ std::string HeartbeatCodec::encode(const HeartbeatFrame& frame) {
   writer.u64(frame.term.counter);
   writer.u64(frame.term.node);
   writer.u8(static_cast<std::uint8_t>((frame.leads ? kLeads : 0) | (frame.in_sync ? kInSync : 0) |
-                                      (frame.outdated ? kOutdated : 0)));
+                                      (frame.yields ? kYields : 0)));
   writer.u64(frame.outdate_request);
   writer.u64(frame.outdate_ack);
   hmac_.add(bytes);
@@ -72,10 +72,10 @@ Result<HeartbeatFrame> HeartbeatCodec::decode(ByteView bytes) {
   const std::uint8_t flags = reader.u8();
   frame.leads = (flags & kLeads) != 0;
   frame.in_sync = (flags & kInSync) != 0;
-  frame.outdated = (flags & kOutdated) != 0;
+  frame.yields = (flags & kYields) != 0;
   frame.outdate_request = reader.u64();
   frame.outdate_ack = reader.u64();
-  if (flags > (kLeads | kInSync | kOutdated)) return failure("it has unknown flags");
+  if (flags > (kLeads | kInSync | kYields)) return failure("it has unknown flags");
   return frame;
 }
 

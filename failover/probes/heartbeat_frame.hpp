@@ -4,7 +4,7 @@
 //   | u64 incarnation, u64 sequence of the datagram it answers | u64 counter, u64 node of a term
 //   | u8 flags | u64 outdate_request | u64 outdate_ack | 32 bytes tag
 //
-//   cluster  checksum of cluster.id       flags  1 leads, 2 in sync, 4 outdated
+//   cluster  checksum of cluster.id       flags  1 leads, 2 in sync, 4 yields
 //   tag      HMAC-SHA256(key, all before); key = HMAC-SHA256(secret, "tandemq heartbeat")
 //
 // Numbers are big-endian. The tag proves the sender, not the time: Heartbeat detects replays. Pure
@@ -41,7 +41,7 @@ struct HeartbeatFrame {
   Term term;          // The term in which the sender leads, or the highest that it has seen.
   bool leads = false;
   bool in_sync = false;
-  bool outdated = false;
+  bool yields = false;
   std::uint64_t outdate_request = 0;  // See Beat.
   // The last outdate_request of the recipient that the sender has confirmed.
   std::uint64_t outdate_ack = 0;

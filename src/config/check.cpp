@@ -248,6 +248,11 @@ class Checker {
       error(fmt::format(
           "heartbeat.timeout_ms = '{}': expected less than replication.timeout_ms, which is {}",
           failover.heartbeat_timeout.count(), replication.timeout.count()));
+    if (failover.start_alone_after > 0s &&
+        (has_witness(config_) || failover.policy == FailoverPolicy::fence ||
+         failover.policy == FailoverPolicy::manual))
+      warning(
+          "failover.start_alone_after_s is not used with a witness, or the policy fence or manual");
     if (failover.relay && !is_in_pair(config_))
       warning("failover.relay is not used without replication.peer: there is no standby");
     if (!failover.vip_claim_file.empty() && failover.vip_role_file.empty())

@@ -18,8 +18,9 @@ struct FailoverConfig {
   FailoverPolicy policy = FailoverPolicy::automatic;
   std::vector<std::string> gateways;  // IP addresses that are pinged to test the network.
   std::string fence_command;          // A program and its arguments.
-  bool relay = false;       // Whether the standby passes client connections on to the primary.
-  bool probe_ports = true;  // Whether the nodes probe each other's client ports.
+  bool relay = false;           // Whether the standby passes client connections on to the primary.
+  bool probe_ports = true;      // Whether the nodes probe each other's client ports.
+  Seconds start_alone_after{};  // 0: a node in doubt waits for its peer or the operator.
   Milliseconds heartbeat_timeout = 500ms;  // The silence after which the primary counts as lost.
   std::string heartbeat_listen;            // The local UDP HOST:PORT; empty without a second path.
   std::string heartbeat_peer;              // The other node's UDP HOST:PORT.

@@ -23,13 +23,14 @@ bool stores_will(const OpenedRecord& record, std::size_t index) {
 }
 
 // Queued and RetainedSet depend on their message. A QoS 1 delivery may be repeated, so its
-// Acknowledged does not count, but Sent may begin a QoS 2 delivery.
+// Acknowledged does not count, but Sent may begin a QoS 2 delivery. A deletion looks the same as an
+// expiry, and removes no message that anybody waits for.
 bool acknowledges(const OpenedRecord& record) {
   for (std::size_t index = 0; index < record.mutations.size(); ++index) {
     const bool is_routine =
         is_one_of<TermStart, SessionResumed, SessionSuspended, SessionEnded, Queued, Acknowledged,
-                  Discarded, RetainedSet, RetainedProgress, WillSet, WillScheduled, WillCleared,
-                  SparkplugNoted>(record.mutations[index]);
+                  Discarded, RetainedSet, RetainedCleared, RetainedProgress, WillSet, WillScheduled,
+                  WillCleared, SparkplugNoted>(record.mutations[index]);
     if (!is_routine && !stores_will(record, index)) return true;
   }
   return false;

@@ -14,7 +14,7 @@ namespace tandemq {
 bool stores_will(const OpenedRecord& record, std::size_t index);
 
 // Returns whether committing the record may acknowledge something: a message, a session, a
-// subscription, a step of a QoS 2 delivery, a configuration or a restore. True in case of doubt.
+// subscription, a step of a QoS 2 delivery, a configuration or a restore.
 bool acknowledges(const OpenedRecord& record);
 
 }  // namespace tandemq

@@ -1,9 +1,11 @@
 // Node: its roles. It is the primary at once without a peer, and otherwise when the pair decides
 // so.
+#include "access/digest.hpp"
 #include "base/fmt.hpp"
 #include "base/shell_word.hpp"
 #include "base/text.hpp"
 #include "config/sync_policy.hpp"
+#include "journal/config_entries.hpp"
 #include "net/bridge_session.hpp"
 #include "node/node.hpp"
 #include "os/entropy.hpp"
@@ -146,8 +148,11 @@ Result<void> Node::lead() {
   if (Step step(context, now, primary_->effects()); first->bridges)
     for (const std::string& line : set_bridges(step, *first->bridges))
       log_->info("start: {}", line);
-  if (Step step(context, now, primary_->effects()); data_.restored)
+  if (Step step(context, now, primary_->effects()); data_.restored) {
     rename_site(step, Entropy().take());
+    // Deletes a block that does not exist. A term that changes the configuration never yields.
+    step.apply(ConfigPut{config_block_key(std::string(kSha256Size, '\0')), ""});
+  }
   // A copy of a broker has the client ids of the original, and both would end each other's
   // connections.
   if (Step step(context, now, primary_->effects());

@@ -187,6 +187,9 @@ void LogSender::query_peer(const PeerConnector::Link& link, Hello&& hello) {
     pair_.sites().on_other_primary(peer_);
     if (refused->why == Refused::Why::superseded)
       report_superseded(fmt::format("the node {} is the primary in a newer term", peer_));
+    if (refused->why != Refused::Why::outranked) return;
+    controller_.yield();
+    pair_.schedule_actions();
   };
   handlers.closed = [this](const std::string&, bool) { query_link_.reset(); };
   query_link_->set_handlers(std::move(handlers));

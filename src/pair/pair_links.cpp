@@ -145,6 +145,10 @@ void PairLinks::on_unreachable(bool refused) {
   pair_.poll();
 }
 
+void PairLinks::on_peer_heard() {
+  controller_.on_peer_heard();
+}
+
 void PairLinks::dial_now() {
   asio::post(node_.io, [this] {
     if (pair_.callbacks().is_stopping()) return;
@@ -173,6 +177,7 @@ void PairLinks::add_to(failover::PairView& view) const {
   view.feed = feed_;
   view.has_link = has_link() || sites_.is_handing_over();  // SiteHandover watches its own link.
   view.end = end();
+  view.terms = &node_.data.state->terms();
   if (leads()) return;
   view.standby = receiver_->standby().status();
   // Asks the kernel only if the primary seems to be late.

@@ -79,6 +79,7 @@ class PairLinks {
   void on_hello_response(const Frame& response);
   // Reports a failed dial to the controller. `refused` says that no process listens there.
   void on_unreachable(bool refused);
+  void on_peer_heard();  // Reports that the peer has responded, but the handshake has failed.
 
  private:
   [[nodiscard]] std::optional<Instant> rival_heard_at(const PeerLink& caller,

@@ -106,7 +106,7 @@ void PairRequests::demote(PairReply reply) {
   };
   if (node_.data.restored) {
     node_.log->warn("replication: the restored backup is discarded, as the operator ordered");
-    auto given_up = controller_.discard_restored();
+    auto given_up = controller_.give_up_lead();
     if (given_up) given_up = end_restore(node_.data, node_.config().data_dir);
     links_.dial_now();
     return respond(given_up);

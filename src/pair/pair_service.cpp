@@ -7,6 +7,7 @@
 #include "failover/forecast.hpp"
 #include "failover/witness/make_witness.hpp"
 #include "pair/pair_status.hpp"
+#include "replication/last_acknowledged.hpp"
 #include "store/damage_report.hpp"
 
 #include <algorithm>
@@ -24,10 +25,13 @@ constexpr std::string_view kModes[] = {"async", "received", "written", "flushed"
 
 failover::PairController::Config controller_config_of(const NodeParts& node) {
   const Config& config = node.config();
+  const std::uint64_t number = term_number_of(config.node_id);
+  const Data& data = node.data;
   return {failover::settings_of(config),
           {config.node_id, node.incarnation, boot_id().value_or("")},
           config.replication.mode,
-          term_number_of(config.node_id)};
+          number,
+          last_acknowledged(*data.store, data.state->terms(), data.position.lsn, number)};
 }
 
 // Returns a blocker if clients would be refused at a virtual IP; otherwise an empty text. A broker
@@ -194,7 +198,7 @@ void PairService::poll() {
     peer_status_.resend();
   if (const auto came = virtual_ip_->came()) node_.counts.lacked_address = !*came;
   if (const std::string why = sites_.poll_handover(callbacks_.is_stopping()); !why.empty())
-    controller_.on_superseded(why);
+    controller_.on_site_handed_over(why);
   controller_.poll();
   schedule_actions();
   service_.poll();

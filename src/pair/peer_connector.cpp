@@ -256,7 +256,10 @@ void PeerConnector::on_connected(asio::ip::tcp::socket socket) {
     secret_index_ = (secret_index_ + 1) % secrets_.size();
     next_address_ = (next_address_ + 1) % addresses_.size();
     links_.on_unreachable(false);
-    if (const Link one = weak.lock()) forget(one);
+    if (const Link one = weak.lock()) {
+      if (one->received_bytes() > 0) links_.on_peer_heard();
+      forget(one);
+    }
     dial_later();
   };
   link->start(std::move(handlers));

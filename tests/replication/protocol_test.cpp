@@ -129,7 +129,9 @@ TEST_CASE("a frame that ends early or late is an error that names its kind") {
     const std::string kind = std::string(kNames[frame.index()]) + ": ";
     INFO(kind);
     CHECK(error_of("") == "the frame is empty");
-    for (std::size_t size = 1; size < bytes.size(); ++size)
+    // Without its last byte, the Hello is that of version 9.
+    const std::size_t optional = std::holds_alternative<Hello>(frame) ? 1 : 0;
+    for (std::size_t size = 1; size < bytes.size() - optional; ++size)
       CHECK(error_of(ByteView(bytes).substr(0, size)).starts_with(kind + "its field '"));
     CHECK(error_of(bytes + "xy") == kind + "2 extra bytes at its end");
   }

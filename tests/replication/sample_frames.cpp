@@ -34,6 +34,7 @@ std::vector<Frame> sample_frames() {
   hello.wants_snapshot = true;
   hello.snapshot = SnapshotProgress{5, Table::queue, std::string("\0\0\0\7key", 7), 1'234};
   hello.history = {{{1, 0xA1}, 1}, {{4, 0xB2}, 200}, {{7, 0xA1}, 65'000}};
+  hello.acknowledged = 7;
   const Term term{8, 0xB2};
   return {
       hello,

@@ -2,6 +2,8 @@
 // fences that take their time and fail, and a witness whose answers come late or never.
 #include "tests/sim/pair_node.hpp"
 
+#include "replication/last_acknowledged.hpp"
+
 #include <algorithm>
 #include <utility>
 #include <variant>
@@ -24,7 +26,11 @@ void PairNode::make_controller() {
   life.file.emplace(file_, [this](const NodeState& next) { return write(next); });
   life.controller = std::make_unique<FaultyController>(
       PairController::Config{
-          rules_, {file_.node, life.incarnation, boot()}, config_.replication.mode, number()},
+          rules_,
+          {file_.node, life.incarnation, boot()},
+          config_.replication.mode,
+          number(),
+          last_acknowledged(*store_, life.state.terms(), life.position.lsn, number())},
       *life.file, [this] { return see(); }, world_.fault);
   if (world_.witness != nullptr) life.question.way = world_.witness->connect(file_.node);
 }
@@ -37,6 +43,7 @@ PairView PairNode::see() const {
   view.has_link = life.link != 0;
   view.standby = life.standby->status();
   view.end = end();
+  view.terms = &life.state.terms();
   view.takes_snapshot = life.snapshot.has_value();
   if (world_.port_taken[index_]) view.blocker = "another process has its port";
   view.serves = life.primary != nullptr;

@@ -28,6 +28,21 @@ void PairNode::damage_log(Luck& luck) {
   store_->sync();
 }
 
+PairNode::DiskImage PairNode::take_disk_image() {
+  State state;
+  const Position end = recover(*store_, state, {}).position;
+  DiskImage image{std::make_unique<MemoryStore>(), file_};
+  write_full_state(*image.store, state, end);
+  return image;
+}
+
+void PairNode::revert_disk(DiskImage image) {
+  tell("is reverted to a snapshot");
+  store_ = std::move(image.store);
+  file_ = image.file;
+  disk_ = {};
+}
+
 // The repaired store is at the same position, and has lost every row.
 void PairNode::replace_store(LogRescue::Log readable) {
   store_->sync();

@@ -1,5 +1,7 @@
 #include "tests/sim/pair_judge.hpp"
 
+#include "journal/acknowledgements.hpp"
+
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -70,6 +72,7 @@ void PairJudge::sealed(NodeIndex node, const Record& record, const NodeState& fi
   known.chain = at.chain;
   known.bytes = record.bytes.size();
   known.by = node;
+  known.acknowledges = acknowledges(*opened);
   // The record before it is the one with its previous chain.
   for (auto one = records_.lower_bound({at.lsn - 1, Term{}});
        one != records_.end() && one->first.first == at.lsn - 1; ++one)
@@ -171,6 +174,16 @@ void PairJudge::leads(NodeIndex node, Term term, const Position& end, bool force
   }
   if (!contains(end, released_)) released_ = end;
   released(node, end, end.lsn);
+}
+
+void PairJudge::yielded_to(const Position& end) {
+  walk(Position(released_), [&](const Key& key, Known& known) {
+    released_ = {key.second, key.first, known.chain};
+    if (known.acknowledges || contains(end, released_)) return false;
+    known.released = false;
+    released_ = {};
+    return true;
+  });
 }
 
 void PairJudge::tables(NodeIndex node, const Position& at) {

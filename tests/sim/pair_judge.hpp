@@ -40,6 +40,8 @@ class PairJudge {
   void relies_on(NodeIndex standby, const Durable& disk, const Committed& before,
                  const Committed& levels);
   void leads(NodeIndex node, Term term, const Position& end, bool forced);
+  // The log that ends at `end` need not have the released records that acknowledge nothing.
+  void yielded_to(const Position& end);
   void acknowledges_alone(NodeIndex node, const NodeState& file);
   void acknowledges_alone(NodeIndex node, Term term, const WitnessEntry& entry);
   void tables(NodeIndex node, const Position& at);
@@ -81,6 +83,7 @@ class PairJudge {
     std::uint64_t bytes = 0;
     Term previous;  // The term of the record before it.
     NodeIndex by = 0;
+    bool acknowledges = false;
     bool released = false;
     bool exported = false;
   };

@@ -16,7 +16,10 @@ Result<void> PairNode::lead() {
   const Result<Term> begun = life.controller->begin_term();
   if (!begun) return tl::unexpected(begun.error());
   const Term term = *begun;
-  world_.judge.leads(index_, term, end, std::exchange(life.forced, false));
+  if (life.controller->peer().has_yielded) world_.judge.yielded_to(end);
+  const bool has_waited =
+      life.controller->machine().changes().back().event == failover::Event::waited;
+  world_.judge.leads(index_, term, end, std::exchange(life.forced, false) || has_waited);
   if (const auto changes = life.standby->finish_tables()) {
     world_.judge.tables(index_, changes->at);
     store_->write_tables(*changes);
@@ -216,8 +219,10 @@ void PairNode::take_standby(WireId wire, Hello&& hello) {
 void PairNode::on_call_answered(const Frame& frame) {
   world_.net->close(std::exchange(life_->call, 0), index_, world_.now);
   const auto* refused = std::get_if<Refused>(&frame);
-  if (refused == nullptr || refused->why != Refused::Why::superseded) return;
-  life_->controller->on_superseded("the peer leads in a newer term");
+  if (refused == nullptr) return;
+  if (refused->why == Refused::Why::outranked) life_->controller->yield();
+  if (refused->why == Refused::Why::superseded)
+    life_->controller->on_superseded("the peer leads in a newer term");
   act_soon();
 }
 

@@ -70,8 +70,9 @@ struct PairWorld {
   std::array<Instant, 2> off_until = {};
   bool disks_fail = true;  // As the plan says.
   std::array<bool, 2> disk_low = {};
-  bool low_disks_replicate = false;     // See DiskGuard::is_too_low_to_replicate().
-  std::uint32_t ping_lost_once_in = 0;  // Applies to the gateway; 0: never.
+  std::array<bool, 2> has_clients = {true, true};  // Clients can open connections to the node.
+  bool low_disks_replicate = false;                // See DiskGuard::is_too_low_to_replicate().
+  std::uint32_t ping_lost_once_in = 0;             // Applies to the gateway; 0: never.
   // Another process has the port of its listener.
   std::array<bool, 2> port_taken = {};
   // Its interface in the network of the clients has lost its carrier. Never: it has one.
@@ -90,6 +91,12 @@ class PairNode {
   // Only if it does not run: its tables become unreadable, and perhaps its log.
   void damage_store(bool log_too);
   void damage_log(Luck& luck);  // The same for one fault in the files of its log.
+  struct DiskImage {
+    std::unique_ptr<MemoryStore> store;
+    NodeState file;
+  };
+  [[nodiscard]] DiskImage take_disk_image();
+  void revert_disk(DiskImage image);  // Only if it does not run.
   void set_read_fault(ReadFault fault);
   void find_damage();  // As the scrub does.
   [[nodiscard]] bool is_sound() const;

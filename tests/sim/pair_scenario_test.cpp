@@ -296,6 +296,18 @@ TEST_CASE("row 64: both nodes lose their data") {
   play(64);
 }
 
+TEST_CASE("row 80: a node leads in isolation and serves nobody") {
+  play(80);
+}
+
+TEST_CASE("row 81: the primary is reverted to a snapshot") {
+  play(81);
+}
+
+TEST_CASE("row 82: one node boots alone, with `failover.start_alone_after_s`") {
+  play(82);
+}
+
 // That is about the scripts, so no matter for a sanitizer.
 TEST_CASE("a row fails when the rule that it is about is removed" * doctest::skip(kIsSanitized)) {
   for (const Removed& one : kRemoved) CHECK_MESSAGE(is_noticed(one), name_of(one.rule));

@@ -351,6 +351,9 @@ void row_34(PairStage& stage) {
       stage.stall_witness(true);
   }
   stage.pass(500ms + stage.below(1'000ms));
+  stage.within(1s, "no fence command runs, which would end a node that has just started", [&] {
+    return !stage.parts().nodes[kA].fences() && !stage.parts().nodes[kB].fences();
+  });
   stage.heal();
   for (const NodeIndex node : {kA, kB})
     if (stage.has_ended(node)) stage.start(node);
@@ -428,7 +431,8 @@ std::vector<PairScenario> scenarios_of_hosts() {
 const std::vector<PairScenario>& pair_scenarios() {
   static const std::vector<PairScenario> kScenarios = [] {
     std::vector<PairScenario> all = scenarios_of_hosts();
-    for (const auto& more : {scenarios_of_paths(), scenarios_of_rules(), scenarios_of_starts()})
+    for (const auto& more : {scenarios_of_paths(), scenarios_of_rules(), scenarios_of_starts(),
+                             scenarios_of_yielding()})
       all.insert(all.end(), more.begin(), more.end());
     std::sort(all.begin(), all.end(),
               [](const PairScenario& one, const PairScenario& two) { return one.row < two.row; });

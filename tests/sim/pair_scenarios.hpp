@@ -12,10 +12,11 @@ namespace tandemq::sim {
 const std::vector<PairScenario>& pair_scenarios();
 
 // Its parts, each in a file.
-std::vector<PairScenario> scenarios_of_hosts();   // Nodes that end, hang, lag, and come back.
-std::vector<PairScenario> scenarios_of_paths();   // Network and witness faults.
-std::vector<PairScenario> scenarios_of_rules();   // Changes of the failover rules.
-std::vector<PairScenario> scenarios_of_starts();  // Pairs with replication.nodes.
+std::vector<PairScenario> scenarios_of_hosts();     // Nodes that end, hang, lag, and come back.
+std::vector<PairScenario> scenarios_of_paths();     // Network and witness faults.
+std::vector<PairScenario> scenarios_of_rules();     // Changes of the failover rules.
+std::vector<PairScenario> scenarios_of_starts();    // Pairs with replication.nodes.
+std::vector<PairScenario> scenarios_of_yielding();  // Two histories meet.
 
 // Settings of a row.
 inline const std::vector<Setting> kWitnessed = {Setting::witness};

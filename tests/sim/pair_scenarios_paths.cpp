@@ -28,9 +28,13 @@ void expect_partition(PairStage& stage) {
   stage.keeps_leading(kB, 3s);
   stage.check(stage.leads(kA), "both lead");
   stage.acknowledges_within(3s);
+  const bool has_served = stage.parts().nodes[kB].feed().has_acknowledged();
+  const NodeIndex winner = has_served ? kB : kA;
+  stage.parts().world.has_clients[kB] = has_served;
   stage.heal();
-  stage.leads_in_the_end(kB);
-  stage.within(3s, "the newer term wins", [&] { return stage.leads(kB) && !stage.leads(kA); });
+  stage.leads_in_the_end(winner);
+  stage.within(3s, "the newer term wins, unless it has served nobody",
+               [&] { return stage.leads(winner) && !stage.leads(other(winner)); });
   stage.in_sync_within(6s);
   stage.check(stage.counts().exports > 0, "what the other one acknowledged alone is exported");
 }

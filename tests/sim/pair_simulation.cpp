@@ -166,7 +166,7 @@ void PairSimulation::advance(Instant until) {
 Link* PairSimulation::open_link(std::size_t client) {
   const std::size_t first = luck_.below(2);
   for (const NodeIndex node : {first, other(first)}) {
-    if (!nodes_[node].serves()) continue;
+    if (!nodes_[node].serves() || !world_.has_clients[node]) continue;
     homes_[client] = node;
     return &nodes_[node].front().open();
   }

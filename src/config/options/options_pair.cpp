@@ -134,6 +134,13 @@ constexpr ConfigOption kPairOptions[] = {
      "A command that powers the other node off, or cuts it off from its clients and disks, and "
      "then exits with status 0 within 30 seconds. Give the absolute path and the arguments, "
      "separated by spaces. No shell is used."},
+    {"failover.start_alone_after_s",
+     [](Config& c) -> ConfigField { return &c.failover.start_alone_after; }, number(0, 86'400),
+     kAfterRestart,
+     "How long a node without a witness waits for a silent peer before it becomes the primary "
+     "anyway, in seconds; 0 means for ever. The messages that the peer has acknowledged alone are "
+     "then missing. A node that knows that it is outdated or damaged never starts alone. A witness "
+     "gives the same availability without that risk."},
     {"failover.relay", [](Config& c) -> ConfigField { return &c.failover.relay; }, any(),
      kAfterRestart,
      "Whether the standby accepts clients too, and passes their connections on to the primary. A "

@@ -3,12 +3,14 @@ hand. The pair is the one that `pair create` makes; see support/plant.py."""
 
 import contextlib
 import random
+import re
 import signal
 import threading
 import time
 
 import pytest
 
+from support.frozen_disk import Disk
 from support.pairing import ONE_PAIR_AT_A_TIME
 from support.plant import MEGABYTE, ROLES, variants
 from support.scale import scaled, seed
@@ -128,6 +130,18 @@ def test_only_one_machine_boots_after_a_power_cut(plant, layout, lost):
     serve_alone(pair, survivor)
 
 
+@variants(lost=ROLES, router=(True, False))
+def test_a_machine_that_boots_alone_starts_by_the_timer(plant, layout, lost):
+    pair = plant(settings="failover.start_alone_after_s = 5\n", **layout)
+    _, survivor = pair.victim_and_survivor(lost)
+    pair.cut_power()
+    survivor.boot()
+    pair.until(lambda: re.search(r"without them in \d s", survivor.health()), "the countdown")
+    pair.await_service(survivor)
+    pair.boot()
+    assert pair.expect_recovery() is survivor
+
+
 @variants(lost=ROLES[::-1], witness=(False, True))
 def test_a_machine_and_the_router_fail_together(plant, layout, lost):
     pair = plant(**layout)
@@ -199,6 +213,31 @@ def test_typing_tandemqd_on_a_stopped_node_loses_nothing(plant, layout, stopped,
     pair.await_service(survivor)
     node.run("systemctl", "start", "tandemq")
     assert pair.expect_recovery() is survivor
+
+
+@variants(first=ROLES[::-1], router=(True, False))
+def test_a_primary_that_is_reverted_to_a_snapshot_yields(plant, layout, first):
+    """If the primary boots first, it leads at once. The sensor must not reach it meanwhile."""
+    pair = plant(**layout)
+    primary, standby = pair.roles()
+    order = pair.victim_and_survivor(first)
+    standby.power_off()
+    pair.await_service(primary)
+    primary.pause()
+    snapshot = Disk(original=primary.disk)
+    primary.resume()
+    standby.boot()
+    pair.roles()
+    pair.await_service()
+    pair.cut_power()
+    primary.disk.close()
+    primary.disk = snapshot
+    with primary.firewall(f"tcp dport 1883 {'drop' if first == 'primary' else 'accept'}"):
+        for node in order:
+            node.boot()
+            pair.until(node.status, f"{node} to start")
+        pair.await_service(standby)
+    assert pair.expect_recovery() is standby
 
 
 @variants(router=(True, False))

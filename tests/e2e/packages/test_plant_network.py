@@ -22,6 +22,21 @@ def test_a_standby_whose_cable_fails_changes_nothing_for_clients(plant, layout, 
             pair.await_service(primary)
 
 
+@variants(reboots=(False, True))
+def test_a_standby_that_has_led_in_isolation_yields(plant, layout, reboots):
+    pair = plant(router=False, **layout)
+    primary, standby = pair.roles()
+    with pair.dead_ports(standby, carrier=True):
+        pair.until(standby.is_primary, "a second primary")
+        if reboots:
+            standby.power_off()
+            standby.boot()
+        pair.let_last(scaled(4, 20))
+        pair.await_service(primary)
+    assert pair.expect_recovery() is primary
+    assert "this node yields" in standby.text()
+
+
 @variants(router=(True, False), cards=(2, 1), carrier=(True, False), witness=(False, True),
           unless=lambda router, cards, carrier, **_: carrier and not router and cards == 2)
 def test_the_standby_serves_when_the_client_cable_of_the_primary_fails(plant, layout, carrier):

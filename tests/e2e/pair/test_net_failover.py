@@ -69,6 +69,8 @@ def test_after_a_partition_the_newer_term_wins_and_nothing_is_thrown_away(net_pa
         client.send(wire.publish("hall/2", b"on the old side", 1, 1, retain=True))
         pair.until(b.leads, "b to lead too")
         assert client.expect(wire.PUBACK).reason < 0x80
+    with pair.connected("local", address("clients", "b")) as client:  # Otherwise b would yield.
+        assert client.publish("hall/3", b"on the new side", 1, retain=True).reason < 0x80
     pair.heal()
     pair.until(lambda: not a.leads(), "the older term to end")
     pair.find_primary()

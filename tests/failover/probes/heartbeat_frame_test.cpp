@@ -17,7 +17,7 @@ HeartbeatFrame frame_with_all() {
   frame.term = {7, 8};
   frame.leads = true;
   frame.in_sync = true;
-  frame.outdated = true;
+  frame.yields = true;
   frame.outdate_request = 9;
   frame.outdate_ack = 10;
   return frame;
@@ -48,7 +48,7 @@ TEST_CASE("flags of a heartbeat do not depend on each other") {
     HeartbeatFrame frame;
     frame.leads = (flags & 1) != 0;
     frame.in_sync = (flags & 2) != 0;
-    frame.outdated = (flags & 4) != 0;
+    frame.yields = (flags & 4) != 0;
     const auto back = codec.decode(codec.encode(frame));
     REQUIRE(back);
     CHECK(*back == frame);

@@ -55,9 +55,9 @@ TEST_CASE("two nodes hear each other over UDP, and what changes is said at once"
   REQUIRE(b.port->start());
   run_until(io, [&] { return a.heard > 0 && b.heard > 0; });
   CHECK(b.port->heartbeat().peer()->node == 1);
-  b.own_state.outdated = true;
+  b.own_state.yields = true;
   b.port->send_if_changed();
-  run_until(io, [&] { return a.port->heartbeat().peer()->outdated; });
+  run_until(io, [&] { return a.port->heartbeat().peer()->yields; });
   CHECK(a.warnings.empty());
   a.port->stop();
   b.port->stop();

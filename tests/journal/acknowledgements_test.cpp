@@ -1,0 +1,45 @@
+#include "journal/acknowledgements.hpp"
+
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+namespace tandemq {
+namespace {
+
+MessageStored message_of(std::string publisher) {
+  Message message;
+  message.publisher = std::move(publisher);
+  return {std::make_shared<const Message>(std::move(message))};
+}
+
+bool has_acknowledgement(std::vector<Mutation> mutations) {
+  return acknowledges({{}, 0, {}, std::move(mutations)});
+}
+
+}  // namespace
+
+TEST_CASE("a takeover and the wills that follow it acknowledge nothing") {
+  CHECK_FALSE(has_acknowledgement({TermStart{}, SessionSuspended{}, WillScheduled{}}));
+  CHECK_FALSE(has_acknowledgement({WillCleared{"pump"}, Discarded{}, message_of("pump"), Queued{},
+                                   RetainedSet{}, SessionEnded{}, RetainedCleared{}}));
+}
+
+TEST_CASE("a client's message counts, also beside a will") {
+  CHECK(has_acknowledgement({message_of("")}));
+  CHECK(has_acknowledgement({message_of("pump"), WillCleared{"pump"}}));
+  CHECK(has_acknowledgement({WillCleared{"pump"}, message_of("")}));
+  CHECK(has_acknowledgement({WillCleared{"pump"}, message_of("pump"), message_of("pump")}));
+}
+
+TEST_CASE("sessions, subscriptions, QoS 2 and the configuration count") {
+  for (const Mutation& mutation :
+       std::vector<Mutation>{SessionOpened{}, Subscribed{}, Unsubscribed{}, Sent{}, Released{},
+                             IncomingReleased{}, BridgeSet{}, ConfigPut{}})
+    CHECK(has_acknowledgement({TermStart{}, mutation}));
+}
+
+}  // namespace tandemq
