@@ -7,6 +7,7 @@
 #include "base/utf8.hpp"
 #include "broker/step.hpp"
 #include "broker/telemetry/problem_notes.hpp"
+#include "journal/replayed_message.hpp"
 #include "mqtt/identity.hpp"
 #include "mqtt/via.hpp"
 #include "topic/name.hpp"
@@ -85,7 +86,7 @@ void note_repeated(Step& step, const Connection& connection, const std::string& 
 // remembering the last message is enough.
 std::uint64_t id_of(BrokerContext& context, const MessageRef& message) {
   Sites& sites = context.sites;
-  if (message->id != MessageId::none) return number(message->id);
+  if (message->id != MessageId::none) return number(first_id(*message));
   if (sites.last_unlogged != message) {
     sites.last_unlogged = message;
     sites.last_number = identity_number(sites, *message);

@@ -3,6 +3,7 @@
 #include "base/fmt.hpp"
 #include "base/text.hpp"
 #include "broker/messages/sink_position.hpp"
+#include "journal/replayed_message.hpp"
 #include "mqtt/identity.hpp"
 #include "mqtt/via.hpp"
 
@@ -41,7 +42,7 @@ void announce_identity(Step& step, const Connection& connection, mqtt::Propertie
 MessageRef with_identity(const Message& message, const std::string& cluster) {
   auto copy = std::make_shared<Message>(message);
   const std::string value =
-      fmt::format("{} {} {}", message.published_at.ms, number(message.id), cluster);
+      fmt::format("{} {} {}", message.published_at.ms, number(first_id(message)), cluster);
   Writer writer(copy->forwarded);
   mqtt::write_property(
       writer, {mqtt::PropertyId::user_property, 0, std::string(mqtt::kIdentityProperty), value});

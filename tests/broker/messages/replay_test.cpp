@@ -1,0 +1,76 @@
+#include "broker/messages/replay.hpp"
+
+#include "broker/bridging/site.hpp"
+#include "mqtt/via.hpp"
+#include "tests/broker/lab.hpp"
+
+using namespace tandemq;
+
+namespace {
+
+ReplayedMessage set_aside_for(const std::string& client_id) {
+  ReplayedMessage replayed;
+  replayed.message.id = MessageId{77};
+  replayed.message.qos = mqtt::QoS::at_least_once;
+  replayed.message.published_at = Instant{5};
+  replayed.message.topic = "t";
+  replayed.message.payload = "late";
+  replayed.receivers.push_back({client_id, mqtt::QoS::at_least_once, false, {9}});
+  return replayed;
+}
+
+Result<ReplayTotals> replay_in(Lab& lab, const ReplayedMessage& replayed) {
+  Step step(lab.context(), lab.now, lab.primary().effects());
+  auto totals = replay_messages(step, {replayed});
+  lab.settle();
+  return totals;
+}
+
+}  // namespace
+
+TEST_CASE("a replayed message is read back, and a truncated one fails the reader") {
+  std::string bytes;
+  Writer writer(bytes);
+  write_replayed(writer, set_aside_for("c"));
+  Reader whole(bytes);
+  CHECK(read_replayed(whole).receivers.at(0).subscription_ids == SubscriptionIds{9});
+  CHECK(whole.done());
+  for (std::size_t size = 0; size < bytes.size(); ++size) {
+    Reader part(ByteView(bytes).substr(0, size));
+    read_replayed(part);
+    CHECK_FALSE(part.ok());
+  }
+}
+
+TEST_CASE("a message has its first identity for other sites, also after two replays") {
+  Lab lab;
+  lab.join(v5("c", 60)).disconnect();
+  const auto queued = [&](std::size_t index) {
+    return lab.state().find_session("c")->outgoing[index].message();
+  };
+  ReplayedMessage replayed = set_aside_for("c");
+  CHECK(replay_in(lab, replayed)->published == 1);
+  replayed.message = *queued(0);
+  CHECK(replay_in(lab, replayed)->reasons.contains("the primary has it already"));
+  replayed.message.id = MessageId{88};
+  CHECK(replay_in(lab, replayed)->published == 1);
+  lab.context().sites.own = "here";
+  CHECK(with_via(lab.context(), queued(1))->forwarded.ends_with(mqtt::first_via(5, 77, "here")));
+}
+
+TEST_CASE("a replayed message without a persistent session is a drop, and is not stored") {
+  Lab lab;
+  lab.join(v5("clean"));
+  for (const char* client_id : {"clean", "gone"})
+    CHECK(replay_in(lab, set_aside_for(client_id))->skipped == 1);
+  CHECK(lab.context().telemetry.drops.total() == 2);
+  CHECK(lab.state().message_count() == 0);
+}
+
+TEST_CASE("nothing is replayed while the disk is nearly full") {
+  Lab lab;
+  lab.join(v5("c", 60)).disconnect();
+  lab.context().backpressure.disk_low = true;
+  CHECK_FALSE(replay_in(lab, set_aside_for("c")));
+  CHECK(lab.state().message_count() == 0);
+}
