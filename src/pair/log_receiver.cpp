@@ -2,10 +2,13 @@
 
 #include "base/fmt.hpp"
 #include "base/format.hpp"
+#include "config/ack_rule.hpp"
 #include "core/disk_guard.hpp"
 #include "core/memory_guard.hpp"
+#include "failover/eligibility.hpp"
 #include "pair/pair_service.hpp"
 #include "recovery/diverged.hpp"
+#include "recovery/set_aside.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -21,6 +24,15 @@ constexpr Milliseconds kFullSyncRetry = 10s;
 
 bool is_incomplete(const NodeFile& file) {
   return file.state().damage == NodeState::Damage::incomplete;
+}
+
+bool always_awaits_standby(const Config& config) {
+  const auto awaits = [](std::optional<CommitLevel> level) {
+    return !level || *level >= CommitLevel::received;
+  };
+  return awaits(level_of(config.replication.mode)) &&
+         std::ranges::all_of(config.acks, awaits, &AckRule::level) &&
+         std::ranges::all_of(config.listeners, awaits, &ListenerConfig::ack);
 }
 
 // Returns the first readable record from `from` on, or 0, and the last one that follows it without
@@ -49,6 +61,8 @@ LogReceiver::LogReceiver(const NodeParts& node, failover::PairController& contro
       log_(node.log),
       pair_(pair),
       standby_(*data_.state, config_, data_.position, data_.tables_at, file_.state().term_seen),
+      paired_end_(file_.state().role == NodeState::Role::primary ? std::optional(data_.position)
+                                                                 : std::nullopt),
       timer_(node.io),
       committer_(*data_.store, node.config(),
                  {[this](Lsn written, Lsn flushed) {
@@ -253,8 +267,23 @@ void LogReceiver::note_in_sync() {
   std::filesystem::remove_all(config_.data_dir + "/store.old", error);
 }
 
-Result<void> LogReceiver::export_tail(Lsn from, const Position& end) {
-  const auto exported = export_diverged(*data_.store, from, end, config_.data_dir + "/diverged");
+// A primary with a standby in sync acknowledges only what that standby has. But a promotion that
+// was forced proves nothing about the data of the new primary.
+bool LogReceiver::may_be_acknowledged(const Position& end) const {
+  return paired_end_ != end || !always_awaits_standby(config_) || !config_.follower.of.empty() ||
+         file_.state().term_seen >= failover::next_term(end.term, 0, true);
+}
+
+Result<void> LogReceiver::export_tail(Lsn fork, const Position& end) {
+  if (fork >= end.lsn) return {};
+  const std::string directory = config_.data_dir + "/diverged";
+  const Lsn from = std::max(fork + 1, data_.store->first_lsn());
+  const SetAsideFacts facts{may_be_acknowledged(end), from == fork + 1, &*data_.state,
+                            &*data_.store};
+  if (from > end.lsn) return set_aside(diverged_store_path(directory, end), facts);
+  auto exported = export_diverged(*data_.store, from, end, directory);
+  if (const auto noted = exported ? set_aside(*exported, facts) : Result<void>(); !noted)
+    exported = tl::unexpected(noted.error());
   if (!exported)
     return failure("the records that {} lacks cannot be exported: {}", peer_,
                    exported.error().text);
@@ -287,7 +316,7 @@ void LogReceiver::execute(const CutTail& cut) {
   const Position end = standby_.end();
   const Lsn from = cut.lsn + 1;
   stop();
-  save_then([this, from, end] { return export_tail(from, end); },
+  save_then([this, from, end] { return export_tail(from - 1, end); },
             [this, from] {
               data_.store->cut(from);
               data_.store->sync();
@@ -328,6 +357,7 @@ Result<void> LogReceiver::save_damaged_tail() {
     const auto path = export_diverged(read, from, last, config_.data_dir + "/diverged");
     log_->error("replication: records {} to {} are not in the log of {}: {}", from, last.lsn, peer_,
                 path ? "see 'tandemqctl diverged list': " + *path : path.error().text);
+    if (const auto noted = path ? set_aside(*path, {}) : Result<void>(); !noted) return noted;
     if (path && from == fork + 1 && last.lsn == end) return {};
     next = last.lsn + 1;
   }
@@ -402,10 +432,9 @@ void LogReceiver::on_installed(const Position& at) {
         "diverged list'",
         peer_);
   stop();
-  const Lsn from = std::max(standby_.snapshot_fork() + 1, data_.store->first_lsn());
-  const auto save = [this, from, end] {
+  const auto save = [this, end] {
     if (is_incomplete(file_) || data_.store->damage().found()) return save_damaged_tail();
-    return from <= end.lsn ? export_tail(from, end) : Result<void>();
+    return export_tail(standby_.snapshot_fork(), end);
   };
   save_then(save, [this] {
     require(file_.change([](NodeState& state) { state.sync = NodeState::Sync::installing; }));

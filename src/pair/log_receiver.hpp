@@ -91,7 +91,8 @@ class LogReceiver {
  private:
   void drain();
   void execute(StandbyAction&& demand);
-  Result<void> export_tail(Lsn from, const Position& end);
+  Result<void> export_tail(Lsn fork, const Position& end);
+  [[nodiscard]] bool may_be_acknowledged(const Position& end) const;
   void save_then(const std::function<Result<void>()>& save, const std::function<void()>& discard);
   [[nodiscard]] std::function<Result<void>()> store_saver() const;
   Result<void> save_damaged_tail();
@@ -118,6 +119,8 @@ class LogReceiver {
   std::shared_ptr<Logger> log_;
   PairService& pair_;
   Standby standby_;
+  // The end of the log if this node last ran as a primary with a standby in sync.
+  const std::optional<Position> paired_end_;
   PeerConnector::Link link_;
   std::string peer_;
   ClientMirror clients_;

@@ -114,8 +114,7 @@ Result<std::string> export_diverged(const LogReadFunction& read_log, Lsn from, c
 Result<void> save_diverged_store(const RocksStore& store, const Position& end,
                                  const std::string& directory, const std::string& node,
                                  Instant now) {
-  const std::string path =
-      fmt::format("{}/{}", directory, name_of(end.term.counter, end.lsn, kDataPrefix));
+  const std::string path = diverged_store_path(directory, end);
   if (const auto kept = read_backup(path); kept && kept->position == end) return {};
   if (auto made = make_private_directory(directory); !made) return made;
   std::error_code error;
@@ -126,6 +125,10 @@ Result<void> save_diverged_store(const RocksStore& store, const Position& end,
   if (kept->position == end) return {};
   std::filesystem::remove_all(path, error);
   return failure("the store does not hold all of the log yet");
+}
+
+std::string diverged_store_path(const std::string& directory, const Position& end) {
+  return fmt::format("{}/{}", directory, name_of(end.term.counter, end.lsn, kDataPrefix));
 }
 
 Result<std::vector<DivergedTail>> list_diverged(const std::string& directory) {
@@ -162,7 +165,8 @@ Result<void> delete_diverged(const std::string& directory, const std::string& na
   const auto path = diverged_path(directory, name);
   if (!path) return tl::unexpected(path.error());
   std::error_code error;
-  std::filesystem::remove_all(*path, error);
+  for (const std::string_view suffix : {kReplaySuffix, std::string_view(), kNoteSuffix})
+    if (!error) std::filesystem::remove_all(*path + std::string(suffix), error);
   if (error) return failure("{} cannot be deleted: {}", *path, error.message());
   return sync_directory(directory);
 }

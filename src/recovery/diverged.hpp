@@ -20,9 +20,14 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace tandemq {
+
+// The endings of the files that accompany diverged data; see recovery/set_aside.hpp.
+inline constexpr std::string_view kNoteSuffix = ".note";
+inline constexpr std::string_view kReplaySuffix = ".replay";
 
 // Writes the log from `from` up to its end, `end`, to a new file, and returns the file's path.
 // Creates the directory if necessary.
@@ -41,6 +46,8 @@ Result<std::string> export_diverged(const LogReadFunction& read_log, Lsn from, c
 Result<void> save_diverged_store(const RocksStore& store, const Position& end,
                                  const std::string& directory, const std::string& node,
                                  Instant now);
+// Returns the path at which save_diverged_store() saves the store whose log ends at `end`.
+std::string diverged_store_path(const std::string& directory, const Position& end);
 
 struct DivergedTail {
   bool is_full_copy = false;  // Whether this is a whole store, and not only a log tail.

@@ -139,5 +139,5 @@ def test_the_records_before_and_after_the_damage_are_kept_when_the_peer_is_force
     one.until(lambda: ctl_of(forced).run("promote", "--force").returncode == 0, "the promotion")
     one.until(lambda: damaged.says("a full sync has completed"), "a full sync")
     files = (damaged.directory / "data").glob("diverged/diverged-*")
-    kept = b"".join(path.read_bytes() for path in files)
+    kept = b"".join(path.read_bytes() for path in files if not path.suffix)
     assert sum(payload(number) in kept for number in range(COUNT)) == COUNT - 1

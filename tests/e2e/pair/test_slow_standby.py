@@ -157,7 +157,7 @@ def test_a_standby_that_missed_something_leads_only_if_it_is_forced(pair, proxy)
     proxy.allow()
     one.await_equal()
     assert one.primary is new and new.status()["term"] == 1001
-    names = sorted(path.name for path in old.data("diverged").iterdir())
+    names = sorted(path.name for path in old.data("diverged").iterdir() if not path.suffix)
     # The tail that only the old primary had, and all data if a full sync has replaced them.
     replaced = [f"data-1-{there}"] if old.says("the full sync is complete") else []
     assert names == [*replaced, f"diverged-1-{here + 1}"], names
