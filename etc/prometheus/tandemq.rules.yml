@@ -32,6 +32,18 @@ groups:
             Repair the network between them. One node then becomes the standby, and keeps a copy of
             the messages that only it had accepted: tandemqctl diverged list
 
+      # The problem also covers changes other than messages.
+      - alert: TandemqMessagesSetAside
+        expr: >-
+          group by (pair) (tandemq_set_aside_messages > 0 or tandemq_problems{kind="set_aside"} > 0)
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.pair }}: acknowledged messages have been set aside"
+          description: >-
+            A former primary had messages that the new one lacks. They wait until you replay or
+            dismiss them. To see their number and period, run: tandemqctl problems
+
       - alert: TandemqPrimaryUnreachable
         expr: group by (pair) (tandemq_primary_reachable == 0)
         for: 30s

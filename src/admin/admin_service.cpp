@@ -77,6 +77,13 @@ Result<void> set_own_password(const CommandHandlers& handlers, const ConsoleSess
   return source.map([](const RowSource&) {});
 }
 
+Result<Json> deliver_on_primary(const CommandHandlers& handlers, const Json& arguments) {
+  const CommandForwarding& forwarding = handlers.forwarding;
+  return forwarding.applies && forwarding.applies()
+             ? forwarding.record("diverged deliver", arguments, AdminCall())
+             : handlers.records.at("diverged deliver")(arguments);
+}
+
 }  // namespace
 
 AdminService::AdminService(AdminParts parts, AdminSocket& socket)
@@ -91,7 +98,8 @@ AdminService::AdminService(AdminParts parts, AdminSocket& socket)
           [this] {
             if (parts_.pair != nullptr) parts_.pair->resend_status();
           },
-          [this] { return parts_.pair != nullptr && parts_.pair->status().peer.connected; }) {}
+          [this] { return parts_.pair != nullptr && parts_.pair->status().peer.connected; }),
+      diverged_(parts_) {}
 
 AdminService::~AdminService() {
   // The handlers of forwarded commands use this object.
@@ -105,7 +113,8 @@ Result<void> AdminService::open() {
 
 Result<void> AdminService::start() {
   streams_ = std::make_unique<AdminStreams>(parts_.runner);
-  context_.emplace(AdminContext{parts_, *streams_, console_, config_.data_dir, config_.node_id});
+  context_.emplace(
+      AdminContext{parts_, *streams_, console_, diverged_, config_.data_dir, config_.node_id});
   CommandHandlers handlers = make_command_handlers(*context_);
   CallReport report_call;
   if (audit_log_.active()) {
@@ -118,6 +127,7 @@ Result<void> AdminService::start() {
     parts_.pair->forwarded().start(forwarded_command_handler(handlers, report_call));
     handlers.forwarding = forwarding_through(parts_.pair->forwarder());
   }
+  diverged_.start(std::bind_front(deliver_on_primary, handlers));
   if (config_.admin_socket.empty()) return {};
   start_http(handlers, report_call);
   admin_server_ =

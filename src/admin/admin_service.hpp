@@ -8,6 +8,7 @@
 #pragma once
 
 #include "admin/console_service.hpp"
+#include "admin/diverged_service.hpp"
 #include "admin/handlers/admin_streams.hpp"
 #include "admin/handlers/context.hpp"
 #include "admin/http/admin_server.hpp"
@@ -39,6 +40,7 @@ class AdminService {
   void set_accepting(bool accepts);
   [[nodiscard]] AuditLog& audit() { return audit_log_; }
   [[nodiscard]] ConsoleService& console() { return console_; }
+  [[nodiscard]] DivergedService& diverged() { return diverged_; }
   [[nodiscard]] AdminStreams& streams() { return *streams_; }
   void set_certificate();  // Passes a reloaded certificate to the HTTP server.
 
@@ -59,6 +61,7 @@ class AdminService {
   ConsoleService console_;
   std::unique_ptr<AdminStreams> streams_;
   std::optional<AdminContext> context_;        // Empty before start().
+  DivergedService diverged_;                   // Its thread calls handlers.
   std::unique_ptr<AdminServer> admin_server_;  // Null without admin.socket.
   std::unique_ptr<HttpServer> http_server_;    // Null without admin.http.
 };

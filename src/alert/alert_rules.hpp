@@ -38,7 +38,7 @@ struct AlertFacts {
   std::string node;
   Standing standing = Standing::aside;
   bool serves = false;     // Whether it leads, and clients can use it.
-  bool is_whole = false;   // Whether the standby is in sync, and could take over.
+  bool is_whole = false;   // Whether the standby could take over, and nothing is set aside.
   std::string failover{};  // The result of failover_reason(), in the first poll after a promotion.
   std::string advice{};    // Sentences on why a node that is `lost` waits; may be empty.
   Instant steady{};        // The time on a clock that never steps.

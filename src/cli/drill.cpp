@@ -137,7 +137,7 @@ DrillVerdict evaluate_drill(const Drill& drill) {
     verdict.rto = std::max(*drill.switchover.gap, *drill.switchback.gap);
   if (drill.truncated_records > 0)
     problems.push_back(
-        fmt::format("{} records were cut off the log of this node: see 'tandemqctl diverged list'.",
+        fmt::format("{} records were cut off a log: see 'tandemqctl diverged list --all'.",
                     drill.truncated_records));
   const std::uint64_t sessions = drill.before.persistent_sessions;
   if (drill.between.persistent_sessions < sessions)

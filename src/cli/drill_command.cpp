@@ -241,7 +241,7 @@ Result<void> DrillRun::compare(DrillSnapshot& snapshot) {
 }
 
 Result<std::uint64_t> DrillRun::diverged_records() const {
-  const auto rows = client_.ask_rows("diverged list");
+  const auto rows = client_.ask_rows("diverged list", Json{{"all", true}});
   if (!rows) return failure(rows.error().text);
   std::uint64_t records = 0;
   for (const Json& row : *rows) records += row.value("records", std::uint64_t{0});

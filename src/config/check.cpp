@@ -9,6 +9,7 @@
 #include "config/net_threads.hpp"
 #include "config/nodes/pair_nodes.hpp"
 #include "config/options/options.hpp"
+#include "config/rule_text.hpp"
 #include "config/sync_policy.hpp"
 
 #include <algorithm>
@@ -39,6 +40,7 @@ class Checker {
     check_sizes();
     check_store();
     check_replication();
+    check_auto_replay();
     check_failover();
     check_gateways();
     check_heartbeat();
@@ -265,6 +267,12 @@ class Checker {
       warning(
           "vip.address and vip.role_file are not used without replication.peer: a node that runs "
           "alone does not move the address");
+  }
+
+  void check_auto_replay() {
+    for (const std::string& filter : config_.auto_replay)
+      if (!is_rule_filter(filter))
+        error(fmt::format("diverged.auto_replay = '{}': expected a topic filter", filter));
   }
 
   void check_gateways() {

@@ -55,6 +55,7 @@ struct Config {
   Milliseconds shutdown_delay{};              // 0: a primary does not hand over on SIGTERM.
   std::string users_file;                     // A file of plain passwords; empty if there is none.
   std::string managed;                        // The names of items, separated by white space.
+  std::vector<std::string> auto_replay;       // Topic filters.
   std::vector<AckRule> acks;
   std::vector<QueueFullRule> queue_full_rules;  // Overrides of limits.queue_full.
   std::vector<TrustRule> trust_rules;

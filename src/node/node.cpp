@@ -228,6 +228,7 @@ void Node::check_as_primary(Primary& primary, std::uint64_t resident_bytes, Inst
   if (disk_guard_.is_low()) note_disk(problems, config_, now);
   note_storage(problems, now);
   note_crashes(problems, now);
+  admin_->diverged().poll(problems, now);
   note_certificates(problems, certificates_.stats(clock_.wall()), now);
   standby_sinks_.close();  // A primary's sinks report over MQTT.
   if (pair_) pair_->set_sink_problems({});
@@ -263,6 +264,7 @@ void Node::check_as_standby() {
   }
   note_storage(problems, now);
   note_crashes(problems, now);
+  admin_->diverged().poll(problems, now);
   expire_on_standby(problems, now);
   check_alerts(problems, now);
   // No primary is left to which the delay could lead the clients.

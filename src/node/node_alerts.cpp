@@ -34,7 +34,8 @@ void Node::check_alerts(Problems& problems, Instant now) {
       facts.standing = AlertFacts::Standing::lost;
     }
     facts.serves = facts.serves && pair.failover.verdict.unreachable.empty();
-    facts.is_whole = pair.peer.in_sync && pair.failover.verdict.is_standby_fit();
+    facts.is_whole = pair.peer.in_sync && pair.failover.verdict.is_standby_fit() &&
+                     problems.open(ProblemKind::set_aside).empty();
     facts.advice = pair.failover.waiting_for;
     if (node.leads && !std::exchange(has_reported_lead_, true))
       facts.failover = failover_reason(history_.events(), pair_->offer_reason());

@@ -62,7 +62,11 @@ void Node::make_pair() {
 void Node::make_admin(AdminSocket& admin_socket) {
   NodeMethods methods;
   methods.status = [this] { return status(); };
-  methods.stats = [this] { return stats(); };
+  methods.stats = [this] {
+    CoreStats all = stats();
+    all.set_aside_messages = admin_->diverged().open_messages();
+    return all;
+  };
   methods.is_stopping = [this] { return !stop_at_.is_never(); };
   methods.reload = [this](bool force, Reloaded reloaded) {
     reload(force, [this, reloaded = std::move(reloaded)](Result<std::vector<std::string>> lines) {

@@ -96,6 +96,16 @@ TEST_CASE("a failover gives one alert, and one more when the pair is whole") {
   CHECK(node.run(10min).empty());
 }
 
+TEST_CASE("either node reports what the other has set aside") {
+  for (const Standing standing : {Standing::leads, Standing::follows}) {
+    Watched node(standing);
+    node.faults = {{ProblemKind::set_aside, "a"}};
+    CHECK(node.run(20s) == Lines{"problem set_aside a"});
+    node.repair(ProblemKind::set_aside, "a");
+    CHECK(node.run(2min) == Lines{"resolved set_aside a"});
+  }
+}
+
 TEST_CASE("only an unplanned change of the primary is a failover") {
   using E = failover::Event;
   const auto died =

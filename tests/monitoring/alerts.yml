@@ -37,6 +37,20 @@ tests:
           - {labels: '{alertname="TandemqNodeDown"}', value: 1}
           - {labels: '{alertname="TandemqNoFailover"}', value: 1}
 
+  # The standby a is down from minute 10. The messages are replayed at 15.
+  - name: messages are set aside until they are replayed
+    interval: 15s
+    input_series:
+      - {series: 'tandemq_set_aside_messages{pair="p", instance="a"}', values: 0x19 7x19 stale}
+      - {series: 'tandemq_set_aside_messages{pair="p", instance="b"}', values: 0x19 7x39 0x20}
+    promql_expr_test:
+      - expr: &set_aside count(ALERTS{alertname="TandemqMessagesSetAside", alertstate="firing"})
+        eval_time: 4m
+        exp_samples: []
+      - {expr: *set_aside, eval_time: 6m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: *set_aside, eval_time: 14m, exp_samples: [{labels: '{}', value: 1}]}
+      - {expr: *set_aside, eval_time: 16m, exp_samples: []}
+
   # a dies at minute 5 and b takes over. b dies at 10. Both are back at 15.
   - name: a node dies, then the other one
     interval: 15s

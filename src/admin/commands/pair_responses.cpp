@@ -42,6 +42,8 @@ vip list:
 
 diverged list:
   name: text The name for the other 'diverged' commands.
+  node: text The node that has the data.
+  state: (kept|unacknowledged|open|replayed|dismissed) Data that are open are a problem.
   contents: (everything|the end of the log) What was set aside.
   term, first_lsn, last_lsn
   records: integer The number of records.
@@ -60,10 +62,13 @@ diverged show:
   detail?: text Further details, for people.
 
 diverged replay:
-  published: integer The number of messages published so far.
+  published: integer The number of messages published.
   no_subscriber: integer The number of those that had no subscriber.
-  skipped: integer The number of messages skipped so far.
-  reasons?: {integer} The number of skipped or partly dropped messages, by reason.
+  skipped: integer The number of messages skipped.
+  reasons?: {integer} What was left out, and how often.
+
+diverged dismiss:
+  dismissed: integer The number of entries that were dismissed.
 
 diverged delete:
   deleted: text The name of the deleted data.

@@ -31,6 +31,8 @@
 
 namespace tandemq {
 
+class DivergedService;
+
 // Methods of Node, which is in a higher layer and cannot be included.
 struct NodeMethods {
   template <class Value>
@@ -64,6 +66,7 @@ struct AdminParts {
 struct AdminContext : AdminParts {
   AdminStreams& streams;
   ConsoleService& console;
+  DivergedService& diverged;
   // Copies of the settings that never change at run time, for any thread.
   std::string data_dir;
   std::string node_id;

@@ -1,26 +1,24 @@
-// Handlers for `diverged`: the tails that were cut off this node's log. They are files, so only a
-// replay needs the core thread.
+// Handlers for `diverged`: the tails that were cut off the log of either node. DivergedService
+// executes the commands that change them.
 #include "recovery/diverged.hpp"
+#include "admin/diverged_service.hpp"
 #include "admin/handlers/ask.hpp"
 #include "admin/handlers/diverged_rows.hpp"
 #include "admin/handlers/handlers.hpp"
+#include "broker/messages/replay.hpp"
 #include "broker/operate.hpp"
-#include "topic/name.hpp"
 
 #include <cstddef>
-#include <cstdint>
-#include <map>
+#include <future>
 #include <memory>
-#include <optional>
 #include <utility>
 #include <variant>
 
 namespace tandemq {
 namespace {
 
-constexpr std::size_t kPageBytes = 1U << 20U;           // Payload bytes per page.
-constexpr std::uint64_t kMessagesBetweenRows = 10'000;  // Between two progress rows.
-constexpr std::size_t kReasonsMax = 20;                 // Further reasons are counted together.
+constexpr std::size_t kPageBytes = 1U << 20U;  // Payload bytes per page.
+constexpr Milliseconds kOrderTimeout = 25s;    // tandemqctl waits 30 s for a record.
 
 std::string directory_of(const AdminContext& admin) {
   return admin.data_dir + "/diverged";
@@ -37,26 +35,16 @@ Result<std::shared_ptr<DivergedReader>> open_tail(const AdminContext& admin,
 
 // ---------------------------------------------------------------- list and show
 
-Json to_json(const DivergedTail& tail) {
-  Json row{{"name", tail.name},
-           {"contents", tail.is_full_copy ? "everything" : "the end of the log"},
-           {"term", tail.term},
-           {"first_lsn", tail.first},
-           {"last_lsn", tail.last},
-           {"records", tail.records},
-           {"messages", tail.messages},
-           {"bytes", tail.bytes}};
-  if (!tail.is_full_copy) row["first_at"] = tail.first_at.ms;
-  row["last_at"] = tail.last_at.ms;
-  if (!tail.damage.empty()) row["damage"] = tail.damage;
-  return row;
-}
-
-Result<RowSource> list(const AdminContext& admin, const Json&) {
-  const auto tails = list_diverged(directory_of(admin));
-  if (!tails) return tl::unexpected(tails.error());
+Result<RowSource> list(const AdminContext& admin, const Json& arguments) {
+  const auto own = diverged_list_rows(directory_of(admin), admin.node_id);
+  if (!own) return tl::unexpected(own.error());
+  const auto theirs = ask_core(admin.io, [&admin] { return admin.diverged.peer_rows(); });
+  if (!theirs) return tl::unexpected(theirs.error());
   std::vector<Json> lines;
-  for (const DivergedTail& tail : *tails) lines.push_back(to_json(tail));
+  for (const Json* rows : {&*own, &*theirs})
+    for (const Json& row : *rows)
+      if (arguments.value("all", false) || text_of(row, "state") != "unacknowledged")
+        lines.push_back(row);
   return single_page(std::move(lines));
 }
 
@@ -84,139 +72,56 @@ Result<RowSource> show(const AdminContext& admin, const Json& arguments) {
   });
 }
 
-// ---------------------------------------------------------------- replay
+// ---------------------------------------------------------------- replay, dismiss and delete
 
-struct ReplayTotals {
-  std::uint64_t published = 0;
-  std::uint64_t no_subscriber = 0;  // Included in `published`.
-  std::uint64_t skipped = 0;
-  std::map<std::string, std::uint64_t> reasons;  // Why messages were skipped or partly dropped.
-  MessageId first = MessageId::none;             // The first message id after the replay began.
-
-  void count(std::string reason) {
-    if (reasons.size() >= kReasonsMax && !reasons.contains(reason)) reason = "other reasons";
-    ++reasons[std::move(reason)];
-  }
-};
-
-// A message, or a topic whose retained message was deleted.
-using ReplayStep = std::variant<MessageRef, std::string>;
-
-void publish_again(Step& step, const Message& original, ReplayTotals& totals) {
-  if (original.expired_at(step.now)) {
-    ++totals.skipped;
-    return totals.count("expired");
-  }
-  if (original.topic.starts_with(kSinkPrefix)) {
-    ++totals.skipped;
-    return totals.count("the position of a sink, which is not a message");
-  }
-  Message message = original;
-  message.id = MessageId::none;
-  const auto routed = publish_message(step, std::move(message));
-  if (!routed) {
-    ++totals.skipped;
-    return totals.count(routed.error().text);
-  }
-  ++totals.published;
-  if (*routed == Routed::no_subscribers) ++totals.no_subscriber;
-  if (*routed == Routed::partly_dropped)
-    totals.count("published, but the queue of a receiver is full");
+Json diverged_order(const char* verb, const Json& arguments) {
+  return Json{{"verb", verb}, {"name", text_of(arguments, "name")}};
 }
 
-// Deletes a retained message only if it is newer than the start of the replay. Older ones belong to
-// this primary's own history, and so does the position of a sink.
-void clear_again(Step& step, const std::string& topic, const ReplayTotals& totals) {
-  if (topic.starts_with(kSinkPrefix)) return;
-  const MessageRef retained = step.state.find_retained(topic);
-  if (retained && retained->id >= totals.first) step.apply(RetainedCleared{topic});
-}
-
-ReplayTotals replay_page(Step& step, const std::vector<ReplayStep>& page, ReplayTotals totals) {
-  if (totals.first == MessageId::none) totals.first = step.state.next_message_id();
-  for (const ReplayStep& one : page) {
-    if (const auto* message = std::get_if<MessageRef>(&one)) {
-      publish_again(step, **message, totals);
-    } else {
-      clear_again(step, std::get<std::string>(one), totals);
-    }
-  }
-  return totals;
-}
-
-// Publishes and commits each page before it reads the next. The replay stops when the caller
-// disconnects; the last row shows how far it got.
-class Replay {
- public:
-  Replay(const AdminContext& admin, std::shared_ptr<DivergedReader> reader)
-      : admin_(admin), reader_(std::move(reader)) {}
-
-  // Works as a RowSource.
-  bool operator()(std::vector<Json>& rows) {
-    const auto page = std::make_shared<std::vector<ReplayStep>>();
-    const auto more = read_page(*page);
-    auto totals = change(
-        admin_, [page, totals = totals_](Step& step) { return replay_page(step, *page, totals); });
-    if (totals) totals_ = std::move(*totals);
-    const bool continues = totals && more && *more;
-    const std::uint64_t done = totals_.published + totals_.skipped;
-    if (!continues || done - shown_ >= kMessagesBetweenRows) {
-      rows.push_back(row());
-      shown_ = done;
-    }
-    if (!totals) rows.push_back(Json{{"error", totals.error().text}});
-    if (totals && !more) rows.push_back(Json{{"error", more.error().text}});
-    return continues;
-  }
-
- private:
-  // Returns false after the last page.
-  Result<bool> read_page(std::vector<ReplayStep>& page) {
-    for (std::size_t bytes = 0; page.size() < kOperatePage && bytes < kPageBytes;) {
-      auto record = reader_->next();
-      if (!record) return tl::unexpected(record.error());
-      if (!*record) return false;
-      bytes += payload_bytes(**record);
-      for (const Mutation& mutation : (*record)->mutations) {
-        if (const auto* stored = std::get_if<MessageStored>(&mutation))
-          page.emplace_back(stored->message);
-        if (const auto* cleared = std::get_if<RetainedCleared>(&mutation))
-          page.emplace_back(cleared->topic);
-      }
-    }
-    return true;
-  }
-
-  [[nodiscard]] Json row() const {
-    Json row{{"published", totals_.published},
-             {"no_subscriber", totals_.no_subscriber},
-             {"skipped", totals_.skipped}};
-    if (totals_.reasons.empty()) return row;
-    Json reasons = Json::object();
-    for (const auto& [reason, count] : totals_.reasons) reasons[reason] = count;
-    row["reasons"] = std::move(reasons);
-    return row;
-  }
-
-  const AdminContext& admin_;
-  std::shared_ptr<DivergedReader> reader_;
-  ReplayTotals totals_;
-  std::uint64_t shown_ = 0;  // The message count in the last row.
-};
-
-// Fails on a standby, before it reads anything.
+// The replay may take any time, and continues if the caller disconnects.
 Result<RowSource> replay(const AdminContext& admin, const Json& arguments) {
-  const auto leads = ask(admin.runner, [](Primary&, Instant) { return true; });
-  if (!leads) return tl::unexpected(leads.error());
-  auto opened = open_tail(admin, arguments);
-  if (!opened) return tl::unexpected(opened.error());
-  return RowSource(Replay(admin, std::move(*opened)));
+  const auto outcome = std::make_shared<std::promise<Result<Json>>>();
+  const std::shared_future<Result<Json>> totals = outcome->get_future();
+  asio::post(admin.io, [&admin, outcome, order = diverged_order("replay", arguments)] {
+    admin.diverged.execute(order, [outcome](const Result<Json>& all) { outcome->set_value(all); });
+  });
+  return RowSource([&admin, outcome, totals](std::vector<Json>& rows) {
+    if (totals.wait_for(kRowsWait) != std::future_status::ready)
+      return !admin.io.stopped() ||
+             end_with_error(rows, Error{"This node is stopping. Run the command again."});
+    if (!totals.get()) return end_with_error(rows, totals.get().error());
+    rows.push_back(*totals.get());
+    return false;
+  });
+}
+
+Result<Json> await_order(const AdminContext& admin, const Json& order) {
+  const auto start = [&admin, order](const auto& reply) { admin.diverged.execute(order, reply); };
+  return ask_core_later<Json>(admin.io, start, kOrderTimeout);
+}
+
+Result<Json> dismiss_tails(const AdminContext& admin, const Json& arguments) {
+  return await_order(admin, diverged_order("dismiss", arguments));
 }
 
 Result<Json> delete_tail(const AdminContext& admin, const Json& arguments) {
-  if (auto done = delete_diverged(directory_of(admin), text_of(arguments, "name")); !done)
-    return tl::unexpected(done.error());
-  return Json{{"deleted", text_of(arguments, "name")}};
+  return await_order(admin, diverged_order("delete", arguments));
+}
+
+Result<Json> deliver_replayed(const AdminContext& admin, const Json& arguments) {
+  const Result<std::string> bytes = get_payload(arguments, "payload");
+  if (!bytes) return tl::unexpected(bytes.error());
+  const auto page = std::make_shared<std::vector<ReplayedMessage>>();
+  Reader reader(*bytes);
+  while (reader.size() > 0) page->push_back(read_replayed(reader));
+  if (!reader.ok()) return failure("The messages are malformed.");
+  const auto totals = change(admin, [page](Step& step) { return replay_messages(step, *page); });
+  if (!totals) return tl::unexpected(totals.error());
+  Json row{{"published", totals->published},
+           {"no_subscriber", totals->no_subscriber},
+           {"skipped", totals->skipped}};
+  for (const auto& [reason, count] : totals->reasons) row["reasons"][reason] = count;
+  return row;
 }
 
 }  // namespace
@@ -225,7 +130,9 @@ void add_diverged_handlers(HandlerTable& table) {
   table.add("diverged list", list);
   table.add("diverged show", show);
   table.add("diverged replay", replay);
+  table.add("diverged dismiss", dismiss_tails);
   table.add("diverged delete", delete_tail);
+  table.add("diverged deliver", deliver_replayed);
 }
 
 }  // namespace tandemq

@@ -105,6 +105,10 @@ void add_role(MetricsPage& page, const CoreStats& core) {
 void add_store(MetricsPage& page, const CoreStats& core) {
   page.gauge("store_damaged", "1 while stored data of this node are known to be damaged.",
              core.store_damaged ? 1 : 0);
+  page.gauge("set_aside_messages",
+             "Acknowledged messages that either node has set aside, until they are replayed or "
+             "dismissed.",
+             core.set_aside_messages);
   page.gauge(
       "scrub_age_seconds", "Time since a scrub last read all stored data without an error.",
       core.scrubbed_ago ? to_seconds(*core.scrubbed_ago) : std::numeric_limits<double>::infinity());

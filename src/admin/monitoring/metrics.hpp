@@ -74,6 +74,7 @@ struct CoreStats {
   Milliseconds disk_stalled_for{};
   std::optional<RelayStats> relay{};  // See PairStatus::relay.
   std::vector<AlertChannelStatus> alert_channels{};
+  std::uint64_t set_aside_messages = 0;  // See DivergedService::open_messages().
 };
 
 struct NodeStats {

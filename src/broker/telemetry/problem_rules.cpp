@@ -67,6 +67,10 @@ constexpr std::array<ProblemRule, kProblemKinds> kRules = {{
     {Kind::duplicate_node, "duplicate_node", 1, 10s, 10s,
      "Refuses a second machine that claims to be {detail}. One of the two is probably a clone.",
      "Switch off the clone, or disconnect it from the network."},
+    {Kind::set_aside, "set_aside", 1, 10s, 10s,
+     "Has set aside data that the other node lacked: {detail}.",
+     "See them with 'tandemqctl diverged list'. On either node, run 'tandemqctl diverged replay' "
+     "to deliver them late, or 'tandemqctl diverged dismiss'."},
     {Kind::possible_loss, "possible_loss", 1, 1min, 24h,
      "Acknowledged messages may have been lost when {detail}.",
      "Check whether your applications miss messages from just before the crash. To prevent this, "

@@ -57,6 +57,10 @@ constexpr ConfigOption kPairOptions[] = {
      "rule, otherwise the listener's ?ack=LEVEL. A client gets its acknowledgements in order, so a "
      "slow one delays those after it. Write 'immediate' in place of LEVEL to keep the level but "
      "exempt the messages from store.commit_window_ms."},
+    {"diverged.auto_replay", [](Config& c) -> ConfigField { return &c.auto_replay; }, any(), kLive,
+     "A topic filter whose messages this node replays by itself if it has to set them aside, for "
+     "example after a network partition. Repeat the key for more filters, and set it on both "
+     "nodes. The messages arrive after newer ones, so list readings, but never commands."},
     {"replication.secret_file", [](Config& c) -> ConfigField { return &c.replication.secret_file; },
      any(), kAfterRestart,
      "A file whose first line is the shared secret with which the two nodes authenticate each "

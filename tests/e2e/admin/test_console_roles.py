@@ -31,7 +31,7 @@ COMMANDS_OF = {
         config reload, config diff, config history, config changes, config rollback, tls set,
         tls reload, log level, bridge set, bridge try, bridge settings, bridge remove,
         bridge rename-site, promote, demote, fence, witness init, witness repair, diverged replay,
-        diverged delete, backup status, backup download, export, alert set""",
+        diverged dismiss, diverged delete, backup status, backup download, export, alert set""",
 }
 ROLES = list(COMMANDS_OF)
 LOWEST_ROLE = {name.strip(): role for role, names in COMMANDS_OF.items()

@@ -295,14 +295,26 @@ def test_one_of_two_paths_is_cut(plant, layout, network, direction):
 def test_after_a_partition_the_old_primary_saves_what_only_it_has(plant, layout):
     pair = plant(**layout)
     primary, standby = pair.roles()
+    session = {"client_id": "oven", "clean": False, "props": {"session_expiry": 1000}}
+    with pair.connected(**session) as oven:
+        oven.subscribe(("recipe", 1))
     pair.network.cut("a", "b", network="clients")
     pair.until(standby.is_primary, "a second primary")
-    with pair.connected(primary.address) as client:
-        assert client.publish("recipe", b"42", qos=1, retain=True).reason < 0x80
+    for node, payload in ((primary, b"42"), (standby, b"43")):
+        with pair.connected(node.address) as client:
+            assert client.publish("recipe", payload, qos=1, retain=True).reason < 0x80
     pair.network.heal()
     assert pair.roles() == (standby, primary)
     pair.await_service()
-    assert primary.ask("diverged list")
+    for node in pair.nodes:
+        pair.await_problem(node, "^set_aside", "acknowledged message", "diverged replay")
+    standby.run("tandemqctl", "diverged", "replay")
+    with pair.connected(**session) as oven:
+        oven.take("43")
+        oven.take("42")
+    for node in pair.nodes:
+        pair.until(lambda node=node: "set_aside" not in [row["kind"] for row in node.problems()],
+                   f"the problem to end on {node}")
 
 
 def test_a_primary_that_only_clients_reach_gives_way(plant):

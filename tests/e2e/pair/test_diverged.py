@@ -1,14 +1,19 @@
 """What one node took alone, and the other, which was forced to lead, has not: it is cut off the
-log and kept in a file, which can be listed, looked into and published again."""
+log and kept in a file, and is a problem until it is replayed or dismissed."""
 
-import json
+import contextlib
+import re
 import time
 
+from support import wire
+from support.alert_servers import Webhook
 from support.ctl import ctl_of
+from support.monitoring import metrics, value
 from support.pair import rows
 
 KEEP = {"session_expiry": 1000}
 EXPIRY_S = 1
+IDENTIFIED = {**KEEP, "user_property": [("tandemq-message", "1")]}
 
 
 def refused(node, *words):
@@ -34,14 +39,14 @@ def publish_alone(node):
     return time.monotonic() + EXPIRY_S
 
 
-def force_b(one):
-    """Leaves `a` stopped, with records that `b` lacks. Returns when the last of them expires."""
+def force_b(one, alone=publish_alone):
+    """Leaves `a` stopped, with records that `b` lacks. Returns the result of `alone(a)`."""
     a, b = one.nodes
     with a.connected(client_id="reader", clean=False, props=KEEP) as reader:
-        reader.subscribe(("t/#", 2))
+        reader.subscribe(("t/#", 2), ("spBv1.0/#", 1))
     one.await_sync()
     b.kill()
-    expired_at = publish_alone(a)
+    result = alone(a)
     a.kill()
     b.launch()
     one.promote(b, "--force")
@@ -49,7 +54,42 @@ def force_b(one):
     with b.connected() as sender:
         sender.publish("t/x", b"meanwhile", 1)
         sender.publish("own", b"own", 1, 2, retain=True)
-    return expired_at
+    return result
+
+
+def await_problem(one, pattern):
+    """Waits until the problem set_aside matches on both nodes."""
+    for node in one.nodes:
+        one.until(lambda: re.fullmatch(pattern, node.problem("set_aside")),
+                  f"'{pattern}' on {node.name}")
+
+
+def set_aside(one, alone):
+    """Returns the result of `alone(a)`, once `a` follows `b` and both report the problem."""
+    result = force_b(one, alone)
+    one.nodes[0].launch()
+    one.await_sync()
+    await_problem(one, "a: .*")
+    return result
+
+
+def publishing(*topics, payload=b""):
+    """Returns a function for force_b(). Each payload begins with the index of its topic."""
+    def publish(node):
+        with node.connected() as sender:
+            for index, topic in enumerate(topics):
+                sender.send(wire.publish(topic, b"%d" % index + payload, 1, index + 1))
+                if index % 10 == 9 or index == len(topics) - 1:
+                    for _ in range(index % 10 + 1):
+                        sender.expect(wire.PUBACK)
+    return publish
+
+
+def expect_messages(one, *payloads):
+    with one.connected(client_id="reader", clean=False, props=KEEP) as reader:
+        for payload in ("meanwhile", *payloads):
+            reader.take(payload)
+        reader.expect_silence()
 
 
 def diverge(one):
@@ -103,7 +143,8 @@ def test_what_one_node_took_alone_is_shown_and_published_again(pair):
     assert (tail["messages"], "damage" in tail) == (7, False)
     assert tail["records"] == tail["last_lsn"] - tail["first_lsn"] + 1
     assert name == f"diverged-{tail['term']}-{tail['first_lsn']}"
-    assert tails(b) == []
+    assert (tail["node"], tail["state"]) == ("a", "open")
+    one.until(lambda: tails(b) == [tail], "b to list it too")
 
     messages = rows(a, "diverged", "show", name, "--messages")
     assert [row.get("payload") for row in messages] == [
@@ -115,22 +156,197 @@ def test_what_one_node_took_alone_is_shown_and_published_again(pair):
         row["type"] for row in everything}
     assert [row["lsn"] for row in everything] == sorted(row["lsn"] for row in everything)
 
-    assert "is not the primary" in refused(a, "diverged", "replay", name)
     assert "There is no 'diverged-9-9' here" in refused(b, "diverged", "replay", "diverged-9-9")
-    switch_to(one, a)
-    total = rows(a, "diverged", "replay", name)[-1]
-    assert total == {"published": 6, "no_subscriber": 1, "skipped": 1, "reasons": {"expired": 1}}
-    with a.connected(client_id="reader", clean=False, props=KEEP) as reader:
+    assert rows(b, "diverged", "replay") == [
+        {"published": 5, "no_subscriber": 0, "skipped": 1, "reasons": {"expired": 1}}]
+    await_problem(one, "")
+    assert rows(a, "diverged", "replay", name)[-1]["published"] == 0
+    with b.connected(client_id="reader", clean=False, props=KEEP) as reader:
         for payload in ("meanwhile", "alone 1", "alone 2", "alone 3"):
             reader.take(payload, topic="t/x")
         reader.take(b"\xff\x00", topic="t/bytes", qos=2)
         reader.take("kept", topic="t/kept")
         reader.expect_silence()
-    assert sorted(row["topic"] for row in rows(a, "retained", "list")) == ["own", "t/kept"]
+    assert sorted(row["topic"] for row in rows(b, "retained", "list")) == ["own", "t/kept"]
 
-    assert ctl_of(a).record("diverged", "delete", name) == {"deleted": name}
-    assert tails(a) == []
+    assert [row["state"] for row in tails(b)] == ["replayed"]
+    assert ctl_of(b).record("diverged", "delete", name) == {"deleted": name}
+    assert tails(a) == tails(b) == list(a.data("diverged").iterdir()) == []
     one.await_equal()
+
+
+def test_the_problem_outlasts_restarts_and_a_switchover_until_it_is_dismissed(pair):
+    one = pair("--admin.http=127.0.0.1:0")
+    a, b = one.nodes
+    set_aside(one, publishing("t/1", "t/2"))
+    finding = r"a: .*: 2 acknowledged messages, from \d{4}-.* to \d{4}-.*"
+    await_problem(one, finding)
+    assert [value(metrics(node), "tandemq_set_aside_messages") for node in one.nodes] == [2, 2]
+
+    one.until(b.data("diverged/peer").exists, "b to note it")
+    a.kill()
+    b.restart()
+    one.until(lambda: re.fullmatch(finding, b.problem("set_aside")), "the problem without a")
+    assert "is not connected" in refused(b, "diverged", "dismiss")
+    a.launch()
+    one.find_primary()
+    one.await_sync()
+    switch_to(one, a)
+    await_problem(one, finding)
+
+    assert ctl_of(b).record("diverged", "dismiss") == {"dismissed": 1}
+    await_problem(one, "")
+    assert [value(metrics(node), "tandemq_set_aside_messages") for node in one.nodes] == [0, 0]
+    expect_messages(one)
+    assert rows(a, "diverged", "replay", tails(a)[0]["name"])[-1]["published"] == 2
+
+
+def test_both_nodes_send_an_alert_and_the_pair_is_whole_only_after_the_replay(pair, proxy):
+    def senders(event, kind=None):
+        return {post["node"] for post in hook.posts for alert in post["alerts"]
+                if (alert["event"], alert.get("kind")) == (event, kind)}
+
+    with contextlib.closing(Webhook()) as hook:
+        one = pair(f"--alert.webhook={hook.url}", "--alert.delay_s=2", peer_ports=proxy.between)
+        a, b = one.nodes
+        one.await_sync()
+        proxy.refuse()
+        one.until(lambda: not b.status()["peer"]["connected"], "the end of the link")
+        one.promote(b, "--force")
+        for node in one.nodes:
+            with node.connected() as sender:
+                sender.publish(node.name, b"alone", 1, retain=True)
+        proxy.allow()
+        one.await_sync()
+        one.until(lambda: senders("problem", "set_aside") == {"a", "b"}, "both alerts")
+        assert senders("failover") == {"b"} and not senders("whole")
+        assert rows(b, "diverged", "replay")[-1]["published"] == 1
+        one.until(lambda: senders("whole"), "the alert of the whole pair")
+
+
+def test_a_replay_brings_only_what_was_pending_and_keeps_its_identity(pair):
+    def serve(node):
+        will = wire.Will("t/will", b"dead", 1, retain=True)
+        with node.connected(client_id="reader", clean=False, props=IDENTIFIED) as reader, \
+                node.connected() as sender:
+            sender.publish("t/x", b"delivered", 1)
+            reader.take("delivered")
+            sender.publish("t/x", b"past PUBREC", 2)
+            reader.send(wire.ack(wire.PUBREC, reader.expect(wire.PUBLISH).packet_id))
+            reader.expect(wire.PUBREL)
+            sender.publish("t/x", b"in flight", 1)
+            in_flight = reader.expect(wire.PUBLISH)
+            node.connected(will=will).drop()
+            reader.expect(wire.PUBLISH, topic="t/will")
+            sender.publish("spBv1.0/g/NDATA/n", b"data", 1)
+            sender.publish("own", b"of a", 1, retain=True)
+        return in_flight.props["user_property"]
+
+    one = pair()
+    a, b = one.nodes
+    identity = set_aside(one, serve)
+    await_problem(one, ".*: 5 acknowledged messages and other changes, .*")
+    with b.connected() as newcomer:
+        newcomer.subscribe(("t/#", 1))
+        assert rows(a, "diverged", "replay") == [
+            {"published": 1, "no_subscriber": 0, "skipped": 1,
+             "reasons": {"the primary keeps its retained value": 1}}]
+        newcomer.expect_silence()
+    with b.connected(client_id="reader", clean=False, props=IDENTIFIED) as reader:
+        reader.take("meanwhile")
+        assert reader.take("in flight").props["user_property"] == identity
+        reader.expect_silence()
+    assert [row["topic"] for row in rows(b, "retained", "list")] == ["own"]
+    assert b.ask("retained get", topic="own")["payload"] == "own"
+    one.await_equal()
+
+
+def test_a_replay_that_ends_halfway_continues_there_after_a_crash(pair):
+    one = pair()
+    a, b = one.nodes
+    set_aside(one, publishing(*["t/x"] * 1_200))
+    file, = a.data("diverged").glob("*.replay")
+    whole = file.read_bytes()
+    file.write_bytes(whole[:-1])
+    assert "is damaged" in refused(b, "diverged", "replay")
+    a.kill()
+    file.write_bytes(whole)
+    a.launch()
+    one.await_sync()
+    await_problem(one, "a: .*")
+    assert rows(a, "diverged", "replay")[-1]["published"] == 200
+    expect_messages(one, *map(str, range(1_200)))
+
+
+def test_messages_that_the_log_no_longer_holds_are_replayed_too(pair):
+    def fill(node):
+        publishing(*["t/x"] * 100, payload=padding)(node)
+        one.until(lambda: node.ask("store info")["first_lsn"] > 10, "the log to be trimmed")
+
+    padding = b"." * 100_000
+    one = pair("--store.log_keep_bytes=1M", "--replication.log_keep_bytes=1M")
+    set_aside(one, fill)
+    await_problem(one, ".*: 100 acknowledged messages.*")
+    assert rows(one.primary, "diverged", "replay")[-1]["published"] == 100
+    expect_messages(one, *(b"%d" % index + padding for index in range(100)))
+
+
+def test_only_the_listed_topics_are_replayed_automatically(pair):
+    one = pair("--diverged.auto_replay=t/reading/#")
+    a, b = one.nodes
+    set_aside(one, publishing("t/valve", "t/reading/1"))
+    a.await_text('diverged.auto_replay: {"published":1,')
+    assert [row["state"] for row in tails(a)] == ["open"]
+    assert rows(b, "diverged", "replay")[-1]["published"] == 1
+    expect_messages(one, "1", "0")
+
+
+def test_an_automatic_replay_of_everything_ends_the_problem(pair):
+    one = pair("--diverged.auto_replay=t/#")
+    a = one.nodes[0]
+    force_b(one, publishing("t/1"))
+    a.launch()
+    a.await_text('diverged.auto_replay: {"published":1,')
+    await_problem(one, "")
+    expect_messages(one, "0")
+
+
+def expect_harmless_tail(one):
+    a = one.nodes[0]
+    a.launch()
+    one.await_equal()
+    assert [row["state"] for row in a.ask_rows("diverged list", all=True)] == ["unacknowledged"]
+    assert not tails(a) and not any(node.problem("set_aside") for node in one.nodes)
+
+
+def test_a_tail_with_only_a_will_is_no_problem(pair):
+    one = pair()
+    device = one.connected(will=wire.Will("t/will", b"dead", 1))
+
+    def lose_device(node):
+        with node.connected() as watcher:
+            watcher.subscribe(("t/will", 1))
+            device.drop()
+            watcher.take("dead")
+
+    force_b(one, lose_device)
+    expect_harmless_tail(one)
+
+
+def test_a_tail_that_was_never_acknowledged_is_no_problem(pair, proxy):
+    one = pair(peer_ports=proxy.between)
+    a, b = one.nodes
+    with a.connected() as sender:
+        one.await_equal()
+        before = a.status()["lsn"]
+        proxy.to["b"].stall()
+        sender.send(wire.publish("t/x", b"unconfirmed", 1, 1, retain=True))
+        one.until(lambda: a.ask("store info")["last_lsn"] > before, "a to write it")
+        a.kill()
+    proxy.cut()
+    proxy.to["b"].resume()
+    one.promote(b)
+    expect_harmless_tail(one)
 
 
 def test_a_tail_is_named_without_its_directory_and_a_damaged_one_is_said_to_be(pair):
@@ -140,16 +356,17 @@ def test_a_tail_is_named_without_its_directory_and_a_damaged_one_is_said_to_be(p
     for command in ("show", "replay", "delete"):
         node = one.primary if command == "replay" else a
         assert "is not a name" in refused(node, "diverged", command, f"../diverged/{tail['name']}")
-    # A tail is replayed on the other node when its file is copied there.
+    # A file on its own, as version 1.0.0 wrote it, is replayed to the current subscribers.
     whole = (a.data("diverged") / tail["name"]).read_bytes()
-    b.data("diverged").mkdir()
+    ctl_of(b).record("diverged", "delete", tail["name"])
+    b.data("diverged").mkdir(exist_ok=True)
     (b.data("diverged") / tail["name"]).write_bytes(whole[:-1])
     listed = tails(b)[0]
     assert "is damaged: it is cut short" in listed["damage"]
     assert listed["records"] == tail["records"] - 1
     done = b.ctl("diverged", "replay", tail["name"])
     assert done.returncode == 1 and "is damaged" in done.stderr
-    assert json.loads(done.stdout.splitlines()[0])["published"] > 0
+    expect_messages(one, "alone 1", "alone 2", "alone 3", b"\xff\x00", "kept")
 
 
 def block_export(one):
