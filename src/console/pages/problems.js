@@ -2,7 +2,8 @@
 import './problems.css';
 import {
   Badge, Button, Card, DeviceLink, Empty, Icon, Loaded, Page, Segments, Sentence, Table, Tabs, Time, TopicLink,
-  capital, count, deviceLink, harmless, hasRole, html, link, plural, shorten, useCommand, useState,
+  capital, confirm, count, deviceLink, harmless, hasRole, html, link, may, plural, run, shorten, toast, useCommand,
+  useState,
 } from '../kit.js';
 import { NAVIGATION } from '../navigation.js';
 import { openProblems } from '../shell/pair_state.js';
@@ -13,7 +14,7 @@ const ADDRESS = /^\[?[\da-f]+[.:][\da-f.:\]]+$/i;
 const OF_CLIENTS = new RegExp('^(queue_|sink_|loop|shared_client_id|login_failed|refused|reconnects|keep_alive|half_open'
   + '|bad_|denied|rate_limited|unacknowledged|slow_reader|too_large|untrusted_bridge|filter_mismatch|publisher_blocked)');
 const SEVERE = new RegExp('^(no_primary|no_standby|disk_|store_damaged|certificate_expired|two_primary|standby_not_ready'
-  + '|standby_behind|unreachable|port_blocked|vip_conflict)');
+  + '|standby_behind|unreachable|port_blocked|vip_conflict|set_aside)');
 // The page on which a kind of problem is solved.
 const REMEDY_PAGES = [[/^denied/, 'Access rules'], [/^login_failed/, 'Users'], [/^certificate_/, 'Certificates'],
   [/^bridge_|^invalid_bridge/, 'Bridges'], [/^sparkplug_/, 'Sparkplug'], [/^no_backup/, 'Backups'], [/^alert/, 'Alerts']];
@@ -40,6 +41,19 @@ function remedyPage(kind) {
   return NAVIGATION.flatMap(({ pages }) => pages).find((page) => page.title === title && hasRole(page.role));
 }
 
+const replay = () => confirm({
+  title: 'Replay the messages?', submit: 'Replay',
+  text: 'They arrive after newer ones, so an old command may undo a newer one.',
+  action: async () => {
+    const [{ published, skipped }] = await run('diverged replay');
+    toast(`Replayed ${plural(published, 'message')}, and skipped ${count(skipped)}.`);
+  },
+});
+const dismiss = () => confirm({
+  title: 'Dismiss the messages?', submit: 'Dismiss', danger: true,
+  text: 'They are not delivered, but stay on the disk.', action: () => run('diverged dismiss'),
+});
+
 function Problem({ problem, brief, onOthers }) {
   const { kind, resolved, finding, remedy, others, since_at: since, last_at: last } = problem;
   const page = !brief && !resolved && remedyPage(kind);
@@ -55,6 +69,9 @@ function Problem({ problem, brief, onOthers }) {
       ${page && html`<${Button} small icon=${page.icon} href=${link(page.path)}>Open ${page.title}<//>`}
       ${!brief && !resolved && kind === 'queue_full' && problem.subject && html`
         <${Button} small icon="devices" href=${deviceLink(problem.subject)}>Open the device<//>`}
+      ${!brief && !resolved && kind === 'set_aside' && may('diverged replay') && html`
+        <${Button} small onClick=${() => { replay(); }}>Replay<//>
+        ${' '}<${Button} small onClick=${() => { dismiss(); }}>Dismiss<//>`}
       ${others > 0 && onOthers && html`<${Button} small onClick=${onOthers}>Show ${plural(others, 'other')}<//>`}
     </div></li>`;
 }
