@@ -2,6 +2,8 @@
 // values; any thread.
 #pragma once
 
+#include "base/log_level.hpp"
+
 #include <cstdint>
 #include <string>
 
@@ -13,5 +15,10 @@ struct LogLine {
   Severity severity{};
   std::string text;
 };
+
+inline LogLevel level_of(Severity severity) {
+  if (severity == Severity::info) return LogLevel::info;
+  return severity == Severity::error ? LogLevel::error : LogLevel::warn;
+}
 
 }  // namespace tandemq::failover

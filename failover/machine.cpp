@@ -219,7 +219,7 @@ Settings settings_of(const Config& config) {
   Settings settings{policy, witness, config.failover.heartbeat_timeout, config.replication.timeout};
   if (!config.replication.nodes.empty() && policy != FailoverPolicy::manual)
     settings.start_rank = is_first_node(config.replication) ? StartRank::first : StartRank::second;
-  settings.restores_record = !config.witness.kubernetes_lease.empty();
+  settings.restores_record = witness && config.witness.etcd.empty();
   settings.heartbeat_interval = config.replication.heartbeat_interval;
   settings.start_alone_after = config.failover.start_alone_after;
   return settings;

@@ -33,8 +33,8 @@ struct Settings {
   Milliseconds replication_timeout = 2s;
   // This node's place in replication.nodes; `none` without that list, or with the policy `manual`.
   StartRank start_rank = StartRank::none;
-  // A primary writes its record again if the witness has lost it. This holds for a Lease, which
-  // belongs to one pair. In etcd, only the operator knows that no other pair has the same key.
+  // A primary writes its record again if the witness has lost it. This holds for a Lease and a
+  // built-in witness. In etcd, only the operator knows that no other pair has the same key.
   bool restores_record = false;
   Milliseconds heartbeat_interval = 100ms;  // heartbeat.interval_ms
   Milliseconds start_alone_after{};         // failover.start_alone_after_s. Zero: never.

@@ -215,6 +215,11 @@ Result<void> Channel::on_greeting(ByteView step) {
   if (const std::string why = mismatch(theirs, reader, side_, us_); !why.empty())
     return failure(why);
   version_ = std::min(kProtocolNewest, theirs.newest);
+  if (const auto own = us_.secrets_of ? us_.secrets_of(peer_) : std::vector<std::string>();
+      !own.empty()) {
+    us_.secret = own.front();
+    us_.other_secret = own.back();
+  }
   if (side_ == Side::dialler) {
     greetings_.append(step);
     output_.append(proof_of(side_));

@@ -21,6 +21,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace tandemq {
 
@@ -41,6 +42,9 @@ class Channel {
     std::string nonce;  // kNonceBytes random bytes, used for this connection only.
     // A second secret that an acceptor also accepts. Empty: there is none.
     std::string other_secret{};
+    // For an acceptor with a secret for each peer: returns those of the node in the greeting. They
+    // replace the two above, unless there are none.
+    std::function<std::vector<std::string>(const std::string& node)> secrets_of{};
   };
 
   Channel(Side side, Identity us);

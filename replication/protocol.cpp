@@ -11,13 +11,14 @@
 namespace tandemq {
 namespace {
 
-constexpr std::array<const char*, 23> kNames = {
-    "Hello",         "Welcome",        "Refused",         "Records",
-    "Durable",       "Ping",           "SnapshotBegin",   "SnapshotRows",
-    "SnapshotTaken", "SnapshotEnd",    "StateDigest",     "Differs",
-    "Outdated",      "NodeInfo",       "HandOver",        "ClientEndpoints",
-    "KnownLogins",   "Readiness",      "ClientTelemetry", "ConsoleUpdate",
-    "BridgeProbes",  "DoctorFindings", "CommandPart"};
+constexpr std::array<const char*, 25> kNames = {
+    "Hello",          "Welcome",        "Refused",         "Records",
+    "Durable",        "Ping",           "SnapshotBegin",   "SnapshotRows",
+    "SnapshotTaken",  "SnapshotEnd",    "StateDigest",     "Differs",
+    "Outdated",       "NodeInfo",       "HandOver",        "ClientEndpoints",
+    "KnownLogins",    "Readiness",      "ClientTelemetry", "ConsoleUpdate",
+    "BridgeProbes",   "DoctorFindings", "CommandPart",     "WitnessRequest",
+    "WitnessResponse"};
 static_assert(kNames.size() == std::variant_size_v<Frame>);
 
 // Returns the kind byte for an index of Frame. Kinds start at 1, and 19 and 20 are unassigned.
@@ -30,6 +31,7 @@ constexpr std::size_t kKeyBytesMax = 4 + 65'535;  // u32 session | filter.
 constexpr std::size_t kSaltBytesMax = 64;
 constexpr std::size_t kDigestBytesMax = 1U << 20U;
 constexpr std::size_t kObservedBytesMax = 1U << 20U;
+constexpr std::size_t kWitnessRecordBytesMax = 4'096;
 constexpr std::size_t kTermBytesMin = 10;    // One entry of the history.
 constexpr std::size_t kStepBytesMin = 5;     // Four texts and a flag.
 constexpr std::size_t kClientBytesMin = 14;  // A number, a flag and two IPv4 endpoints.
@@ -322,6 +324,14 @@ void visit_unlogged(F& f, M& m) {
     f.name("samples", samples, kObservedBytesMax), f.fixed("ended", ended), f.closed("used", used);
   } else if constexpr (std::is_same_v<T, DoctorFindings>) {
     f.name("findings", m.findings, kObservedBytesMax);
+  } else if constexpr (std::is_same_v<T, WitnessRequest>) {
+    auto& [kind, revision, record] = m;
+    f.one_of("kind", kind, WitnessRequest::Kind::remove_heir), f.fixed("revision", revision);
+    f.name("record", record, kWitnessRecordBytesMax);
+  } else if constexpr (std::is_same_v<T, WitnessResponse>) {
+    auto& [kind, revision, record, text] = m;
+    f.one_of("kind", kind, WitnessResponse::Kind::failed), f.fixed("revision", revision);
+    f.name("record", record, kWitnessRecordBytesMax), f.text("text", text);
   } else {
     static_assert(std::is_same_v<T, CommandPart>);
     auto& [number, kind, bytes] = m;

@@ -281,11 +281,33 @@ struct CommandPart {
   bool operator==(const CommandPart&) const = default;
 };
 
+// A node's request to a built-in witness; see failover/witness/witness.hpp. The nodes of a pair
+// never send it to each other.
+struct WitnessRequest {
+  enum class Kind : std::uint8_t { read, swap, remove_primary, remove_heir };
+
+  Kind kind = Kind::read;
+  std::uint64_t expected_revision = 0;
+  std::string record{};  // The record to swap in, as JSON.
+  bool operator==(const WitnessRequest&) const = default;
+};
+
+// The response to a WitnessRequest, with the stored state after it.
+struct WitnessResponse {
+  enum class Kind : std::uint8_t { done, conflict, failed };
+
+  Kind kind = Kind::done;
+  std::uint64_t revision = 0;  // 0: there is no record.
+  std::string record{};
+  std::string text{};  // The reason for a failure, or else a warning for the operator.
+  bool operator==(const WitnessResponse&) const = default;
+};
+
 using Frame =
     std::variant<Hello, Welcome, Refused, Records, Durable, Ping, SnapshotBegin, SnapshotRows,
                  SnapshotTaken, SnapshotEnd, StateDigest, Differs, Outdated, NodeInfo, HandOver,
                  ClientEndpoints, KnownLogins, Readiness, ClientTelemetry, ConsoleUpdate,
-                 BridgeProbes, DoctorFindings, CommandPart>;
+                 BridgeProbes, DoctorFindings, CommandPart, WitnessRequest, WitnessResponse>;
 
 // Writes the body of a frame: its kind and fields, without the length and the tag.
 void write_frame(Writer& writer, const Frame& frame);

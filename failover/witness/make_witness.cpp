@@ -11,8 +11,18 @@
 namespace tandemq {
 
 Result<std::unique_ptr<Witness>> make_witness(asio::io_context& io, const Config& config,
-                                              Milliseconds timeout) {
+                                              PairSecrets secrets, Milliseconds timeout) {
   const WitnessConfig& witness = config.witness;
+  if (!witness.address.empty()) {
+    auto address = parse_witness_address(witness.address);
+    if (!address) return tl::unexpected(address.error());
+    if (!secrets) {
+      auto read = read_secrets(config.replication.secret_file);
+      if (!read) return failure("replication.secret_file: " + read.error().text);
+      secrets = [all = std::move(*read)] { return all; };
+    }
+    return make_link_witness(io, std::move(*address), std::move(secrets), timeout);
+  }
   if (!witness.kubernetes_lease.empty()) {
     const auto access = kubernetes_access_of(config.kubernetes);
     if (!access) return tl::unexpected(access.error());

@@ -4,6 +4,7 @@
 
 #include "base/result.hpp"
 #include "base/time.hpp"
+#include "failover/witness/link_witness.hpp"
 #include "failover/witness/witness.hpp"
 
 #include <memory>
@@ -16,8 +17,9 @@ struct Config;
 
 // Creates the witness from the witness.* settings, without contacting it. Returns null if none is
 // configured. The error names the setting. The default `timeout` is four times what a busy
-// Kubernetes API needs for a swap, and ends before TCP would repeat a lost SYN.
+// Kubernetes API needs for a swap, and ends before TCP would repeat a lost SYN. Without `secrets`,
+// replication.secret_file is read once.
 Result<std::unique_ptr<Witness>> make_witness(asio::io_context& io, const Config& config,
-                                              Milliseconds timeout = 800ms);
+                                              PairSecrets secrets, Milliseconds timeout = 800ms);
 
 }  // namespace tandemq

@@ -1,6 +1,6 @@
 // This directory lets a third party decide what two nodes cannot decide alone (invariants I4, I5).
 // All decisions are compare-and-swaps on one record, so safety depends on no clock. The protocol is
-// pure and modelled in failover/model; only the witnesses in etcd and in a Lease do I/O.
+// pure and modelled in failover/model; only the three kinds of witness do I/O.
 //
 // Witness is the interface to that record. Every read is linearizable. A full witness refuses
 // writes but still deletes. Each record is therefore stored together with the record of its heir,
@@ -80,6 +80,8 @@ class Witness {
   // primary's key the heir's record applies.
   virtual void remove_key(std::uint64_t expected_revision, WitnessKey removed,
                           Callback callback) = 0;
+  // Returns the warning for the operator that came with the last response, or an empty text.
+  [[nodiscard]] virtual std::string warning() const { return {}; }
 };
 
 }  // namespace tandemq

@@ -24,12 +24,11 @@ inline constexpr Milliseconds kRenewalValidity = 800ms;
 inline constexpr Milliseconds kClaimDelay = 900ms;
 
 inline constexpr const char* kWitnessNotSet =
-    "There is no witness: neither witness.etcd nor witness.kubernetes_lease is set.";
+    "There is no witness: 'tandemqctl pair add-witness' adds one.";
 inline constexpr const char* kForeignRecord =
-    "The witness has the record of another pair, or of an earlier one, with the same cluster.id. "
-    "Use another etcd or Lease. If no pair uses the record any more, delete the keys "
-    "/tandemq/CLUSTER and /tandemq/CLUSTER/heir with 'etcdctl del', or the Lease's annotation "
-    "tandemq/witness-record";
+    "The witness has the record of another pair, or of an earlier one, with the same name or "
+    "cluster.id. Use another witness. If no pair uses the record any more, delete it as "
+    "docs/guides/witness.md describes";
 
 class WitnessProtocol {
  public:

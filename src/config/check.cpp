@@ -11,6 +11,7 @@
 #include "config/options/options.hpp"
 #include "config/rule_text.hpp"
 #include "config/sync_policy.hpp"
+#include "config/witness_address.hpp"
 
 #include <algorithm>
 #include <array>
@@ -45,6 +46,7 @@ class Checker {
     check_gateways();
     check_heartbeat();
     check_kubernetes(config_, findings_);
+    check_witness_settings(config_, findings_);
     check_alerts(config_.alert, findings_);
     return std::move(findings_);
   }

@@ -75,9 +75,10 @@ struct Config {
   std::vector<std::string> variable_keys;
 };
 
-// Returns whether a witness is configured: etcd, or a Kubernetes Lease.
+// Returns whether a witness is configured: a built-in one, etcd, or a Kubernetes Lease.
 inline bool has_witness(const Config& config) {
-  return !config.witness.etcd.empty() || !config.witness.kubernetes_lease.empty();
+  return !config.witness.address.empty() || !config.witness.etcd.empty() ||
+         !config.witness.kubernetes_lease.empty();
 }
 
 // Returns whether the node belongs to a pair, even if replication.nodes has not been applied yet.

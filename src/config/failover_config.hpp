@@ -39,6 +39,9 @@ inline bool has_floating_address(const FailoverConfig& config) {
 
 // The third party that makes failover safe in any network partition.
 struct WitnessConfig {
+  std::string address;  // HOST:PORT/NAME of a built-in witness; see witness_address.hpp.
+  std::string listen;   // If set, this process is a built-in witness, and not a broker.
+  std::string keys_dir = "/etc/tandemq/witness";
   std::vector<std::string> etcd;  // The URLs of one etcd cluster; empty without etcd.
   std::string etcd_user;
   std::string etcd_password_file;  // A file with the password on its first line.

@@ -13,11 +13,11 @@ namespace {
 constexpr std::array<std::string_view, 5> kGroups = {"alert.", "auth.", "bridge.", "limits.",
                                                      "mqtt."};
 constexpr std::array<std::string_view, 2> kKeys = {"ack", "queue_full"};
-constexpr std::array<std::string_view, 13> kPairKeys = {
+constexpr std::array<std::string_view, 14> kPairKeys = {
     "replication.nodes",    "replication.mode",         "replication.timeout_ms", "failover.policy",
     "heartbeat.timeout_ms", "failover.gateway",         "heartbeat.interval_ms",  "vip.address",
     "witness.etcd",         "witness.kubernetes_lease", "vip.kubernetes_service", "follower.listen",
-    "failover.relay"};
+    "failover.relay",       "witness.address"};
 constexpr std::array<std::string_view, 6> kFiles = {"auth.password_file", "auth.acl_file",
                                                     "auth.jwt_keys",      "auth.http_ca",
                                                     "bridge.file",        "alert.ca"};

@@ -10,6 +10,7 @@
 #include "daemon/daemon_config.hpp"
 #include "failover/membership.hpp"
 #include "failover/vip/vip.hpp"
+#include "failover/witness/witness_server.hpp"
 #include "net/relay/relay.hpp"
 #include "net/relay/relayed_listeners.hpp"
 #include "node/log_output.hpp"
@@ -129,6 +130,25 @@ void print_warnings(const Configuration& configuration) {
     std::fprintf(stderr, "warning: %s\n", sanitize(warning).c_str());
 }
 
+int serve_witness(const Config& config, Logger& log) {
+  asio::io_context io(1);
+  WitnessServer server(io, config.data_dir, config.witness.keys_dir,
+                       [&log](const failover::LogLine& line) {
+                         log.log(level_of(line.severity), "witness: {}", line.text);
+                       });
+  if (const auto started = server.start(config.witness.listen); !started)
+    return report_failure("witness.listen = " + started.error().text);
+  std::signal(SIGHUP, SIG_IGN);  // There is nothing to reload.
+  asio::signal_set stops(io, SIGTERM, SIGINT);
+  stops.async_wait([&io](const asio::error_code&, int) { io.stop(); });
+  log.info("witness: listening on {}; this process is not a broker", config.witness.listen);
+  Supervisor supervisor(io);
+  supervisor.ready("witness on " + config.witness.listen);
+  io.run();
+  log.info("stopped");
+  return 0;
+}
+
 }  // namespace
 
 int report_failure(const std::string& text) {
@@ -152,6 +172,7 @@ int serve(const Arguments& arguments) {
   const Config& config = configuration.in_force.settings.config = loaded.config;
   const auto log = std::make_shared<Logger>(make_log_output(stderr, writes_to_journal()));
   log->set_level(log_level_of(config.log_level));
+  if (!config.witness.listen.empty()) return serve_witness(config, *log);
   raise_file_limit(config.limits.max_connections, *log);
 
   failover::RoleCounts counts;

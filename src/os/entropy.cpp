@@ -32,4 +32,14 @@ std::uint64_t Entropy::take_number() {
   return number;
 }
 
+std::string Entropy::take_bytes(std::size_t size) {
+  std::string all;
+  while (all.size() < size) {
+    const auto bytes = take();
+    all.append(bytes.begin(), bytes.end());
+  }
+  all.resize(size);
+  return all;
+}
+
 }  // namespace tandemq

@@ -5,6 +5,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 
 namespace tandemq {
 
@@ -12,6 +13,7 @@ class Entropy {
  public:
   std::array<std::uint8_t, 16> take();
   std::uint64_t take_number();
+  std::string take_bytes(std::size_t size);
 
  private:
   std::array<std::uint8_t, 1'024> bytes_{};

@@ -135,6 +135,7 @@ Json to_json(const FailoverStatus& failover) {
 
 Json to_json(const WitnessStatus& witness) {
   Json json{{"available", witness.available}, {"writable", witness.writable}};
+  put(json, "address", witness.address);
   put(json, "age_ms", witness.age);
   put(json, "problem", witness.problem);
   if (!witness.record) return json;

@@ -126,6 +126,7 @@ struct WitnessStatus {
   std::optional<Milliseconds> age{};  // The age of the last response, if there was one.
   std::string problem;
   std::optional<WitnessRecord> record{};
+  std::string address{};  // witness.address; empty unless the witness is built in.
 };
 
 struct ServiceStatus {  // The Service of vip.kubernetes_service.

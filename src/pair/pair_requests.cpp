@@ -136,7 +136,7 @@ Result<Json> PairRequests::witness(bool establish) {
     pair_.schedule_actions();
     if (!begun) return tl::unexpected(begun.error());
   }
-  return to_json(witness_status(*controller_.witness(), node_.clock.now()));
+  return to_json(*pair_.status().witness);
 }
 
 Result<Json> PairRequests::leave_witness() {

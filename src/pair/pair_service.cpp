@@ -107,7 +107,7 @@ Result<void> PairService::prepare() {
   if (auto prepared = fence_.start(); !prepared) return prepared;
   auto vip = parse_command("vip.command", config.failover.vip_command);
   if (!vip) return tl::unexpected(vip.error());
-  auto witness = make_witness(node_.io, config);
+  auto witness = make_witness(node_.io, config, [this] { return node_.settings.secrets; });
   if (!witness) return tl::unexpected(std::move(witness.error()));
   witness_ = std::move(*witness);
   if (auto prepared = service_.start(); !prepared) return prepared;
@@ -357,10 +357,7 @@ void PairService::execute(const failover::NearMiss& action) {
 }
 
 void PairService::log(const failover::LogLine& line) {
-  const auto level = line.severity == failover::Severity::error     ? LogLevel::error
-                     : line.severity == failover::Severity::warning ? LogLevel::warn
-                                                                    : LogLevel::info;
-  node_.log->log(level, "{}", line.text);
+  node_.log->log(level_of(line.severity), "{}", line.text);
 }
 
 // ---------------------------------------------------------------- role changes
@@ -462,7 +459,7 @@ PairStatus PairService::status() const {
   status.vip_assigned = virtual_ip_->is_here();
   if (keepalived_) status.keepalived_fault = keepalived_->fault();
   status.vip_report = virtual_ip_->tracker().report();
-  if (const auto* witness = controller_.witness()) status.witness = witness_status(*witness, now);
+  if (witness_) status.witness = witness_status(*controller_.witness(), *witness_, config, now);
   service_.add_to(status);
   status.blocked_only_by_api = blocked_only_by_api_;
 

@@ -1,5 +1,6 @@
 #include "pair/pair_status.hpp"
 
+#include "config/config.hpp"
 #include "failover/forecast.hpp"
 #include "failover/probes/reach.hpp"
 
@@ -53,12 +54,14 @@ void add(PairStatus& status, const ReceiverView& view, Instant now) {
   replication.full_sync = view.snapshot;
 }
 
-WitnessStatus witness_status(const failover::WitnessProtocol& protocol, Instant now) {
+WitnessStatus witness_status(const failover::WitnessProtocol& protocol, const Witness& witness,
+                             const Config& config, Instant now) {
   WitnessStatus status;
+  status.address = config.witness.address;
   status.available = protocol.responded_at().ms > 0 && protocol.error().empty();
   status.writable = !protocol.full();
   if (protocol.responded_at().ms > 0) status.age = now - protocol.responded_at();
-  status.problem = protocol.warning();
+  status.problem = protocol.warning().empty() ? witness.warning() : protocol.warning();
   status.record = protocol.entry().record;
   return status;
 }

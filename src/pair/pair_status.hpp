@@ -14,6 +14,8 @@
 
 namespace tandemq {
 
+struct Config;
+
 struct LeadingView {
   Feed::Status feed;
   Lsn committed = 0;
@@ -41,6 +43,7 @@ FailoverStatus failover_status(failover::Role role, const failover::Facts& facts
                                const failover::Settings& settings,
                                const std::deque<failover::RoleEvent>& events, Instant now);
 
-WitnessStatus witness_status(const failover::WitnessProtocol& protocol, Instant now);
+WitnessStatus witness_status(const failover::WitnessProtocol& protocol, const Witness& witness,
+                             const Config& config, Instant now);
 
 }  // namespace tandemq

@@ -38,14 +38,8 @@ bool may_appear_later(const ReplicationConfig& replication) {
 
 Channel::Identity make_identity(const Config& config, const std::vector<std::string>& secrets,
                                 std::size_t index, Entropy& entropy) {
-  std::string nonce;
-  while (nonce.size() < kNonceBytes) {
-    const auto bytes = entropy.take();
-    nonce.append(bytes.begin(), bytes.end());
-  }
-  nonce.resize(kNonceBytes);
   const bool has_other = secrets.size() > 1;
-  return {config.cluster_id, config.node_id, secrets[index], std::move(nonce),
+  return {config.cluster_id, config.node_id, secrets[index], entropy.take_bytes(kNonceBytes),
           has_other ? secrets[1 - index] : std::string()};
 }
 

@@ -18,12 +18,13 @@ using tests::bytes_of;
 using tests::sample_frames;
 
 constexpr const char* kNames[] = {
-    "Hello",         "Welcome",        "Refused",         "Records",
-    "Durable",       "Ping",           "SnapshotBegin",   "SnapshotRows",
-    "SnapshotTaken", "SnapshotEnd",    "StateDigest",     "Differs",
-    "Outdated",      "NodeInfo",       "HandOver",        "ClientEndpoints",
-    "KnownLogins",   "Readiness",      "ClientTelemetry", "ConsoleUpdate",
-    "BridgeProbes",  "DoctorFindings", "CommandPart"};
+    "Hello",          "Welcome",        "Refused",         "Records",
+    "Durable",        "Ping",           "SnapshotBegin",   "SnapshotRows",
+    "SnapshotTaken",  "SnapshotEnd",    "StateDigest",     "Differs",
+    "Outdated",       "NodeInfo",       "HandOver",        "ClientEndpoints",
+    "KnownLogins",    "Readiness",      "ClientTelemetry", "ConsoleUpdate",
+    "BridgeProbes",   "DoctorFindings", "CommandPart",     "WitnessRequest",
+    "WitnessResponse"};
 
 template <std::size_t index = 0>
 void add_empty_frames(std::vector<Frame>& frames) {
@@ -153,7 +154,7 @@ TEST_CASE("whatever bit is changed, what is read can be written and read again")
 }
 
 TEST_CASE("a kind that does not exist is an error that says its number") {
-  for (const int kind : {0, 19, 20, 26, 255})
+  for (const int kind : {0, 19, 20, 28, 255})
     CHECK(error_of(std::string(5, static_cast<char>(kind))) ==
           "unknown frame kind " + std::to_string(kind));
 }

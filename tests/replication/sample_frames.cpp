@@ -60,6 +60,8 @@ std::vector<Frame> sample_frames() {
       BridgeProbes{7, 6, {{"west", "mqtts://w", "TLS", false, "its certificate is refused"}}},
       DoctorFindings{"{}"},
       CommandPart{8, CommandPart::Kind::last, R"({"command":"clients"})"},
+      WitnessRequest{WitnessRequest::Kind::swap, 0xFEDCBA9876543210, R"({"format":1})"},
+      WitnessResponse{WitnessResponse::Kind::conflict, 7, R"({"format":1})", "its disk is slow"},
   };
 }
 

@@ -39,6 +39,7 @@ constexpr Command kNodeCommands[] = {
                  {"failover.verdict.remedy", "- - what to do"},
                  {"failover.if_peer_dies", "- if the peer died"},
                  {"witness.available", "witness available"},
+                 {"witness.address", "- address"},
                  {"witness.age_ms", "- last response", Show::duration},
                  {"witness.problem", "- problem"},
                  {"witness.primary", "- primary"},

@@ -7,6 +7,7 @@ const char kNodeResponses[] = R"schemas(
 Witness:
   available: boolean Whether the witness responds.
   writable: boolean Whether the witness accepts writes.
+  address?: text The value of witness.address, if the witness is built in.
   age_ms?: ms The age of the last response.
   problem?, term?
   primary?: text The primary according to the witness's record.

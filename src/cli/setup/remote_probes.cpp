@@ -55,7 +55,7 @@ Result<asio::ip::tcp::socket> dial_once(asio::io_context& io, PeerDialler& diall
 Result<WitnessOutcome> swap_record(const Config& config, std::uint64_t revision, Term term) {
   const ActingAs broker(owner_of(config.data_dir));
   asio::io_context io;
-  const auto witness = make_witness(io, config, kRemoteProbeTimeout);
+  const auto witness = make_witness(io, config, nullptr, kRemoteProbeTimeout);
   if (!witness) return tl::unexpected(witness.error());
   WitnessOutcome outcome = WitnessUnknown{"it does not respond"};
   const WitnessRecord record = first_record({config.node_id, 0, {}}, term, config.replication.mode);

@@ -173,12 +173,26 @@ constexpr ConfigOption kPairOptions[] = {
     {"heartbeat.peer", [](Config& c) -> ConfigField { return &c.failover.heartbeat_peer; }, any(),
      kAfterRestart,
      "The other node's UDP address for the second path: the value of its heartbeat.listen."},
+    {"witness.address", [](Config& c) -> ConfigField { return &c.witness.address; }, any(),
+     kAfterRestart,
+     "The built-in witness of this pair, which makes failover safe in any network partition, as "
+     "HOST:PORT/NAME. NAME identifies the pair at the witness. 'tandemqctl pair add-witness' sets "
+     "it on both nodes. With a witness, failover.policy = fence still runs its command before a "
+     "takeover, and manual still waits for the operator."},
+    {"witness.listen", [](Config& c) -> ConfigField { return &c.witness.listen; }, any(),
+     kAfterRestart,
+     "Makes this machine a witness for any number of pairs, which connect to this HOST:PORT, such "
+     "as 0.0.0.0:7404. It then runs no broker, and keeps one small file for each pair in "
+     "data.dir."},
+    {"witness.keys_dir", [](Config& c) -> ConfigField { return &c.witness.keys_dir; }, any(),
+     kAfterRestart,
+     "On a witness, the directory with a file NAME.key for each pair that may use it. "
+     "'tandemqctl pair join' writes the file, and 'tandemqctl pair witness-key' prints its "
+     "content."},
     {"witness.etcd", [](Config& c) -> ConfigField { return &c.witness.etcd; }, any(), kAfterRestart,
-     "The URL of a witness, which makes failover safe in any network partition: http://HOST:PORT "
+     "The URL of etcd, which is the witness in place of witness.address: http://HOST:PORT "
      "or https://HOST:PORT of etcd 3.4 or later, which must not run on either node. Repeat the key "
-     "for each member of the etcd cluster. 'tandemqctl witness add' adds a witness to a running "
-     "pair. With a witness, failover.policy = fence still runs its command before a takeover, and "
-     "manual still waits for the operator."},
+     "for each member of the etcd cluster. 'tandemqctl witness add' adds it to a running pair."},
     {"witness.etcd_user", [](Config& c) -> ConfigField { return &c.witness.etcd_user; }, any(),
      kAfterRestart, "The user name for etcd. If empty, the node does not log in."},
     {"witness.etcd_password_file",

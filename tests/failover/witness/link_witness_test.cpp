@@ -1,0 +1,153 @@
+// LinkWitness, WitnessServer and WitnessStore together, on loopback.
+#include "failover/witness/link_witness.hpp"
+
+#include "failover/witness/witness_server.hpp"
+#include "os/files.hpp"
+#include "tests/failover/witness/witness_contract.hpp"
+#include "tests/store/samples.hpp"
+
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <doctest/doctest.h>
+
+namespace tandemq {
+namespace {
+
+using namespace tests::contract;
+
+struct LinkLab : WitnessDriver {
+  LinkLab() {
+    give_key("east", {"secret"});
+    start();
+  }
+  void start() {
+    server.emplace(io, directory.path(), directory.path(),
+                   [this](const failover::LogLine& line) { log += line.text + "\n"; });
+    REQUIRE(server->start(endpoint));
+    endpoint = "127.0.0.1:" + std::to_string(server->port());
+  }
+  void give_key(const std::string& pair, const std::vector<std::string>& secrets) const {
+    REQUIRE(replace_file(witness_key_path(directory.path(), pair), witness_key_text(secrets)));
+  }
+  std::unique_ptr<Witness> node(const std::string& pair = "east",
+                                const std::vector<std::string>& secrets = {"secret"},
+                                Milliseconds timeout = kTimeout) {
+    return make_link_witness(
+        io, {endpoint, pair}, [secrets] { return secrets; }, timeout);
+  }
+  WitnessEntry first_record() { return done(swap(*node(), 0, record_of("a", 1))); }
+
+  tests::TempDirectory directory;
+  const std::string file = directory.path() + "/witness/east.record";
+  std::string endpoint = "127.0.0.1:0";
+  std::string log;
+  std::optional<WitnessServer> server;
+};
+
+}  // namespace
+
+TEST_CASE("the built-in witness keeps the contract of a witness") {
+  LinkLab lab;
+  const auto a = lab.node();
+  const auto b = lab.node();
+  SUBCASE("swaps") {
+    check_swaps(lab, *a, *b);
+  }
+  SUBCASE("races") {
+    check_races(lab, *a, *b);
+  }
+  SUBCASE("removals") {
+    check_removals(lab, *a);
+  }
+}
+
+TEST_CASE("a pair reaches only its own record at the built-in witness") {
+  LinkLab lab;
+  const WitnessEntry east = lab.first_record();
+  lab.give_key("west", {"other"});
+  const auto west = lab.node("west", {"other"});
+  CHECK(done(lab.swap(*west, 0, record_of("c", 7))).record == record_of("c", 7));
+  for (const char* const pair : {"east", "unknown", "./west"})
+    CHECK(contains(why_of(lab.read(*lab.node(pair, {"other"}))), "does not accept the key"));
+  CHECK(contains(lab.log, "has not proved that it has the key of the pair east"));
+  CHECK(done(lab.read(*lab.node())) == east);
+}
+
+TEST_CASE("the built-in witness works while the pair changes its secret") {
+  LinkLab lab;
+  const auto both = lab.node("east", {"new", "secret"});
+  CHECK(contains(why_of(lab.read(*both)), "does not accept the key"));
+  CHECK(done(lab.read(*both)) == WitnessEntry{});
+  lab.give_key("east", {"new", "secret"});
+  for (const char* const secret : {"new", "secret"})
+    CHECK(done(lab.read(*lab.node("east", {secret}))) == WitnessEntry{});
+}
+
+TEST_CASE("a restarted witness has its record, and a reinstalled one repeats no revision") {
+  LinkLab lab;
+  const WitnessEntry before = lab.first_record();
+  lab.server.reset();
+  const auto node = lab.node();
+  CHECK(contains(why_of(lab.read(*node)), "the connection is refused"));
+  lab.start();
+  CHECK(done(lab.read(*node)) == before);
+
+  lab.server.reset();
+  std::filesystem::remove_all(lab.directory.path() + "/witness");
+  lab.start();
+  const WitnessEntry after = lab.first_record();
+  CHECK(conflict(lab.swap(*lab.node(), before.revision, record_of("b", 2))) == after);
+}
+
+TEST_CASE("the built-in witness reports a damaged record, and treats it as lost") {
+  LinkLab lab;
+  const WitnessEntry before = lab.first_record();
+  std::string bytes = read_file(lab.file).value();
+  bytes.replace(bytes.find("\"a\""), 3, "\"b\"");
+  REQUIRE(replace_file(lab.file, bytes));
+  CHECK(conflict(lab.swap(*lab.node(), before.revision, record_of("b", 2))) == WitnessEntry{});
+  CHECK(contains(lab.log, "east.record' is damaged"));
+  CHECK(read_file(lab.file + ".damaged") == bytes);
+}
+
+TEST_CASE("a built-in witness that cannot write refuses reads too, until its disk works") {
+  LinkLab lab;
+  const WitnessEntry before = lab.first_record();
+  const auto node = lab.node();
+  const std::vector<std::string> obstacles = {lab.file + ".new",
+                                              lab.directory.path() + "/witness/probe.new"};
+  for (const std::string& path : obstacles) std::filesystem::create_directory(path);
+  CHECK(contains(why_of(lab.swap(*node, before.revision, record_of("b", 2))), "accepts no writes"));
+  CHECK(contains(why_of(lab.read(*node)), "accepts no writes"));
+  for (const std::string& path : obstacles) std::filesystem::remove(path);
+  lab.run_until([&] { return contains(lab.log, "accepts writes again"); });
+  CHECK(done(lab.read(*node)) == before);
+}
+
+TEST_CASE("the built-in witness reports a slow write with each response") {
+  const tests::TempDirectory directory;
+  int lines = 0;
+  WitnessStore store(
+      directory.path(), [&](const failover::LogLine&) { ++lines; }, 0ms);
+  CHECK(store.respond("east", {}).text.empty());
+  store.probe();
+  store.probe();
+  CHECK(contains(store.respond("east", {}).text, "its disk is slow"));
+  CHECK(lines == 1);
+}
+
+TEST_CASE("a request to a silent built-in witness ends as unknown") {
+  LinkLab lab;
+  std::vector<asio::ip::tcp::socket> sockets;
+  PeerListener silent(lab.io,
+                      [&](asio::ip::tcp::socket one) { sockets.push_back(std::move(one)); });
+  REQUIRE(silent.open("127.0.0.1:0"));
+  lab.endpoint = "127.0.0.1:" + std::to_string(silent.port());
+  CHECK(contains(why_of(lab.read(*lab.node("east", {"secret"}, 100ms))), lab.endpoint));
+}
+
+}  // namespace tandemq
