@@ -80,6 +80,8 @@ gzip --best --no-name %{buildroot}/usr/share/man/*/*
 /usr/lib/systemd/system/tandemq-vip.service
 /usr/lib/systemd/system/tandemq-vip-restart.path
 /usr/lib/systemd/system/tandemq-vip-restart.service
+/usr/lib/systemd/system/tandemq-witness-change.path
+/usr/lib/systemd/system/tandemq-witness-change.service
 /usr/lib/systemd/system-preset/50-tandemq.preset
 /usr/lib/firewalld/services/tandemq*.xml
 /usr/lib/sysusers.d/tandemq.conf

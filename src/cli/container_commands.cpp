@@ -18,6 +18,13 @@ constexpr std::string_view kPairInstead =
 constexpr std::string_view kChartInstead = "The Helm chart sets up the pair";
 constexpr std::string_view kFollowerInstead =
     "Set follower.listen on the pair, and follower.of and follower.key_file on the follower";
+constexpr std::string_view kAddWitnessInstead =
+    "Set witness.address or witness.etcd, and recreate both containers, the standby first";
+constexpr std::string_view kLeaseInstead =
+    "The Helm chart makes a Lease the witness (witness.kubernetes_lease)";
+constexpr std::string_view kRemoveWitnessInstead =
+    "Unset the witness.* settings, and recreate both containers, the standby first";
+constexpr std::string_view kWitnessNeeded = "A pair in Kubernetes needs its witness";
 constexpr std::string_view kBackupInstead =
     "Let a scheduler outside the container run 'tandemqctl backup create -' in it, and save the "
     "output";
@@ -37,11 +44,11 @@ constexpr HostCommand kHostCommands[] = {
     {"pair set network", "Change replication.nodes, and recreate both containers"},
     {"pair set gateway",
      "Change failover.gateway, and recreate both containers, the standby first"},
-    {"witness add", "Set witness.etcd, and recreate both containers, the standby first", nullptr,
-     "The Helm chart makes a Lease the witness (witness.kubernetes_lease)"},
-    {"witness remove",
-     "Unset the witness.* settings, and recreate both containers, the standby first", nullptr,
-     "A pair in Kubernetes needs its witness"},
+    {"pair add-witness", kAddWitnessInstead, nullptr, kLeaseInstead},
+    {"witness add", kAddWitnessInstead, nullptr, kLeaseInstead},
+    {"pair remove-witness", kRemoveWitnessInstead, nullptr, kWitnessNeeded},
+    {"witness remove", kRemoveWitnessInstead, nullptr, kWitnessNeeded},
+    {"witness apply", kAddWitnessInstead, nullptr, kLeaseInstead},
     {"vip add", "Change vip.address, and recreate the containers of both nodes, the standby first",
      nullptr, "Clients reach the primary through the Service of vip.kubernetes_service"},
     {"vip remove",

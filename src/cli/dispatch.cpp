@@ -20,8 +20,11 @@
 #include "cli/setup/keepalived_command.hpp"
 #include "cli/setup/node_change.hpp"
 #include "cli/setup/pair_wire.hpp"
+#include "cli/setup/witness_command.hpp"
+#include "cli/setup/witness_machine.hpp"
 #include "cli/status_screen.hpp"
 #include "cli/terminal.hpp"
+#include "os/files.hpp"
 
 #include <chrono>
 #include <cstdlib>
@@ -189,6 +192,7 @@ int run_setup(const AdminClient& client, const Request& request) {
   if (const auto root = check_root(); !root) return print_error(root.error());
   catch_interruptions();
   if (const int status = run(client, request); status != kExitOk) return status;
+  if (is_witness_machine()) return kExitOk;
   for (const doctor::Diagnosis& diagnosis : diagnose(client, Json::object(), request.now))
     if (diagnosis.level != doctor::Diagnosis::Level::ok) print_error(diagnosis.text);
   return kExitOk;
@@ -197,6 +201,14 @@ int run_setup(const AdminClient& client, const Request& request) {
 template <ChangePlanner plan>
 int run_change(const AdminClient& client, const Request& request) {
   return run_node_change(client, request, plan);
+}
+
+// A witness has no admin socket, so tandemqctl itself says how it is.
+bool asks_witness_machine(const Request& request, const AdminClient& client) {
+  const std::string_view name = request.command->name;
+  return (name == "status" || name == "health" || name == "doctor" || name == "witness show") &&
+         request.socket.empty() && !request.arguments.contains("config") &&
+         is_missing(client.socket_path()) && is_witness_machine();
 }
 
 struct CliCommand {
@@ -222,6 +234,9 @@ constexpr CliCommand kCliCommands[] = {
     {"pair replace", run_setup<run_pair_create>},
     {"pair join", run_setup<run_pair_join>},
     {"pair add-follower", run_setup<run_add_follower>},
+    {"pair add-witness", run_setup<run_add_witness>},
+    {"pair remove-witness", run_setup<run_remove_witness>},
+    {"pair witness-key", run_witness_key},
     {"pair leave", run_setup<run_pair_leave>},
     {"pair plan", run_pair_plan},
     {"pair follower-key", run_follower_key},
@@ -230,6 +245,7 @@ constexpr CliCommand kCliCommands[] = {
     {"pair set gateway", run_change<plan_set_gateway>},
     {"witness add", run_change<plan_witness_add>},
     {"witness remove", run_change<plan_witness_remove>},
+    {"witness apply", run_witness_apply},
     {"vip add", run_change<plan_vip>},
     {"vip remove", run_change<plan_vip>},
     {"site follow", run_site_follow},
@@ -290,6 +306,7 @@ int run_command(Request request) {
       *found = std::filesystem::absolute(found->get<std::string>()).lexically_normal().string();
   }
   const AdminClient client(socket_of(request));
+  if (asks_witness_machine(request, client)) return show_witness_machine(request);
   const CliHandler handler = find_cli_handler(request.command->name);
   return handler != nullptr ? handler(client, request)
                             : run_on_broker(client, request, request.arguments);

@@ -22,7 +22,7 @@ TEST_CASE("in a container, a command that needs systemd says in one line what to
     CHECK_FALSE(is_for_broker(command));
     CHECK(supported.error().text.find('\n') == std::string::npos);
   }
-  CHECK(refused == 19);  // Every row of the table names a command.
+  CHECK(refused == 22);  // Every row of the table names a command.
   CHECK(check_platform_supports("backup restore", Json{{"data_dir", "/data"}}));
   CHECK(check_platform_supports("site switchover", Json{{"handover_only", true}}));
   const tests::PlatformScope pod(Platform::kubernetes);

@@ -28,7 +28,7 @@ constexpr Columns kWitnessColumns = {
     {"available", "available"}, {"age_ms", "last response", Show::duration},
     {"problem", "problem"},     {"term", "term", Show::count},
     {"primary", "primary"},     {"insync", "in sync"},
-    {"released", "released"}};
+    {"released", "released"},   {"address", "address"}};
 
 constexpr Command kPairCommands[] = {
     {.name = "drill",
@@ -70,7 +70,7 @@ constexpr Command kPairCommands[] = {
      .group = Group::setup,
      .description = "Adds this machine to a pair. It becomes the second node after 'pair create', "
                     "or a follower at another site after 'pair add-follower', and receives the "
-                    "pair's data and settings.",
+                    "pair's data and settings. After 'pair add-witness', it becomes the witness.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments =
@@ -87,6 +87,33 @@ constexpr Command kPairCommands[] = {
      .description = "Adds a new machine in place of a lost node. It works like 'pair create'.",
      .effect = Effect::changes,
      .place = Place::assisted,
+     .columns = {{"done", "done"}}},
+
+    {.name = "pair add-witness",
+     .group = Group::setup,
+     .description =
+         "Makes a third machine the witness, or replaces the witness. It shows a code and waits up "
+         "to 30 minutes for 'pair join' on that machine. It then restarts both nodes in turn, "
+         "without an outage. Run it as root, preferably on the standby.",
+     .effect = Effect::changes,
+     .place = Place::assisted,
+     .columns = {{"done", "done"}}},
+
+    {.name = "pair remove-witness",
+     .group = Group::setup,
+     .description = "Removes the witness from both nodes, without an outage. Run it as root on the "
+                    "standby. It also works if the witness no longer responds.",
+     .effect = Effect::changes,
+     .place = Place::assisted,
+     .columns = {{"done", "done"}}},
+
+    {.name = "pair witness-key",
+     .group = Group::setup,
+     .description = "Prints the key for a witness that you set up by hand. The key is derived from "
+                    "the pair's secret but does not reveal it.",
+     .effect = Effect::reads_sensitive,
+     .place = Place::assisted,
+     .arguments = {word("secret_file", "The pair's secret, such as /etc/tandemq/pair/secret.")},
      .columns = {{"done", "done"}}},
 
     {.name = "pair add-follower",
@@ -326,11 +353,13 @@ constexpr Command kPairCommands[] = {
     {.name = "witness add",
      .group = Group::setup,
      .description =
-         "Tests an etcd cluster and makes it the witness. Run it as root on the standby, then on "
+         "Tests a witness and adds it to this node. Run it as root on the standby, then on "
          "the primary; this causes one switchover. Automatic failover is off in between.",
      .effect = Effect::changes,
      .place = Place::assisted,
-     .arguments = {words("url", "Each member of the etcd cluster, such as http://192.0.2.5:2379."),
+     .arguments = {words("url",
+                         "HOST:PORT/NAME of a built-in witness, or each member of an etcd cluster, "
+                         "such as http://192.0.2.5:2379."),
                    text("user", "The user name for etcd."),
                    path("password_file", "A file with the password of that user."),
                    path("ca", "The CA certificate for etcd, in PEM."),
@@ -342,7 +371,7 @@ constexpr Command kPairCommands[] = {
     {.name = "witness remove",
      .group = Group::setup,
      .description =
-         "Removes the witness, even if it no longer responds. Run it like 'witness add'.",
+         "Removes the witness from this node, even if it is down. Run it like 'witness add'.",
      .effect = Effect::changes,
      .place = Place::assisted,
      .arguments = {kChangeAlone, kCheckOnly},
@@ -356,6 +385,23 @@ constexpr Command kPairCommands[] = {
      .effect = Effect::changes,
      .place = Place::node,
      .columns = {{"primary_uses_witness", "the primary uses it"}}},
+
+    {.name = "witness request",
+     .group = Group::internal,
+     .description = "Used by 'pair add-witness' and 'pair remove-witness' on the standby: asks the "
+                    "primary's machine to change its witness.",
+     .effect = Effect::configures,
+     .arguments = {text("address", "The new witness.address. Without it, the witness is removed.")},
+     .columns = {{"node", "asked"}}},
+
+    {.name = "witness apply",
+     .group = Group::internal,
+     .description = "Used by tandemq-witness-change.service: makes the change that 'witness "
+                    "request' has asked for.",
+     .effect = Effect::changes,
+     .place = Place::assisted,
+     .arguments = {word("request", "The file with the request.")},
+     .columns = {{"done", "done"}}},
 
     {.name = "witness init",
      .group = Group::setup,

@@ -3,7 +3,10 @@
 #include "admin/handlers/handlers.hpp"
 #include "base/fmt.hpp"
 #include "base/text.hpp"
+#include "config/config.hpp"
+#include "config/witness_address.hpp"
 #include "failover/witness/witness_protocol.hpp"
+#include "os/files.hpp"
 #include "replication/comparison.hpp"
 
 #include <chrono>
@@ -114,6 +117,19 @@ Result<Json> leave_witness(const AdminContext& admin, const Json&) {
   return ask_pair(admin, [](PairRequests& pair, auto reply) { reply(pair.leave_witness()); });
 }
 
+// The broker may not change its own settings, so it creates a file that
+// tandemq-witness-change.path waits for.
+Result<Json> request_witness(const AdminContext& admin, const Json& arguments) {
+  const auto config = current_config(admin);
+  if (!config) return tl::unexpected(config.error());
+  if (!is_in_pair(*config)) return failure("This machine is not a node of a pair.");
+  const std::string address = text_of(arguments, "address");
+  if (const auto parsed = parse_witness_address(address); !parsed && !address.empty())
+    return tl::unexpected(parsed.error());
+  const std::string path = parent_directory(config->admin_socket) + "/witness-request";
+  return replace_file(path, address).map([&] { return Json{{"node", admin.node_id}}; });
+}
+
 }  // namespace
 
 void add_pair_handlers(HandlerTable& table) {
@@ -127,6 +143,7 @@ void add_pair_handlers(HandlerTable& table) {
   table.add("witness init", write_first_record);
   table.add("witness repair", write_first_record);
   table.add("witness suspend", leave_witness);
+  table.add("witness request", request_witness);
 }
 
 }  // namespace tandemq

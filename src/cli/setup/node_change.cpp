@@ -123,6 +123,8 @@ std::string outcome_of(const AdminClient& client, const NodeChange& change) {
                                        : ". Run the same command on the other node.");
 }
 
+}  // namespace
+
 Result<std::string> change_node(const AdminClient& client, const Request& request,
                                 ChangePlanner plan) {
   const Json& arguments = request.arguments;
@@ -157,8 +159,6 @@ Result<std::string> change_node(const AdminClient& client, const Request& reques
     return tl::unexpected(done.error());
   return "Now " + outcome_of(client, *change);
 }
-
-}  // namespace
 
 int run_node_change(const AdminClient& client, const Request& request, ChangePlanner plan) {
   return print_message(request,

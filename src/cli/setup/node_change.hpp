@@ -43,7 +43,10 @@ struct NodeChange {
 using ChangePlanner = Result<NodeChange> (*)(const AdminClient&, const Request&, const NodeBefore&);
 
 // Calls `plan`, writes the changed settings to this node's files, restarts the broker, and returns
-// the exit status. Needs root. --dry-run only checks; --alone allows a primary without its standby.
+// a message. Needs root. --dry-run only checks; --alone allows a primary without its standby.
+Result<std::string> change_node(const AdminClient& client, const Request& request,
+                                ChangePlanner plan);
+// Calls change_node(), prints its result, and returns the exit status.
 int run_node_change(const AdminClient& client, const Request& request, ChangePlanner plan);
 
 // Returns the change that gives this node or its peer a new address.

@@ -17,6 +17,7 @@
 #include "cli/setup/pair_plan.hpp"
 #include "cli/setup/pair_wire.hpp"
 #include "cli/setup/remote_probes.hpp"
+#include "cli/setup/witness_machine.hpp"
 #include "config/command_words.hpp"
 #include "config/files.hpp"
 #include "config/host_port.hpp"
@@ -37,8 +38,10 @@ namespace {
 
 using Readers = ConfigFile::Readers;
 
-constexpr std::uint16_t kReplacePort = 7401;  // The running broker already uses kPairPort.
 constexpr Seconds kSyncTimeout = 60s;
+constexpr const char* kWitnessAdvice =
+    " Without a third machine as a witness, a cut between the nodes can leave two primaries, and a "
+    "node that boots alone waits for you. To add one, run 'tandemqctl pair add-witness'.";
 
 // ---------------------------------------------------------------- files
 
@@ -255,8 +258,9 @@ Result<std::string> PairCreator::form(PairWire& wire, PairNode& node, const Mach
   if (done && !replaces_) done = node.await_witness_and_command();
   const bool has_handed_over =
       done && text_of(client_.ask("status").value_or(Json::object()), "role") == "standby";
-  const std::string text = has_handed_over ? created_message(*plan, second.node, first.node)
-                                           : created_message(*plan, first.node, second.node);
+  std::string text = has_handed_over ? created_message(*plan, second.node, first.node)
+                                     : created_message(*plan, first.node, second.node);
+  if (!has_witness(config_) && route_.witness.empty()) text += kWitnessAdvice;
   const bool probes_fail = done && node.port_probes_fail();
   if (done) done = wire.finish(text);
   if (!done) return tl::unexpected(done.error());
@@ -378,6 +382,7 @@ int run_pair_join(const AdminClient& client, const Request& request) {
   if (response->contains("blockers"))
     return print_refusal(response->at("blockers").get<std::vector<std::string>>());
   if (response->contains("failed")) return print_refusal({text_of(*response, "failed")});
+  if (response->contains("witness")) return join_as_witness(*wire, *response);
 
   PairNode node(client);
   const auto files = parse_offer(*response, facts, commands);

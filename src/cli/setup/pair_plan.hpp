@@ -20,6 +20,7 @@
 namespace tandemq {
 
 inline constexpr std::uint16_t kPairPort = 7400;      // For `pair join`, then for replication.
+inline constexpr std::uint16_t kReplacePort = 7401;   // For `pair join` with a running pair.
 inline constexpr std::uint16_t kFollowerPort = 7402;  // follower.listen
 inline constexpr const char* kPairConf = "/etc/tandemq/conf.d/50-pair.conf";
 inline constexpr const char* kPairSecret = "/etc/tandemq/pair/secret";

@@ -7,6 +7,7 @@
 #include "cli/setup/node_change.hpp"
 #include "cli/setup/remote_probes.hpp"
 #include "config/options/options.hpp"
+#include "config/witness_address.hpp"
 #include "failover/witness/witness_protocol.hpp"
 
 #include <algorithm>
@@ -18,7 +19,7 @@ namespace {
 
 constexpr Seconds kLeaveTimeout = 10s;
 constexpr const char* kWitnessIsLease =
-    "The witness of this pair is a Kubernetes Lease, and this command manages only etcd. Change "
+    "The witness of this pair is a Kubernetes Lease, which this command cannot manage. Change "
     "witness.kubernetes_lease where it is set.";
 // The options of `witness add`, and their settings.
 constexpr std::array<std::pair<const char*, const char*>, 5> kWitnessOptions = {
@@ -75,6 +76,10 @@ Result<void> check_new_witness(const NodeBefore& before, const SettingValues& se
   for (const auto& [key, values] : settings)
     for (const std::string& value : values)
       if (auto set = set_value(config, *find_option(key), value); !set) return set;
+  if (has_witness(before.config) && before.config.witness.address != config.witness.address)
+    return failure(
+        "The pair has another witness. Run 'tandemqctl pair remove-witness' first, or replace it "
+        "with 'tandemqctl pair add-witness'.");
   const auto entry = probe_witness(config);
   if (!entry) return tl::unexpected(entry.error());
   const bool was_set = has_witness(before.config);
@@ -109,7 +114,8 @@ Result<void> check_removal(const NodeBefore& before) {
   const Json differences = peer.value("different_settings", Json::array());
   if (text_of(status, "role") == "primary" && peer.value("connected", false) &&
       !part_of(status, "witness").value("available", true) &&
-      std::ranges::count(differences, Json("witness.etcd")) == 0)
+      std::ranges::count(differences, Json("witness.etcd")) == 0 &&
+      std::ranges::count(differences, Json("witness.address")) == 0)
     return failure("The witness does not respond. Run this command on the standby first.");
   return check_same_version(before);
 }
@@ -179,7 +185,9 @@ Result<NodeChange> plan_witness_add(const AdminClient& client, const Request& re
   if (!before.config.witness.kubernetes_lease.empty()) return failure(kWitnessIsLease);
   const auto urls = words_at(request.arguments, "url");
   if (!urls) return tl::unexpected(urls.error());
-  NodeChange change{"this node has the witness " + urls->front(), {{"witness.etcd", *urls}}};
+  const bool is_built_in = urls->size() == 1 && parse_witness_address(urls->front());
+  NodeChange change{"this node has the witness " + urls->front(),
+                    {{is_built_in ? "witness.address" : "witness.etcd", *urls}}};
   for (const auto& [option, key] : kWitnessOptions) {
     auto values = words_at(request.arguments, option);
     if (!values) return tl::unexpected(values.error());
@@ -201,7 +209,7 @@ Result<NodeChange> plan_witness_add(const AdminClient& client, const Request& re
 Result<NodeChange> plan_witness_remove(const AdminClient& client, const Request&,
                                        const NodeBefore& before) {
   if (!before.config.witness.kubernetes_lease.empty()) return failure(kWitnessIsLease);
-  NodeChange change{"this node has no witness", {{"witness.etcd", {}}}};
+  NodeChange change{"this node has no witness", {{"witness.address", {}}, {"witness.etcd", {}}}};
   for (const auto& option : kWitnessOptions) change.settings[option.second] = {};
   change.check = [&before] { return check_removal(before); };
   if (before.files.keepalived_conf.empty())

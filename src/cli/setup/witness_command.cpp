@@ -1,0 +1,194 @@
+#include "cli/setup/witness_command.hpp"
+
+#include "base/fmt.hpp"
+#include "base/ip_address.hpp"
+#include "base/text.hpp"
+#include "cli/config_pull.hpp"
+#include "cli/output.hpp"
+#include "cli/service.hpp"
+#include "cli/settings_source.hpp"
+#include "cli/setup/client_route.hpp"
+#include "cli/setup/invitation.hpp"
+#include "cli/setup/node_change.hpp"
+#include "cli/setup/pair_plan.hpp"
+#include "cli/setup/remote_probes.hpp"
+#include "config/text_files.hpp"
+#include "config/vip_addresses.hpp"
+#include "config/witness_address.hpp"
+#include "failover/witness/link_witness.hpp"
+#include "os/entropy.hpp"
+#include "os/files.hpp"
+
+#include <algorithm>
+
+namespace tandemq {
+namespace {
+
+constexpr Seconds kOtherNodeTimeout = 90s;
+constexpr Seconds kWitnessRequestTimeout = 15s;
+
+bool has_other_witness(const Json& status) {
+  const Json keys = part_of(status, "peer").value("different_settings", Json::array());
+  return std::ranges::any_of(
+      keys, [](const Json& key) { return key == "witness.address" || key == "witness.etcd"; });
+}
+
+// Returns the status of a node that can change the witness of both nodes.
+Result<Json> status_in_sync(const AdminClient& client) {
+  auto status = client.ask("status");
+  if (!status) return status;
+  if (part_of(*status, "peer").empty() || part_of(*status, "other_site").contains("followed"))
+    return failure("This machine is not a node of a pair: 'tandemqctl pair create' makes one.");
+  if (part_of(*status, "peer").value("in_sync", false)) return status;
+  return failure(
+      "The nodes of the pair are not in sync: try again when they are. If the other node is lost, "
+      "'tandemqctl witness remove --alone' removes the witness from this one.");
+}
+
+// Gives this node the witness at `address`, or none if that is empty.
+Result<std::string> set_own_witness(const AdminClient& client, Request request,
+                                    const std::string& address) {
+  request.arguments = {{"url", address}};
+  return change_node(client, request, address.empty() ? plan_witness_remove : plan_witness_add);
+}
+
+// Only a standby can send a command to the other node.
+Result<void> ask_other_node(const AdminClient& client, const std::string& address) {
+  const auto asked = poll_until(kWitnessRequestTimeout, [&]() -> Result<Json> {
+    auto status = client.ask("status");
+    if (!status || !has_other_witness(*status)) return status;
+    if (text_of(*status, "role") == "primary")
+      if (auto moved = client.ask("switchover"); !moved) return moved;
+    return client.ask("witness request",
+                      address.empty() ? Json::object() : Json{{"address", address}});
+  });
+  return asked ? Result<void>() : failure(asked.error().text);
+}
+
+Result<void> set_witness_of_both(const AdminClient& client, const Request& request,
+                                 const std::string& address) {
+  print_note(address.empty() ? "Removing the witness from both nodes, one after the other."
+                             : "Adding the witness to both nodes, one after the other.");
+  if (auto own = set_own_witness(client, request, address); !own)
+    return tl::unexpected(own.error());
+  const auto is_complete = [&] {
+    const auto status = status_in_sync(client);
+    if (!status || has_other_witness(*status)) return false;
+    const Json witness = part_of(*status, "witness");
+    return address.empty() || (witness.value("available", false) &&
+                               witness.value("insync", Json::array()).size() == 2);
+  };
+  const Result<void> asked = ask_other_node(client, address);
+  if (asked) poll_until(kOtherNodeTimeout, [&] { return is_interrupted() || is_complete(); });
+  if (is_complete()) return {};
+  return failure(
+      "This node has the change, but the other one has not completed it, so automatic failover may "
+      "be off. {} Run 'tandemqctl witness {}' there.",
+      asked ? "'journalctl -u tandemq-witness-change' on that node says why." : asked.error().text,
+      address.empty() ? "remove" : "add " + address);
+}
+
+// Sends the pair's key to the machine that has joined, and tests it. Returns its witness.address.
+Result<std::string> install_witness(PairWire& wire, const JoiningMachine& machine, Config config,
+                                    const std::string& pair) {
+  const auto secrets = read_secrets(config.replication.secret_file);
+  if (!secrets) return tl::unexpected(secrets.error());
+  const Json offer{{"witness", pair}, {"key", witness_key_text(*secrets)}};
+  const auto ready = wire.send(offer).and_then([&] { return wire.receive(kStepTimeout); });
+  if (!ready) return tl::unexpected(ready.error());
+  if (!ready->contains("port")) return failure(text_of(*ready, "failed"));
+  const std::string host = format_ip_address(machine.link.theirs.address.unmapped());
+  const std::string endpoint = format_host_port(host, ready->value("port", std::uint16_t{0}));
+  config.witness = {};
+  config.witness.address = fmt::format("{}/{}", endpoint, pair);
+  const auto entry = probe_witness(config);
+  if (!entry) static_cast<void>(wire.send({{"failed", entry.error().text}}));
+  if (!entry) return tl::unexpected(entry.error());
+  return wire.finish("This machine is now a witness. The other command sets up the two nodes.")
+      .map([&] { return config.witness.address; });
+}
+
+std::vector<std::string> witness_blockers(const JoiningMachine& machine, const Config& config) {
+  const MachineFacts& facts = machine.facts;
+  if (facts.sessions + facts.messages > 0 && !machine.discard)
+    return {fmt::format(
+        "{} is a broker with {} sessions and {} retained messages, and a witness serves no "
+        "clients: to stop that broker, add --discard to 'pair join'.",
+        facts.node, facts.sessions, facts.messages)};
+  if (is_among(facts.addresses, host_in(config.replication.peer)))
+    return {"A witness must be a third machine, and not a node of the pair."};
+  return {};
+}
+
+}  // namespace
+
+int run_add_witness(const AdminClient& client, const Request& request) {
+  const auto config = valid_config(read_settings(kConfigFile));
+  if (!config) return print_error(config.error());
+  const auto status = status_in_sync(client);
+  if (!status) return print_error(status.error());
+  if (is_missing(kPairConf))
+    return print_error(
+        "This command is for a pair that 'tandemqctl pair create' has set up. "
+        "docs/guides/witness.md says how to set up a witness manually.");
+  // cluster.id is often left at its default, so it cannot tell the pairs of a witness apart.
+  const auto current = parse_witness_address(config->witness.address);
+  const std::string pair =
+      current ? current->pair
+              : fmt::format("{}-{}-{}", config->node_id, text_of(part_of(*status, "peer"), "node"),
+                            format_hex(Entropy().take_number()));
+  MachineFacts own;
+  own.addresses = network_addresses().value_or(own.addresses);
+  std::string address;
+  const int invited = invite(
+      {inviting_address(client_route_of(*config), own, *config), kReplacePort,
+       [&](const JoiningMachine& machine) { return witness_blockers(machine, *config); },
+       [&](PairWire& wire, const JoiningMachine& machine) {
+         return install_witness(wire, machine, *config, pair).map([&](const std::string& found) {
+           address = found;
+           return machine.facts.node + " is ready to be the witness.";
+         });
+       }});
+  if (invited != kExitOk) return invited;
+  // The nodes must never use different witnesses, so an old one is first removed from both.
+  const bool replaces =
+      address != config->witness.address && (has_witness(*config) || has_other_witness(*status));
+  Result<void> done = replaces ? set_witness_of_both(client, request, "") : Result<void>();
+  if (done) done = set_witness_of_both(client, request, address);
+  return print_message(request, done.map([&] {
+    return fmt::format(
+        "Both nodes use the witness {}. The pair now survives the loss of any one of the three "
+        "machines, and never has two primaries.",
+        address);
+  }));
+}
+
+int run_remove_witness(const AdminClient& client, const Request& request) {
+  const auto done = status_in_sync(client).and_then(
+      [&](const Json&) { return set_witness_of_both(client, request, ""); });
+  return print_message(request, done.map([] { return std::string("The pair has no witness."); }));
+}
+
+// The broker has written the file, so root reads it with the broker's rights, and validates it.
+int run_witness_apply(const AdminClient& client, const Request& request) {
+  if (const auto root = check_root(); !root) return print_error(root.error());
+  const std::string path = text_of(request.arguments, "request");
+  const auto text = [&] {
+    const ActingAs broker(client.broker_user());
+    return read_plain_file(path);
+  }();
+  if (!text) return print_error(text.error());
+  if (!*text || (!(*text)->empty() && !parse_witness_address(**text)))
+    return print_error(path + " does not hold a request to change the witness.");
+  return print_message(request, set_own_witness(client, request, **text));
+}
+
+int run_witness_key(const AdminClient&, const Request& request) {
+  const auto secrets = read_secrets(text_of(request.arguments, "secret_file"));
+  if (!secrets) return print_error(secrets.error());
+  const std::string text(trim(witness_key_text(*secrets)));
+  print_text((request.json ? json_text(Json{{"key", text}}) : text) + "\n");
+  return kExitOk;
+}
+
+}  // namespace tandemq
