@@ -16,9 +16,10 @@ std::span<const Command> commands() {
   using namespace command_table;
   static const std::vector<Command> all = [] {
     std::vector<Command> joined;
-    for (const auto part : {node_commands(), alert_commands(), pair_commands(), bridge_commands(),
-                            client_commands(), topic_commands(), store_commands(), user_commands(),
-                            acl_commands(), config_commands(), account_commands()})
+    for (const auto part :
+         {node_commands(), alert_commands(), pair_commands(), diverged_commands(),
+          bridge_commands(), client_commands(), topic_commands(), store_commands(), user_commands(),
+          acl_commands(), config_commands(), account_commands()})
       joined.insert(joined.end(), part.begin(), part.end());
     std::stable_partition(joined.begin(), joined.end(), is_public_command);
     return joined;

@@ -16,6 +16,7 @@ std::span<const Command> account_commands();
 std::span<const Command> node_commands();
 std::span<const Command> alert_commands();
 std::span<const Command> pair_commands();
+std::span<const Command> diverged_commands();
 std::span<const Command> bridge_commands();
 std::span<const Command> client_commands();
 std::span<const Command> topic_commands();
