@@ -70,9 +70,11 @@ bool PairController::makes_way_for(Term peer_term, const PairView& view) const {
 }
 
 // Heartbeats are faster than a new connection, and clients follow the newer term within moments.
+// Version 1.0.0 never sets `yields`, not even while it has a standby.
 bool PairController::hears_lone_primary(const PairView& view) const {
   const HeartbeatFrame* const peer = view.heartbeat == nullptr ? nullptr : view.heartbeat->peer();
-  return peer != nullptr && peer->leads && !peer->yields && peer->term < file_.state().term_seen &&
+  return peer != nullptr && peer->leads && !peer->yields && !peer->in_sync &&
+         peer->term < file_.state().term_seen &&
          view.now - view.heartbeat->received_at() < settings().heartbeat_timeout &&
          makes_way_for(peer->term, view);
 }
