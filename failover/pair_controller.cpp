@@ -322,14 +322,15 @@ void PairController::on_term_begun(const Result<void>& done) {
 }
 
 // If the standby may have taken over, node.state keeps the role, so that this node leads again if
-// the standby did not lead. A standby may begin a term and die before it leads in it.
+// the standby did not lead. A standby may begin a term and die before it leads in it. With a
+// witness, the role only tells that the end of the log was never acknowledged.
 bool PairController::end_run(bool aside) {
   if (std::exchange(ended_, true)) return false;
   const Feed* const feed = get_view_().feed;
   if (feed == nullptr) return true;
   const bool was_paired = file_.state().role == NodeState::Role::primary;
   const bool may_lead_again = feed->switchover_phase() == Switchover::Phase::offered ||
-                              (was_paired && machine_.is_superseded());
+                              (was_paired && (machine_.is_superseded() || uses_witness()));
   ends_as_standby_ = demotes_ || !(aside || may_lead_again);
   write_last_role();
   return true;
