@@ -6,6 +6,7 @@
 #include "core/disk_guard.hpp"
 #include "core/memory_guard.hpp"
 #include "failover/eligibility.hpp"
+#include "os/files.hpp"
 #include "pair/pair_service.hpp"
 #include "recovery/diverged.hpp"
 #include "recovery/set_aside.hpp"
@@ -278,7 +279,10 @@ Result<void> LogReceiver::export_tail(Lsn fork, const Position& end) {
   if (fork >= end.lsn) return {};
   const std::string directory = config_.data_dir + "/diverged";
   const Lsn from = std::max(fork + 1, data_.store->first_lsn());
-  const SetAsideFacts facts{may_be_acknowledged(end), from == fork + 1, &*data_.state,
+  // A primary that lacks this node's whole last term cannot have been its standby in that term.
+  const TermHistory& terms = data_.state->terms();
+  const bool lacks_term = terms.empty() || fork < terms.back().first;
+  const SetAsideFacts facts{lacks_term || may_be_acknowledged(end), from == fork + 1, &*data_.state,
                             &*data_.store};
   if (from > end.lsn) return set_aside(diverged_store_path(directory, end), facts);
   auto exported = export_diverged(*data_.store, from, end, directory);
@@ -365,7 +369,14 @@ Result<void> LogReceiver::save_damaged_tail() {
   if (!path) return failure("the damaged store cannot be kept: " + path.error().text);
   log_->error("replication: {} may lack data that cannot be read here: the store is kept in {}",
               peer_, *path);
-  return {};
+  // An entry without data keeps the loss a problem until the operator dismisses it.
+  const std::string directory = config_.data_dir + "/diverged";
+  const std::string entry = diverged_store_path(directory, {standby_.end().term, fork + 1, 0});
+  return make_private_directory(directory)
+      .and_then([&] { return make_private_directory(entry); })
+      .and_then([&] {
+        return write_note(entry, {.status = SetAsideNote::Status::open, .needs_review = true});
+      });
 }
 
 // The old data stay until the new ones are complete, so there must be space for both.

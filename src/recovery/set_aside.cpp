@@ -78,8 +78,12 @@ void survey_record(TailSurvey& survey, const OpenedRecord& record) {
   for (std::size_t index = 0; index < record.mutations.size(); ++index) {
     const Mutation& mutation = record.mutations[index];
     if (std::holds_alternative<ConfigPut>(mutation)) survey.note.needs_review = true;
-    if (const auto* cleared = std::get_if<RetainedCleared>(&mutation))
+    // This may be an expiry, but also a deletion that was acknowledged, and that no replay repeats.
+    if (const auto* cleared = std::get_if<RetainedCleared>(&mutation)) {
       survey.retained.erase(cleared->topic);
+      survey.acknowledges = survey.note.needs_review = true;
+      survey.cover(record.at);
+    }
     const auto* const stored = std::get_if<MessageStored>(&mutation);
     if (stored == nullptr) continue;
     const Message& message = *stored->message;
