@@ -51,6 +51,7 @@ class LinkWitness final : public QueuedWitness {
   const WitnessAddress address_;
   const PairSecrets secrets_;
   const Milliseconds link_timeout_;  // Longer than a job, whose own deadline comes first.
+  std::vector<std::string> link_secrets_;
   PeerDialler dialler_;
   std::unique_ptr<PeerLink> link_;
   asio::steady_timer timer_;
@@ -69,6 +70,11 @@ void LinkWitness::begin() {
   timer_.async_wait([this, running = std::weak_ptr(running_)](const asio::error_code&) {
     if (!running.expired()) fail("it does not respond in time");
   });
+  // The witness checks the key only for a new link, and must not first refuse it in a failover.
+  if (std::vector<std::string> secrets = secrets_(); secrets != link_secrets_) {
+    link_secrets_ = std::move(secrets);
+    link_.reset();
+  }
   if (link_) return link_->send(request_for(job()));
   dialler_.dial(address_.endpoint, link_timeout_, [this](Result<asio::ip::tcp::socket> socket) {
     if (socket) return open(std::move(*socket));
@@ -78,9 +84,8 @@ void LinkWitness::begin() {
 }
 
 void LinkWitness::open(asio::ip::tcp::socket socket) {
-  const std::vector<std::string> secrets = secrets_();
   const Channel::Identity us{kWitnessCluster, address_.pair,
-                             witness_key_of(secrets.at(refusals_ % secrets.size())),
+                             witness_key_of(link_secrets_.at(refusals_ % link_secrets_.size())),
                              entropy_.take_bytes(kNonceBytes)};
   link_ = std::make_unique<PeerLink>(std::move(socket), nullptr, Channel::Side::dialler, us,
                                      link_timeout_);

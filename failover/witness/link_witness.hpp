@@ -30,7 +30,7 @@ std::string witness_key_of(const std::string& secret);
 std::string witness_key_text(const std::vector<std::string>& secrets);
 std::string witness_key_path(const std::string& keys_dir, const std::string& pair);
 
-// Creates the witness without contacting it. `secrets` is called for each new link.
+// Creates the witness without contacting it. `secrets` is called for each request.
 std::unique_ptr<Witness> make_link_witness(asio::io_context& io, WitnessAddress address,
                                            PairSecrets secrets, Milliseconds timeout);
 

@@ -131,6 +131,7 @@ void print_warnings(const Configuration& configuration) {
 }
 
 int serve_witness(const Config& config, Logger& log) {
+  raise_open_files_max();  // Strangers' connections must not keep it from writing a record.
   asio::io_context io(1);
   WitnessServer server(io, config.data_dir, config.witness.keys_dir,
                        [&log](const failover::LogLine& line) {

@@ -153,8 +153,11 @@ int run_add_witness(const AdminClient& client, const Request& request) {
   // The nodes must never use different witnesses, so an old one is first removed from both.
   const bool replaces =
       address != config->witness.address && (has_witness(*config) || has_other_witness(*status));
-  Result<void> done = replaces ? set_witness_of_both(client, request, "") : Result<void>();
-  if (done) done = set_witness_of_both(client, request, address);
+  if (const auto removed = replaces ? set_witness_of_both(client, request, "") : Result<void>();
+      !removed)
+    return print_error(removed.error());
+  const Result<void> done = set_witness_of_both(client, request, address);
+  if (!done && replaces) print_note("The old witness has been removed from both nodes.");
   return print_message(request, done.map([&] {
     return fmt::format(
         "Both nodes use the witness {}. The pair now survives the loss of any one of the three "
