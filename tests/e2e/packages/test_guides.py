@@ -10,7 +10,7 @@ from support import wire
 from support.certificates import Authority
 from support.crash_load import Load
 from support.etcd import Etcd
-from support.guides import Booted, await_good, commands_of
+from support.guides import Booted, await_good, commands_of, commands_under
 from support.machine import TIMEOUT_S
 from support.netns import VIP
 from support.pairing import ONE_PAIR_AT_A_TIME, SETTINGS, creating, pair_up
@@ -102,7 +102,8 @@ async def change_the_pair(pair, etcd):
     await load.begin()
     for guide in ("gateway", "node-address", "replication-network", "witness"):
         await begin_with_a(load, a, b)
-        for name, command in commands_of(guide):
+        for name, command in (commands_under(guide, "Use etcd as the witness")
+                              if guide == "witness" else commands_of(guide)):
             command = command.replace("eth0", "clients")
             if command.startswith("sysctl"):  # /proc/sys is read-only inside the container.
                 a.network.run(name, command.split())
