@@ -399,7 +399,7 @@ TEST_CASE("a second path asks a standby to write down that it is outdated, once 
   CHECK_FALSE(node.controller.own_beat().leads);
   CHECK(node.controller.own_beat().in_sync);
   REQUIRE(node.controller.record_outdated());
-  CHECK(node.controller.own_beat().outdated);
+  CHECK(node.controller.make_hello("a").outdated);
 }
 
 TEST_CASE("the fence command runs once at a time, whoever wants it") {
