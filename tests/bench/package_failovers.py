@@ -4,6 +4,7 @@ The packages take turns. Needs root, `make ci-deps` and an idle machine."""
 
 import argparse
 import collections
+import itertools
 import pathlib
 import random
 import signal
@@ -18,6 +19,7 @@ from support.plant import Plant  # noqa: E402
 
 RATE = 200  # Messages a second.
 REST_S = (3, 4)  # Random, so that the faults are not in step with the heartbeats.
+WITNESSES = {"none": False, "built-in": True, "etcd": "etcd"}
 FAULTS = {
     "process killed": lambda primary: primary.signal(signal.SIGKILL),
     "switchover": lambda primary: primary.run("tandemqctl", "switchover"),
@@ -25,10 +27,11 @@ FAULTS = {
 }
 
 
-def measure(package, options):
+def measure(package, witness, options):
     """Yields each fault, and the longest time without an acknowledgement in seconds."""
     with Plant() as pair:
-        pair.build(package=package, rate=RATE, router=options.router, cards=options.cards)
+        pair.build(package=package, rate=RATE, router=options.router, cards=options.cards,
+                   witness=WITNESSES[witness])
         for name, fault in FAULTS.items():
             primary, standby = pair.roles()
             time.sleep(random.uniform(*REST_S))
@@ -45,17 +48,19 @@ def main():
     parser.add_argument("--rounds", type=int, default=7)
     parser.add_argument("--cards", type=int, choices=(1, 2), default=1)
     parser.add_argument("--no-router", dest="router", action="store_false")
+    parser.add_argument("--witness", choices=WITNESSES, nargs="+", default=["none"])
     options = parser.parse_args()
+    setups = list(itertools.product(options.packages, options.witness))
     outages = collections.defaultdict(list)
-    for package in options.packages * options.rounds:
-        for name, seconds in measure(package, options):
-            outages[name, package].append(seconds)
+    for setup in setups * options.rounds:
+        for name, seconds in measure(*setup, options):
+            outages[name, setup].append(seconds)
     print("seconds          median    min    max")
     for name in FAULTS:
-        for package in options.packages:
-            times = outages[name, package]
+        for package, witness in setups:
+            times = outages[name, (package, witness)]
             print(f"{name:16} {statistics.median(times):6.3f} {min(times):6.3f} {max(times):6.3f}  "
-                  f"{package}")
+                  f"{package}, witness: {witness}")
 
 
 if __name__ == "__main__":

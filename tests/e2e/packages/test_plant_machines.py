@@ -25,7 +25,7 @@ BUSY = 250  # Messages a second.
 
 def serve_alone(pair, survivor):
     """Only a witness can tell the survivor that it may serve. Otherwise it asks the operator."""
-    if not pair.etcd:
+    if not pair.witness:
         pair.await_problem(survivor, FORCE)
         assert not survivor.is_primary() and survivor.health() != "good"
         survivor.run(*FORCE.split())
@@ -121,7 +121,7 @@ def test_with_written_a_power_cut_loses_messages_and_the_pair_says_so(plant):
     pair.await_problem(pair.roles()[0], "^possible_loss", "flushed")
 
 
-@variants(lost=ROLES, witness=(False, True))
+@variants(lost=ROLES, witness=(False, True, "etcd"))
 def test_only_one_machine_boots_after_a_power_cut(plant, layout, lost):
     pair = plant(**layout)
     _, survivor = pair.victim_and_survivor(lost)

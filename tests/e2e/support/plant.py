@@ -159,7 +159,7 @@ class Plant:
         self.network = self._closing(Network())
         self.vip = VIP
         self.nodes = []
-        self.sensor = self.etcd = self._stalls = None
+        self.sensor = self.witness = self._stalls = None
         self.notes = []  # Observations for outcome().
 
     def __enter__(self):
@@ -178,12 +178,13 @@ class Plant:
         """Returns when the pair is whole and serves the sensor. With `router`, the default gateway
         responds to pings. The first card is in the network `clients`, the second in `replication`.
         Node a runs `pair create`, and hands over if `primary` is b. `settings` are lines for
-        90-local.conf on both nodes. `rate` is in messages a second."""
+        90-local.conf on both nodes. `witness` is True for a built-in one, or "etcd". `rate` is in
+        messages a second."""
         package = package or built_package()
         self._lay_cables(cards, ipv6)
         self.set_router(router)
-        if witness:
-            self.etcd = Etcd(self.network, host="far", interface="clients")
+        if witness == "etcd":
+            self.witness = Etcd(self.network, host="far", interface="clients")
 
         def install(host):
             node = self._closing(Server(self.network, host, Disk(disk_bytes), suite=suite))
@@ -200,10 +201,14 @@ class Plant:
         a, b = self.nodes = in_parallel(install, "ab")
         pair_up(a, b, invitation=(
             "create", f"{self.vip}/{64 if ipv6 else 24}",
-            *([f"--witness={self.etcd.url}"] if witness else [])))
+            *([f"--witness={self.witness.url}"] if self.witness else [])))
+        if witness is True:
+            self.witness = self._closing(Machine(self.network, "far"))
+            self.witness.install(package)
+            pair_up(b, self.witness, invitation=("add-witness",))
         a.run("tandemqctl", "passwd", "set", wire.LOGIN[0], input=wire.LOGIN[1])
         if self.roles()[0].host != primary:
-            a.run("tandemqctl", "switchover")
+            self.roles()[0].run("tandemqctl", "switchover")
             self.roles()
         self.sensor = self._closing(Sensor(self.network, self.vip, rate))
         self.await_service()
