@@ -179,7 +179,7 @@ TEST_CASE("only the problems of a pair mention a second node") {
   const std::vector of_pair = {no_heartbeats,  port_blocked,      vip_conflict,   no_standby,
                                standby_behind, modes_differ,      kubernetes_api, relay_failed,
                                resyncing,      two_primary_sites, standby_sink,   standby_not_ready,
-                               unreachable};
+                               unreachable,    set_aside};
   for (std::size_t i = 0; i < kProblemKinds; ++i) {
     const ProblemRule& rule = rule_of(static_cast<ProblemKind>(i));
     if (std::ranges::count(of_pair, rule.kind) > 0) continue;
