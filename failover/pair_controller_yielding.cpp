@@ -7,21 +7,29 @@
 
 namespace tandemq::failover {
 
-// With a witness, the record decides. A node that could not lead must not make its peer yield.
+// With a witness, the record decides. A node that could not lead must not make its peer yield, nor
+// may one that has accepted the peer's term, because it is about to cut its log.
 std::optional<Lsn> PairController::acknowledged(const PairView& view) const {
   const NodeState& state = file_.state();
   const bool is_unfit = state.damage != NodeState::Damage::none || state.is_follower ||
                         state.is_duplicate || view.restored || view.takes_snapshot ||
                         view.standby.differs || (view.feed == nullptr && !view.blocker.empty());
   const bool has_standby = view.feed != nullptr && view.has_link;
-  if (uses_witness() || is_unfit || has_standby || view.terms == nullptr) return std::nullopt;
+  const bool is_standby = state.role == NodeState::Role::standby;
+  const bool has_lost =
+      is_standby && view.end.term < state.term_seen && state.term_seen.node != config_.term_number;
+  if (uses_witness() || is_unfit || has_standby || has_lost || view.terms == nullptr)
+    return std::nullopt;
   const bool has_served = view.feed != nullptr && view.feed->has_acknowledged();
   const Lsn last = has_served ? view.end.lsn : std::min(acknowledged_, view.end.lsn);
-  // A standby that was in sync has all that was acknowledged in this term. So only a peer that
-  // lacks the whole term can lack any of that.
-  const bool was_paired = state.role == NodeState::Role::primary &&
-                          config_.mode != ReplicationMode::async && !view.terms->empty();
-  return was_paired ? std::min(last, view.terms->back().first) : last;
+  // The peer has had all that was acknowledged in the last term if it was this node's standby, or
+  // if it led without waiting for this node. It can then lack any of that only with the whole term.
+  const bool was_paired =
+      state.role == NodeState::Role::primary && config_.mode != ReplicationMode::async;
+  const bool has_followed = is_standby && acknowledged_ == UINT64_MAX;  // Since this run began.
+  const bool was_behind = has_followed && !view.standby.in_sync;
+  const bool is_shared = (was_paired || was_behind) && !view.terms->empty();
+  return is_shared ? std::min(last, view.terms->back().first) : last;
 }
 
 // Returns the refusal for `hello` if either node yields.
