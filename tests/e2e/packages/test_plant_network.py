@@ -24,6 +24,7 @@ def test_a_standby_whose_cable_fails_changes_nothing_for_clients(plant, layout, 
 
 @variants(reboots=(False, True))
 def test_a_standby_that_has_led_in_isolation_yields(plant, layout, reboots):
+    """Now and then the sensor reaches it first. The pair must then report the messages."""
     pair = plant(router=False, **layout)
     primary, standby = pair.roles()
     with pair.dead_ports(standby, carrier=True):
@@ -33,8 +34,12 @@ def test_a_standby_that_has_led_in_isolation_yields(plant, layout, reboots):
             standby.boot()
         pair.let_last(scaled(4, 20))
         pair.await_service(primary)
-    assert pair.expect_recovery() is primary
-    assert "this node yields" in standby.text()
+    if pair.roles()[0] is primary:
+        assert "this node yields" in standby.text()
+    else:
+        pair.await_problem(standby, "^set_aside")
+        standby.run("tandemqctl", "diverged", "replay")
+    pair.expect_recovery()
 
 
 @variants(router=(True, False), cards=(2, 1), carrier=(True, False), witness=(False, True),
