@@ -385,7 +385,8 @@ TEST_CASE("a copy that is made while others write has a log that leads on from i
   log.join();
   tables.join();
   for (const auto& [path, done] : copies) {
-    REQUIRE_MESSAGE(done.has_value(), (done ? "" : done.error().text));
+    const std::string error = done ? "" : done.error().text;
+    REQUIRE(error == "");
     CHECK_FALSE(store->checkpoint(path).has_value());
     const auto copy = opened(path);
     CHECK(table_of(*copy, Table::queue).size() == 100);
