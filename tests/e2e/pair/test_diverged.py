@@ -101,6 +101,7 @@ def diverge(one):
     one.until(lambda: tails(a), "the tail to be cut off")
     one.until(lambda: time.monotonic() > expired_at, "a message to expire")
     (tail,) = tails(a)
+    one.until(lambda: tails(one.nodes[1]) == [tail], "b to list it too")
     return tail
 
 
@@ -144,7 +145,6 @@ def test_what_one_node_took_alone_is_shown_and_published_again(pair):
     assert tail["records"] == tail["last_lsn"] - tail["first_lsn"] + 1
     assert name == f"diverged-{tail['term']}-{tail['first_lsn']}"
     assert (tail["node"], tail["state"]) == ("a", "open")
-    one.until(lambda: tails(b) == [tail], "b to list it too")
 
     messages = rows(a, "diverged", "show", name, "--messages")
     assert [row.get("payload") for row in messages] == [
