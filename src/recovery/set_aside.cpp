@@ -36,7 +36,7 @@ bool is_sparkplug_data(const Message& message) {
   return parse_sparkplug(message.topic).type != SparkplugTopic::Type::none;
 }
 
-// What the records of a tail tell. A damaged tail is read as far as possible.
+// A summary of the records of a tail. A damaged tail is read as far as possible.
 struct TailSurvey {
   SetAsideNote note;
   bool acknowledges = false;

@@ -43,7 +43,7 @@ struct SetAsideNote {
   std::map<std::string, std::uint64_t> progress{};
 };
 
-// What the node that sets data aside knows about them.
+// The facts that a node has about the data that it sets aside.
 struct SetAsideFacts {
   bool may_be_acknowledged = true;
   bool is_complete = true;       // Whether the tail has all records after the fork.

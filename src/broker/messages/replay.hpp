@@ -19,7 +19,7 @@ struct ReplayTotals {
   std::uint64_t published = 0;
   std::uint64_t no_subscriber = 0;  // Included in `published`.
   std::uint64_t skipped = 0;
-  std::map<std::string, std::uint64_t> reasons;  // What was left out, and how often.
+  std::map<std::string, std::uint64_t> reasons;  // The omissions, counted by reason.
 };
 
 // Replays the messages in order. Fails, and replays none, if the disk is nearly full.
