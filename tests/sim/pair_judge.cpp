@@ -101,12 +101,16 @@ void PairJudge::welcomed(NodeIndex node, Term term, const NodeState& file) {
 
 void PairJudge::released(NodeIndex node, const Position& end, Lsn lsn) {
   Position at;
+  bool acknowledges = false;
   walk(end, [&](const Key& key, Known& known) {
     if (key.first > lsn) return true;
     if (key.first == lsn) at = {key.second, key.first, known.chain};
+    if (known.acknowledges && !known.released && !std::exchange(acknowledges, true))
+      acknowledged_ = {key.second, key.first, known.chain};
     return !std::exchange(known.released, true);
   });
   if (at.lsn == 0) return;
+  if (may_drop_idle_term_ && at.term < released_.term) yielded_to(at);
   if (!contains(at, released_) && !contains(released_, at)) {
     // With `async` a primary waits for no standby, so it acknowledges until it notices a partition.
     if (config_.mode == ReplicationMode::async && at.term < released_.term && !may_miss_)

@@ -56,6 +56,9 @@ class PairJudge {
 
   // From now on something that was acknowledged may be missing.
   void permit_loss(const std::string& why);
+  // From now on a standby may take over from a live primary, which may miss that. The standby's
+  // term may then be dropped, but only if it has acknowledged nothing.
+  void permit_idle_term() { may_drop_idle_term_ = true; }
   [[nodiscard]] bool may_miss() const { return may_miss_; }
   // Both have come to rest at this position.
   void rests_at(const Position& end);
@@ -66,6 +69,8 @@ class PairJudge {
   [[nodiscard]] const std::vector<std::string>& findings() const { return findings_; }
   [[nodiscard]] bool contains(const Position& end, const Position& record) const;
   [[nodiscard]] const Position& last_released() const { return released_; }
+  // Returns the last released record that a client relies on; see journal/acknowledgements.hpp.
+  [[nodiscard]] const Position& last_acknowledged() const { return acknowledged_; }
 
   struct Counts {
     int leads = 0;
@@ -97,9 +102,11 @@ class PairJudge {
   std::ostream* const story_;
   std::map<Key, Known> records_;
   std::map<Term, NodeIndex> leaders_;
-  Position released_;             // The last record whose outputs have left.
+  Position released_;  // The last record whose outputs have left.
+  Position acknowledged_;
   std::array<bool, 2> failed_{};  // Since they were in sync last.
   bool may_miss_ = false;
+  bool may_drop_idle_term_ = false;
   Counts counts_;
   std::vector<std::string> findings_;
 };
