@@ -94,9 +94,17 @@ bool has_outlasted_primary(const Facts& facts, const Settings& settings, Instant
           facts.gateway_at >= silent_since + settings.heartbeat_timeout);
 }
 
+// Returns whether this primary was never offline for long enough to be replaced. A standby that has
+// answered a ping waits for a whole timeout, so a gap that ends early in that time is harmless.
+bool has_stayed_online(const Facts& facts, const Settings& settings) {
+  return has_no_gap(facts, settings) ||
+         (settings.policy == FailoverPolicy::gateway &&
+          facts.gateway_since <= facts.promised_at + settings.takeover_gap());
+}
+
 // Returns whether this primary has had a network for as long as its standby could have taken over.
 bool has_outlasted_standby(const Facts& facts, const Settings& settings) {
-  return has_no_gap(facts, settings) &&
+  return has_stayed_online(facts, settings) &&
          (settings.policy != FailoverPolicy::gateway ||
           facts.gateway_at >= facts.contact_at + settings.replication_timeout);
 }
@@ -174,16 +182,16 @@ bool is_isolated(Role role, const Facts& facts, const Settings& settings, Instan
   if (role == Role::stalled && may_be_replaced(facts, settings) &&
       (facts.refused || now - facts.awake_since >= settings.replication_timeout))
     return true;
-  if (role != Role::paired && role != Role::stalled) return false;
+  if (role == Role::promoting || role == Role::solo) return false;
   if (facts.refused || facts.standby_is_offline || !has_listened(facts.awake_since, settings, now))
     return false;
-  if (role == Role::paired && blocks_standby(facts, settings, now)) return true;
-  if (!is_unguarded(settings)) return false;
+  if (role != Role::stalled && blocks_standby(facts, settings, now)) return true;
+  if (role == Role::handover || !is_unguarded(settings)) return false;
   if (role == Role::stalled && (facts.standby_follows || facts.standby_outdated)) return false;
   if (is_silent(facts, settings.heartbeat_timeout, now) && !is_online(facts, settings, now))
     return true;
   return role == Role::stalled && is_out_of_touch(facts, settings.replication_timeout, now) &&
-         !has_no_gap(facts, settings);
+         !has_stayed_online(facts, settings);
 }
 
 std::optional<Event> classify_leader(Role role, const Facts& facts, const Settings& settings,

@@ -135,9 +135,8 @@ constexpr Row kRows[] = {
        "the standby is lost and may have taken over; if not, this node becomes primary again"),
     stay(kAll & ~kLeaders, E::standby_lost, "this node has no standby"),
 
-    go(set({R::paired, R::stalled}), E::isolated, R::demoting, A::step_aside,
+    go(set({R::paired, R::stalled, R::handover}), E::isolated, R::demoting, A::step_aside,
        "this node was cut off or paused, so the standby may have taken over"),
-    stay(set({R::handover}), E::isolated, "this node serves no clients while the standby decides"),
     stay(kAll & ~set({R::paired, R::stalled, R::handover}), E::isolated,
          "no standby can take over from it"),
 

@@ -253,6 +253,16 @@ TEST_CASE("by gateway a primary goes on alone if it has had a network since it l
   CHECK_FALSE(seen(Role::stalled, facts, kGateway));
 }
 
+TEST_CASE("a gap in the gateway's replies is harmless while the standby's promise lasts") {
+  Facts facts = with_gateway(orphan(2'000ms), 1'700ms);
+  facts.promised_at = facts.gateway_since - kGateway.takeover_gap();
+  CHECK(may_prove(Role::stalled, facts, kGateway, kNow));
+  CHECK_FALSE(seen(Role::stalled, facts, kGateway));
+  facts.promised_at = facts.promised_at - 1ms;
+  CHECK_FALSE(may_prove(Role::stalled, facts, kGateway, kNow));
+  CHECK(seen(Role::stalled, facts, kGateway) == Event::isolated);
+}
+
 TEST_CASE("whatever the facts are, events come to an end") {
   std::mt19937 random(11);
   const auto coin = [&random] { return random() % 2 == 0; };

@@ -180,8 +180,14 @@ void row_14(PairStage& stage) {
 }
 
 // The link and the gateways are behind the clients' cable, as after `pair create`. The second path
-// stays, so the standby keeps hearing a primary that cannot offer it the lead.
+// stays, so the standby keeps hearing a primary that cannot offer it the lead, or whose offer is
+// lost with the cable.
 void lose_shared_cable(PairStage& stage) {
+  if (stage.once_in(3)) {
+    stage.switch_over();
+    stage.within(2s, "the lead is offered", [&] { return !stage.leads(kA); });
+  }
+  stage.cut_clients(kA);
   stage.cut_link();
   stage.cut_gateways(kA);
   const bool cuts_both = stage.once_in(3);  // Their switch has failed.
@@ -201,9 +207,9 @@ void lose_shared_cable(PairStage& stage) {
 
 // A planned switchover: both nodes answer, so nothing has to be proven.
 void row_44(PairStage& stage) {
-  stage.cut_clients(kA);
   const bool steps_aside = !stage.is(Setting::manual) && !stage.is(Setting::fence);
   if (steps_aside && stage.once_in(2)) return lose_shared_cable(stage);
+  stage.cut_clients(kA);
   if (stage.once_in(3)) {  // Clients do not reach the standby either.
     stage.cut_clients(kB);
     stage.never_leads(kB);
