@@ -65,7 +65,6 @@ void PairController::poll() {
     decide_on_offer();
     offer_when_drained();
     ask_for_lead();
-    restore_record();
     if (!proof_.under_way && may_prove(machine_.role(), facts(), settings(), view.now)) prove();
   }
   ask_witness();
@@ -211,16 +210,6 @@ void PairController::ask_witness() {
   const Facts current = facts();
   if (auto request = witness_.due(current, now()))
     actions_.emplace_back(AskWitness{std::move(*request)});
-}
-
-// A standby that has answered a ping since the record was lost had not taken over before.
-void PairController::restore_record() {
-  const Role role = machine_.role();
-  if (settings().start_rank == StartRank::none || (role != Role::solo && role != Role::paired))
-    return;
-  const Facts current = facts();
-  if (!current.witness.empty || current.promised_at <= current.witness.unchanged_since) return;
-  witness_.restore(role == Role::paired ? std::optional(standby()) : std::nullopt, now());
 }
 
 void PairController::on_witness_response(const WitnessOutcome& outcome) {

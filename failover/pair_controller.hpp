@@ -339,7 +339,6 @@ class PairController {
   [[nodiscard]] bool has_witness() const { return config_.settings.witness; }
   [[nodiscard]] bool uses_witness() const { return settings().witness; }
   void ask_witness();
-  void restore_record();
   void on_witness_decision(const WitnessRequests::Decision& decision);
 
   // pair_controller_yielding.cpp

@@ -1,5 +1,6 @@
 /* Failover with a witness: two nodes, one record that changes by compare-and-swap, and a world in
- * which a message may be late or lost, a process may die and a machine may lose its power.
+ * which a message may be late or lost, a process may die, a machine may lose its power, and the
+ * witness may lose its record.
  *
  * Left out, because no safety rests on it (invariant I3): clocks, promises, heartbeats. So a node
  * may claim, or give up its standby, at any time. Left out too is how logs are compared and sent,
@@ -21,6 +22,10 @@
 #endif
 #ifndef POWER_CUTS
 #define POWER_CUTS 1
+#endif
+
+#ifndef LOSSES
+#define LOSSES 0 /* How often the witness loses its record. */
 #endif
 
 #define BIT(n) (1 << (n))
@@ -71,6 +76,8 @@ typedef Node {
   bool listed;  /* The witness may list the standby. */
   byte barrier; /* What the standby must have before. */
   byte learned; /* What the standby has acknowledged. */
+  bool missing; /* This leader has read that the witness has no record, */
+  bool pinged;  /* and its standby has answered a ping since. */
 }
 
 Record witness;
@@ -86,6 +93,7 @@ bit hello_boot; /* Of the standby. */
 byte made; /* The number of records. */
 byte acknowledged;
 byte power_cuts;
+byte losses;
 byte leader_of[TERMS + 1];
 byte i;
 
@@ -117,6 +125,19 @@ inline tidy() {
   :: else -> break
   od;
   i = 0
+}
+
+/* The witness has a new revision, which no node knows and no swap expects. */
+inline revise() {
+  i = 0;
+  do
+  :: i < SWAPS -> swaps[i].fresh = false; i++
+  :: else -> break
+  od;
+  node[0].fresh = false;
+  node[1].fresh = false;
+  node[0].mine = false;
+  node[1].mine = false
 }
 
 inline drop(n) {
@@ -157,6 +178,8 @@ inline forget(n) {
   node[n].listed = false;
   node[n].barrier = 0;
   node[n].learned = 0;
+  node[n].missing = false;
+  node[n].pinged = false;
   not_last(n)
 }
 
@@ -209,6 +232,8 @@ inline lead(n, term_now) {
 inline succeed(n, term_now) {
   node[n].swap = idle;
   node[n].mine = false;
+  node[n].missing = false;
+  node[n].pinged = false;
   if
   :: node[n].role == claims -> lead(n, term_now)
   :: node[n].role == leads && !HAS(node[n].wanted, 1 - n) ->
@@ -228,8 +253,9 @@ inline succeed(n, term_now) {
 inline look(n) {
   if
   :: node[n].mine -> succeed(n, witness.term)
-  :: !node[n].mine && node[n].role == leads && witness.term == node[n].led ->
+  :: !node[n].mine && node[n].role == leads && witness.term <= node[n].led ->
      node[n].swap = idle;
+     node[n].missing = witness.term == 0;
      node[n].wanted = 0;
 #ifdef UNKNOWN_IS_NOT_DONE
      if
@@ -277,7 +303,13 @@ inline look(n) {
 #define LEADS (node[me].role == leads)
 #define COMMITS(how) (LEADS && node[me].commits == how)
 #define MEETS (FOLLOWS && node[other].role == leads && !up[0] && !up[1])
-#define MAY_SWAP (LEADS && ROOM && node[me].swap == idle)
+/* A lost record may have held a claim, unless the standby was not listed or still follows. */
+#ifdef RESTORES_UNASKED
+#define MAY_RESTORE true
+#else
+#define MAY_RESTORE (!node[me].listed || node[me].pinged)
+#endif
+#define MAY_SWAP (LEADS && ROOM && node[me].swap == idle && (!node[me].missing || MAY_RESTORE))
 
 proctype Life(byte me) {
   byte other = 1 - me;
@@ -366,6 +398,17 @@ end:
        node[me].lost = false }
 #endif
 
+  /* Restore: any swap writes a lost record again, and this one changes nothing else. */
+  :: d_step { LEADS && node[me].swap == idle && witness.term == 0 && !node[me].missing ->
+       printf("node %d reads that the record is lost\n", me);
+       look(me) }
+  :: d_step { LEADS && node[me].missing && !node[me].pinged && up[me] && up[other] ->
+       printf("the standby answers a ping of node %d\n", me);
+       node[me].pinged = true }
+  :: d_step { MAY_SWAP && node[me].missing && !node[me].lost ->
+       printf("node %d sends its record again\n", me);
+       send_swap(me, node[me].led, (node[me].listed -> BOTH : BIT(me)), hello_boot) }
+
   /* ---- Time goes on. */
   :: d_step { node[me].flushed != node[me].written ->
        printf("node %d flushes\n", me);
@@ -378,7 +421,7 @@ end:
        printf("node %d reads the witness\n", me);
        look(me) }
 
-  /* ---- What the world does to it: the connection, the process, the power. */
+  /* ---- What the world does to it: the connection, the process, the witness, the power. */
   :: d_step { up[me] ->
        printf("node %d has lost the connection\n", me);
        drop(me) }
@@ -386,6 +429,16 @@ end:
        printf("the process of node %d dies\n", me);
        drop(me);
        forget(me) }
+  :: d_step { me == 0 && losses < LOSSES ->
+       printf("the witness loses its record\n");
+       losses++;
+       witness.term = 0;
+       witness.primary = 0;
+       witness.insync = 0;
+       witness.boot[0] = 0;
+       witness.boot[1] = 0;
+       revise();
+       tidy() }
   :: d_step { power_cuts < POWER_CUTS ->
        printf("node %d loses its power\n", me);
        power_cuts++;
@@ -411,15 +464,7 @@ end:
        witness.insync = swaps[s].record.insync;
        witness.boot[0] = swaps[s].record.boot[0];
        witness.boot[1] = swaps[s].record.boot[1];
-       i = 0;
-       do
-       :: i < SWAPS -> swaps[i].fresh = false; i++
-       :: else -> break
-       od;
-       node[0].fresh = false;
-       node[1].fresh = false;
-       node[0].mine = false;
-       node[1].mine = false;
+       revise();
        node[swaps[s].from].mine = swaps[s].last && node[swaps[s].from].swap != idle;
        swaps[s].fresh = true; /* The answer says where it stands now. */
        swaps[s].done = true;

@@ -8,7 +8,6 @@ namespace {
 
 constexpr auto kWitnessRetryDelay = 200ms;
 constexpr auto kAdoptionRetryDelay = 1s;
-constexpr auto kRestoreRetryDelay = 1s;
 
 }  // namespace
 
@@ -91,14 +90,6 @@ Result<void> WitnessRequests::establish(const Eligibility& eligibility,
   return {};
 }
 
-void WitnessRequests::restore(const std::optional<WitnessMember>& standby, Instant now) {
-  const bool waits = protocol_.goal() == WitnessProtocol::Goal::establish &&
-                     protocol_.verdict() == WitnessProtocol::Verdict::pending;
-  if (waits || is_busy() || now < restore_at_) return;
-  restore_at_ = now + kRestoreRetryDelay;
-  static_cast<void>(establish({}, standby));  // The caller knows that there is no record.
-}
-
 // The record comes first, so a node that uses the witness always finds one. It lists only this
 // node, which is true because no standby is admitted meanwhile.
 bool WitnessRequests::adopt(Term term, const std::string& standby, Instant now) {
@@ -129,18 +120,24 @@ bool WitnessRequests::suspend() {
   return std::exchange(admits_, false);
 }
 
+// The lost record may have had a claim of the standby, unless that node was not listed, or has
+// answered a ping since the loss. failover/model/takeover.pml checks this rule. A stalled primary
+// whose standby has returned is not cut off, so only the record ends its wait.
+bool WitnessRequests::may_restore(const Facts& facts) const {
+  const Settings& settings = machine_.settings();
+  const Role role = machine_.role();
+  if (settings.restores_record && role == Role::solo) return true;
+  const bool is_automatic = settings.restores_record || settings.start_rank != StartRank::none;
+  const bool has_standby = role == Role::solo || role == Role::paired ||
+                           (role == Role::stalled && facts.standby_follows);
+  return is_automatic && has_standby && facts.promised_at > protocol_.unchanged_since();
+}
+
 std::optional<WitnessProtocol::Request> WitnessRequests::due(const Facts& facts, Instant now) {
   const Settings& settings = machine_.settings();
   protocol_.set_urgent(settings.witness && misses_peer(machine_.role(), facts, settings, now));
   protocol_.set_seen(facts.eligibility.term_seen);
-  // The lost record may have had a claim of the standby, unless it was not listed or still follows.
-  // A stalled primary whose standby has returned is not cut off, so only the record ends its wait.
-  const Role role = machine_.role();
-  const bool has_standby = role == Role::paired || (role == Role::stalled && facts.standby_follows);
-  const bool is_followed = has_standby && facts.promised_at > protocol_.unchanged_since();
-  const bool is_automatic = settings.restores_record || settings.start_rank != StartRank::none;
-  protocol_.set_may_restore(settings.witness && ((settings.restores_record && role == Role::solo) ||
-                                                 (is_automatic && is_followed)));
+  protocol_.set_may_restore(settings.witness && may_restore(facts));
   return protocol_.due(now);
 }
 

@@ -53,9 +53,6 @@ class WitnessRequests {
   // The error is for the operator.
   Result<void> establish(const Eligibility& eligibility,
                          const std::optional<WitnessMember>& standby);
-  // Asks to write the lost record of this primary again, like establish(). Does nothing if it has
-  // asked within the last second, or still waits for the response.
-  void restore(const std::optional<WitnessMember>& standby, Instant now);
   // Asks the witness to store the first record of a primary that has led in `term` without it. Call
   // it repeatedly; returns true when the record is written.
   bool adopt(Term term, const std::string& standby, Instant now);
@@ -94,6 +91,7 @@ class WitnessRequests {
 
  private:
   void claim(const Facts& facts, bool forced);
+  [[nodiscard]] bool may_restore(const Facts& facts) const;
 
   const Machine& machine_;
   const ReplicationMode mode_;
@@ -102,7 +100,6 @@ class WitnessRequests {
   std::optional<Term> claimed_term_;
   Purpose open_claim_ = Purpose::none;
   Instant retry_at_;     // The earliest time to repeat a refused request.
-  Instant restore_at_;   // The earliest time to repeat restore().
   bool proves_ = false;  // A proof awaits its decision.
   bool admits_ = false;  // A standby awaits its admission.
   bool releases_ = false;

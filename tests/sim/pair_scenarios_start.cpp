@@ -77,7 +77,24 @@ void row_62(PairStage& stage) {
   stage.acknowledges_within(5s);
 }
 
+// The record may hold a claim of the standby when it is lost, and the primary must not undo that.
+void lose_record_while_apart(PairStage& stage) {
+  const bool pauses = stage.once_in(2);
+  stage.may_overlap(100ms);
+  stage.cut_both();
+  if (pauses) stage.hang(kA);
+  stage.pass(stage.below(3'000ms));
+  stage.parts().witness.lose_data();
+  if (pauses) stage.go_on(kA);
+  stage.pass(stage.below(3'000ms));
+  stage.heal();
+  stage.in_sync_within(15s);
+  stage.one_leads_within(1s);
+  stage.acknowledges_within(5s);
+}
+
 void row_63(PairStage& stage) {
+  if (!stage.once_in(4)) return lose_record_while_apart(stage);
   const int terms = stage.counts().leads;
   stage.parts().witness.lose_data();
   stage.within(2s, "the witness lists both nodes again", [&] {
@@ -107,6 +124,12 @@ void share_list(PairPlan& pair) {
   pair.plan.config.replication.mode = ReplicationMode::flushed;
 }
 
+void use_built_in_witness(PairPlan& pair) {
+  share_list(pair);
+  pair.plan.config.witness.etcd.clear();
+  pair.plan.config.witness.address = "in memory";
+}
+
 void share_list_and_write_only(PairPlan& pair) {
   list_nodes(pair);
   pair.plan.config.replication.mode = ReplicationMode::written;
@@ -122,7 +145,8 @@ std::vector<PairScenario> scenarios_of_starts() {
       {61, "one node comes back without its data", kAutomatic, row_61, share_list},
       {62, "the witness loses its record while both nodes are down", kWitnessed, row_62,
        share_list},
-      {63, "the witness loses its record while the pair runs", kWitnessed, row_63, share_list},
+      {63, "the witness loses its record while the pair runs", kWitnessed, row_63,
+       use_built_in_witness},
       {64, "both nodes lose their data", kWitnessed, row_64, share_list},
   };
 }

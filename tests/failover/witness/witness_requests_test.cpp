@@ -48,9 +48,8 @@ struct StandbyAtWitness {
 
 // Node a, which leads in term 1, and whose witness has just lost the record.
 struct PrimaryWithoutRecord {
-  PrimaryWithoutRecord(bool restores_record, bool paired)
-      : machine(Settings{FailoverPolicy::heartbeat, true, 500ms, 2s, StartRank::none,
-                         restores_record}) {
+  PrimaryWithoutRecord(bool restores_record, bool paired, StartRank rank = StartRank::none)
+      : machine(Settings{FailoverPolicy::heartbeat, true, 500ms, 2s, rank, restores_record}) {
     pass();
     REQUIRE(requests.establish(facts.eligibility, std::nullopt).has_value());
     pass();
@@ -184,6 +183,16 @@ TEST_CASE("a primary writes a lost record again only after its standby has shown
   CHECK(node.witness.entry().record->term == node.held.term);
   CHECK(node.witness.entry().record->insync == node.held.insync);
   CHECK(node.held.insync.size() == 2);
+}
+
+TEST_CASE("with replication.nodes, a lone primary writes to etcd again once a standby follows") {
+  PrimaryWithoutRecord node(false, false, StartRank::first);
+  node.pass();
+  CHECK_FALSE(node.witness.entry().record.has_value());
+  node.facts.promised_at = node.now;
+  node.pass();
+  REQUIRE(node.witness.entry().record.has_value());
+  CHECK(node.witness.entry().record->insync == node.held.insync);
 }
 
 TEST_CASE("a primary that has lost both its standby and the record does not continue alone") {
