@@ -130,7 +130,7 @@ std::string_view describe(PromotionBlocker blocker) {
       return "The primary may have continued alone since the last contact: acknowledged messages "
              "may be missing.";
     case PromotionBlocker::older:
-      return "The witness knows of a newer term: acknowledged messages are missing.";
+      return "The witness knows of newer data: acknowledged messages are missing.";
     case PromotionBlocker::unknown:
       break;
   }

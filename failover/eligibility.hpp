@@ -54,7 +54,7 @@ enum class PromotionBlocker : std::uint8_t {
   peer_returns,
   empty,  // This node has no data, and the peer has not confirmed that it has none either.
   alone,  // The primary may have continued alone since the last contact.
-  older,  // The witness knows of a newer term.
+  older,  // The witness knows of newer data.
   unknown,
 };
 

@@ -37,18 +37,27 @@ bool starts_pair_now(const Facts& facts, const Settings& settings) {
   return facts.start.has_just_responded && starts_pair(facts, settings);
 }
 
+// Returns whether the peer may be the better primary. The last primary may have no gateway, and a
+// machine that has rebooted may have done so from an older copy of its disk.
+bool lets_peer_claim_first(const Facts& facts, const Settings& settings, Instant now) {
+  const Eligibility& own = facts.eligibility;
+  const bool misses_gateway = facts.has_gateways && !gateway_responds(facts, settings, now);
+  const bool may_have_less =
+      !facts.peer_dialled || (own.peer_end && is_ahead(*own.peer_end, own.end));
+  return !facts.carrier_gone_at.is_never() || (facts.witness.own && misses_gateway) ||
+         (facts.witness.has_rebooted && may_have_less);
+}
+
 // The record names the nodes that may lead; this function only decides when to claim. A dead
 // process is proof enough. Otherwise the standby's promise and the primary's renewals must have
 // expired. A primary renews only while it misses its standby, so the record must stay unchanged
 // from then on. At a full witness the primary cannot renew, and removes its standby after
-// replication.timeout_ms instead. A node without a carrier lets the other one claim first, and so
-// does the last primary if it has no gateway.
+// replication.timeout_ms instead.
 bool may_ask_witness(const Facts& facts, const Settings& settings, Instant now) {
   const WitnessFacts& witness = facts.witness;
   if (starts_pair_now(facts, settings) && (witness.empty || witness.may_claim)) return true;
   if (!witness.may_claim) return false;
-  const bool misses_gateway = facts.has_gateways && !gateway_responds(facts, settings, now);
-  if ((!facts.carrier_gone_at.is_never() || (witness.own && misses_gateway)) &&
+  if (lets_peer_claim_first(facts, settings, now) &&
       (witness.unchanged_since.is_never() ||
        now - witness.unchanged_since < settings.replication_timeout + kClaimDelay))
     return false;
@@ -57,7 +66,9 @@ bool may_ask_witness(const Facts& facts, const Settings& settings, Instant now) 
   if (facts.refused || witness.released) return true;
   const Milliseconds silence = witness.full ? settings.replication_timeout + kClaimDelay
                                             : std::max(settings.heartbeat_timeout, kClaimDelay);
-  return is_silent(facts, silence, now) && !witness.unchanged_since.is_never() &&
+  const Eligibility& own = facts.eligibility;
+  const bool peer_has_less = own.peer_end && is_ahead(own.end, *own.peer_end);
+  return (peer_has_less || is_silent(facts, silence, now)) && !witness.unchanged_since.is_never() &&
          now - witness.unchanged_since >= kClaimDelay;
 }
 

@@ -93,6 +93,7 @@ struct Facts {
   // The standby has recorded that it is outdated, after the latest loss.
   bool standby_outdated = false;
   bool superseded = false;         // A newer term has been seen.
+  Lsn committed = 0;               // The last committed record.
   Instant promised_at;             // See Feed::Status.
   Instant frame_at;                // The time of the last frame on the link.
   WitnessFacts witness;            // Valid only while a witness is in use.

@@ -216,6 +216,7 @@ void PairController::add_feed(const PairView& view, Facts& facts) const {
   facts.standby_follows = status.follows;
   facts.standby_is_offline = is_network_blocker(peer_.blocker);
   facts.superseded = feed.superseded_by().has_value();
+  facts.committed = feed.quorum().committed();
   facts.promised_at = status.promised_at;
   // Input proves nothing after a pause, because it may have waited in the socket.
   facts.paused = status.promised_at < paused_until_;

@@ -55,8 +55,13 @@ WitnessFacts witness_facts(const WitnessProtocol& protocol, const Eligibility& e
   seen.released = record->released;
   // A released lead is no longer this node's, unless no other node is listed.
   seen.own = record->primary == us && (!record->released || record->insync.size() == 1);
-  seen.newer = !knows_term_of(*record, eligibility, record->primary == us);
+  seen.has_rebooted = record->insync.size() > 1 &&
+                      std::ranges::any_of(record->insync, [&](const WitnessMember& member) {
+                        return member.node == us && member.boot != protocol.us().boot;
+                      });
   const WitnessProtocol::Claim claim = claim_of(protocol, eligibility, term_number);
+  const bool is_reverted = eligibility.end.lsn < record->committed && !claim.pair_here;
+  seen.newer = is_reverted || !knows_term_of(*record, eligibility, record->primary == us);
   const bool inherits = claim.inherited && record->term <= *claim.inherited;
   if (inherits) {
     seen.own = true;

@@ -14,9 +14,11 @@ struct WitnessFacts {
   bool empty = false;      // The witness has responded recently that it has no record.
   bool may_claim = false;  // The record allows this node to claim the lead.
   bool left_out = false;   // The primary has continued without this node.
-  bool newer = false;      // The record's term is too new for this node's data.
+  bool newer = false;      // The record is too new for this node's data.
   bool own = false;        // This node led last and may continue, or replaces a damaged peer.
   bool released = false;   // The primary has stepped down.
+  // The record lists both nodes, and this machine has booted since. Its disk may be an older copy.
+  bool has_rebooted = false;
   bool superseded = false;
   // The Kubernetes API has responded in this run of the node, and is away now.
   bool api_away = false;

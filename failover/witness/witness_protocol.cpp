@@ -11,6 +11,8 @@ constexpr Milliseconds kWatchInterval = 1s;
 constexpr Milliseconds kUrgentWatchInterval = 100ms;
 constexpr Milliseconds kUnknownRetryDelay = 100ms;
 constexpr Milliseconds kProveInterval = 10s;
+// Each write can delay a takeover in the next second, because the standby sees a recent change.
+constexpr Milliseconds kProgressInterval = 60s;
 
 const std::string kNoRecord =
     "The witness has no record of this cluster: 'tandemqctl witness init' on the node that is to "
@@ -129,7 +131,8 @@ Result<WitnessRecord> WitnessProtocol::wanted() const {
   if (!entry_.record && !restores()) return failure(no_record_error());
   // Only a newer term changes the record of a leader, even if the witness shows an older one.
   const bool knows_better = held_.term == ours_ && !(entry_.record && ours_ < entry_.record->term);
-  const WitnessRecord& record = knows_better ? held_ : *entry_.record;
+  WitnessRecord record = knows_better ? held_ : *entry_.record;
+  record.committed = committed_;
   switch (goal_) {
     case Goal::admit:
       return tandemq::admit(record, ours_, standby_, mode_);
@@ -153,7 +156,9 @@ std::optional<WitnessProtocol::Request> WitnessProtocol::due(Instant now) {
                                 : urgent_ ? kUrgentWatchInterval
                                           : kWatchInterval;
   if (now - last_request_.sent_at < interval) return std::nullopt;
-  const bool has_news = urgent_ || !held_.settled || entry_.record != held_;
+  const bool has_progress =
+      writes_often_ && held_.committed != committed_ && now - renewed_at_ >= kProgressInterval;
+  const bool has_news = urgent_ || has_progress || !held_.settled || entry_.record != held_;
   if (!watches && has_news && (urgent_ || !full_)) return swap(now);
   if (now - proven_at_ < kProveInterval || !entry_.record) return read(now);
   // Test for writability with a swap that matches no revision. It only reads, but a full witness

@@ -2,7 +2,7 @@
 // responses. One request is in flight at a time. A swap with an unknown outcome is retried until
 // one completes, because a read cannot settle it (see WitnessUnknown). Deadlines count from the
 // sending of a request, so they never end earlier at the witness than on this node. etcd keeps
-// every revision, so a leader writes only in three cases: the record has changed, a witness
+// every revision, so a leader writes there only in three cases: the record has changed, a witness
 // restored from a backup has lost it, or the standby is missing and a renewal is due. It sends
 // nothing and reads no clock. Owned by WitnessRequests; core thread.
 #pragma once
@@ -95,6 +95,12 @@ class WitnessProtocol {
   // Sets whether this leader writes its record again if the witness has none. Allow that only if
   // no other node can have claimed the lead before the record was lost.
   void set_may_restore(bool may) { may_restore_ = may; }
+  // Sets the value of WitnessRecord::committed for this leader's next writes. With `writes_often`,
+  // a new value is reason enough for a write once a minute.
+  void set_committed(Lsn lsn, bool writes_often) {
+    committed_ = lsn;
+    writes_often_ = writes_often;
+  }
   // Raises the highest term that this node has seen. An older record counts as stale.
   void set_seen(Term term) { seen_ = std::max(seen_, term); }
 
@@ -167,6 +173,7 @@ class WitnessProtocol {
   // The record that this leader wrote last. Only a newer term can replace it.
   WitnessRecord held_;
   Term seen_;
+  Lsn committed_ = 0;
   struct SentRequest {
     Instant sent_at;
     bool waits = false;  // The response is outstanding.
@@ -192,6 +199,7 @@ class WitnessProtocol {
   bool starts_itself_ = false;
   bool urgent_ = false;
   bool may_restore_ = false;
+  bool writes_often_ = false;
   bool full_ = false;
   bool reads_next_ = false;  // The next request is a read.
   Instant proven_at_;        // The time of the last test whether the witness accepts writes.

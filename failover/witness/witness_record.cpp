@@ -76,6 +76,7 @@ WitnessRecord parse_fields(Fields& fields, const Json& json) {
   record.renew = fields.number(json, "renew");
   record.released = fields.flag(json, "released");
   record.settled = fields.flag(json, "settled");
+  if (json.contains("committed")) record.committed = fields.number(json, "committed");
   return record;
 }
 
@@ -143,7 +144,8 @@ std::string witness_text(const WitnessRecord& record) {
                     {"mode", kModes.at(static_cast<std::size_t>(record.mode))},
                     {"renew", std::to_string(record.renew)},
                     {"released", record.released},
-                    {"settled", record.settled}});
+                    {"settled", record.settled},
+                    {"committed", std::to_string(record.committed)}});
 }
 
 Result<WitnessRecord> parse_witness_record(std::string_view text) {

@@ -5,7 +5,7 @@
 //
 //   {"format": 1, "term": {"counter": "7", "node": "81985529216486895"}, "primary": "a",
 //    "insync": [{"node": "a", "incarnation": "17", "boot": "7f3c…"}], "mode": "written",
-//    "renew": "12", "released": false, "settled": true}
+//    "renew": "12", "released": false, "settled": true, "committed": "4711"}
 //
 // 64-bit numbers are strings, because most programs that read JSON would round them. Plain values;
 // any thread.
@@ -44,6 +44,9 @@ struct WitnessRecord {
   // The primary has flushed its whole log since it began to lead. Until then, its data are only as
   // durable as a standby's.
   bool settled = false;
+  // A log record that every listed node had when this was written. A node that lacks it was
+  // reverted to an older copy of its disk. Zero: unknown, as always with version 1.0.0.
+  Lsn committed = 0;
   bool operator==(const WitnessRecord&) const = default;
 };
 

@@ -137,6 +137,9 @@ std::optional<WitnessProtocol::Request> WitnessRequests::due(const Facts& facts,
   const Settings& settings = machine_.settings();
   protocol_.set_urgent(settings.witness && misses_peer(machine_.role(), facts, settings, now));
   protocol_.set_seen(facts.eligibility.term_seen);
+  // With `async`, a listed standby may lack committed records. etcd keeps every revision.
+  protocol_.set_committed(mode_ == ReplicationMode::async ? 0 : facts.committed,
+                          settings.restores_record);
   protocol_.set_may_restore(settings.witness && may_restore(facts));
   return protocol_.due(now);
 }

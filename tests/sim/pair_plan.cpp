@@ -81,6 +81,11 @@ void list_nodes(PairPlan& pair) {
   pair.plan.config.replication.nodes = {"a:7400", "b:7400"};
 }
 
+void use_built_in_witness(PairPlan& pair) {
+  pair.plan.config.witness.etcd.clear();
+  if (pair.witness) pair.plan.config.witness.address = "in memory";
+}
+
 PairPlan pair_plan_for(Luck& luck, Luck& more) {
   PairPlan pair;
   pair.plan = plan_for(luck);

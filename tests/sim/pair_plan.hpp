@@ -33,6 +33,8 @@ struct PairPlan {
 
 // Gives the plan replication.nodes, with node a first.
 void list_nodes(PairPlan& pair);
+// Replaces etcd with the built-in witness, if the plan has a witness.
+void use_built_in_witness(PairPlan& pair);
 
 // `more` is a second generator, so that newer choices do not change what a seed produces.
 PairPlan pair_plan_for(Luck& luck, Luck& more);

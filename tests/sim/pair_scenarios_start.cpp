@@ -124,10 +124,9 @@ void share_list(PairPlan& pair) {
   pair.plan.config.replication.mode = ReplicationMode::flushed;
 }
 
-void use_built_in_witness(PairPlan& pair) {
+void share_list_with_built_in_witness(PairPlan& pair) {
   share_list(pair);
-  pair.plan.config.witness.etcd.clear();
-  pair.plan.config.witness.address = "in memory";
+  use_built_in_witness(pair);
 }
 
 void share_list_and_write_only(PairPlan& pair) {
@@ -146,7 +145,7 @@ std::vector<PairScenario> scenarios_of_starts() {
       {62, "the witness loses its record while both nodes are down", kWitnessed, row_62,
        share_list},
       {63, "the witness loses its record while the pair runs", kWitnessed, row_63,
-       use_built_in_witness},
+       share_list_with_built_in_witness},
       {64, "both nodes lose their data", kWitnessed, row_64, share_list},
   };
 }

@@ -61,7 +61,34 @@ void row_80_or_race(PairStage& stage) {
   stage.one_leads_within(1s);
 }
 
+// The witness knows that the log has grown if the standby was admitted since, or after a minute.
+// Otherwise only the other node can tell, and must be running by then.
+void revert_with_witness(PairStage& stage) {
+  const NodeIndex reverted = stage.below(2);
+  const bool was_alone = stage.once_in(3);
+  if (was_alone) {
+    stage.crash(kB);
+    stage.pass(1s);
+  }
+  PairNode::DiskImage image = stage.parts().nodes[reverted].take_disk_image();
+  stage.pass(500ms);
+  stage.acknowledges_within(5s);
+  if (was_alone) stage.start(kB);
+  stage.in_sync_within(10s);
+  const bool is_old = stage.once_in(2);
+  stage.pass(is_old ? 61s : 1s);
+  for (const NodeIndex node : {kA, kB}) stage.lose_power(node);
+  stage.parts().nodes[reverted].revert_disk(std::move(image));
+  const NodeIndex first = was_alone || is_old ? reverted : other(reverted);
+  stage.start(first);
+  first == reverted ? stage.nobody_leads_for(5s) : stage.pass(stage.below(1'000ms));
+  stage.start(other(first));
+  stage.leads_within(other(reverted), 6s);
+  stage.leads_in_the_end(other(reverted));
+}
+
 void row_81(PairStage& stage) {
+  if (stage.is(Setting::witness)) return revert_with_witness(stage);
   PairNode& primary = stage.parts().nodes[kA];
   stage.crash(kB);
   stage.within(5s, "the primary leads alone",
@@ -101,6 +128,11 @@ void flush_both(PairPlan& pair) {
   pair.plan.config.replication.mode = ReplicationMode::flushed;
 }
 
+void flush_with_built_in_witness(PairPlan& pair) {
+  flush_both(pair);
+  use_built_in_witness(pair);
+}
+
 void start_alone(PairPlan& pair) {
   flush_both(pair);
   pair.plan.config.failover.start_alone_after = 10s;
@@ -111,7 +143,11 @@ void start_alone(PairPlan& pair) {
 std::vector<PairScenario> scenarios_of_yielding() {
   return {
       {80, "a node leads in isolation and serves nobody", kUnguarded, row_80_or_race, flush_both},
-      {81, "the primary is reverted to a snapshot", kUnguarded, row_81, flush_both},
+      {81,
+       "the primary is reverted to a snapshot",
+       {Setting::witness, Setting::heartbeat, Setting::gateway},
+       row_81,
+       flush_with_built_in_witness},
       {82, "one node boots alone, with `failover.start_alone_after_s`", kUnguarded, row_82,
        start_alone},
   };

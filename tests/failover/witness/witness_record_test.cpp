@@ -53,7 +53,7 @@ TEST_CASE("a witness record is read as it was written, whatever its numbers and 
       WitnessRecord record = pair(mode);
       record.term = {number, ~number};
       record.insync[1] = {"\"quoted\" ü", number, ""};
-      record.renew = number;
+      record.renew = record.committed = number;
       record.released = number != 0;
       CHECK(parse_witness_record(witness_text(record)).value() == record);
     }
@@ -64,7 +64,12 @@ TEST_CASE("the text of a witness record is the one that its header draws") {
   CHECK(witness_text(alone()) ==
         R"({"format":1,"term":{"counter":"5","node":"100"},"primary":"a",)"
         R"("insync":[{"node":"a","incarnation":"11","boot":"boot-a"}],"mode":"written",)"
-        R"("renew":"0","released":false,"settled":true})");
+        R"("renew":"0","released":false,"settled":true,"committed":"0"})");
+}
+
+TEST_CASE("a witness record of version 1.0.0 names no committed record") {
+  const std::string text = replaced(witness_text(alone()), R"(,"committed":"0")", "");
+  CHECK(parse_witness_record(text).value() == alone());
 }
 
 TEST_CASE("a witness record of a newer format is refused with a sentence that says so") {
