@@ -34,7 +34,7 @@ Feed::Feed(const State& state, const ReplicationConfig& config, Term term, const
       term_(term),
       log_(end, !config.peer.empty()),
       quorum_(config_, relaxed, log_),
-      stream_(state, term, seed, config.full_sync_bytes_per_s, {log_, quorum_, output_}),
+      stream_(term, seed, config.full_sync_bytes_per_s, {state.terms(), log_, &quorum_, output_}),
       link_(config),
       digests_(state) {}
 

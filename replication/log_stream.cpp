@@ -4,25 +4,25 @@
 #include "base/fmt.hpp"
 #include "replication/catch_up.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace tandemq {
 namespace {
 
-constexpr std::uint64_t kWindowBytes = 8U << 20U;  // The limit of bytes in flight.
-constexpr std::uint64_t kPieceBytes = 1U << 20U;   // The approximate size of a Records frame.
 constexpr std::uint64_t kNearBytes = 1U << 20U;
 
 }  // namespace
 
-LogStream::LogStream(const State& state, Term term, std::uint64_t seed,
-                     std::uint64_t snapshot_bytes_per_s, const Parts& parts)
-    : state_(state),
-      term_(term),
+LogStream::LogStream(Term term, std::uint64_t seed, std::uint64_t snapshot_bytes_per_s,
+                     const Parts& parts, const StreamProfile& profile)
+    : term_(term),
+      profile_(profile),
+      terms_(parts.terms),
       log_(parts.log),
       quorum_(parts.quorum),
       output_(parts.output),
-      snapshot_(seed, snapshot_bytes_per_s) {}
+      snapshot_(seed, snapshot_bytes_per_s, profile) {}
 
 // ---------------------------------------------------------------- connecting
 
@@ -36,29 +36,35 @@ void LogStream::begin(const Hello& hello, Lsn first_lsn, Instant now) {
   acknowledged_ = {};
   has_acknowledged_ = false;
   phase_ = Phase::probing;
-  const CatchUp catch_up = catch_up_of(hello, state_.terms(), log_.end(), first_lsn);
+  const CatchUp catch_up = catch_up_of(hello, terms_, log_.end(), first_lsn);
   if (catch_up.method == Welcome::Method::cut) return welcome(catch_up.method, catch_up.lsn);
   if (catch_up.method == Welcome::Method::snapshot) return begin_snapshot(catch_up.lsn, now);
   if (catch_up.lsn <= unreadable_at_) return begin_snapshot(catch_up.lsn - 1, now);
   next_ = catch_up.lsn;
-  if (next_ > log_.end().lsn) return stream_or_replace(log_.end().chain == chain_, now);
+  if (next_ > log_.end().lsn) {
+    if (quorum_) return stream_or_replace(log_.end().chain == chain_, now);
+    // After a snapshot no record is needed for the comparison; it might be an unreadable one.
+    if (hello.end == snapshot_.progress().snapshot.at) return stream_or_replace(true, now);
+  }
   const std::vector<SharedText> records = log_.read(next_, 1);
   if (!records.empty()) return compare_chain(records.front(), now);
-  request(ReadLog{next_, 1});
+  request(ReadLog{std::min(next_, log_.end().lsn), 1});
 }
 
-// The record after the end of the standby's log names the chain that must precede it.
-void LogStream::compare_chain(ByteView next_record, Instant now) {
-  const auto opened = open_record(next_record);
-  stream_or_replace(opened && opened->previous_chain == chain_, now);
+// `record` is the last one of the standby's log, or the next, which names the chain before it.
+void LogStream::compare_chain(ByteView record, Instant now) {
+  const auto opened = open_record(record);
+  if (!opened) return stream_or_replace(false, now);
+  const bool is_next = opened->position.lsn == next_;
+  stream_or_replace((is_next ? opened->previous_chain : opened->position.chain) == chain_, now);
 }
 
 void LogStream::stream_or_replace(bool is_same_log, Instant now) {
   if (!is_same_log) {
     output_.alarms.push_back(
-        fmt::format("the standby's log differs at position {}, where it should be the same: it "
+        fmt::format("the {}'s log differs at position {}, where it should be the same: it "
                     "gets a full sync; please report this",
-                    next_ - 1));
+                    profile_.receiver, next_ - 1));
     return begin_snapshot(0, now);
   }
   welcome(Welcome::Method::stream, next_);
@@ -75,8 +81,7 @@ void LogStream::begin_snapshot(Lsn fork, Instant now) {
 }
 
 void LogStream::welcome(Welcome::Method method, Lsn lsn) {
-  output_.frames.emplace_back(
-      Welcome{kFeatureLevel, term_, method, lsn, log_.end(), quorum_.committed()});
+  output_.frames.emplace_back(Welcome{kFeatureLevel, term_, method, lsn, log_.end(), committed()});
 }
 
 void LogStream::end(Instant now) {
@@ -91,12 +96,13 @@ void LogStream::end(Instant now) {
 
 void LogStream::send_records() {
   if (!sends_log()) return;
-  while (next_ <= log_.end().lsn && unreceived_bytes_ < kWindowBytes) {
-    std::vector<SharedText> records = log_.read(next_, kPieceBytes);
+  while (next_ <= log_.end().lsn && unreceived_bytes_ < profile_.window_bytes) {
+    std::vector<SharedText> records = log_.read(next_, profile_.piece_bytes);
     if (records.empty()) {
       phase_ = Phase::catching_up;
       // A record that is not written yet cannot be read back.
-      if (!is_reading_ && next_ <= quorum_.written()) request(ReadLog{next_, kPieceBytes});
+      if (!is_reading_ && (!quorum_ || next_ <= quorum_->written()))
+        request(ReadLog{next_, profile_.piece_bytes});
       return;
     }
     send(std::move(records));
@@ -114,7 +120,7 @@ void LogStream::send(std::vector<SharedText>&& records) {
   sent_.push_back({next_ - 1, bytes});
   unreceived_bytes_ += bytes;
   output_.frames.emplace_back(
-      Records{first, quorum_.committed(), quorum_.needs_standby_flush(), std::move(records)});
+      Records{first, committed(), quorum_ && quorum_->needs_standby_flush(), std::move(records)});
 }
 
 bool LogStream::acknowledge(const Durable& durable) {
@@ -169,8 +175,9 @@ Result<void> LogStream::on_response(FeedResponse&& response, Instant now) {
       output_.alarms.push_back("replication: " + why);
       return failure(why);
     }
-    unreadable_at_ = next_;
-    output_.alarms.push_back("the standby gets a full sync in place of the log, because " + why);
+    unreadable_at_ = std::min(next_, log_.end().lsn);
+    output_.alarms.push_back(fmt::format("the {} gets a full sync in place of the log, because {}",
+                                         profile_.receiver, why));
     // Only a new connection can change from records to a snapshot.
     if (phase_ != Phase::probing) return failure(why);
     begin_snapshot(next_ - 1, now);
@@ -188,7 +195,8 @@ Result<void> LogStream::receive_piece(LogPiece&& piece, Instant now) {
     }
     return {};
   }
-  if (piece.records.empty()) return failure("the log that the standby needs is gone");
+  if (piece.records.empty()) return failure("the log that the {} needs is gone", profile_.receiver);
+  piece.records.resize(std::min<Lsn>(piece.records.size(), log_.end().lsn + 1 - piece.from));
   if (phase_ == Phase::catching_up && piece.from == next_) send(std::move(piece.records));
   send_records();
   return {};
@@ -196,7 +204,8 @@ Result<void> LogStream::receive_piece(LogPiece&& piece, Instant now) {
 
 // A snapshot replaces the standby's log, so it waits while that log is the only copy on a disk.
 void LogStream::request_rows(Instant now) {
-  if (phase_ != Phase::snapshot || is_reading_ || quorum_.relies_on_lost_standby()) return;
+  if (phase_ != Phase::snapshot || is_reading_ || (quorum_ && quorum_->relies_on_lost_standby()))
+    return;
   if (const auto rows = snapshot_.next_request(now)) request(*rows);
 }
 

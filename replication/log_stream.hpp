@@ -1,7 +1,8 @@
-// LogStream: sends the log to the connected standby. It finds where the standby's log diverges from
-// ours, then sends the records after that point, or a snapshot if they are deleted or unreadable.
-// Records come from memory, or the shell reads them from disk. At most about 8 MB are in flight.
-// Timeouts belong to Feed, and commits to CommitQuorum. Pure; owned by Feed, core thread.
+// LogStream: sends the log to the connected standby, or to a follower in its place. It finds where
+// the standby's log diverges from ours, then sends the records after that point, or a snapshot if
+// they are deleted or unreadable. Records come from memory, or the shell reads them from disk.
+// Timeouts belong to the owner, and commits to CommitQuorum. Pure; owned by Feed or SiteFeed, one
+// thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -9,7 +10,6 @@
 #include "replication/feed_output.hpp"
 #include "replication/recent_log.hpp"
 #include "replication/snapshot_sender.hpp"
-#include "session/state.hpp"
 
 #include <cstdint>
 #include <deque>
@@ -29,15 +29,17 @@ class LogStream {
     streaming,    // The standby gets records from memory.
   };
   struct Parts {
-    const RecentLog& log;
-    const CommitQuorum& quorum;
+    const TermHistory& terms;
+    const RecentLog& log;  // No record after its end is sent.
+    // Null for a follower. `log` then ends at the commit point, whose chain it does not know.
+    const CommitQuorum* quorum;
     FeedOutput& output;
   };
 
   // Starts without a standby. `term` is the term in which this node leads, and `seed` the number of
   // the first snapshot.
-  LogStream(const State& state, Term term, std::uint64_t seed, std::uint64_t snapshot_bytes_per_s,
-            const Parts& parts);
+  LogStream(Term term, std::uint64_t seed, std::uint64_t snapshot_bytes_per_s, const Parts& parts,
+            const StreamProfile& profile = {});
 
   // ---- The connection.
   void begin(const Hello& hello, Lsn first_lsn, Instant now);
@@ -50,7 +52,7 @@ class LogStream {
   // were for an earlier connection. After an error, the caller must close the connection.
   Result<void> on_response(FeedResponse&& response, Instant now);
 
-  // Sends the standby further records until about 8 MB are in flight, and requests a disk read for
+  // Sends the standby further records until the window is full, and requests a disk read for
   // those that are not in memory.
   void send_records();
   // Requests the next piece of the snapshot, if one may be sent now.
@@ -88,7 +90,8 @@ class LogStream {
     std::uint64_t bytes = 0;
   };
 
-  void compare_chain(ByteView next_record, Instant now);
+  [[nodiscard]] Lsn committed() const { return quorum_ ? quorum_->committed() : log_.end().lsn; }
+  void compare_chain(ByteView record, Instant now);
   void stream_or_replace(bool is_same_log, Instant now);
   void begin_snapshot(Lsn fork, Instant now);
   void welcome(Welcome::Method method, Lsn lsn);
@@ -97,10 +100,11 @@ class LogStream {
   void request(FeedRequest::What what);
   void forget_requests();
 
-  const State& state_;
   const Term term_;
+  const StreamProfile profile_;
+  const TermHistory& terms_;
   const RecentLog& log_;
-  const CommitQuorum& quorum_;
+  const CommitQuorum* const quorum_;
   FeedOutput& output_;
   Phase phase_ = Phase::absent;
 

@@ -1,6 +1,6 @@
 // RecentLog: the end position of this node's log, and a cache of its last records. A standby that
 // keeps up gets its records from here instead of the disk. It holds up to 32 MB, and always the
-// last record. Pure; owned by Feed, core thread.
+// last record. Pure; owned by Feed or SiteFeed, one thread.
 #pragma once
 
 #include "journal/record.hpp"
@@ -42,7 +42,7 @@ class RecentLog {
     std::uint64_t bytes_before = 0;  // The total size of all records appended before this one.
   };
 
-  const bool keeps_records_;
+  bool keeps_records_;
   Position end_;
   std::deque<Recent> records_;  // The back is at end_.
   std::uint64_t bytes_ = 0;

@@ -2,19 +2,18 @@
 // Store, on a thread that the core never waits for. Only committed records are sent, so a follower
 // never has a record that the pair later discards. No commit waits for a follower.
 //
-// It uses the same protocol as Feed, with core/standby on the other side, and passes a request for
-// the lead to SiteHandover. It outlives the link by ten minutes, so that an interrupted full sync
-// can resume. It reads no clock. Owned by SiteLogSender; one thread.
+// Like Feed, it sends with a LogStream, and core/standby is on the other side. It passes a request
+// for the lead to SiteHandover. It outlives the link by ten minutes, so that an interrupted full
+// sync can resume. It reads no clock. Owned by SiteLogSender; one thread.
 #pragma once
 
 #include "base/time.hpp"
 #include "replication/feed_source.hpp"
-#include "replication/protocol.hpp"
+#include "replication/log_stream.hpp"
 #include "replication/site_handover.hpp"
 #include "store/store.hpp"
 
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <string>
 #include <utility>
@@ -50,6 +49,7 @@ class SiteFeed {
   };
 
   SiteFeed(const Store& store, Lead lead);
+  SiteFeed& operator=(SiteFeed&&) = delete;  // The members refer to each other.
 
   void connected(const Hello& hello, Lsn committed, Instant now);
   void on_frame(const Frame& frame, Instant now);
@@ -63,10 +63,11 @@ class SiteFeed {
   void send(const HandOver& message);
 
   [[nodiscard]] std::vector<HandoverUpdate> take_updates() { return std::exchange(updates_, {}); }
-  [[nodiscard]] std::vector<Frame> take_frames() { return std::exchange(frames_, {}); }
+  [[nodiscard]] std::vector<Frame> take_frames() { return std::exchange(output_.frames, {}); }
+  [[nodiscard]] std::vector<std::string> take_alarms() { return std::exchange(output_.alarms, {}); }
   // Returns the reason to close the link after sending the frames, if there is one.
   [[nodiscard]] std::optional<std::string> take_hang_up() {
-    return std::exchange(hang_up_, std::nullopt);
+    return std::exchange(output_.hang_up, std::nullopt);
   }
 
   [[nodiscard]] const Status& status() const { return status_; }
@@ -75,58 +76,32 @@ class SiteFeed {
   // Returns the first record that the follower still needs. The log is kept for it up to
   // replication.log_keep_bytes plus log_allowance().
   [[nodiscard]] Lsn needed_from() const;
-  [[nodiscard]] std::uint64_t log_allowance() const { return holds_log_ ? snapshot_.bytes : 0; }
+  [[nodiscard]] std::uint64_t log_allowance() const { return stream_.snapshot().log_allowance(); }
   // Returns whether the follower has been away for so long that nothing is kept for it.
   [[nodiscard]] bool is_forgotten(Instant now) const;
 
  private:
-  enum class Phase : std::uint8_t { absent, snapshot, streaming };
-  struct Sent {
-    Lsn last = 0;
-    std::uint64_t bytes = 0;
-  };
-
-  void begin(const Hello& hello);
-  [[nodiscard]] Result<bool> continues(const Hello& hello) const;
-  void welcome(Welcome::Method method, Lsn lsn);
+  void commit(Lsn lsn);
   void refuse(Refused::Why why, const std::string& text);
-  void begin_snapshot(const Hello& hello, Lsn fork);
-  void send_snapshot(Instant now);
-  void send_records();
+  // Executes the stream's read requests, and those that their responses cause.
+  void read(Instant now);
   void on(const Durable& durable);
   void on(const HandOver& message);
-  void hang_up(std::string why) { hang_up_ = std::move(why); }
-  void drop_snapshot();
+  void hang_up(std::string why) { output_.hang_up = std::move(why); }
 
   const Store& store_;
   const Lead lead_;
   FeedSource source_;
+  RecentLog log_;  // Holds no records, and ends at the commit point.
+  FeedOutput output_;
+  LogStream stream_;
   Status status_;
-  Phase phase_ = Phase::absent;
-  Lsn committed_ = 0;
   Lsn in_sync_at_ = 0;  // The commit position when the follower connected.
-
-  Lsn next_ = 0;           // The next record to send.
-  Lsn unreadable_at_ = 0;  // A follower that needs this record gets a snapshot. 0: none.
-  std::deque<Sent> sent_;  // The frames that the follower has not received yet.
-  std::uint64_t unreceived_bytes_ = 0;
   Instant pinged_at_;
   std::uint64_t pings_ = 0;
   Instant absent_since_;
-
-  SnapshotBegin snapshot_;      // The most recent snapshot.
-  bool snapshot_open_ = false;  // source_ holds an open snapshot.
-  bool snapshot_sent_ = false;
-  bool holds_log_ = false;  // The log after the snapshot is still needed.
-  // The cumulative row count at the end of each unacknowledged piece.
-  std::deque<std::uint64_t> pieces_;
-  std::uint64_t snapshot_rows_ = 0;
-  Instant snapshot_next_at_;
-
   bool asked_to_lead_ = false;  // The follower has asked for the lead on the current link.
   std::vector<HandoverUpdate> updates_;
-  std::vector<Frame> frames_;
-  std::optional<std::string> hang_up_;
 };
 
 }  // namespace tandemq

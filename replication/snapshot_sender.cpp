@@ -6,9 +6,7 @@
 namespace tandemq {
 namespace {
 
-constexpr std::uint64_t kSnapshotPieceBytes = 256U << 10U;
-constexpr std::size_t kSnapshotPiecesMax = 16;  // The limit of unacknowledged pieces.
-constexpr Milliseconds kSnapshotHeld = 60s;
+constexpr std::uint64_t kSnapshotWindowBytes = 4U << 20U;  // The limit of bytes in flight.
 constexpr Milliseconds kLogHeld = 10min;
 
 Milliseconds time_for(std::uint64_t bytes, std::uint64_t bytes_per_s) {
@@ -17,8 +15,9 @@ Milliseconds time_for(std::uint64_t bytes, std::uint64_t bytes_per_s) {
 
 }  // namespace
 
-SnapshotSender::SnapshotSender(std::uint64_t number, std::uint64_t bytes_per_s)
-    : bytes_per_s_(bytes_per_s), next_number_(number) {}
+SnapshotSender::SnapshotSender(std::uint64_t number, std::uint64_t bytes_per_s,
+                               const StreamProfile& profile)
+    : bytes_per_s_(bytes_per_s), profile_(profile), next_number_(number) {}
 
 OpenSnapshot SnapshotSender::begin(const std::optional<SnapshotProgress>& progress, Instant now) {
   const bool resumes = progress && is_open_ && progress->snapshot == sent_.snapshot.snapshot;
@@ -42,8 +41,9 @@ void SnapshotSender::opened(const SnapshotBegin& begin, std::uint64_t rows_befor
 }
 
 std::optional<ReadSnapshot> SnapshotSender::next_request(Instant now) const {
-  if (sent_all_ || pieces_.size() >= kSnapshotPiecesMax || now < next_rows_at_) return std::nullopt;
-  return ReadSnapshot{kSnapshotPieceBytes};
+  const bool is_full = pieces_.size() * profile_.snapshot_piece_bytes >= kSnapshotWindowBytes;
+  if (sent_all_ || is_full || now < next_rows_at_) return std::nullopt;
+  return ReadSnapshot{profile_.snapshot_piece_bytes};
 }
 
 void SnapshotSender::sent(const SnapshotRows& rows, Instant now) {
@@ -64,9 +64,14 @@ bool SnapshotSender::release() {
   return std::exchange(is_open_, false);
 }
 
+void SnapshotSender::disconnected(Instant now) {
+  disconnected_at_ = now;
+  if (log_allowance_ == UINT64_MAX) log_allowance_ = 0;  // The snapshot was never opened.
+}
+
 bool SnapshotSender::expire(Instant now) {
   const Milliseconds away = now - disconnected_at_;
-  const bool drops = is_open_ && away >= kSnapshotHeld;
+  const bool drops = is_open_ && away >= profile_.snapshot_held;
   if (drops) is_open_ = false;
   if (away >= kLogHeld) sent_all_ = false;
   if (!keeps_log()) log_allowance_ = 0;
@@ -75,7 +80,7 @@ bool SnapshotSender::expire(Instant now) {
 
 Instant SnapshotSender::expires_at() const {
   if (!keeps_log()) return Instant::never();
-  return disconnected_at_ + (is_open_ ? kSnapshotHeld : kLogHeld);
+  return disconnected_at_ + (is_open_ ? profile_.snapshot_held : kLogHeld);
 }
 
 }  // namespace tandemq

@@ -136,7 +136,7 @@ void SiteLogSender::on_hello(const Link& link, const Hello& hello) {
       refuse(fmt::format("{}: there are {} followers already", node, kRemotesMax));
       return link->close();
     }
-    remotes_.push_back(std::make_unique<Remote>(node, SiteFeed(store_, lead_)));
+    remotes_.push_back(std::make_unique<Remote>(node, store_, lead_));
     found = std::prev(remotes_.end());
   }
   Remote& remote = **found;
@@ -206,6 +206,8 @@ void SiteLogSender::forward_handover_events(Remote& remote) {
 
 void SiteLogSender::flush(Remote& remote) {
   forward_handover_events(remote);
+  for (const std::string& alarm : remote.feed.take_alarms())
+    log_->error("followers: {}: {}", remote.node, alarm);
   if (!remote.link || !remote.link->is_open()) return;
   for (const Frame& frame : remote.feed.take_frames()) {
     if (const auto* begin = std::get_if<SnapshotBegin>(&frame); begin && !begin->resumed) {

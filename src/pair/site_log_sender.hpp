@@ -52,8 +52,8 @@ class SiteLogSender {
  private:
   using Link = std::shared_ptr<PeerLink>;
   struct Remote {
-    Remote(std::string name, SiteFeed site_feed)
-        : node(std::move(name)), feed(std::move(site_feed)) {}
+    Remote(std::string name, const Store& store, const SiteFeed::Lead& lead)
+        : node(std::move(name)), feed(store, lead) {}
 
     std::string node;
     SiteFeed feed;

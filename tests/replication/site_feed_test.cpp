@@ -118,6 +118,42 @@ TEST_CASE("a follower that sends a command is disconnected") {
   CHECK(lab.feed.take_hang_up() == "it has sent a frame that a follower does not send");
 }
 
+TEST_CASE("a follower that acknowledges an uncommitted record is disconnected") {
+  Lab lab;
+  lab.append(2);
+  lab.connect(lab.hello(2), 6);
+  lab.feed.on_frame(Durable{7, 7, 7, 0}, lab.now);
+  CHECK(lab.feed.take_hang_up() == "it acknowledges what was not sent");
+}
+
+TEST_CASE("a follower's chain is compared, whether or not it lacks a record") {
+  for (const Lsn end : {Lsn{6}, Lsn{7}}) {
+    Lab lab;
+    lab.append(3);
+    Hello hello = lab.hello(end);
+    lab.connect(hello, 7);
+    CHECK(lab.frames<Welcome>().at(0).method == Welcome::Method::stream);
+    CHECK(lab.feed.take_alarms().empty());
+    lab.feed.disconnected(lab.now);
+    ++hello.end.chain;
+    lab.connect(hello, 7);
+    const Welcome welcome = lab.frames<Welcome>().at(0);
+    CHECK(welcome.method == Welcome::Method::snapshot);
+    CHECK(welcome.lsn == 0);
+    CHECK(lab.feed.take_alarms().at(0).starts_with("the follower's log differs"));
+  }
+}
+
+TEST_CASE("a follower whose last record is damaged here gets only one snapshot") {
+  Lab lab;
+  lab.store.damage_record(5);
+  for (const auto method : {Welcome::Method::snapshot, Welcome::Method::stream}) {
+    lab.connect(lab.hello(5), 5);
+    CHECK(lab.frames<Welcome>().at(0).method == method);
+    lab.feed.disconnected(lab.now);
+  }
+}
+
 TEST_CASE("what a follower has and the pair has lost is cut off there") {
   Lab lab;
   Hello ahead = lab.hello(4);

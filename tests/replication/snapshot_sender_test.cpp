@@ -75,6 +75,13 @@ TEST_CASE("a snapshot goes on only if it is held, and the standby has a part of 
   }
 }
 
+TEST_CASE("no extra log is kept for a snapshot that could not be opened") {
+  SnapshotSender sender(500, 0);
+  CHECK(sender.begin(std::nullopt, kNow).snapshot == 500);
+  sender.disconnected(kNow);
+  CHECK(sender.log_allowance() == 0);
+}
+
 TEST_CASE("after the connection is lost, the snapshot is held a minute and the log ten") {
   SnapshotSender sender = opened();
   CHECK(sender.log_needed_from() == 4);
