@@ -13,7 +13,7 @@ NodeRules PairController::rules() const {
 
 // A version that reports no rules is assumed to have the same ones.
 void PairController::on_peer_rules(const Readiness& readiness) {
-  peer_.rules = rules_in(readiness).value_or(rules());
+  peer_.rules = readiness.rules.value_or(rules());
   // A standby that declined the lead may accept it now.
   if (std::exchange(peer_.blocker, readiness.blocker) != readiness.blocker) offer_ = {};
 }

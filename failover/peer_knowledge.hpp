@@ -33,7 +33,7 @@ struct PeerKnowledge {
   Instant heard_at;    // The last time at which the peer sent anything over a new connection.
   std::optional<StartRank> start_rank;  // See StartFacts::peer_rank.
   std::optional<NodeRules> rules;       // The rules that the peer last reported.
-  std::string blocker;                  // The blocker that the peer last reported; see verdict.hpp.
+  Blocker blocker;                      // The blocker that the peer last reported; see verdict.hpp.
 
   // Records what the peer's Hello says about its term, log and damage. This node has seen
   // `term_seen`, and its log ends at `our_end`.

@@ -6,26 +6,9 @@
 #include "failover/machine.hpp"
 #include "replication/protocol.hpp"
 
-#include <optional>
-#include <string>
-
 namespace tandemq::failover {
 
-struct NodeRules {
-  std::string policy;        // The name of the policy, followed by the two timeouts.
-  bool has_witness = false;  // A witness is configured.
-  bool suspended = false;    // NodeState::witness_suspended
-
-  [[nodiscard]] bool uses_witness() const { return has_witness && !suspended; }
-  bool operator==(const NodeRules&) const = default;
-};
-
 NodeRules rules_of(const Settings& settings, bool suspended);
-
-// Appends the failover rules to Readiness::settings as one entry, for sending to the peer.
-void add_rules(const NodeRules& rules, Readiness& readiness);
-// Returns the failover rules in the peer's `readiness`, or nothing if it sent none.
-std::optional<NodeRules> rules_in(const Readiness& readiness);
 
 // Returns whether the two nodes' failover rules match closely enough for the standby to take over
 // without an operator.

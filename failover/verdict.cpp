@@ -18,32 +18,22 @@ constexpr std::array<std::string_view, 6> kVerdictStates = {"absent",  "behind",
                                                             "blocked", "manual", "ready"};
 constexpr std::string_view kBeforeRemedy = ". ";
 constexpr const char* kRunDoctor = "Run 'tandemqctl doctor' on that node";
-// The peer compares these texts, so they are part of the protocol.
-constexpr std::string_view kCarrierBlocker =
-    "its interface in the network of vip.address has no carrier. Check interface, cable and switch";
-constexpr std::string_view kGatewayBlocker =
-    "no failover.gateway responds to its pings. Check its network, or name a gateway that responds "
-    "on both nodes";
-constexpr std::string_view kUnlistedBlocker =
-    "the witness does not list it as in sync. Run 'tandemqctl witness show'";
-constexpr std::string_view kRulesBlocker =
-    "the nodes have different failover rules (witness, policy or timeouts). Make the same change "
-    "on the other node; 'tandemqctl doctor' names the settings";
-constexpr std::string_view kVipBlocker =
-    "its vip.address lacks an address of the primary. Run the same 'tandemqctl vip' command on "
-    "both nodes";
 
-bool is_gateway_blocker(std::string_view blocker) {
-  return blocker == kGatewayBlocker;
+bool is_gateway_blocker(const Blocker& blocker) {
+  return blocker.kind == Blocker::Kind::gateway;
 }
 
-std::string with_remedy(const std::string& reason, std::string_view remedy) {
-  return reason + std::string(kBeforeRemedy) + std::string(remedy);
+Blocker with_remedy(const std::string& reason, std::string_view remedy) {
+  return {reason + std::string(kBeforeRemedy) + std::string(remedy)};
 }
 
-std::string address_blocker(bool leads, const Facts& facts, const LocalFaults& faults) {
-  if (!faults.route.empty()) return faults.route;
-  if (!facts.carrier_gone_at.is_never()) return std::string(kCarrierBlocker);
+Blocker address_blocker(bool leads, const Facts& facts, const LocalFaults& faults) {
+  if (!faults.route.empty()) return {faults.route};
+  if (!facts.carrier_gone_at.is_never())
+    return {
+        "its interface in the network of vip.address has no carrier. Check interface, cable "
+        "and switch",
+        Blocker::Kind::carrier};
   // A primary that still has the address serves clients, even if its keepalived hangs.
   if (leads && facts.address_gone_at.is_never()) return {};
   if (!faults.keepalived.empty())
@@ -66,18 +56,19 @@ Verdict blocked_by(const std::string& blocker) {
   return verdict;
 }
 
-Verdict connected_verdict(const VerdictFacts& facts, const std::string& standby,
-                          const std::string& primary) {
+Verdict connected_verdict(const VerdictFacts& facts, const Blocker& standby,
+                          const Blocker& primary) {
   // A gateway that responds to neither node says nothing about the standby's network. It prevents
   // only a takeover by the policy `gateway`.
   const bool is_gateway_down = is_gateway_blocker(standby) && is_gateway_blocker(primary);
-  if (!standby.empty() && (!is_gateway_down || facts.policy == FailoverPolicy::gateway)) {
-    Verdict verdict = blocked_by(standby);
+  if (!standby.text.empty() && (!is_gateway_down || facts.policy == FailoverPolicy::gateway)) {
+    Verdict verdict = blocked_by(standby.text);
     // Clients that do not reach the primary either have nothing to lose.
-    const bool is_unreachable = !primary.empty() && !is_gateway_blocker(primary);
+    const bool is_unreachable = !primary.text.empty() && !is_gateway_blocker(primary);
     verdict.may_switch =
-        facts.in_sync && (is_gateway_down || is_unreachable || standby == kUnlistedBlocker ||
-                          standby == kRulesBlocker || standby == kVipBlocker);
+        facts.in_sync &&
+        (is_gateway_down || is_unreachable || standby.kind == Blocker::Kind::unlisted ||
+         standby.kind == Blocker::Kind::rules || standby.kind == Blocker::Kind::vip);
     return verdict;
   }
   if (!facts.in_sync)
@@ -105,23 +96,36 @@ Verdict connected_verdict(const VerdictFacts& facts, const std::string& standby,
 
 }  // namespace
 
-std::string blocker_of(Role role, const Facts& facts, const LocalFaults& faults,
-                       const Settings& settings, Instant now) {
+Blocker blocker_of(Role role, const Facts& facts, const LocalFaults& faults,
+                   const Settings& settings, Instant now) {
   const bool leads = traits_of(role).leads;
   if (!leads && !faults.listeners.empty()) return with_remedy(faults.listeners, kRunDoctor);
-  if (std::string blocker = address_blocker(leads, facts, faults); !blocker.empty()) return blocker;
+  if (Blocker found = address_blocker(leads, facts, faults); !found.text.empty()) return found;
   if (!leads && settings.witness && facts.witness.empty)
-    return "the witness has no record of the pair. Run 'tandemqctl witness show' on that node";
+    return {"the witness has no record of the pair. Run 'tandemqctl witness show' on that node"};
   if (!leads && settings.witness && !facts.witness.responds)
-    return "the witness does not respond to it. Run 'tandemqctl witness show' on that node";
+    return {"the witness does not respond to it. Run 'tandemqctl witness show' on that node"};
   if (facts.has_gateways && reach_of(facts, settings, now) != Reach::gateway)
-    return std::string(kGatewayBlocker);
+    return {
+        "no failover.gateway responds to its pings. Check its network, or name a gateway that "
+        "responds on both nodes",
+        Blocker::Kind::gateway};
   if (!leads && facts.disk == Disk::low) return kDiskBlocker;
   if (role != Role::insync || !facts.eligibility.follows) return {};
-  if (facts.rules_differ) return std::string(kRulesBlocker);
-  if (faults.lacks_vip) return std::string(kVipBlocker);
-  if (settings.witness) return facts.witness.may_claim ? "" : std::string(kUnlistedBlocker);
-  if (settings.policy == FailoverPolicy::manual) return {};
+  if (facts.rules_differ)
+    return {
+        "the nodes have different failover rules (witness, policy or timeouts). Make the same "
+        "change on the other node; 'tandemqctl doctor' names the settings",
+        Blocker::Kind::rules};
+  if (faults.lacks_vip)
+    return {
+        "its vip.address lacks an address of the primary. Run the same 'tandemqctl vip' "
+        "command on both nodes",
+        Blocker::Kind::vip};
+  if (settings.witness && !facts.witness.may_claim)
+    return {"the witness does not list it as in sync. Run 'tandemqctl witness show'",
+            Blocker::Kind::unlisted};
+  if (settings.witness || settings.policy == FailoverPolicy::manual) return {};
   const Forecast forecast = forecast_of(role, facts, settings, now);
   if (forecast.serves) return {};
   return with_remedy("it " + forecast.text.substr(0, forecast.text.rfind('.')), kRunDoctor);
@@ -134,38 +138,41 @@ bool is_blocked_only_by_api(Role role, Facts facts, LocalFaults faults, const Se
   // A standby is listed before it is told that it is in sync, but may not have read that yet.
   if (facts.witness.api_away) facts.witness.responds = facts.witness.may_claim = true;
   if (faults.route_api_away) faults.route.clear();
-  return blocker_of(role, facts, faults, settings, now).empty();
+  return blocker_of(role, facts, faults, settings, now).text.empty();
 }
 
-bool is_network_blocker(std::string_view blocker) {
-  return blocker == kCarrierBlocker || is_gateway_blocker(blocker);
+bool is_network_blocker(const Blocker& blocker) {
+  return blocker.kind == Blocker::Kind::carrier || is_gateway_blocker(blocker);
 }
 
 // The primary reports a silent gateway first, so that the standby does not seem to be cut off.
-bool DebouncedBlocker::update(std::string found, bool at_once, bool leads, Instant now) {
-  since_ = found.empty() ? Instant::never() : std::min(since_, now);
+bool DebouncedBlocker::update(Blocker found, bool at_once, bool leads, Instant now) {
+  since_ = found.text.empty() ? Instant::never() : std::min(since_, now);
   const Milliseconds grace = kBlockerGrace / (leads && is_gateway_blocker(found) ? 2 : 1);
-  if (!found.empty() && !at_once && now - since_ < grace) found.clear();
-  return std::exchange(text_, found) != found;
+  if (!found.text.empty() && !at_once && now - since_ < grace) found = {};
+  return std::exchange(value_, found) != found;
 }
 
 Verdict verdict_of(const VerdictFacts& facts) {
-  const std::string peer = facts.connected ? facts.peer_blocker : "";
-  const std::string& standby = facts.leads ? peer : facts.own_blocker;
-  const std::string& primary = facts.leads ? facts.own_blocker : peer;
+  const Blocker peer = facts.connected ? facts.peer_blocker : Blocker{};
+  const Blocker& standby = facts.leads ? peer : facts.own_blocker;
+  const Blocker& primary = facts.leads ? facts.own_blocker : peer;
   Verdict verdict;
-  if (standby == kShuttingDown) {
-    verdict = {
-        Verdict::State::behind, standby, "Start that node again when it has stopped", false, {}};
+  if (standby.kind == Blocker::Kind::leaving) {
+    verdict = {Verdict::State::behind,
+               standby.text,
+               "Start that node again when it has stopped",
+               false,
+               {}};
   } else if (facts.connected) {
     verdict = connected_verdict(facts, standby, primary);
-  } else if (!standby.empty()) {
-    verdict = blocked_by(standby);
+  } else if (!standby.text.empty()) {
+    verdict = blocked_by(standby.text);
   } else {
     verdict.reason = facts.leads ? "it is not connected" : "it has no connection to a primary";
     verdict.remedy = advice_for(Advice::start_peer);
   }
-  if (!is_gateway_blocker(primary)) verdict.unreachable = primary;
+  if (!is_gateway_blocker(primary)) verdict.unreachable = primary.text;
   return verdict;
 }
 

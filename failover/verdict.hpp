@@ -5,6 +5,7 @@
 #pragma once
 
 #include "failover/machine.hpp"
+#include "replication/protocol.hpp"
 
 #include <cstdint>
 #include <string>
@@ -12,12 +13,10 @@
 
 namespace tandemq::failover {
 
-// The blocker of a standby that exits after shutdown.delay_ms. The primary compares this text, and
-// does not let commits wait for such a standby.
-inline constexpr const char* kShuttingDown = "it is shutting down";
-
-// The blocker of a standby with less than store.low_bytes free. The primary compares this text too.
-inline constexpr const char* kDiskBlocker = "its disk is nearly full. Make room there";
+// The blocker of a standby that exits after shutdown.delay_ms. No commit waits for such a standby.
+inline const Blocker kShuttingDown{"it is shutting down", Blocker::Kind::leaving};
+// The blocker of a standby with less than store.low_bytes free.
+inline const Blocker kDiskBlocker{"its disk is nearly full. Make room there", Blocker::Kind::disk};
 
 // A node's faults that are not in its Facts. Each text is a clause; empty: there is no such fault.
 struct LocalFaults {
@@ -30,10 +29,10 @@ struct LocalFaults {
   bool route_api_away = false;  // `route` only says that the Kubernetes API is away.
 };
 
-// Returns the fault that keeps this node from serving clients, as "reason. Remedy"; empty if there
-// is none. For a standby: after its primary has died. For a primary: now.
-std::string blocker_of(Role role, const Facts& facts, const LocalFaults& faults,
-                       const Settings& settings, Instant now);
+// Returns the fault, if any, that keeps this node from serving clients. For a standby: after its
+// primary has died. For a primary: now.
+Blocker blocker_of(Role role, const Facts& facts, const LocalFaults& faults,
+                   const Settings& settings, Instant now);
 
 // Returns whether this is a standby in sync that is blocked only because the Kubernetes API is
 // away. Its pod stays ready: it is not at fault, and no rollout or eviction runs without the API.
@@ -41,21 +40,21 @@ bool is_blocked_only_by_api(Role role, Facts facts, LocalFaults faults, const Se
                             Instant now);
 
 // Returns whether `blocker`, a result of blocker_of(), says that its node lacks carrier or gateway.
-bool is_network_blocker(std::string_view blocker);
+bool is_network_blocker(const Blocker& blocker);
 
 // Withholds a blocker until its fault has persisted, so that a restart of keepalived raises no
 // alarm.
 class DebouncedBlocker {
  public:
-  // Sets text() to the current fault `found` once faults have persisted for 2 s (1 s for a silent
+  // Sets value() to the current fault `found` once faults have persisted for 2 s (1 s for a silent
   // gateway if this node `leads`), or immediately with `at_once`. An empty `found` clears it.
-  // Returns whether text() has changed.
-  bool update(std::string found, bool at_once, bool leads, Instant now);
-  [[nodiscard]] const std::string& text() const { return text_; }
+  // Returns whether value() has changed.
+  bool update(Blocker found, bool at_once, bool leads, Instant now);
+  [[nodiscard]] const Blocker& value() const { return value_; }
 
  private:
   Instant since_ = Instant::never();
-  std::string text_;
+  Blocker value_;
 };
 
 struct VerdictFacts {
@@ -63,8 +62,8 @@ struct VerdictFacts {
   bool connected = false;  // The standby follows the primary.
   bool in_sync = false;
   FailoverPolicy policy = FailoverPolicy::heartbeat;
-  std::string own_blocker;
-  std::string peer_blocker;         // The last blocker that the peer has sent.
+  Blocker own_blocker;
+  Blocker peer_blocker;             // The last blocker that the peer has sent.
   std::string blocked_ports{};      // The standby's client ports that probes do not reach, or "".
   bool blocks_only_standby = true;  // One of these ports is open on the primary.
 };

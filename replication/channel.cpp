@@ -156,17 +156,12 @@ Result<void> Channel::receive(ByteView bytes, const std::function<void(Frame&&)>
 
 void Channel::send(const Frame& frame) {
   ENSURE(is_open(), "a frame goes to a peer that has proved itself");
-  if (const auto* hello = std::get_if<Hello>(&frame);
-      hello && hello->acknowledged && version_ < 10) {
-    Hello older = *hello;
-    older.acknowledged.reset();
-    return send(older);
-  }
   const std::size_t begin = output_.size();
   Writer writer(output_);
   writer.u32(0);
-  write_frame(writer, frame);
+  version_ == 9 ? protocol_9_.write(writer, frame) : write_frame(writer, frame);
   const std::size_t size = output_.size() - begin - kLengthBytes;
+  if (size == 0) return output_.resize(begin);
   ENSURE(size <= kFrameBytesMax, "a frame is cut before it is too large for the peer");
   std::string length;
   Writer(length).u32(static_cast<std::uint32_t>(size));
@@ -258,6 +253,12 @@ Result<void> Channel::on_frame(ByteView step, const std::function<void(Frame&&)>
   if (received_ &&
       !equal_in_constant_time(step.substr(frame.size()), view_of(received_->next(frame))))
     return refuse(" with a wrong tag: it is damaged, out of order or forged");
+  if (version_ == 9) {
+    auto read = Protocol9::read(frame.substr(kLengthBytes));
+    if (!read) return refuse(" that is not valid: " + read.error().text);
+    for (Frame& one : *read) visit(std::move(one));
+    return {};
+  }
   auto read = read_frame(frame.substr(kLengthBytes));
   if (!read) return refuse(" that is not valid: " + read.error().text);
   visit(std::move(*read));

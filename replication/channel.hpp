@@ -12,7 +12,7 @@
 
 #include "access/digest.hpp"
 #include "base/result.hpp"
-#include "replication/protocol.hpp"
+#include "replication/protocol_9.hpp"
 
 #include <array>
 #include <cstddef>
@@ -60,7 +60,7 @@ class Channel {
   // the connection; its text is for the log. Remaining output may still be sent, which tells a peer
   // that its proof was wrong.
   Result<void> receive(ByteView bytes, const std::function<void(Frame&&)>& visit);
-  // Queues `frame`, without the fields that the peer's version lacks. Requires is_open().
+  // Queues `frame`, as far as the peer's version can express it. Requires is_open().
   void send(const Frame& frame);
 
   // Returns whether the peer has authenticated itself and nothing has failed since.
@@ -105,6 +105,7 @@ class Channel {
   std::string error_;
   std::string peer_;
   std::uint16_t version_ = 0;
+  Protocol9 protocol_9_;
   std::string below_;         // See bind().
   std::string greetings_;     // Our greeting at first; later both greetings, the dialler's first.
   std::optional<Tags> sent_;  // Both are empty if the frames have no tags.

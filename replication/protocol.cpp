@@ -11,26 +11,24 @@
 namespace tandemq {
 namespace {
 
-constexpr std::array<const char*, 25> kNames = {
-    "Hello",          "Welcome",        "Refused",         "Records",
-    "Durable",        "Ping",           "SnapshotBegin",   "SnapshotRows",
-    "SnapshotTaken",  "SnapshotEnd",    "StateDigest",     "Differs",
-    "Outdated",       "NodeInfo",       "HandOver",        "ClientEndpoints",
-    "KnownLogins",    "Readiness",      "ClientTelemetry", "ConsoleUpdate",
-    "BridgeProbes",   "DoctorFindings", "CommandPart",     "WitnessRequest",
-    "WitnessResponse"};
+constexpr std::array<const char*, 23> kNames = {
+    "Hello",         "Welcome",        "Refused",        "Records",
+    "Durable",       "Ping",           "SnapshotBegin",  "SnapshotRows",
+    "SnapshotTaken", "SnapshotEnd",    "StateDigest",    "Differs",
+    "Outdated",      "NodeInfo",       "HandOver",       "ClientEndpoints",
+    "KnownLogins",   "Readiness",      "Report",         "BridgeProbes",
+    "CommandPart",   "WitnessRequest", "WitnessResponse"};
 static_assert(kNames.size() == std::variant_size_v<Frame>);
 
-// Returns the kind byte for an index of Frame. Kinds start at 1, and 19 and 20 are unassigned.
+// Returns the kind byte for an index of Frame. Kinds start at 1, and have gaps after 19.
 constexpr std::size_t frame_kind(std::size_t index) {
-  return index < 18 ? index + 1 : index + 3;
+  return index < 19 ? index + 1 : index == 19 ? 23 : index + 5;
 }
 
 constexpr std::size_t kBootIdBytesMax = 255;
 constexpr std::size_t kKeyBytesMax = 4 + 65'535;  // u32 session | filter.
 constexpr std::size_t kSaltBytesMax = 64;
 constexpr std::size_t kDigestBytesMax = 1U << 20U;
-constexpr std::size_t kObservedBytesMax = 1U << 20U;
 constexpr std::size_t kWitnessRecordBytesMax = 4'096;
 constexpr std::size_t kTermBytesMin = 10;    // One entry of the history.
 constexpr std::size_t kStepBytesMin = 5;     // Four texts and a flag.
@@ -69,7 +67,12 @@ class Out {
     writer_.varint(value.lsn);
     writer_.u64(value.chain);
   }
-  void progress(const char* field, const std::optional<SnapshotProgress>& value);
+  // Writes whether `value` is present, and returns that.
+  template <class T>
+  bool has(const char* field, const std::optional<T>& value) {
+    flag(field, value.has_value());
+    return value.has_value();
+  }
   void history(const char* field, const TermHistory& value);
   void records(const char* field, const std::vector<SharedText>& value);
   void rows(const char* field, const std::vector<std::pair<std::string, std::string>>& value);
@@ -129,7 +132,13 @@ class In {
     value.chain = reader_.u64();
     note(field);
   }
-  void progress(const char* field, std::optional<SnapshotProgress>& value);
+  template <class T>
+  bool has(const char* field, std::optional<T>& value) {
+    bool present = false;
+    flag(field, present);
+    if (present) value.emplace();
+    return present;
+  }
   void history(const char* field, TermHistory& value);
   void records(const char* field, std::vector<SharedText>& value);
   void rows(const char* field, std::vector<std::pair<std::string, std::string>>& value);
@@ -159,15 +168,12 @@ void visit_progress(F& f, M& m) {
   f.number("snapshot rows", rows);
 }
 
-void Out::progress(const char* field, const std::optional<SnapshotProgress>& value) {
-  flag(field, value.has_value());
-  if (value) visit_progress(*this, *value);
-}
-
-void In::progress(const char* field, std::optional<SnapshotProgress>& value) {
-  bool present = false;
-  flag(field, present);
-  if (present) visit_progress(*this, value.emplace());
+template <class F, class M>
+void visit_rules(F& f, M& m) {
+  auto& [policy, heartbeat, replication, witness, suspended] = m;
+  f.one_of("policy", policy, FailoverPolicy::manual);
+  f.number("heartbeat timeout", heartbeat), f.number("replication timeout", replication);
+  f.flag("has witness", witness), f.flag("suspended", suspended);
 }
 
 // Sends only the newest kTermsKept terms.
@@ -310,20 +316,17 @@ void visit_unlogged(F& f, M& m) {
     f.flag("begins", begins), f.name("salt", salt, kSaltBytesMax);
     f.name("digests", digests, kDigestBytesMax);
   } else if constexpr (std::is_same_v<T, Readiness>) {
-    auto& [blocker, settings, at] = m;
-    f.text("blocker", blocker), f.rows("settings", settings), f.fixed("at", at);
+    auto& [blocker, settings, at, rules, vip, sinks] = m;
+    f.text("blocker", blocker.text), f.one_of("blocker", blocker.kind, Blocker::Kind::vip);
+    f.rows("settings", settings), f.fixed("at", at);
+    if (f.has("rules", rules)) visit_rules(f, *rules);
+    f.name("vip address", vip, kFrameBytesMax), f.rows("sink problems", sinks);
+  } else if constexpr (std::is_same_v<T, Report>) {
+    auto& [kind, bytes] = m;
+    f.one_of("kind", kind, Report::Kind::ports), f.name("bytes", bytes, kFrameBytesMax);
   } else if constexpr (std::is_same_v<T, BridgeProbes>) {
     auto& [asks, answers, steps] = m;
     f.fixed("asks", asks), f.fixed("answers", answers), f.steps("steps", steps);
-  } else if constexpr (std::is_same_v<T, ClientTelemetry>) {
-    auto& [problems, visits] = m;
-    f.name("problems", problems, kObservedBytesMax);
-    f.name("visits", visits, kObservedBytesMax);
-  } else if constexpr (std::is_same_v<T, ConsoleUpdate>) {
-    auto& [samples, ended, used] = m;
-    f.name("samples", samples, kObservedBytesMax), f.fixed("ended", ended), f.closed("used", used);
-  } else if constexpr (std::is_same_v<T, DoctorFindings>) {
-    f.name("findings", m.findings, kObservedBytesMax);
   } else if constexpr (std::is_same_v<T, WitnessRequest>) {
     auto& [kind, revision, record] = m;
     f.one_of("kind", kind, WitnessRequest::Kind::remove_heir), f.fixed("revision", revision);
@@ -352,7 +355,8 @@ void visit(F& f, M& m) {
     f.flag("outdated", outdated), f.flag("led paired", paired), f.term("term seen", seen),
         f.position("end", end);
     f.number("tables at", tables), f.flag("wants snapshot", wants);
-    f.progress("snapshot progress", snapshot), f.history("history", terms);
+    if (f.has("snapshot progress", snapshot)) visit_progress(f, *snapshot);
+    f.history("history", terms);
     f.last_number("acknowledged", acknowledged);
   } else if constexpr (std::is_same_v<T, Welcome>) {
     auto& [level, term, method, lsn, end, committed] = m;

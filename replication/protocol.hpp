@@ -5,6 +5,7 @@
 #include "base/ip_address.hpp"
 #include "base/result.hpp"
 #include "base/wire.hpp"
+#include "config/failover_config.hpp"
 #include "journal/record.hpp"
 #include "replication/term_history.hpp"
 #include "session/tables.hpp"
@@ -210,32 +211,58 @@ struct KnownLogins {
   bool operator==(const KnownLogins&) const = default;
 };
 
+// A fault that keeps a node from serving clients; see failover/verdict.hpp.
+struct Blocker {
+  // The faults on which a decision depends.
+  enum class Kind : std::uint8_t { other, leaving, disk, carrier, gateway, unlisted, rules, vip };
+  std::string text{};  // "Reason. Remedy", for the operator. Empty: there is no fault.
+  Kind kind = Kind::other;
+  bool operator==(const Blocker&) const = default;
+};
+
+// The rules by which a node fails over; see failover/rule_change.hpp.
+struct NodeRules {
+  FailoverPolicy policy{};
+  std::uint64_t heartbeat_timeout_ms = 0;
+  std::uint64_t replication_timeout_ms = 0;
+  bool has_witness = false;  // A witness is configured.
+  bool suspended = false;    // NodeState::witness_suspended
+
+  [[nodiscard]] bool uses_witness() const { return has_witness && !suspended; }
+  bool operator==(const NodeRules&) const = default;
+};
+
 // The sender's ability to take over, and the time of its log.
 struct Readiness {
   using Digests = std::vector<std::pair<std::string, std::string>>;
 
-  std::string blocker;  // The reason why the sender could not serve clients. Empty: it could.
-  Digests settings;     // The keys and value digests of the settings that must match on both nodes.
+  Blocker blocker{};
+  Digests settings{};  // The keys and value digests of the settings that must match on both nodes.
   // The sender's Instant, in milliseconds. A standby adopts its primary's.
   std::uint64_t log_ms = 0;
+  std::optional<NodeRules> rules{};  // Empty: the sender reports none.
+  std::string vip_address{};         // The text of vip.address.
+  // The client ids and the problems of the sinks on the sender's machine.
+  std::vector<std::pair<std::string, std::string>> sink_problems{};
   bool operator==(const Readiness&) const = default;
 };
 
-// The changed rows of the primary's problems and connection history (broker/telemetry/), so that
-// they survive a failover. They are not logged.
-struct ClientTelemetry {
-  std::string problems;
-  std::string visits;
-  bool operator==(const ClientTelemetry&) const = default;
-};
-
-// The state that lets the web console continue after a failover. It is not logged.
-struct ConsoleUpdate {
-  std::string samples;  // The primary's new samples; see broker/telemetry/samples.hpp.
-  // Console sessions that began up to this time have ended. 0: no change.
-  std::uint64_t ended_ms = 0;
-  std::vector<std::uint64_t> used;  // Used login codes and logouts; see pass_number().
-  bool operator==(const ConsoleUpdate&) const = default;
+// Information for the peer that is not logged. Only the owner of the kind interprets the bytes.
+struct Report {
+  enum class Kind : std::uint8_t {
+    problems,  // The primary's changed rows; see broker/telemetry/problems.hpp.
+    visits,    // The same of connection_history.hpp.
+    samples,   // The same of samples.hpp.
+    console,   // The used login codes and the logouts; see admin/console_service.hpp.
+    findings,  // See admin/monitoring/findings.hpp.
+    backups,   // The state of the scheduled backups.
+    crash,     // See node/crash_record.hpp.
+    diverged,  // See admin/diverged_service.hpp.
+    ports,     // See pair/port_report.hpp.
+  };
+  Kind kind{};
+  std::string bytes;
+  bool operator==(const Report&) const = default;
 };
 
 // A request to test whether the standby reaches the bridges' remote sites, or the results. They are
@@ -254,13 +281,6 @@ struct BridgeProbes {
   std::uint64_t answers = 0;  // The number of the request that `steps` responds to. 0: none.
   std::vector<Step> steps;
   bool operator==(const BridgeProbes&) const = default;
-};
-
-// The last results of `doctor` on the sender's machine, for the console. They are not logged.
-struct DoctorFindings {
-  std::string findings;  // See admin/monitoring/findings.hpp; empty: none.
-
-  bool operator==(const DoctorFindings&) const = default;
 };
 
 // A part of a command that a standby forwards to its primary, or of a page of the response: see
@@ -303,11 +323,10 @@ struct WitnessResponse {
   bool operator==(const WitnessResponse&) const = default;
 };
 
-using Frame =
-    std::variant<Hello, Welcome, Refused, Records, Durable, Ping, SnapshotBegin, SnapshotRows,
-                 SnapshotTaken, SnapshotEnd, StateDigest, Differs, Outdated, NodeInfo, HandOver,
-                 ClientEndpoints, KnownLogins, Readiness, ClientTelemetry, ConsoleUpdate,
-                 BridgeProbes, DoctorFindings, CommandPart, WitnessRequest, WitnessResponse>;
+using Frame = std::variant<Hello, Welcome, Refused, Records, Durable, Ping, SnapshotBegin,
+                           SnapshotRows, SnapshotTaken, SnapshotEnd, StateDigest, Differs, Outdated,
+                           NodeInfo, HandOver, ClientEndpoints, KnownLogins, Readiness, Report,
+                           BridgeProbes, CommandPart, WitnessRequest, WitnessResponse>;
 
 // Writes the body of a frame: its kind and fields, without the length and the tag.
 void write_frame(Writer& writer, const Frame& frame);

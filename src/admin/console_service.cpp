@@ -258,33 +258,37 @@ Result<void> ConsoleService::end_sessions(Instant until) {
   return file_writer()();
 }
 
-ConsoleUpdate ConsoleService::news() const {
-  ConsoleUpdate news;
-  if (!logins_) return news;
-  news.ended_ms = static_cast<std::uint64_t>(logins_->ended_ms());
-  news.used = logins_->used(clock_.wall());
-  return news;
+// The bytes of the console's report are: u64 ended | varint count | count x varint used.
+std::vector<Report> ConsoleService::reports() const {
+  const auto used = logins_ ? logins_->used(clock_.wall()) : std::vector<std::uint64_t>();
+  std::string bytes;
+  Writer writer(bytes);
+  writer.u64(logins_ ? static_cast<std::uint64_t>(logins_->ended_ms()) : 0);
+  writer.varint(used.size());
+  for (const std::uint64_t number : used) writer.varint(number);
+  return {{Report::Kind::console, bytes}, {Report::Kind::findings, findings_.own_report()}};
 }
 
-void ConsoleService::on_peer_findings(const DoctorFindings& theirs) {
-  if (!theirs.findings.empty()) findings_.set_peer_report(theirs.findings);
-}
-
-void ConsoleService::on_peer_news(const ConsoleUpdate& news) {
-  if (!logins_) return;
+void ConsoleService::on_peer_report(const Report& theirs) {
+  if (theirs.kind == Report::Kind::findings && !theirs.bytes.empty())
+    findings_.set_peer_report(theirs.bytes);
+  if (theirs.kind != Report::Kind::console || !logins_) return;
+  Reader reader(theirs.bytes);
+  const auto ended_ms = static_cast<std::int64_t>(reader.u64());
+  std::vector<std::uint64_t> used;
+  for (auto count = reader.varint(); count > 0 && reader.ok(); --count)
+    used.push_back(reader.varint());
+  if (!reader.done()) return log_->warn("the other node's list of logouts cannot be read");
   const Instant now = clock_.wall();
-  // News with samples comes without the list of used codes.
-  if (news.samples.empty())
-    news_fresh_until_ = std::chrono::steady_clock::now() + kPeerNewsLifetime;
+  news_fresh_until_ = std::chrono::steady_clock::now() + kPeerNewsLifetime;
   bool has_news = false;
-  for (const std::uint64_t number : news.used) has_news = logins_->use(number, now) || has_news;
+  for (const std::uint64_t number : used) has_news = logins_->use(number, now) || has_news;
   const auto report = [this](const Result<void>& written) {
     if (!written) log_->warn("logouts will not survive a restart: {}", written.error().text);
   };
   if (has_news && !file_worker_.run([report, write = file_writer()] { report(write()); }))
     report(failure("no thread can be started"));
   // A peer's fast clock must not end future sessions. They end even if the write fails.
-  const auto ended_ms = static_cast<std::int64_t>(news.ended_ms);
   static_cast<void>(end_sessions(Instant{std::min(ended_ms, now.ms)}));
 }
 

@@ -50,13 +50,11 @@ class ConsoleService {
   [[nodiscard]] PasswordChecker& passwords() { return passwords_; }  // Any thread.
   // Runs `tandemqctl console`: returns a login link, or ends all sessions.
   Result<Json> execute(const Json& arguments);
-  // Returns the update for the peer: the used login codes and the logouts that have not expired,
-  // and the time at which all sessions were last ended.
-  [[nodiscard]] ConsoleUpdate news() const;
-  // Applies the peer's news(): marks its login codes as used, and ends the sessions that it ended.
-  void on_peer_news(const ConsoleUpdate& news);
-  [[nodiscard]] DoctorFindings own_findings() const { return {findings_.own_report()}; }
-  void on_peer_findings(const DoctorFindings& theirs);
+  // Returns the reports for the peer: the findings, and the time at which all sessions were last
+  // ended, with the used login codes and the logouts that have not expired.
+  [[nodiscard]] std::vector<Report> reports() const;
+  // Applies one of the peer's reports(), and ignores other kinds.
+  void on_peer_report(const Report& theirs);
   // Returns the latest doctor results of both nodes, as the rows of `tandemqctl findings`.
   [[nodiscard]] std::vector<Json> findings() const;
   // Runs `findings store`: keeps this node's doctor results, has them sent to the peer, and returns

@@ -15,7 +15,6 @@
 namespace tandemq {
 namespace {
 
-constexpr const char* kDivergedEntry = "diverged data";  // The key in Readiness::settings.
 constexpr std::size_t kReportedRowsMax = 50;
 constexpr Milliseconds kAutoReplayRetry = 10s;
 
@@ -91,7 +90,7 @@ void DivergedService::poll(Problems& problems, Instant now) {
 }
 
 void DivergedService::read_peer_report() {
-  const std::string text = parts_.pair->peer_status().peer_report(kDivergedEntry);
+  const std::string text = parts_.pair->peer_status().peer_report(Report::Kind::diverged);
   if (text.empty() || std::exchange(peer_text_, text) == text) return;
   const Json before = std::exchange(peer_, parse_diverged_report(text));
   if (const Json open = part_of(peer_, "open"); open != part_of(before, "open"))
@@ -119,7 +118,7 @@ void DivergedService::read_peer_report() {
 
 void DivergedService::send_report() {
   if (parts_.pair == nullptr || !is_in_pair(parts_.config)) return;
-  parts_.pair->peer_status().set_report(kDivergedEntry, json_text(own_));
+  parts_.pair->peer_status().set_report(Report::Kind::diverged, json_text(own_));
 }
 
 void DivergedService::execute(const Json& order, const Done& done) {

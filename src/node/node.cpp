@@ -203,8 +203,9 @@ void Node::run_periodic_checks() {
   scrubber_.poll(clock_.now());
   if (!disk_guard_.is_late()) disk_guard_.run([store = data_.on_disk] { store->check_files(); });
   problem_log_.backups().poll(disk_guard_, config_.data_dir, clock_.wall());
-  if (pair_) pair_->set_backups(problem_log_.backups().report());
-  if (pair_) pair_->peer_status().set_report(kCrashEntry, crash_.report());
+  if (pair_)
+    pair_->peer_status().set_report(Report::Kind::backups, problem_log_.backups().report());
+  if (pair_) pair_->peer_status().set_report(Report::Kind::crash, crash_.report());
   const auto as_primary = [this, resident_bytes](Primary& primary, Instant now) {
     check_as_primary(primary, resident_bytes, now);
   };
@@ -231,7 +232,7 @@ void Node::check_as_primary(Primary& primary, std::uint64_t resident_bytes, Inst
   admin_->diverged().poll(problems, now);
   note_certificates(problems, certificates_.stats(clock_.wall()), now);
   standby_sinks_.close();  // A primary's sinks report over MQTT.
-  if (pair_) pair_->set_sink_problems({});
+  if (pair_) pair_->peer_status().set_sink_problems({});
   if (pair_ && stop_at_.is_never()) {
     const PairStatus pair = pair_->status();
     note_nodes(problems, config_.node_id, pair, now);
@@ -260,7 +261,7 @@ void Node::check_as_standby() {
     standby_sinks_.poll(config_.listeners, now);
     const SinkProblems sinks = standby_sinks_.problems();
     note_standby_sinks(problems, config_.node_id, sinks, now);
-    pair_->set_sink_problems(sinks);
+    pair_->peer_status().set_sink_problems(sinks);
   }
   note_storage(problems, now);
   note_crashes(problems, now);

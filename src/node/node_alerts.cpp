@@ -9,7 +9,7 @@ namespace tandemq {
 void Node::note_crashes(Problems& problems, Instant now) {
   std::optional<CrashRecord::Peer> peer;
   if (const PeerStatus seen = pair_ ? pair_->status().peer : PeerStatus(); seen.connected)
-    peer = {seen.node, pair_->peer_status().peer_report(kCrashEntry), seen.in_sync};
+    peer = {seen.node, pair_->peer_status().peer_report(Report::Kind::crash), seen.in_sync};
   if (!crash_.poll(problems, runner_.leads(), peer, now)) return;
   disk_guard_.run([record = crash_, log = log_] {
     if (const auto saved = record.save(); !saved) log->warn("{}", saved.error().text);

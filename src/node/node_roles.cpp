@@ -45,13 +45,13 @@ void Node::make_pair() {
   };
   callbacks.archived = archived();
   callbacks.status = [this] { return status(); };
-  callbacks.console = [this] { return admin_->console().news(); };
-  callbacks.on_console = [this](const ConsoleUpdate& news) {
-    admin_->console().on_peer_news(news);
-  };
-  callbacks.findings = [this] { return admin_->console().own_findings(); };
-  callbacks.on_findings = [this](const DoctorFindings& theirs) {
-    admin_->console().on_peer_findings(theirs);
+  callbacks.reports = [this] { return admin_->console().reports(); };
+  callbacks.on_report = [this](const Report& report) {
+    admin_->console().on_peer_report(report);
+    if (primary_) return;
+    if (report.kind == Report::Kind::problems) data_.notes.problems.apply_shared(report.bytes);
+    if (report.kind == Report::Kind::visits) data_.notes.connections.apply_shared(report.bytes);
+    if (report.kind == Report::Kind::samples) data_.notes.samples.apply_shared(report.bytes);
   };
   pair_ = std::make_unique<PairService>(
       NodeParts{io_, clock_, settings_, data_, file_, history_, role_counts_, runner_, disk_guard_,

@@ -97,8 +97,6 @@ void LogReceiver::attach_link(PeerConnector::Link link, Hello&& hello) {
   handlers.opened = [] {};
   handlers.frame = [this](Frame&& frame) {
     standby_.note_traffic(clock_.now());
-    if (const auto* news = std::get_if<ConsoleUpdate>(&frame))
-      data_.notes.samples.apply_shared(news->samples);
     if (pair_.peer_status().on_frame(frame, peer_, clock_.now()) ||
         pair_.bridge_probe().on_frame(frame) || pair_.forwarder().on_frame(frame, link_))
       return;
@@ -109,10 +107,6 @@ void LogReceiver::attach_link(PeerConnector::Link link, Hello&& hello) {
     if (const auto* logins = std::get_if<KnownLogins>(&frame)) {
       if (logins->begins) node_.logins.set_salt(logins->salt);
       return node_.logins.learn(logins->digests);
-    }
-    if (const auto* observed = std::get_if<ClientTelemetry>(&frame)) {
-      data_.notes.problems.apply_shared(observed->problems);
-      return data_.notes.connections.apply_shared(observed->visits);
     }
     if (data_.store->damage().found()) standby_.store_damaged();
     standby_.on_frame(std::move(frame), clock_.now());

@@ -1,7 +1,6 @@
 #include "pair/log_sender.hpp"
 
 #include "base/fmt.hpp"
-#include "failover/verdict.hpp"
 #include "pair/pair_service.hpp"
 
 #include <utility>
@@ -57,7 +56,7 @@ void LogSender::attach_link(PeerConnector::Link link, Hello&& hello) {
   handlers.opened = [] {};
   handlers.frame = [this](Frame&& frame) {
     if (const auto* readiness = std::get_if<Readiness>(&frame))
-      feed_.set_standby_leaves(readiness->blocker == failover::kShuttingDown);
+      feed_.set_standby_leaves(readiness->blocker.kind == Blocker::Kind::leaving);
     if (pair_.peer_status().on_frame(frame, peer_, node_.clock.now()) ||
         pair_.bridge_probe().on_frame(frame) || pair_.forwarded().on_frame(frame))
       return;
@@ -165,11 +164,12 @@ void LogSender::share_notes(Instant now) {
   if (!link_ || !link_->is_open()) return;
   if (now - notes_at_ < kNotesInterval || link_->unsent_bytes() > kUnsentBytesMax) return;
   notes_at_ = now;
-  ClientTelemetry observed{notes_.problems.take_unshared(kNoteBytesPerFrame),
-                           notes_.connections.take_unshared(kNoteBytesPerFrame)};
-  if (!observed.problems.empty() || !observed.visits.empty()) link_->send(std::move(observed));
-  if (std::string samples = notes_.samples.take_unshared(kNoteBytesPerFrame); !samples.empty())
-    link_->send(ConsoleUpdate{std::move(samples), 0, {}});
+  const auto share = [this](Report::Kind kind, std::string bytes) {
+    if (!bytes.empty()) link_->send(Report{kind, std::move(bytes)});
+  };
+  share(Report::Kind::problems, notes_.problems.take_unshared(kNoteBytesPerFrame));
+  share(Report::Kind::visits, notes_.connections.take_unshared(kNoteBytesPerFrame));
+  share(Report::Kind::samples, notes_.samples.take_unshared(kNoteBytesPerFrame));
 }
 
 void LogSender::query_peer(const PeerConnector::Link& link, Hello&& hello) {

@@ -165,7 +165,7 @@ std::string PairLinks::obstacle() const {
     return "another machine has its place. If this machine is a clone, switch it off; otherwise "
            "switch off the clone";
   if (receiver_->is_paused()) return receiver_->sync_error();
-  if (!receiver_->standby().wants_primary()) return std::string(failover::kDiskBlocker);
+  if (!receiver_->standby().wants_primary()) return failover::kDiskBlocker.text;
   return !has_link() && node_.disk.is_late() ? "its disk does not respond" : "";
 }
 
@@ -202,8 +202,8 @@ void PairLinks::add_to(PairStatus& status) const {
   if (peer.connected) peer.sink_problems = pair_.peer_status().peer_sink_problems();
   if (!peer.connected) peer.problem = connector_->problem();
   if (!peer.connected && peer.problem.empty() &&
-      controller_.peer().blocker == failover::kDiskBlocker)
-    peer.problem = failover::kDiskBlocker;
+      controller_.peer().blocker.kind == Blocker::Kind::disk)
+    peer.problem = failover::kDiskBlocker.text;
   if (!leads() && !receiver_->sync_error().empty()) peer.problem = receiver_->sync_error();
 }
 

@@ -55,19 +55,13 @@ PairService::PairService(NodeParts node, Callbacks callbacks)
       controller_(controller_config_of(node_), node_.file, [this] { return current_view(); }),
       peer_status_({[this] { return virtual_ip_ ? virtual_ip_->is_here() : std::nullopt; },
                     [this] { return readiness(); },
-                    [this](Readiness& ours) {
-                      add_rules(controller_.rules(), ours);
-                      ports_.add_to(ours);
-                      ours.settings.emplace_back(kVipEntry, node_.config().failover.vip_address);
-                    },
                     [this](const Readiness& theirs) {
                       if (!node_.is_follower()) controller_.on_peer_rules(theirs);
-                      ports_.on_readiness(theirs);
+                      ports_.on_report(peer_status_.peer_report(Report::Kind::ports));
                     },
                     [this](Milliseconds ahead) { follow_primary_clock(ahead); },
                     [this](const std::string& text) { node_.log->warn("{}", text); },
-                    callbacks_.console, callbacks_.on_console, callbacks_.findings,
-                    callbacks_.on_findings}),
+                    callbacks_.reports, callbacks_.on_report}),
       bridge_probe_(node_),
       forwarder_(node_.io, node_.is_follower()),
       forwarded_(node_.io),
@@ -158,7 +152,7 @@ failover::PairView PairService::current_view() const {
   failover::PairView view;
   view.now = node_.clock.now();
   view.restored = node_.data.restored;
-  view.blocker = callbacks_.is_leaving() ? failover::kShuttingDown : listeners_.blocker();
+  view.blocker = callbacks_.is_leaving() ? failover::kShuttingDown.text : listeners_.blocker();
   view.lacked_address = node_.counts.lacked_address;
   view.serves = callbacks_.is_serving();
   view.stops = callbacks_.is_stopping();
@@ -253,7 +247,7 @@ void PairService::watch_blocker() {
   service_.add_to(faults);
   if (faults.route.empty()) faults.route = unserved_vip_blocker(node_.config());
   const failover::Role role = controller_.machine().role();
-  std::string found = blocker_of(role, facts, faults, controller_.settings(), now);
+  Blocker found = blocker_of(role, facts, faults, controller_.settings(), now);
   const bool leaves = !leads && callbacks_.is_leaving();
   if (leaves) found = failover::kShuttingDown;
   blocked_only_by_api_ =
@@ -261,7 +255,7 @@ void PairService::watch_blocker() {
   const bool at_once =
       !faults.listeners.empty() || facts.rules_differ || leaves || found == failover::kDiskBlocker;
   if (blocker_.update(std::move(found), at_once, leads, now)) peer_status_.resend();
-  const bool may_be_blocked = !(leads ? peer_status_.blocker() : blocker_.text()).empty();
+  const bool may_be_blocked = !(leads ? peer_status_.blocker() : blocker_.value()).text.empty();
   const failover::Verdict verdict =
       may_be_blocked ? status().failover.verdict : failover::Verdict{};
   const std::string text = verdict.state == failover::Verdict::State::blocked ? verdict.text() : "";
@@ -276,17 +270,18 @@ void PairService::watch_client_network() {
   vip_conflicts_.poll(holds_vip);
   const Milliseconds silence = node_.clock.now() - controller_.facts().input_at;
   const PortProbe::View view{.hears_peer = links_.has_link() && silence < PortProbe::kInterval,
-                             .is_cut_off = failover::is_network_blocker(blocker_.text()) &&
+                             .is_cut_off = failover::is_network_blocker(blocker_.value()) &&
                                            !failover::is_network_blocker(peer_status_.blocker()),
                              .holds_vip = holds_vip && peer_status_.peer_has_vip() == false,
                              .is_vip_contested = vip_conflicts_.is_contested()};
-  if (ports_.poll(view)) peer_status_.resend();
+  if (ports_.poll(view)) peer_status_.set_report(Report::Kind::ports, ports_.report());
 }
 
 // With different router ids, a node that takes over cannot outbid a primary that hangs.
 Readiness PairService::readiness() const {
-  Readiness readiness{blocker_.text(), node_.settings.digests,
-                      static_cast<std::uint64_t>(node_.clock.now().ms)};
+  Readiness readiness{blocker_.value(), node_.settings.digests,
+                      static_cast<std::uint64_t>(node_.clock.now().ms), controller_.rules(),
+                      node_.config().failover.vip_address};
   if (keepalived_ && !keepalived_->router_id().empty() && !node_.is_follower())
     readiness.settings.emplace_back("virtual_router_id in keepalived.conf",
                                     keepalived_->router_id());
@@ -472,8 +467,8 @@ PairStatus PairService::status() const {
   const bool follows = status.peer.connected && (links_.leads() || status.peer.role == "primary");
   failover.verdict = failover::verdict_of(
       {links_.leads(), follows, status.peer.in_sync && !status.replication.outdated,
-       controller_.settings().policy, blocker_.text(),
-       node_.is_follower() ? "" : peer_status_.blocker(),
+       controller_.settings().policy, blocker_.value(),
+       node_.is_follower() ? Blocker{} : peer_status_.blocker(),
        links_.leads() ? status.peer.blocked_ports : status.blocked_ports,
        ports_.blocks_only_standby(links_.leads())});
   const bool is_blocked = failover.verdict.state == failover::Verdict::State::blocked;

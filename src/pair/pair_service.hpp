@@ -64,10 +64,8 @@ class PairService {
     std::function<Lsn()> archived;               // See Committer.
     std::function<NodeStatus()> status;
     std::function<void(RelayedClient)> accept_relayed;
-    std::function<ConsoleUpdate()> console;  // See PeerStatusExchange for these four.
-    std::function<void(const ConsoleUpdate&)> on_console;
-    std::function<DoctorFindings()> findings;
-    std::function<void(const DoctorFindings&)> on_findings;
+    std::function<std::vector<Report>()> reports;  // See PeerStatusExchange for these two.
+    std::function<void(const Report&)> on_report;
   };
   // The term and the log position at which a node begins as the primary.
   struct LeadPosition {
@@ -85,10 +83,6 @@ class PairService {
   void reload();
   // Sends this node's status to the peer again, without waiting for the next interval.
   void resend_status() { peer_status_.resend(); }
-  void set_sink_problems(const SinkProblems& ours) { peer_status_.set_sink_problems(ours); }
-  // The next two exchange the reports of scheduled backups; see PeerStatusExchange.
-  void set_backups(const std::string& ours) { peer_status_.set_report(kBackupsEntry, ours); }
-  [[nodiscard]] std::string peer_backups() const { return peer_status_.peer_report(kBackupsEntry); }
 
   // ---- Called by Callbacks::lead, in this order.
   // Stops following, writes the new term to disk, and then writes all received records to the

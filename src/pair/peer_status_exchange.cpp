@@ -10,7 +10,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <string_view>
 #include <utility>
 
 namespace tandemq {
@@ -19,8 +18,6 @@ namespace {
 constexpr Milliseconds kPeerStatusInterval = 10s;
 constexpr Milliseconds kVipMoveTime = 12s;  // Longer than kPeerStatusInterval.
 constexpr Milliseconds kClockOffsetCleared = kClockOffsetWarning / 2;
-// With a client id, the key of the entry in Readiness::settings that holds the problem of a sink.
-constexpr std::string_view kSinkEntry = "problem of ";
 
 }  // namespace
 
@@ -35,21 +32,17 @@ void PeerStatusExchange::set_sink_problems(const SinkProblems& ours) {
   due_at_ = Instant{};
 }
 
-void PeerStatusExchange::set_report(const std::string& key, const std::string& ours) {
-  if (std::exchange(reports_[key], ours) != ours) due_at_ = Instant{};
+void PeerStatusExchange::set_report(Report::Kind kind, const std::string& ours) {
+  if (std::exchange(reports_[kind], ours) != ours) due_at_ = Instant{};
 }
 
-std::string PeerStatusExchange::peer_report(const std::string& key) const {
-  for (const auto& [name, report] : readiness_.settings)
-    if (name == key) return report;
-  return {};
+std::string PeerStatusExchange::peer_report(Report::Kind kind) const {
+  const auto found = peer_reports_.find(kind);
+  return found == peer_reports_.end() ? "" : found->second;
 }
 
 SinkProblems PeerStatusExchange::peer_sink_problems() const {
-  SinkProblems theirs;
-  for (const auto& [key, problem] : readiness_.settings)
-    if (key.starts_with(kSinkEntry)) theirs.emplace(key.substr(kSinkEntry.size()), problem);
-  return theirs;
+  return {readiness_.sink_problems.begin(), readiness_.sink_problems.end()};
 }
 
 std::vector<Frame> PeerStatusExchange::frames_to_send(Instant now) {
@@ -62,13 +55,13 @@ std::vector<Frame> PeerStatusExchange::frames_to_send(Instant now) {
   about.at_ms = static_cast<std::uint64_t>(wall_ms(now.ms));
   about.version = kVersion;
   if (here) about.address = *here ? NodeInfo::Address::here : NodeInfo::Address::absent;
+  std::vector<Frame> frames{std::move(about)};
+  for (Report& report : callbacks_.reports()) frames.emplace_back(std::move(report));
+  for (const auto& [kind, bytes] : reports_) frames.emplace_back(Report{kind, bytes});
   Readiness readiness = callbacks_.readiness();
-  callbacks_.add_rules(readiness);
-  for (const auto& [client_id, problem] : sink_problems_)
-    readiness.settings.emplace_back(std::string(kSinkEntry) + client_id, problem);
-  for (const auto& [key, report] : reports_)
-    if (!report.empty()) readiness.settings.emplace_back(key, report);
-  return {std::move(about), std::move(readiness), callbacks_.console(), callbacks_.findings()};
+  readiness.sink_problems.assign(sink_problems_.begin(), sink_problems_.end());
+  frames.emplace_back(std::move(readiness));
+  return frames;
 }
 
 bool PeerStatusExchange::on_frame(const Frame& frame, const std::string& node, Instant now) {
@@ -76,12 +69,9 @@ bool PeerStatusExchange::on_frame(const Frame& frame, const std::string& node, I
     on_readiness(*readiness, node, now);
     return true;
   }
-  if (const auto* news = std::get_if<ConsoleUpdate>(&frame)) {
-    callbacks_.on_console(*news);
-    return true;
-  }
-  if (const auto* findings = std::get_if<DoctorFindings>(&frame)) {
-    callbacks_.on_findings(*findings);
+  if (const auto* report = std::get_if<Report>(&frame)) {
+    arriving_reports_[report->kind] = report->bytes;
+    callbacks_.on_report(*report);
     return true;
   }
   const auto* about = std::get_if<NodeInfo>(&frame);
@@ -101,7 +91,8 @@ std::optional<bool> PeerStatusExchange::peer_has_vip() const {
 void PeerStatusExchange::on_readiness(const Readiness& readiness, const std::string& node,
                                       Instant now) {
   readiness_ = readiness;
-  callbacks_.on_rules(readiness);
+  peer_reports_ = std::exchange(arriving_reports_, {});
+  callbacks_.on_readiness(readiness);
   callbacks_.on_clock_offset(Instant{static_cast<std::int64_t>(readiness.log_ms)} - now);
   const std::string keys = join(differences());
   if (std::exchange(logged_differences_, keys) == keys || keys.empty()) return;
@@ -116,12 +107,9 @@ std::vector<std::string> PeerStatusExchange::differences() const {
 }
 
 bool PeerStatusExchange::has_other_vip(const std::string& vip_address) const {
-  const auto entry = std::ranges::find_if(readiness_.settings,
-                                          [](const auto& one) { return one.first == kVipEntry; });
-  return entry != readiness_.settings.end() &&
-         !std::ranges::all_of(vip_addresses(entry->second), [&](const std::string& address) {
-           return lists_vip(vip_address, address);
-         });
+  return !std::ranges::all_of(
+      vip_addresses(readiness_.vip_address),
+      [&](const std::string& address) { return lists_vip(vip_address, address); });
 }
 
 void PeerStatusExchange::check_clock(const std::string& node) {

@@ -21,28 +21,17 @@ namespace tandemq {
 // The clock offset that causes a warning. The primary's clock decides when data expire.
 inline constexpr Milliseconds kClockOffsetWarning = 1s;
 
-// The key of the entry in Readiness::settings that holds the text of vip.address.
-inline constexpr const char* kVipEntry = "virtual addresses";
-// The keys of the reports, which are such entries too.
-inline constexpr const char* kBackupsEntry = "scheduled backups";
-inline constexpr const char* kCrashEntry = "last crash";
-
 class PeerStatusExchange {
  public:
   struct Callbacks {
     std::function<std::optional<bool>()> has_vip;  // Returns nothing if that is not known.
     std::function<Readiness()> readiness;          // Returns this node's readiness.
-    // Add this node's failover rules to a frame, and receive those of the peer.
-    std::function<void(Readiness&)> add_rules;
-    std::function<void(const Readiness&)> on_rules;
+    std::function<void(const Readiness&)> on_readiness;
     // Receives the peer's log time minus this node's, without correcting for network latency.
     std::function<void(Milliseconds ahead)> on_clock_offset;
     std::function<void(const std::string&)> warn;
-    // Supply this node's data for the web console, and receive those of the peer.
-    std::function<ConsoleUpdate()> console;
-    std::function<void(const ConsoleUpdate&)> on_console;
-    std::function<DoctorFindings()> findings;
-    std::function<void(const DoctorFindings&)> on_findings;
+    std::function<std::vector<Report>()> reports;  // Returns those that set_report() does not set.
+    std::function<void(const Report&)> on_report;
   };
 
   explicit PeerStatusExchange(Callbacks callbacks) : callbacks_(std::move(callbacks)) {}
@@ -53,8 +42,8 @@ class PeerStatusExchange {
   void execute(const failover::ReportRules&) { resend(); }
   // Sets the problems of this node's sinks, and sends them soon if they have changed.
   void set_sink_problems(const SinkProblems& ours);
-  // Sets this node's report with this key, and sends it soon if it has changed.
-  void set_report(const std::string& key, const std::string& ours);
+  // Sets this node's report of this kind, and sends it soon if it has changed.
+  void set_report(Report::Kind kind, const std::string& ours);
   // Returns the frames with this node's status if they are due: every 10 s, after resend(), and
   // when the virtual IP has come or gone. Otherwise returns none.
   std::vector<Frame> frames_to_send(Instant now);
@@ -69,11 +58,11 @@ class PeerStatusExchange {
   // Returns the peer's wall clock minus this node's.
   [[nodiscard]] Milliseconds clock_offset() const { return clock_offset_; }
   // Returns why the peer could not serve clients, as it last reported; empty if it could.
-  [[nodiscard]] const std::string& blocker() const { return readiness_.blocker; }
+  [[nodiscard]] const Blocker& blocker() const { return readiness_.blocker; }
   // Returns the problems of the peer's sinks, as it last reported them.
   [[nodiscard]] SinkProblems peer_sink_problems() const;
-  // Returns the peer's last report with this key, or "".
-  [[nodiscard]] std::string peer_report(const std::string& key) const;
+  // Returns the peer's report of this kind that came with its last Readiness, or "".
+  [[nodiscard]] std::string peer_report(Report::Kind kind) const;
   // Returns the keys of the settings that differ between the nodes.
   [[nodiscard]] std::vector<std::string> differences() const;
   // Returns whether the peer's vip.address has an address that is missing from `vip_address`.
@@ -88,7 +77,9 @@ class PeerStatusExchange {
   Instant due_at_;
   std::optional<bool> sent_has_vip_;
   SinkProblems sink_problems_;
-  std::map<std::string, std::string> reports_;
+  std::map<Report::Kind, std::string> reports_;
+  std::map<Report::Kind, std::string> arriving_reports_;  // The peer's, since its last Readiness.
+  std::map<Report::Kind, std::string> peer_reports_;
   std::optional<NodeInfo> last_;
   std::string node_;  // The peer's node.id.
   Milliseconds clock_offset_{};

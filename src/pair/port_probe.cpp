@@ -150,10 +150,6 @@ bool PortProbe::blocks_only_standby(bool leads) const {
   });
 }
 
-void PortProbe::add_to(Readiness& ours) const {
-  if (ours_) add_port_report(*ours_, ours);
-}
-
 void PortProbe::add_to(PairStatus& status) const {
   if (!ours_ || !theirs_ || ours_->sources.empty()) return;
   status.blocked_ports = describe_ports(ours_->blocked);

@@ -33,8 +33,8 @@ class PortProbe {
 
   // Runs a round if one is due. Returns whether this node's report has changed.
   bool poll(const View& view);
-  void on_readiness(const Readiness& theirs) { theirs_ = port_report_in(theirs); }
-  void add_to(Readiness& ours) const;
+  void on_report(std::string_view theirs) { theirs_ = parse_port_report(theirs); }
+  [[nodiscard]] std::string report() const { return ours_ ? format_port_report(*ours_) : ""; }
   void add_to(PairStatus& status) const;
   // Returns whether a port is blocked on the standby but not on the primary.
   [[nodiscard]] bool blocks_only_standby(bool leads) const;

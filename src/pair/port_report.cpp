@@ -5,34 +5,30 @@
 #include "config/vip_addresses.hpp"
 
 #include <algorithm>
+#include <array>
 #include <set>
 #include <string>
 
 namespace tandemq {
 namespace {
 
-// The value of this entry has one line for each list, with spaces between the endpoints.
-constexpr std::string_view kPortsEntry = "client ports";
 constexpr std::array kPortLists = {&PortReport::sources, &PortReport::ports, &PortReport::open,
                                    &PortReport::blocked, &PortReport::probed};
 
 }  // namespace
 
-void add_port_report(const PortReport& report, Readiness& readiness) {
+std::string format_port_report(const PortReport& report) {
   std::string text;
   for (const auto list : kPortLists) {
     for (const IpEndpoint& endpoint : report.*list) text += format_endpoint(endpoint) + " ";
     text += "\n";
   }
-  readiness.settings.emplace_back(kPortsEntry, text);
+  return text;
 }
 
-std::optional<PortReport> port_report_in(const Readiness& readiness) {
-  const auto entry =
-      std::ranges::find(readiness.settings, kPortsEntry, &Readiness::Digests::value_type::first);
-  if (entry == readiness.settings.end()) return std::nullopt;
+std::optional<PortReport> parse_port_report(std::string_view lines) {
+  if (lines.empty()) return std::nullopt;
   PortReport report;
-  std::string_view lines = entry->second;
   for (const auto list : kPortLists) {
     for (const std::string& word : split_words(take_until(lines, '\n'))) {
       const HostPort parts = parse_host_port(word).value_or(HostPort{});

@@ -4,10 +4,11 @@
 
 #include "config/config.hpp"
 #include "os/socket_address.hpp"
-#include "replication/protocol.hpp"
 
 #include <cstdint>
 #include <optional>
+#include <string>
+#include <string_view>
 #include <vector>
 
 namespace tandemq {
@@ -21,9 +22,10 @@ struct PortReport {
   bool operator==(const PortReport&) const = default;
 };
 
-void add_port_report(const PortReport& report, Readiness& readiness);
-// Returns nothing if the sender takes no part in the probes.
-std::optional<PortReport> port_report_in(const Readiness& readiness);
+// Returns one line for each list, with spaces between the endpoints.
+std::string format_port_report(const PortReport& report);
+// Returns nothing for an empty text, whose sender takes no part in the probes.
+std::optional<PortReport> parse_port_report(std::string_view lines);
 
 // Returns this machine's own addresses in the clients' network, with port 0. That network is the
 // one of vip.address, or else that of the only card. Returns none if it is unknown or is down.

@@ -181,10 +181,8 @@ void SiteLogSender::on_frame(Remote& remote, Frame&& frame) {
   if (const auto* taken = std::get_if<SnapshotTaken>(&frame)) remote.full_sync_rows = taken->rows;
   if (const auto* about = std::get_if<NodeInfo>(&frame)) {
     remote.version = about->version;
-  } else if (!std::holds_alternative<Readiness>(frame) &&
-             !std::holds_alternative<ConsoleUpdate>(frame) &&
-             !std::holds_alternative<BridgeProbes>(frame) &&
-             !std::holds_alternative<DoctorFindings>(frame)) {
+  } else if (!std::holds_alternative<Readiness>(frame) && !std::holds_alternative<Report>(frame) &&
+             !std::holds_alternative<BridgeProbes>(frame)) {
     remote.feed.on_frame(frame, clock_.now());
     remote.feed.advance(committed_, clock_.now());
   }

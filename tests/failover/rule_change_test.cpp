@@ -12,15 +12,6 @@ const NodeRules kSuspended = rules_of({FailoverPolicy::heartbeat, true}, true);
 
 }  // namespace
 
-TEST_CASE("the rules travel in a Readiness") {
-  for (const NodeRules& rules : {kPlain, kReleased, kWitnessed, kSuspended}) {
-    Readiness readiness{"", {{"auth.anonymous", "digest"}}, 0};
-    CHECK_FALSE(rules_in(readiness));
-    add_rules(rules, readiness);
-    CHECK(rules_in(readiness) == rules);
-  }
-}
-
 TEST_CASE("without a witness, a standby takes over only under the same policy and timeouts") {
   CHECK(rules_agree(kPlain, kPlain));
   CHECK(rules_agree(kReleased, kPlain));

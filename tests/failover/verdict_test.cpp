@@ -25,17 +25,17 @@ Facts following() {
 
 std::string blocker(Role role, const Facts& facts, const LocalFaults& faults = {},
                     const Settings& settings = kHeartbeat) {
-  return blocker_of(role, facts, faults, settings, kNow);
+  return blocker_of(role, facts, faults, settings, kNow).text;
 }
 
-std::string no_gateway() {
+Blocker no_gateway() {
   Facts facts = following();
   facts.has_gateways = true;
-  return blocker(Role::insync, facts);
+  return blocker_of(Role::insync, facts, {}, kHeartbeat, kNow);
 }
 
 // Returns the verdict of a pair in sync, and checks that both nodes have the same.
-Verdict judged(const std::string& standby, const std::string& primary = "",
+Verdict judged(const Blocker& standby, const Blocker& primary = {},
                FailoverPolicy policy = FailoverPolicy::heartbeat) {
   Verdict one = verdict_of({true, true, true, policy, primary, standby});
   const Verdict other = verdict_of({false, true, true, policy, standby, primary});
@@ -55,8 +55,8 @@ TEST_CASE("a blocker names the fault, and only one that counts in the role") {
   CHECK(blocker(Role::insync, facts, {"", "it hangs", ""}).starts_with("it hangs. "));
   for (const Role role : {Role::solo, Role::insync})
     CHECK(blocker(role, facts, {"", "", "no key. Add one"}) == "no key. Add one");
-  const std::string lacks_vip = blocker(Role::insync, facts, {"", "", "", true});
-  CHECK((lacks_vip.starts_with("its vip.address lacks") && judged(lacks_vip).may_switch));
+  const Blocker lacks_vip = blocker_of(Role::insync, facts, {"", "", "", true}, kHeartbeat, kNow);
+  CHECK((lacks_vip.text.starts_with("its vip.address lacks") && judged(lacks_vip).may_switch));
   CHECK(blocker(Role::solo, facts, {"", "", "", true}).empty());
   CHECK(blocker(Role::insync, facts, {}, kWitness).starts_with("the witness does not respond"));
   CHECK(blocker(Role::paired, facts, {}, kWitness).empty());
@@ -77,35 +77,35 @@ TEST_CASE("a blocker names the fault, and only one that counts in the role") {
 
 TEST_CASE("a blocker counts when it has lasted for 2 s, and ends at once") {
   DebouncedBlocker debounced;
-  CHECK_FALSE(debounced.update("fault", false, false, kNow));
-  CHECK_FALSE(debounced.update("fault", false, false, kNow + 1'999ms));
-  CHECK(debounced.update("fault", false, false, kNow + 2'000ms));
-  CHECK(debounced.text() == "fault");
-  CHECK(debounced.update("", false, false, kNow + 2'001ms));
-  CHECK(debounced.text().empty());
-  CHECK(debounced.update("certain", true, false, kNow + 2'002ms));
+  CHECK_FALSE(debounced.update({"fault"}, false, false, kNow));
+  CHECK_FALSE(debounced.update({"fault"}, false, false, kNow + 1'999ms));
+  CHECK(debounced.update({"fault"}, false, false, kNow + 2'000ms));
+  CHECK(debounced.value().text == "fault");
+  CHECK(debounced.update({}, false, false, kNow + 2'001ms));
+  CHECK(debounced.value().text.empty());
+  CHECK(debounced.update({"certain"}, true, false, kNow + 2'002ms));
 }
 
 TEST_CASE("only a standby that is connected, in sync and without a blocker would serve") {
-  CHECK(judged("").serves());
-  CHECK(judged("").may_switch);
+  CHECK(judged({}).serves());
+  CHECK(judged({}).may_switch);
   constexpr auto kPolicy = FailoverPolicy::heartbeat;
-  CHECK(verdict_of({true, false, true, kPolicy, "", "old"}).state == Standby::absent);
-  CHECK(verdict_of({false, false, true, kPolicy, "", "old"}).unreachable.empty());
-  CHECK(verdict_of({true, true, false, kPolicy, "", ""}).state == Standby::behind);
-  const Verdict blocked = judged("port 1. 2 is in use. Free it");
+  CHECK(verdict_of({true, false, true, kPolicy, {}, {"old"}}).state == Standby::absent);
+  CHECK(verdict_of({false, false, true, kPolicy, {}, {"old"}}).unreachable.empty());
+  CHECK(verdict_of({true, true, false, kPolicy, {}, {}}).state == Standby::behind);
+  const Verdict blocked = judged({"port 1. 2 is in use. Free it"});
   CHECK(blocked.state == Standby::blocked);
   CHECK(blocked.reason == "port 1. 2 is in use");
   CHECK(blocked.remedy == "Free it");
   CHECK_FALSE(blocked.may_switch);
-  CHECK_FALSE(judged("without a remedy").remedy.empty());
+  CHECK_FALSE(judged({"without a remedy"}).remedy.empty());
 }
 
 TEST_CASE("with the policy manual a sound standby is fit, but does not serve by itself") {
-  const Verdict verdict = judged("", "", FailoverPolicy::manual);
+  const Verdict verdict = judged({}, {}, FailoverPolicy::manual);
   CHECK_FALSE(verdict.serves());
   CHECK(verdict.is_standby_fit());
-  CHECK_FALSE(judged("fault", "", FailoverPolicy::manual).is_standby_fit());
+  CHECK_FALSE(judged({"fault"}, {}, FailoverPolicy::manual).is_standby_fit());
 }
 
 TEST_CASE("a gateway that responds to neither node prevents only a takeover by gateway") {
@@ -122,8 +122,8 @@ TEST_CASE("a standby that alone has no gateway is cut off from the clients") {
 }
 
 TEST_CASE("both nodes know that clients cannot reach the primary") {
-  CHECK(judged("", "no address").unreachable == "no address");
-  CHECK(judged("no keepalived", "no address").may_switch);
+  CHECK(judged({}, {"no address"}).unreachable == "no address");
+  CHECK(judged({"no keepalived"}, {"no address"}).may_switch);
 }
 
 TEST_CASE("a standby that is shutting down could not take over, and has no fault") {

@@ -60,6 +60,8 @@ struct OpenPair {
 };
 
 void check_frame(ByteView input, std::size_t piece) {
+  const auto old = Protocol9::read(input);
+  ENSURE(old || !old.error().text.empty(), "a refusal in version 9 says why");
   const auto frame = read_frame(input);
   if (!frame) {
     ENSURE(!frame.error().text.empty(), "a refusal says why");

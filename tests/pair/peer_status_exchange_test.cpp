@@ -16,17 +16,15 @@ struct Lab {
   Readiness ours;
   std::vector<std::string> warnings;
   Milliseconds log_ahead{};
-  ConsoleUpdate taken;
-  DoctorFindings findings;
-  PeerStatusExchange about{
-      {[this] { return here; }, [this] { return ours; }, [](Readiness&) {}, [](const Readiness&) {},
-       [this](Milliseconds ahead) { log_ahead = ahead; },
-       [this](const std::string& text) { warnings.push_back(text); },
-       [] {
-         return ConsoleUpdate{"", 7, {8}};
-       },
-       [this](const ConsoleUpdate& news) { taken = news; }, [] { return DoctorFindings{"{}"}; },
-       [this](const DoctorFindings& theirs) { findings = theirs; }}};
+  std::vector<Report> taken;
+  PeerStatusExchange about{{[this] { return here; }, [this] { return ours; },
+                            [](const Readiness&) {},
+                            [this](Milliseconds ahead) { log_ahead = ahead; },
+                            [this](const std::string& text) { warnings.push_back(text); },
+                            [] {
+                              return std::vector<Report>{{Report::Kind::findings, "{}"}};
+                            },
+                            [this](const Report& theirs) { taken.push_back(theirs); }}};
 
   void receive(Milliseconds offset, NodeInfo::Address address = NodeInfo::Address::unknown) {
     about.on_frame(NodeInfo{static_cast<std::uint64_t>((kNow + offset).ms), address, "1"}, "b",
@@ -41,29 +39,30 @@ TEST_CASE("a node says what it is when it has met the other one, and again after
   lab.here = false;
   lab.about.resend();
   const auto frames = lab.about.frames_to_send(kNow);
-  REQUIRE(frames.size() == 4);
+  REQUIRE(frames.size() == 3);
   const NodeInfo& said = std::get<NodeInfo>(frames[0]);
   CHECK(said.at_ms == 1'700'000'000'000);
   CHECK(said.address == NodeInfo::Address::absent);
   CHECK_FALSE(said.version.empty());
   CHECK(lab.about.frames_to_send(kNow + 9'999ms).empty());
-  CHECK(lab.about.frames_to_send(kNow + 10'000ms).size() == 4);
+  CHECK(lab.about.frames_to_send(kNow + 10'000ms).size() == 3);
   lab.about.resend();
   CHECK_FALSE(lab.about.frames_to_send(kNow + 10'001ms).empty());
 }
 
-TEST_CASE("sessions that have ended and codes that were used are known to both nodes") {
+TEST_CASE("reports reach the other node, and end when a status comes without them") {
   Lab lab;
-  const auto frames = lab.about.frames_to_send(kNow);
-  REQUIRE(frames.size() == 4);
-  CHECK(lab.about.on_frame(frames[2], "b", kNow));
-  CHECK(lab.taken == ConsoleUpdate{"", 7, {8}});
-}
-
-TEST_CASE("the findings of the doctor go to the other node") {
-  Lab lab;
-  CHECK(lab.about.on_frame(lab.about.frames_to_send(kNow).at(3), "b", kNow));
-  CHECK(lab.findings == DoctorFindings{"{}"});
+  lab.about.frames_to_send(kNow);
+  lab.about.set_report(Report::Kind::crash, "killed");
+  for (const Frame& frame : lab.about.frames_to_send(kNow))
+    CHECK(lab.about.on_frame(frame, "b", kNow));
+  CHECK((lab.taken ==
+         std::vector<Report>{{Report::Kind::findings, "{}"}, {Report::Kind::crash, "killed"}}));
+  CHECK(lab.about.peer_report(Report::Kind::crash) == "killed");
+  lab.about.set_report(Report::Kind::crash, "killed");
+  CHECK(lab.about.frames_to_send(kNow).empty());
+  lab.about.on_frame(Readiness{}, "b", kNow);
+  CHECK(lab.about.peer_report(Report::Kind::crash).empty());
 }
 
 TEST_CASE("the problems of a standby's sinks reach the other node as soon as they change") {
@@ -142,16 +141,16 @@ TEST_CASE("a node says at once that the address has come or gone") {
 TEST_CASE("settings that differ from those of the other node are told once; its blocker is kept") {
   Lab lab;
   lab.ours.settings = {{"auth.acl_file", "1"}, {"limits.max_sessions", "1"}, {"mqtt.new", "1"}};
-  Readiness theirs{"", {{"auth.acl_file", "2"}, {"limits.max_sessions", "1"}, {"mqtt.old", "1"}}};
+  Readiness theirs{{}, {{"auth.acl_file", "2"}, {"limits.max_sessions", "1"}, {"mqtt.old", "1"}}};
   for (int i = 0; i < 2; ++i) lab.about.on_frame(theirs, "b", kNow);
   CHECK(lab.about.differences() == std::vector<std::string>{"auth.acl_file"});
   REQUIRE(lab.warnings.size() == 1);
   CHECK(lab.warnings[0].find("of b, and a failover would change them for all clients: "
                              "auth.acl_file;") != std::string::npos);
   theirs.settings = lab.ours.settings;
-  theirs.blocker = "port 1883 is in use";
+  theirs.blocker.text = "port 1883 is in use";
   for (int i = 0; i < 2; ++i) lab.about.on_frame(theirs, "b", kNow);
   CHECK(lab.about.differences().empty());
   CHECK(lab.warnings.size() == 1);
-  CHECK(lab.about.blocker() == "port 1883 is in use");
+  CHECK(lab.about.blocker().text == "port 1883 is in use");
 }

@@ -54,15 +54,13 @@ TEST_CASE("without a virtual IP address, probes need a single network that both 
 }
 
 TEST_CASE("a port report survives its encoding, and an older peer has none") {
-  Readiness readiness;
-  CHECK_FALSE(port_report_in(readiness));
+  CHECK_FALSE(parse_port_report(""));
   const IpEndpoint v4{*parse_ip_address("192.0.2.1"), 0};
   const IpEndpoint v6{*parse_ip_address("2001:db8::1"), 1883};
   const PortReport report{{v4}, {v4, v6}, {}, {v6}, {v6, v4}};
-  add_port_report(report, readiness);
-  CHECK((port_report_in(readiness) == report));
-  readiness.settings.back().second = "name:1 : [";
-  CHECK((port_report_in(readiness) == PortReport{}));
+  for (const PortReport& sent : {report, PortReport{}})
+    CHECK((parse_port_report(format_port_report(sent)) == sent));
+  CHECK((parse_port_report("name:1 : [") == PortReport{}));
 }
 
 TEST_CASE("a port is blocked only after an unbroken series of lost probes") {

@@ -18,13 +18,12 @@ using tests::bytes_of;
 using tests::sample_frames;
 
 constexpr const char* kNames[] = {
-    "Hello",          "Welcome",        "Refused",         "Records",
-    "Durable",        "Ping",           "SnapshotBegin",   "SnapshotRows",
-    "SnapshotTaken",  "SnapshotEnd",    "StateDigest",     "Differs",
-    "Outdated",       "NodeInfo",       "HandOver",        "ClientEndpoints",
-    "KnownLogins",    "Readiness",      "ClientTelemetry", "ConsoleUpdate",
-    "BridgeProbes",   "DoctorFindings", "CommandPart",     "WitnessRequest",
-    "WitnessResponse"};
+    "Hello",         "Welcome",        "Refused",        "Records",
+    "Durable",       "Ping",           "SnapshotBegin",  "SnapshotRows",
+    "SnapshotTaken", "SnapshotEnd",    "StateDigest",    "Differs",
+    "Outdated",      "NodeInfo",       "HandOver",       "ClientEndpoints",
+    "KnownLogins",   "Readiness",      "Report",         "BridgeProbes",
+    "CommandPart",   "WitnessRequest", "WitnessResponse"};
 
 template <std::size_t index = 0>
 void add_empty_frames(std::vector<Frame>& frames) {
@@ -114,10 +113,17 @@ TEST_CASE("the sample frames of each supported version can be read") {
     std::size_t count = 0;
     for (; reader.size() > 0; ++count) {
       const std::size_t size = reader.u32();
+      if (version == 9) {
+        const auto read = Protocol9::read(reader.bytes(size));
+        REQUIRE(read.has_value());
+        // The frames after Readiness have other places in Frame.
+        if (count < 18) CHECK(read->at(0).index() == count);
+        CHECK_FALSE(read->empty());
+        continue;
+      }
       const auto frame = read_frame(reader.bytes(size));
       REQUIRE(frame.has_value());
-      CHECK(frame->index() == count);
-      if (version == kProtocolNewest) CHECK((*frame == frames[count]));
+      CHECK((*frame == frames.at(count)));
     }
     CHECK(reader.done());
     CHECK(count >= 23);
@@ -154,7 +160,7 @@ TEST_CASE("whatever bit is changed, what is read can be written and read again")
 }
 
 TEST_CASE("a kind that does not exist is an error that says its number") {
-  for (const int kind : {0, 19, 20, 28, 255})
+  for (const int kind : {0, 20, 21, 22, 24, 28, 255})
     CHECK(error_of(std::string(5, static_cast<char>(kind))) ==
           "unknown frame kind " + std::to_string(kind));
 }

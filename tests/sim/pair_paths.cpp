@@ -50,13 +50,13 @@ void PairNode::report() {
   Life& life = *life_;
   if (!world_.plan.reports) return;
   const failover::PairController& controller = *life.controller;
-  const std::string found = failover::blocker_of(controller.machine().role(), controller.facts(),
-                                                 {}, controller.settings(), world_.now);
+  const Blocker found = failover::blocker_of(controller.machine().role(), controller.facts(), {},
+                                             controller.settings(), world_.now);
   if (life.blocker.update(found, false, leads(), world_.now)) life.reported_on = 0;
   if (life.link == 0 || (!leads() && life.standby->status().greeting)) return;
   if (std::exchange(life.reported_on, life.link) == life.link) return;
-  Readiness readiness{life.blocker.text(), {}, 0};
-  if (!has(PairFault::hides_its_rules)) failover::add_rules(controller.rules(), readiness);
+  Readiness readiness{life.blocker.value(), {}, 0};
+  if (!has(PairFault::hides_its_rules)) readiness.rules = controller.rules();
   world_.net->send(life.link, index_, readiness, world_.now);
 }
 

@@ -36,7 +36,8 @@ constexpr std::uint64_t kDownloadChunk = 256U << 10U;  // Bytes.
 Json peer_backup_row(const AdminContext& admin) {
   if (admin.pair == nullptr || admin.config.replication.peer.empty()) return nullptr;
   const PeerStatus peer = admin.pair->status().peer;
-  Json report = parse_json(admin.pair->peer_backups()).value_or(Json());
+  Json report =
+      parse_json(admin.pair->peer_status().peer_report(Report::Kind::backups)).value_or(Json());
   if (!report.is_object()) report = {{"state", "unknown"}, {"reason", "it has not reported yet"}};
   Json row{{"node", peer.node.empty() ? "the other node" : peer.node},
            {"connected", peer.connected}};

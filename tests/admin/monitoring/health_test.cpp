@@ -12,7 +12,7 @@ NodeStatus standby(std::string_view phase, bool in_sync, const std::string& bloc
   PairStatus& pair = status.pair.emplace();
   pair.replication.phase = phase;
   pair.failover.verdict = failover::verdict_of(
-      {false, phase == "following", in_sync, FailoverPolicy::manual, blocker, ""});
+      {false, phase == "following", in_sync, FailoverPolicy::manual, {blocker}, {}});
   return status;
 }
 
@@ -26,7 +26,7 @@ NodeStatus primary(bool connected, bool in_sync) {
   NodeStatus status = alone();
   PairStatus& pair = status.pair.emplace();
   pair.failover.verdict =
-      failover::verdict_of({true, connected, in_sync, FailoverPolicy::heartbeat, "", ""});
+      failover::verdict_of({true, connected, in_sync, FailoverPolicy::heartbeat, {}, {}});
   return status;
 }
 
