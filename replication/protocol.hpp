@@ -260,6 +260,7 @@ struct Report {
     diverged,  // See admin/diverged_service.hpp.
     ports,     // See pair/port_report.hpp.
   };
+  static constexpr std::size_t kBytesMax = 4U << 20U;
   Kind kind{};
   std::string bytes;
   bool operator==(const Report&) const = default;

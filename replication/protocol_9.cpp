@@ -126,6 +126,7 @@ Result<std::vector<Frame>> Protocol9::read(ByteView bytes) {
   std::vector<Frame> frames;
   Reader reader(bytes);
   const auto add = [&](Report::Kind kind, ByteView part) {
+    if (part.size() > Report::kBytesMax) reader.fail();
     if (!part.empty()) frames.emplace_back(Report{kind, std::string(part)});
   };
   const std::uint8_t kind = reader.u8();
