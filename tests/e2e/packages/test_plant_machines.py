@@ -95,13 +95,15 @@ def test_the_pair_recovers_when_a_backlog_that_filled_both_disks_is_gone(plant):
 
 def cut_power_under_load(pair, generator):
     pair.await_service(messages=generator.randint(BUSY // 2, BUSY))
-    pair.cut_power()
+    pair.cut_power(*pair.machines)
     pair.boot()
     pair.roles()
 
 
-def test_power_cuts_of_both_machines_lose_nothing(plant):
-    pair, generator = plant(rate=BUSY), random.Random(seed())
+@variants(witness=(False, True))
+def test_power_cuts_of_both_machines_lose_nothing(plant, layout):
+    """A witness loses its power too."""
+    pair, generator = plant(rate=BUSY, **layout), random.Random(seed())
     for _ in range(scaled(3, POWER_CUTS)):
         cut_power_under_load(pair, generator)
     primary = pair.expect_recovery()
@@ -153,7 +155,7 @@ def test_a_machine_and_the_router_fail_together(plant, layout, lost):
     serve_alone(pair, survivor)
 
 
-@variants(first=ROLES, router=(True, False))
+@variants(first=ROLES, router=(True, False), witness=(False, True))
 def test_the_node_that_was_shut_down_last_starts_alone(plant, layout, first):
     pair = plant(**layout)
     earlier, last = pair.victim_and_survivor(first)
@@ -170,7 +172,7 @@ def test_the_node_that_was_shut_down_last_starts_alone(plant, layout, first):
 # --- pauses
 
 
-@variants(router=(True, False), cards=(1, 2), lost=ROLES)
+@variants(router=(True, False), cards=(1, 2), lost=ROLES, witness=(False, True))
 def test_a_node_that_stalls_as_its_peer_dies_serves(plant, layout, lost):
     """A primary that stalls for 0.4 s may have been replaced, so its stall keeps a margin."""
     pair = plant(**layout)
@@ -215,7 +217,7 @@ def test_typing_tandemqd_on_a_stopped_node_loses_nothing(plant, layout, stopped,
     assert pair.expect_recovery() is survivor
 
 
-@variants(first=ROLES[::-1], router=(True, False))
+@variants(first=ROLES[::-1], router=(True, False), witness=(False, True))
 def test_a_primary_that_is_reverted_to_a_snapshot_yields(plant, layout, first):
     """If the primary boots first, it leads at once. The sensor must not reach it meanwhile."""
     pair = plant(**layout)

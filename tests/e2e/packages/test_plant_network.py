@@ -11,10 +11,12 @@ from support.scale import scaled
 pytestmark = [ONE_PAIR_AT_A_TIME, pytest.mark.scaled]
 
 
-@variants(router=(False, True), cards=(1, 2), carrier=(False, True),
-          unless=lambda router, cards, carrier, **_: carrier and not router and cards == 1)
+@variants(router=(False, True), cards=(1, 2), carrier=(False, True), witness=(False, True),
+          unless=lambda router, cards, carrier, witness, **_:
+          carrier and cards == 1 and not (router or witness))
 def test_a_standby_whose_cable_fails_changes_nothing_for_clients(plant, layout, carrier):
-    """With a carrier, but no router or second card, it cannot tell this from a dead primary."""
+    """With a carrier, but no router, second card or witness, it cannot tell this from a dead
+    primary."""
     pair = plant(**layout)
     with pair.same_primary() as (primary, standby):
         with pair.dead_ports(standby, carrier=carrier):
@@ -40,6 +42,27 @@ def test_a_standby_that_has_led_in_isolation_yields(plant, layout, reboots):
         pair.await_problem(standby, "^set_aside")
         standby.run("tandemqctl", "diverged", "replay")
     pair.expect_recovery()
+
+
+@variants(witness=(False, True), router=(True, False))
+def test_the_nodes_lose_each_other_and_each_keeps_a_device(plant, layout):
+    """The run without a witness also proves that overlaps() can find two primaries."""
+    pair = plant(**layout)
+    pair.add_node_sensors()
+    pair.network.cut("a", "b", network="clients")
+    pair.let_last(scaled(4, 20))
+    pair.until(lambda: pair.witness or pair.overlaps(), "both nodes to acknowledge")
+    pair.await_service()
+    pair.network.heal()
+    primary, _ = pair.roles()
+    if not pair.witness:
+        for node in pair.nodes:
+            pair.await_problem(node, "^set_aside")
+        primary.run("tandemqctl", "diverged", "replay")
+    pair.expect_recovery()
+    assert bool(pair.overlaps()) != layout["witness"]
+    pair.until(lambda: not any("set_aside" in node.summary() for node in pair.nodes),
+               "nothing to be set aside")
 
 
 @variants(router=(True, False), cards=(2, 1), carrier=(True, False), witness=(False, True),

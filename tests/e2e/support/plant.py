@@ -45,6 +45,7 @@ IPV6_PREFIX = "2001:db8::"
 SERVED_MESSAGES = 20  # More than the sensor has in flight, so some were sent after the wait began.
 ROLES = ("primary", "standby")
 POLL_S = 0.2
+NODE_SENSOR_RATE = 10
 STALL_S = 0.4  # A longer stall of the host can exceed heartbeat.timeout_ms.
 # A unit with ProtectProc would see the boot id of the host, so the broker would notice no reboot.
 OWN_BOOT_ID = "[Service]\nBindReadOnlyPaths=/etc/boot-id:/proc/sys/kernel/random/boot_id\n"
@@ -159,6 +160,8 @@ class Plant:
         self.network = self._closing(Network())
         self.vip = VIP
         self.nodes = []
+        self.machines = []  # The nodes, and a built-in witness.
+        self.node_sensors = []
         self.sensor = self.witness = self._stalls = None
         self.notes = []  # Observations for outcome().
 
@@ -198,13 +201,13 @@ class Plant:
             node.run("sync", "--file-system", SETTINGS)  # This dpkg does not sync.
             return node
 
-        a, b = self.nodes = in_parallel(install, "ab")
+        self.machines = in_parallel(install, ["a", "b", "far"] if witness is True else "ab")
+        a, b = self.nodes = self.machines[:2]
         pair_up(a, b, invitation=(
             "create", f"{self.vip}/{64 if ipv6 else 24}",
             *([f"--witness={self.witness.url}"] if self.witness else [])))
         if witness is True:
-            self.witness = self._closing(Machine(self.network, "far"))
-            self.witness.install(package)
+            self.witness = self.machines[2]
             pair_up(b, self.witness, invitation=("add-witness",))
         a.run("tandemqctl", "passwd", "set", wire.LOGIN[0], input=wire.LOGIN[1])
         if self.roles()[0].host != primary:
@@ -216,6 +219,12 @@ class Plant:
         self._stalls = StallMeter()
         self._stack.callback(self._stalls.ends.set)
         return self
+
+    def add_node_sensors(self):
+        """Gives each node a sensor that uses the node's own address."""
+        self.node_sensors = [
+            self._closing(Sensor(self.network, self.vip, NODE_SENSOR_RATE, node.address))
+            for node in self.nodes]
 
     def _lay_cables(self, cards, ipv6):
         for host in "ab":
@@ -244,11 +253,11 @@ class Plant:
         yield
         self.network.ip("switch", *(f"link set {port} master {name} up" for port, name in ports))
 
-    def cut_power(self):
-        """Cuts the power of both machines at the same moment."""
+    def cut_power(self, *machines):
+        """Cuts the power of `machines`, or else of both nodes, at the same moment."""
         for step in (Server.pause, Server.power_off):
-            for node in self.nodes:
-                step(node)
+            for machine in machines or self.nodes:
+                step(machine)
 
     def let_last(self, seconds):
         """Lets a fault last for the time that its scenario prescribes."""
@@ -256,7 +265,7 @@ class Plant:
         self.note(f"after {seconds} s")
 
     def boot(self):
-        in_parallel(Server.boot, [node for node in self.nodes if not node.is_on()])
+        in_parallel(Server.boot, [one for one in self.machines if not one.is_on()])
 
     def clone(self, node):
         """Boots a snapshot of a running node on the host `far`, with the address of that host."""
@@ -345,16 +354,21 @@ class Plant:
 
     def expect_no_loss(self):
         self.await_service()
-        missing = self.sensor.missing()
+        missing = [number for one in (self.sensor, *self.node_sensors) for number in one.missing()]
         assert not missing, f"{len(missing)} acknowledged messages are missing:\n{self.text()}"
+
+    def overlaps(self):
+        """Counts the messages that one node has acknowledged while the other did so too."""
+        one, other = self.node_sensors
+        return one.overlaps(other) + other.overlaps(one)
 
     def expect_recovery(self):
         """Expects a whole pair that has lost nothing and never crashed. Returns its primary."""
         primary, _ = self.roles()
         self.expect_no_loss()
         primary.run("tandemqctl", "verify")
-        for node in self.nodes:
-            log = node.journal("--unit=tandemq")
+        for machine in self.machines:
+            log = machine.journal("--unit=tandemq")
             assert not any(alarm in log for alarm in (*ALARMS, "/SEGV")), log
         return primary
 
@@ -374,7 +388,7 @@ class Plant:
         return outage, missing, " ".join((*self.notes, self._stall())).strip()
 
     def text(self):
-        return self._stall() + "".join(f"\n--- {node}\n{node.text()}" for node in self.nodes)
+        return self._stall() + "".join(f"\n--- {one}\n{one.text()}" for one in self.machines)
 
 
 def variants(unless=lambda **_: False, **choices):
