@@ -17,6 +17,8 @@ from support.profile import TOOL_LOGIN
 def test_a_package_for_another_processor_holds_a_broker_that_runs(monkeypatch, tmp_path):
     package = make_and_copy(["deb", "ARCH=arm64"], "deb/tandemq_*_arm64.deb", tmp_path)
     subprocess.run(["dpkg", "--extract", package, tmp_path], check=True)
+    units = {unit.name for unit in tmp_path.glob("**/systemd/system/*")}
+    assert {"tandemq-witness-change.path", "tandemq-witness-change.service"} <= units
     monkeypatch.setattr("support.daemon.DAEMON", str(tmp_path / "usr/sbin/tandemqd"))
     processor = ["qemu-aarch64-static", "-L", str(ROOT / "build/arm64/root")]
     daemon = Daemon([], wrapper=lambda directory: processor)

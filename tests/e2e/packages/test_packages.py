@@ -141,6 +141,8 @@ def test_apt_and_rpm_install_what_is_signed(machines, repo, tmp_path):
     machine.write("/usr/lib/systemd/system-preset/99-default.preset", "disable *\n")  # As on RHEL.
     machine.run("rpm", "--install", "--nodeps", package)  # rpm does not know what dpkg has.
     keep_message(machine)
+    assert machine.unit("ActiveState", of="tandemq-witness-change.path") == ["active"]
+    assert machine.unit("LoadState", of="tandemq-witness-change.service") == ["loaded"]
 
     newer = make_and_copy(["rpm", "VERSION=99"], "rpm/*/tandemq-[0-9]*.rpm", tmp_path)
     machine.copy(newer, "/srv/newer.rpm")
