@@ -53,8 +53,9 @@ function addressPart({ vip, relay }) {
 function witnessPart({ witness, failover: { gateway } }) {
   if (witness) {
     const works = witness.available && witness.writable;
-    return ['witness', 'Witness', works ? 'good' : 'bad', works ? 'Reachable' : 'Unavailable',
-      witness.problem ?? 'Prevents two primaries'];
+    const label = witness.address ? `Witness ${witness.address.split('/')[0]}` : 'Witness';
+    if (!works) return ['witness', label, 'bad', 'Unavailable', witness.problem ?? 'It has not responded yet'];
+    return ['witness', label, witness.problem ? 'warn' : 'good', 'Reachable', witness.problem ?? 'Prevents two primaries'];
   }
   if (!gateway) return ['witness', 'Witness', 'neutral', 'Not set up', 'The nodes decide by heartbeats'];
   return ['witness', 'Gateway', gateway.reachable ? 'good' : 'bad', gateway.reachable ? 'Reachable' : 'No reply',
