@@ -11,6 +11,8 @@
 namespace tandemq {
 namespace {
 
+constexpr Minutes kDamageReportTime = 60min;
+
 std::string record_path(const std::string& directory, const std::string& pair) {
   return fmt::format("{}/{}.record", directory, pair);
 }
@@ -48,7 +50,9 @@ void WitnessStore::probe() {
 WitnessResponse WitnessStore::respond(const std::string& pair, const WitnessRequest& request) {
   auto response = execute(pair, request);
   if (!response) return {.kind = WitnessResponse::Kind::failed, .text = response.error().text};
-  response->text = warning_;
+  response->text = std::chrono::steady_clock::now() < damage_reported_until_
+                       ? "it has lost a damaged record within the last hour. Check its disk"
+                       : warning_;
   return std::move(*response);
 }
 
@@ -73,15 +77,22 @@ Result<WitnessResponse> WitnessStore::execute(const std::string& pair,
 
 Result<WitnessResponse> WitnessStore::load(const std::string& pair) {
   auto stored = read_witness_file(directory_, pair);
-  if (!stored || stored->kind != WitnessResponse::Kind::failed) return stored;
+  if (!stored) {  // A passing fault, such as a lack of descriptors, must not cost the record.
+    probe();
+    if (!fault_.empty()) return failure(fault_);
+    stored = read_witness_file(directory_, pair);
+  }
+  if (stored && stored->kind != WitnessResponse::Kind::failed) return stored;
   const std::string path = record_path(directory_, pair);
-  return rename_file(path, path + ".damaged").map([&] {
-    log_({failover::Severity::error,
-          fmt::format("'{0}' is damaged, and was moved to '{0}.damaged'. The pair's primary writes "
-                      "the record again. Check the disk of this machine",
-                      path)});
-    return WitnessResponse{};
-  });
+  const std::string damage = stored ? fmt::format("'{}' is damaged", path) : stored.error().text;
+  if (const auto moved = rename_file(path, path + ".damaged"); !moved)
+    return failure("{}, and {}. Repair its disk", damage, moved.error().text);
+  log_({failover::Severity::error,
+        fmt::format("{}. It was moved to '{}.damaged', and the pair's primary writes the record "
+                    "again. Check the disk of this machine",
+                    damage, path)});
+  damage_reported_until_ = std::chrono::steady_clock::now() + kDamageReportTime;
+  return WitnessResponse{};
 }
 
 Result<void> WitnessStore::write(const std::string& path, const std::string& bytes) {

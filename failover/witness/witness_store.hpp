@@ -3,9 +3,10 @@
 //   CHECKSUM REVISION RECORD      the numbers in hexadecimal; the checksum covers the rest
 //
 // A change is synced before its response. Revisions are random, so a witness that was reinstalled
-// or reverted never repeats one. A damaged record counts as lost, and the pair's primary writes it
-// again. After a failed write, every request fails until probe() succeeds, because the file may
-// show a record that is not on the disk. Owned by WitnessServer; blocks its thread.
+// or reverted never repeats one. A damaged or unreadable record counts as lost, and the pair's
+// primary writes it again. After a failed write, every request fails until probe() succeeds,
+// because the file may show a record that is not on the disk. Owned by WitnessServer; blocks its
+// thread.
 #pragma once
 
 #include "base/result.hpp"
@@ -14,6 +15,7 @@
 #include "os/entropy.hpp"
 #include "replication/protocol.hpp"
 
+#include <chrono>
 #include <functional>
 #include <string>
 #include <utility>
@@ -55,6 +57,7 @@ class WitnessStore {
   Entropy entropy_;
   std::string fault_;
   std::string warning_;  // Set if the last write was slow.
+  std::chrono::steady_clock::time_point damage_reported_until_;
 };
 
 }  // namespace tandemq

@@ -98,7 +98,30 @@ def test_no_node_takes_over_while_the_built_in_witness_is_down(trio):
     pair.await_takeover()
 
 
-@pytest.mark.parametrize("fault", ["reinstalled", "damaged", "reverted"])
+@pytest.mark.parametrize("flood", ["one silent host", "many silent hosts", "nonsense"])
+def test_strangers_neither_displace_the_greeting_of_a_node_nor_pile_up(trio, flood):
+    _, witness = trio
+
+    def connect(source):
+        caller = sockets.enter_context(socket.create_connection(
+            ("127.0.0.1", witness.witness_port), source_address=(source, 0)))
+        assert caller.recv(4096).startswith(b"TMQR")
+        return caller
+
+    with contextlib.ExitStack() as sockets:
+        # The nodes have proved themselves from 127.0.0.1, but a new node may have any address.
+        node = connect("127.0.0.2" if flood == "one silent host" else "127.0.0.1")
+        began = time.monotonic()
+        for number in range(1, 150):
+            stranger = connect(f"127.0.1.{number if flood == 'many silent hosts' else 1}")
+            if flood == "nonsense":
+                stranger.sendall(b"GET / HTTP/1.1\r\n")
+        assert len(os.listdir(f"/proc/{witness.process.pid}/fd")) < 100
+        is_closed = select.select([node], [], [], 0)[0]
+        assert not is_closed or time.monotonic() - began > GREETING_TIMEOUT_S - 1
+
+
+@pytest.mark.parametrize("fault", ["reinstalled", "damaged", "unreadable", "reverted"])
 def test_the_primary_restores_the_record_of_a_witness_that_was(trio, fault):
     pair, witness = trio
     old = witness.record.read_bytes()
@@ -108,11 +131,16 @@ def test_the_primary_restores_the_record_of_a_witness_that_was(trio, fault):
         await_problem(pair, node, "the connection is refused")
     if fault == "reinstalled":
         shutil.rmtree(witness.directory / "data")
+    elif fault == "unreadable":
+        witness.record.unlink()
+        witness.record.mkdir()
     else:
         witness.record.write_bytes(old if fault == "reverted" else old[:-9])
     primary = pair.primary
     witness.start()
     await_whole(pair)
     assert pair.primary is primary
-    assert ("is damaged" in witness.text()) == (fault == "damaged")
+    is_damaged = fault in ("damaged", "unreadable")
+    assert ("east.record.damaged" in witness.text()) == is_damaged
+    assert ("Check its disk" in primary.status()["witness"].get("problem", "")) == is_damaged
     fail_over(pair)

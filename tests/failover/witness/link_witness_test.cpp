@@ -13,6 +13,7 @@
 #include <vector>
 
 #include <doctest/doctest.h>
+#include <sys/resource.h>
 
 namespace tandemq {
 namespace {
@@ -112,6 +113,33 @@ TEST_CASE("the built-in witness reports a damaged record, and treats it as lost"
   CHECK(conflict(lab.swap(*lab.node(), before.revision, record_of("b", 2))) == WitnessEntry{});
   CHECK(contains(lab.log, "east.record' is damaged"));
   CHECK(read_file(lab.file + ".damaged") == bytes);
+}
+
+TEST_CASE("the built-in witness treats an unreadable record as lost, and tells the nodes") {
+  LinkLab lab;
+  lab.first_record();
+  std::filesystem::remove(lab.file);
+  std::filesystem::create_directory(lab.file);
+  const auto node = lab.node();
+  CHECK(done(lab.read(*node)) == WitnessEntry{});
+  CHECK(contains(lab.log, "east.record' cannot be read"));
+  CHECK(done(lab.swap(*node, 0, record_of("a", 1))).record == record_of("a", 1));
+  CHECK(contains(node->warning(), "Check its disk"));
+}
+
+TEST_CASE("the built-in witness keeps its record while it can open no file") {
+  const tests::TempDirectory directory;
+  WitnessStore store(directory.path(), [](const failover::LogLine&) {});
+  const auto revision = store.respond("east", {WitnessRequest::Kind::swap, 0, "text"}).revision;
+  rlimit before{};
+  REQUIRE(::getrlimit(RLIMIT_NOFILE, &before) == 0);
+  const rlimit none{0, before.rlim_max};
+  REQUIRE(::setrlimit(RLIMIT_NOFILE, &none) == 0);
+  const WitnessResponse response = store.respond("east", {});
+  REQUIRE(::setrlimit(RLIMIT_NOFILE, &before) == 0);
+  CHECK(response.kind == WitnessResponse::Kind::failed);
+  store.probe();
+  CHECK(store.respond("east", {}).revision == revision);
 }
 
 TEST_CASE("a built-in witness that cannot write refuses reads too, until its disk works") {
