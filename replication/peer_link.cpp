@@ -402,7 +402,8 @@ void PeerLink::send(const Frame& frame) {
 }
 
 void PeerLink::close() {
-  const auto wire = wire_;  // The handlers may own this link, and closing destroys them.
+  const auto wire = wire_;            // The handlers may own this link, and closing destroys them.
+  if (!wire->opened) wire->finish();  // A stranger must not keep its descriptor and its buffer.
   wire->close();
 }
 

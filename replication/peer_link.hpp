@@ -40,7 +40,7 @@ class PeerLink {
   // handshake must finish within `timeout`.
   PeerLink(asio::ip::tcp::socket socket, std::shared_ptr<asio::ssl::context> tls,
            Channel::Side side, const Channel::Identity& us, Milliseconds timeout);
-  ~PeerLink();  // Calls close().
+  ~PeerLink();  // As close(), but a caller that was refused can still read the reason.
   PeerLink(const PeerLink&) = delete;
   PeerLink& operator=(const PeerLink&) = delete;
 
@@ -49,7 +49,7 @@ class PeerLink {
   void set_handlers(Handlers handlers);
   // Queues `frame`. Requires is_open(). The frames of one turn of the event loop share one write.
   void send(const Frame& frame);
-  // Closes the link. Queued frames are still sent, for up to a second.
+  // Closes the link. If it has ever opened, queued frames are still sent, for up to a second.
   void close();
 
   [[nodiscard]] bool is_open() const;

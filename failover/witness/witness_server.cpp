@@ -1,11 +1,13 @@
 #include "failover/witness/witness_server.hpp"
 
 #include "base/fmt.hpp"
+#include "base/ip_address.hpp"
 #include "config/text_files.hpp"
 #include "config/witness_address.hpp"
 #include "failover/witness/link_witness.hpp"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 #include <variant>
 
@@ -13,8 +15,8 @@ namespace tandemq {
 namespace {
 
 constexpr Seconds kGreetingTimeout = 3s;
-constexpr std::ptrdiff_t kGreetingsMax = 64;  // A further caller displaces the oldest.
-constexpr Seconds kDiskProbeInterval = 30s;   // Shorter than any disk's time to fall asleep.
+constexpr std::size_t kGreetingsMax = 64;
+constexpr Seconds kDiskProbeInterval = 30s;  // Shorter than any disk's time to fall asleep.
 constexpr Seconds kDiskRetryInterval = 1s;
 constexpr Seconds kLinkSilenceMax = 60s;  // A running node asks every second.
 constexpr Seconds kRefusalLogInterval = 60s;
@@ -36,22 +38,40 @@ Result<void> WitnessServer::start(const std::string& address) {
 }
 
 void WitnessServer::accept(asio::ip::tcp::socket socket) {
-  const auto greets = [](const PeerLink& one) { return !one.is_open(); };
-  if (std::ranges::count_if(links_, greets) >= kGreetingsMax)
-    links_.erase(std::ranges::find_if(links_, greets));
+  limit_greetings();
   // Nobody knows this secret, so a caller for whose pair there is no key is refused.
   Channel::Identity us{kWitnessCluster, "(witness)", entropy_.take_bytes(kNonceBytes),
                        entropy_.take_bytes(kNonceBytes)};
   us.secrets_of = [this](const std::string& pair) { return keys_of(pair); };
   const auto link = links_.emplace(links_.end(), std::move(socket), nullptr,
                                    Channel::Side::acceptor, us, kGreetingTimeout);
-  link->start({[] {}, [this, link](Frame&& frame) { on_frame(link, frame); },
+  link->start({[this, link] { proven_hosts_.emplace(host_of(link->address())); },
+               [this, link](Frame&& frame) { on_frame(link, frame); },
                [this, link](const std::string&, bool refused) {
                  if (refused && is_pair_name(link->peer()))
                    log_refusal(fmt::format("{} has not proved that it has the key of the pair {}",
                                            link->address(), link->peer()));
+                 link->close();
                  links_.erase(link);
                }});
+}
+
+// Displaces the oldest greeting of the host that has the most. Hosts of nodes come last.
+void WitnessServer::limit_greetings() {
+  std::vector<Links::iterator> greetings;
+  std::map<std::string_view, int> counts;
+  for (auto link = links_.begin(); link != links_.end(); ++link) {
+    if (link->is_open()) continue;
+    greetings.push_back(link);
+    ++counts[host_of(link->address())];
+  }
+  if (greetings.size() < kGreetingsMax) return;
+  const auto displaced = std::ranges::max(greetings, {}, [&](Links::iterator link) {
+    const std::string host(host_of(link->address()));
+    return std::pair(!proven_hosts_.contains(host), counts[host]);
+  });
+  displaced->close();
+  links_.erase(displaced);
 }
 
 void WitnessServer::on_frame(Links::iterator link, const Frame& frame) {

@@ -12,6 +12,7 @@
 #include <chrono>
 #include <cstdint>
 #include <list>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,7 @@ class WitnessServer {
   using Links = std::list<PeerLink>;
 
   void accept(asio::ip::tcp::socket socket);
+  void limit_greetings();
   void on_frame(Links::iterator link, const Frame& frame);
   std::vector<std::string> keys_of(const std::string& pair);
   void log_refusal(const std::string& why);
@@ -43,7 +45,8 @@ class WitnessServer {
   const WitnessStore::Log log_;
   WitnessStore store_;
   Entropy entropy_;
-  Links links_;  // The oldest first.
+  Links links_;                         // The oldest first.
+  std::set<std::string> proven_hosts_;  // The addresses from which a link has ever opened.
   PeerListener listener_;
   asio::steady_timer timer_;
   std::chrono::steady_clock::time_point next_refusal_at_;  // Limits the lines in the log.

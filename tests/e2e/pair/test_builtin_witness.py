@@ -1,8 +1,12 @@
 """A pair with the built-in witness, as three processes on loopback."""
 
+import contextlib
 import os
+import select
 import shutil
+import socket
 import subprocess
+import time
 
 import pytest
 
@@ -11,6 +15,8 @@ from support.pair import Pair
 from support.paths import CTL
 from support.ports import free_port, is_listening
 from support.wait import wait_until
+
+GREETING_TIMEOUT_S = 3
 
 
 class Witness(Daemon):
