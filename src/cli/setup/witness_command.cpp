@@ -88,6 +88,10 @@ Result<void> set_witness_of_both(const AdminClient& client, const Request& reque
       address.empty() ? "remove" : "add " + address);
 }
 
+std::string witness_host(const JoiningMachine& machine) {
+  return format_ip_address(machine.link.theirs.address.unmapped());
+}
+
 // Sends the pair's key to the machine that has joined, and tests it. Returns its witness.address.
 Result<std::string> install_witness(PairWire& wire, const JoiningMachine& machine, Config config,
                                     const std::string& pair) {
@@ -97,8 +101,8 @@ Result<std::string> install_witness(PairWire& wire, const JoiningMachine& machin
   const auto ready = wire.send(offer).and_then([&] { return wire.receive(kStepTimeout); });
   if (!ready) return tl::unexpected(ready.error());
   if (!ready->contains("port")) return failure(text_of(*ready, "failed"));
-  const std::string host = format_ip_address(machine.link.theirs.address.unmapped());
-  const std::string endpoint = format_host_port(host, ready->value("port", std::uint16_t{0}));
+  const std::string endpoint =
+      format_host_port(witness_host(machine), ready->value("port", std::uint16_t{0}));
   config.witness = {};
   config.witness.address = fmt::format("{}/{}", endpoint, pair);
   const auto entry = probe_witness(config);
@@ -108,7 +112,8 @@ Result<std::string> install_witness(PairWire& wire, const JoiningMachine& machin
       .map([&] { return config.witness.address; });
 }
 
-std::vector<std::string> witness_blockers(const JoiningMachine& machine, const Config& config) {
+std::vector<std::string> witness_blockers(const AdminClient& client, Request request,
+                                          const JoiningMachine& machine, const Config& config) {
   const MachineFacts& facts = machine.facts;
   if (facts.sessions + facts.messages > 0 && !machine.discard)
     return {fmt::format(
@@ -117,7 +122,14 @@ std::vector<std::string> witness_blockers(const JoiningMachine& machine, const C
         facts.node, facts.sessions, facts.messages)};
   if (is_among(facts.addresses, host_in(config.replication.peer)))
     return {"A witness must be a third machine, and not a node of the pair."};
-  return {};
+  const auto current = parse_witness_address(config.witness.address);
+  if (!has_witness(config) || (current && host_in(current->endpoint) == witness_host(machine)))
+    return {};
+  request.arguments = {{"dry_run", true}};
+  const auto removable = change_node(client, request, plan_witness_remove);
+  if (removable) return {};
+  return {fmt::format("'pair add-witness' cannot remove the old witness from {}. {}",
+                      config.node_id, removable.error().text)};
 }
 
 }  // namespace
@@ -142,7 +154,9 @@ int run_add_witness(const AdminClient& client, const Request& request) {
   std::string address;
   const int invited = invite(
       {inviting_address(client_route_of(*config), own, *config), kReplacePort,
-       [&](const JoiningMachine& machine) { return witness_blockers(machine, *config); },
+       [&](const JoiningMachine& machine) {
+         return witness_blockers(client, request, machine, *config);
+       },
        [&](PairWire& wire, const JoiningMachine& machine) {
          return install_witness(wire, machine, *config, pair).map([&](const std::string& found) {
            address = found;

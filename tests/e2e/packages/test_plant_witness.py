@@ -14,6 +14,22 @@ def add_witness(node, far):
     assert "Both nodes use the witness" in added and "is now a witness" in joined
 
 
+def test_a_primary_that_cannot_remove_its_dead_witness_leaves_the_new_machine_alone(plant):
+    pair = plant(witness="etcd")
+    primary, standby = pair.roles()
+    pair.witness.kill()
+    pair.until(lambda: not primary.status()["witness"]["available"], "the primary to miss etcd")
+    with contextlib.closing(Machine(pair.network, "far")) as far:
+        far.install()
+        far.run("systemctl", "start", "tandemq")
+        process = far.unit("MainPID")
+        with creating(primary, "add-witness") as (_, join):
+            assert "on the standby first" in far.call("tandemqctl", *join).stderr
+        assert far.unit("MainPID") == process
+        add_witness(standby, far)
+        pair.expect_recovery()
+
+
 def test_two_commands_add_a_witness_and_one_removes_it(plant):
     pair = plant()
     with contextlib.closing(Machine(pair.network, "far")) as far:
