@@ -58,7 +58,7 @@ constexpr Command kPairCommands[] = {
          {optional(kPairVip), kPairNode,
           flag("behind_balancer", "Use no virtual IP: a load balancer connects to both nodes."),
           text("move_with", "Move VIP without keepalived: hetzner, aws, or a program's path."),
-          text("witness", "The URL of etcd on a third machine. Separate members with commas."),
+          text("witness", "Add a witness: built-in, or the URLs of etcd, separated by commas."),
           text("name", "An additional name for the certificate. Repeat it, or use commas."),
           text("proxy", "The balancer's addresses, if it uses the PROXY protocol.")},
      .columns = {{"done", "done"}}},

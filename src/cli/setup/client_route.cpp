@@ -6,6 +6,7 @@
 #include "cli/setup/pair_change.hpp"
 #include "config/listeners/listener_url.hpp"
 #include "config/vip_addresses.hpp"
+#include "config/witness_address.hpp"
 
 #include <algorithm>
 #include <array>
@@ -52,12 +53,16 @@ Result<void> check_route_choice(const Json& arguments) {
 }
 
 Result<void> check_route_settings(const ClientRoute& route, const Config& config) {
-  if (has_witness(config) && !route.witness.empty())
+  const bool gets_witness = route.adds_witness || !route.witness.empty();
+  if (has_witness(config) && gets_witness)
     return failure("The settings of this machine name a witness already: leave out --witness.");
-  if (!has_witness(config) && route.witness.empty() && !route.uses_keepalived())
+  if (!has_witness(config) && !gets_witness && !route.uses_keepalived())
     return failure(
         "This pair needs a witness, or both nodes would become primary when the network between "
-        "them fails. Start etcd on a third machine, and add --witness=http://HOST:2379.");
+        "them fails. Install tandemq on a third machine, and add --witness=built-in. For etcd, add "
+        "--witness=http://HOST:2379.");
+  if (!route.witness.empty() && parse_witness_address(route.witness.front()))
+    return failure("A built-in witness first needs the key of this pair: use --witness=built-in.");
   if (route.proxies.empty()) return {};
   for (const std::string_view proxy : split(route.proxies, ','))
     if (const auto network = parse_ip_network(proxy); !network)
@@ -163,7 +168,8 @@ Result<ClientRoute> parse_client_route(const Json& arguments, const Config& conf
   const auto names = items_at(arguments, "name");
   for (const auto* items : {&witness, &proxies, &names})
     if (!*items) return tl::unexpected(items->error());
-  route.witness = *witness;
+  route.adds_witness = text_of(arguments, "witness") == "built-in";
+  if (!route.adds_witness) route.witness = *witness;
   route.proxies = join(*proxies, ",");
   route.names = *names;
   return check_route_settings(route, config).map([&] { return route; });

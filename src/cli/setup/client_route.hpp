@@ -26,6 +26,7 @@ struct ClientRoute {
   // The rest is empty for a running pair, whose settings have these values already.
   bool relay = false;
   std::vector<std::string> witness;  // The URLs of etcd.
+  bool adds_witness = false;         // `pair add-witness` follows at once.
   std::string proxies;               // The value of the listeners' parameter `proxy`.
   std::vector<std::string> names;    // Further names for the certificate.
 

@@ -17,6 +17,7 @@
 #include "cli/setup/pair_plan.hpp"
 #include "cli/setup/pair_wire.hpp"
 #include "cli/setup/remote_probes.hpp"
+#include "cli/setup/witness_command.hpp"
 #include "cli/setup/witness_machine.hpp"
 #include "config/command_words.hpp"
 #include "config/files.hpp"
@@ -260,7 +261,8 @@ Result<std::string> PairCreator::form(PairWire& wire, PairNode& node, const Mach
       done && text_of(client_.ask("status").value_or(Json::object()), "role") == "standby";
   std::string text = has_handed_over ? created_message(*plan, second.node, first.node)
                                      : created_message(*plan, first.node, second.node);
-  if (!has_witness(config_) && route_.witness.empty()) text += kWitnessAdvice;
+  if (!has_witness(config_) && route_.witness.empty() && !route_.adds_witness)
+    text += kWitnessAdvice;
   const bool probes_fail = done && node.port_probes_fail();
   if (done) done = wire.finish(text);
   if (!done) return tl::unexpected(done.error());
@@ -342,7 +344,10 @@ int run_pair_create(const AdminClient& client, const Request& request) {
                         : parse_client_route(request.arguments, config, script_directory());
   if (!route) return print_usage_error(route.error().text);
   const std::string node = replaces ? config.node_id : text_of(request.arguments, "node");
-  return PairCreator(client, std::move(*route), node, std::move(config)).run();
+  const int created = PairCreator(client, *route, node, std::move(config)).run();
+  if (created != kExitOk || !route->adds_witness) return created;
+  print_line("The witness is next. If this is interrupted, run 'tandemqctl pair add-witness'.");
+  return run_add_witness(client, request);
 }
 
 int run_pair_join(const AdminClient& client, const Request& request) {

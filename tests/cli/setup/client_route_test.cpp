@@ -183,6 +183,7 @@ TEST_CASE("arguments of 'pair create' that do not fit are refused with the optio
       {Json{{"vip", "mq.example.com"}, {"move_with", "aws"}}, "not an IP address"},
       {Json{{"vip", "192.0.2.10/24"}, {"proxy", "10.0.0.20"}}, "needs --behind-balancer"},
       {Json{{"behind_balancer", true}, {"witness", "http://a\nack = local"}}, "without spaces"},
+      {Json{{"behind_balancer", true}, {"witness", "w:7404/east"}}, "use --witness=built-in"},
       {balanced({{"vip", "192.0.2.10"}}), "leave out VIP"},
       {balanced({{"proxy", "balancer"}}), "--proxy: "},
       {balanced({{"name", ""}}), "--name=: "},

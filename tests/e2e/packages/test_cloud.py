@@ -9,8 +9,9 @@ from support import wire
 from support.client import Client
 from support.etcd import Etcd
 from support.guides import await_good, pair_up_by_guide
+from support.machine import TIMEOUT_S
 from support.netns import GATEWAY, address
-from support.pairing import ONE_PAIR_AT_A_TIME, SETTINGS
+from support.pairing import ONE_PAIR_AT_A_TIME, SETTINGS, await_invitation, creating
 from support.paths import ROOT
 from support.tls_client import TlsClient
 from support.upgrades import leader
@@ -40,6 +41,20 @@ def connected(network):
     except (OSError, AssertionError):  # Closed without a response.
         client.socket.close()
         return None
+
+
+def test_pair_create_goes_on_to_add_the_built_in_witness(machines):
+    a, b, far = machines("a", "b", "far")
+    for one in (a, b, far):
+        one.install()
+    with creating(a, "create", "--behind-balancer", "--witness=built-in") as (create, join):
+        b.run("tandemqctl", *join)
+        invitation = next(line for line in create.stdout if "pair join" in line)
+        await_invitation(a)
+        far.run("tandemqctl", *invitation.split()[-4:])
+        assert "Both nodes use the witness" in create.communicate(timeout=TIMEOUT_S)[0]
+    await_good(a, b)
+    assert f"{leader(a, b).host} is the primary" in far.run("tandemqctl", "status")
 
 
 def test_a_pair_behind_a_balancer_serves_through_both_nodes_and_survives_one(machines):
