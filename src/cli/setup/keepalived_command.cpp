@@ -4,14 +4,18 @@
 #include "cli/output.hpp"
 #include "cli/settings_source.hpp"
 #include "cli/setup/keepalived_choice.hpp"
+#include "cli/setup/pair_wire.hpp"
 #include "config/text_files.hpp"
 #include "failover/vip/keepalived_file.hpp"
 #include "os/files.hpp"
 
+#include <csignal>
 #include <filesystem>
 #include <system_error>
+#include <thread>
 #include <vector>
 
+#include <sys/wait.h>
 #include <unistd.h>
 
 namespace tandemq {
@@ -70,7 +74,8 @@ Result<void> check_tracked_directory(const char* key, const std::string& path) {
 }
 
 // Does not check the files that the settings name, because only the broker's container has them.
-Result<void> write_container_keepalived_file(const Json& arguments) {
+// Returns the directory of the role file.
+Result<std::string> write_container_keepalived_file(const Json& arguments) {
   auto config = valid_config(load_config(kConfigFile, {}));
   if (!config) return tl::unexpected(config.error());
   if (config->node_id.empty()) config->node_id = node_id_of_host();
@@ -82,7 +87,8 @@ Result<void> write_container_keepalived_file(const Json& arguments) {
       .and_then([&] { return keepalived_config(*choice); })
       .and_then([](const std::string& text) {
         return replace_file(doctor::kSystemKeepalivedFile, text, {0644});  // The broker reads it.
-      });
+      })
+      .map([&] { return parent_directory(choice->role_file); });
 }
 
 }  // namespace
@@ -119,11 +125,28 @@ int run_keepalived_config(const AdminClient& client, const Request& request) {
 
 int run_keepalived(const AdminClient&, const Request& request) {
   constexpr const char* kProgram = "/usr/sbin/keepalived";
-  if (const auto written = write_container_keepalived_file(request.arguments); !written)
-    return print_error(written.error());
-  ::execl(kProgram, "keepalived", "--dont-fork", "--vrrp", "--log-console", "--no-syslog",
-          "--use-file", doctor::kSystemKeepalivedFile, nullptr);
-  return print_error(file_failure(kProgram, "executed").value());
+  const auto directory = write_container_keepalived_file(request.arguments);
+  if (!directory) return print_error(directory.error());
+  // The directory is read-only here, so a request that was served stays there.
+  const auto requested_at = [&] {
+    std::error_code missing;
+    return std::filesystem::last_write_time(*directory + "/restart-keepalived", missing);
+  };
+  const auto served = requested_at();
+  catch_interruptions();
+  const pid_t child = ::fork();
+  if (child == 0)
+    ::execl(kProgram, "keepalived", "--dont-fork", "--vrrp", "--log-console", "--no-syslog",
+            "--use-file", doctor::kSystemKeepalivedFile, nullptr);
+  if (child <= 0) return print_error(file_failure(kProgram, "executed").value());
+  for (; !is_interrupted(); std::this_thread::sleep_for(kAdminPollInterval)) {
+    if (::waitpid(child, nullptr, WNOHANG) != 0) return print_error("keepalived has ended.");
+    if (requested_at() != served)
+      return print_error("The broker reports that keepalived is stuck, so this container ends.");
+  }
+  ::kill(child, SIGTERM);
+  ::waitpid(child, nullptr, 0);
+  return kExitOk;
 }
 
 }  // namespace tandemq

@@ -283,6 +283,14 @@ async def harm(pair):
         await asyncio.to_thread(primary.type, "docker compose exec broker tandemqctl switchover")
     async with fault(pair, load, "broker killed"):
         await asyncio.to_thread(pair.kill)
+    async with fault(pair, load, "keepalived of the standby frozen") as (_, standby):
+        assert "UDP heartbeats" not in pair.ctl(standby, "doctor").stdout
+        inspect = "docker inspect -f {{.RestartCount}} tandemq-keepalived-1"
+        before = int(standby.type(inspect))
+        standby.type("kill -STOP $(docker top tandemq-keepalived-1 -o pid,comm | "
+                     "awk '$2 == \"keepalived\" {print $1}')")
+        await asyncio.to_thread(wait_until, lambda: int(standby.type(inspect)) > before,
+                                "a new keepalived", pair.text)
     await cut_the_power(pair, load)
     await asyncio.to_thread(pair.await_good)
     await load.settle()

@@ -18,7 +18,7 @@ from support.capabilities import OTHER_USER, require
 from support.client import Client
 from support.image import Container, Image, image_file
 from support.kafka_remote import RemoteKafka
-from support.wait import wait_until
+from support.wait import TIMEOUT_S, wait_until
 
 pytestmark = pytest.mark.xdist_group("static")  # One worker runs make.
 
@@ -220,6 +220,13 @@ def test_keepalived_starts_from_the_settings_and_follows_the_role_file(images, n
     assert "vip.role_file = /run/tandemq/role: there is no directory" in line
 
     (run / "tandemq").mkdir()
+    stuck = start()
+    wait_until(lambda: "entering FAULT state" in stuck.text(), "the start", stuck.text)
+    (run / "tandemq/restart-keepalived").touch()
+    assert stuck.process.wait(TIMEOUT_S) == 1 and "keepalived is stuck" in stuck.text()
+    for file in run.glob("*.pid"):  # A container gets a new /run.
+        file.unlink()
+
     keepalived = start()
     wait_until(lambda: "entering FAULT state" in keepalived.text(), "the start", keepalived.text)
     written = (etc / "keepalived.conf").read_text()
