@@ -300,7 +300,8 @@ class Checker {
     check_address("heartbeat.listen", failover.heartbeat_listen, 0);
     check_address("heartbeat.peer", failover.heartbeat_peer, 1);
     if (failover.heartbeat_listen.empty() && failover.heartbeat_peer.empty()) return;
-    check_both_set("heartbeat", failover.heartbeat_listen, failover.heartbeat_peer);
+    if (config_.replication.nodes.empty() || failover.heartbeat_listen.empty())
+      check_both_set("heartbeat", failover.heartbeat_listen, failover.heartbeat_peer);
     if (failover.heartbeat_listen == failover.heartbeat_peer)
       error(fmt::format(
           "heartbeat.peer = '{}': this is the address of this node, expected that of the other one",

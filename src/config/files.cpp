@@ -50,6 +50,8 @@ void apply_own_node(LoadedConfig& loaded, const StoredNodeId& stored_id) {
     loaded.findings.push_back(
         {Finding::Severity::error,
          applied.error().text + (interfaces ? "" : "; " + interfaces.error().text)});
+  if (!config.failover.heartbeat_listen.empty() && config.failover.heartbeat_peer.empty())
+    config.failover.heartbeat_peer = config.replication.peer;
 }
 
 LoadedConfig load_config(const std::string& path, const SettingList& command_line,
