@@ -133,6 +133,7 @@ def test_a_pair_on_one_machine(lan):
     one = docker_host(lan, "a")
     assert MESSAGE in one.follow("A pair on one machine")
     one.type("docker compose exec a tandemqctl wait --role=standby --in-sync")
+    assert "b is the primary" in one.type("docker compose exec witness tandemqctl status")
     one.type("mosquitto_pub -p 1883 -u line4 -P secret -q 1 -t hall/3/temperature -m 22")
     one.type("docker compose down -v")
 

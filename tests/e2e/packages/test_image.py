@@ -173,18 +173,32 @@ def resolv_conf(network, tmp_path):
 
 
 def test_a_pair_starts_by_itself_from_one_configuration(images, network, resolv_conf, tmp_path):
+    """The same image runs the witness."""
     secret = tmp_path / "secret"
     secret.write_text(os.urandom(32).hex())
     secret.chmod(0o400)
     os.chown(secret, 4242, 0)
+    keys = tmp_path / "keys"
+    keys.mkdir()
+    keys.chmod(0o755)
+    witness = Container(images["tandemq"], network, "far", tmp_path / "witness",
+                        {"TANDEMQ_WITNESS_LISTEN": "0.0.0.0:7404"},
+                        mounts={"/secret": secret, "/etc/tandemq/witness": keys})
+    (keys / "trial.key").write_text(witness.ctl("pair", "witness-key", "/secret"))
+    os.chown(keys / "trial.key", 4242, 0)
     variables = {**USERS, "TANDEMQ_REPLICATION_NODES": " ".join(f"{name}:7400" for name in NAMES),
                  "TANDEMQ_REPLICATION_SECRET_FILE": "/secret",
+                 "TANDEMQ_WITNESS_ADDRESS": f"{netns.address('clients', 'far')}:7404/trial",
+                 "TANDEMQ_HEARTBEAT_LISTEN": "0.0.0.0:7400",
                  "TANDEMQ_HEARTBEAT_TIMEOUT_MS": 30_000, "TANDEMQ_REPLICATION_TIMEOUT_MS": 60_000}
     a, b = (Container(images["tandemq"], network, host, tmp_path / name.split(".")[0], variables,
                       mounts={"/secret": secret, "/etc/resolv.conf": resolv_conf})
             for name, host in NAMES.items())
     a.ctl("wait", "--role=primary", "--in-sync", WAIT)
     b.ctl("wait", "--role=standby", "--in-sync", WAIT)
+    wait_until(lambda: "and mq-1 is in sync" in witness.ctl("status"), "the record", witness.text)
+    witness.ctl("health", "--live")
+    assert re.search("heartbeat.peer.* mq-1.test:7400", a.ctl("config", "show"))
     with connected(network, "a") as client:
         client.publish("hall/3", b"21.5", qos=1, retain=True)
     assert a.stop() == 0
@@ -192,7 +206,7 @@ def test_a_pair_starts_by_itself_from_one_configuration(images, network, resolv_
     with connected(network, "b") as client:
         client.subscribe("hall/#")
         client.take(b"21.5")
-    assert b.stop() == 0
+    assert b.stop() == witness.stop() == 0
 
 
 def test_keepalived_starts_from_the_settings_and_follows_the_role_file(images, network, tmp_path):
