@@ -108,7 +108,7 @@ def test_power_cuts_of_both_machines_lose_nothing(plant, layout):
         cut_power_under_load(pair, generator)
     primary = pair.expect_recovery()
     assert primary.status()["replication"]["mode"] == "flushed"
-    assert "possible_loss" not in [row["kind"] for row in primary.problems()]
+    assert not {"possible_loss", "set_aside"} & {row["kind"] for row in primary.problems()}
 
 
 def test_with_written_a_power_cut_loses_messages_and_the_pair_says_so(plant):
